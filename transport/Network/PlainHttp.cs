@@ -16,7 +16,7 @@ internal static class PlainHttp
         + "DEngine.AspNetCore, or call the method of EmbeddedEngine, such as GetStatusAsync or ReplaceMemberAsync (docs/embedding.md).");
 
     public static readonly ReadOnlyMemory<byte> NoPlace = Answer("429 Too Many Requests\r\nRetry-After: 1", ErrorCodes.Overloaded,
-        "This node has as many connections as it may (raft.limits.max_connections, ulimit -n). Nothing was done. Ask again, or another node.");
+        "This node has as many connections as it may (raft.limits.max_connections, the memory budget, ulimit -n). Nothing was done. Ask again, or another node.");
 
     public static readonly ReadOnlyMemory<byte> LongHead = Answer("431 Request Header Fields Too Large", ErrorCodes.TooLarge,
         "A request to the port of the metrics has at most 4 KiB. Leave out cookies and tokens: none is looked at.");

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using DEngine.Connection;
+using DEngine.Network.Access;
 using DEngine.Network.Tls;
 using DEngine.Protocol.Wire.Greeting;
 using DEngine.Tls;
@@ -36,6 +37,7 @@ public sealed partial class TcpPort
 
             // Such a connection is told from others, and refused, in HTTP/1.1.
             tls = await acceptor.AcceptAsync(socket, buffer, prefersHttp2: isForClient && _services.ServesHttp2, deadline.Token).ConfigureAwait(false);
+            if (tls is { Certificate: not null, Refusal: null }) ConnectionLogin.Of(socket)?.Prove();
             bool isNative = !tls.IsHttp2 && tls.Received.Span is [Handshake.FirstByte, ..];
             if (tls.Refusal is { } refusal)
             {

@@ -4,6 +4,7 @@ using System.Net;
 using System.Net.Sockets;
 using DEngine.Connection;
 using DEngine.Core.Identity;
+using DEngine.Network.Access;
 using DEngine.Network.Answers;
 using DEngine.Network.Clients;
 using DEngine.Network.Limits;
@@ -68,7 +69,10 @@ public sealed partial class TcpPort : IAsyncDisposable
         _services = services;
         _clients = services.Clients?.Served();
         _options = options;
-        _places = new ConnectionPlaces(options.ConnectionsMax, options.SparePlaces);
+        _places = new ConnectionPlaces(options.ConnectionsMax, options.SparePlaces)
+        {
+            IsStranger = static socket => ConnectionLogin.Of(socket) is { IsStranger: true },
+        };
         _memory = new ByteBudget(options.ClientBytesMax);
         _readMemory = new ByteBudget(options.ClientBytesMax / 2);
         _room = new AnswerRoom(options.ClientBytesMax);
@@ -157,6 +161,7 @@ public sealed partial class TcpPort : IAsyncDisposable
     {
         // Asked now: a socket that is closed no longer gives the address at its other end.
         IPAddress source = TcpSockets.SourceOf(socket);
+        if (_clients?.StoreService is { } service) ConnectionLogin.Begin(socket, service.Access);
         bool isForClient = _places.Take(socket);
         if (!isForClient) OnNoPlace();
         var started = new TaskCompletionSource();
@@ -174,7 +179,7 @@ public sealed partial class TcpPort : IAsyncDisposable
         Interlocked.Increment(ref _beyondLimit);
         if (!_refused.IsDue(IPAddress.Any, _clock.Now, out _)) return;
         _services.Observer.OnListenerTrouble(
-            $"{_options.ConnectionsMax} connections are open already (raft.limits.max_connections, ulimit -n). Members and health checks still get in");
+            $"{_options.ConnectionsMax} connections are open already (raft.limits.max_connections, the memory budget, ulimit -n). Members and health checks still get in");
     }
 
     private async Task RunAsync(Socket socket, IPAddress source, bool isForClient, Task started)
@@ -314,6 +319,7 @@ public sealed partial class TcpPort : IAsyncDisposable
     private bool FindsPlace(Socket socket, ClientHello hello, bool isForClient)
     {
         if (hello.Role == ConnectionRole.Client) return isForClient;
+        ConnectionLogin.Of(socket)?.Prove();
         if (_services.IsMember(hello.Sender, hello.Directory.Directory)) _places.OnMember(socket, hello.Sender);
         else _places.OnGuest(socket);
         return true;
@@ -332,6 +338,7 @@ public sealed partial class TcpPort : IAsyncDisposable
                 History = () => _identity.Directory.History,
                 ToldHistory = answer.Directory.History,
                 CertificateName = certificateName,
+                Login = ConnectionLogin.Of(socket),
             }.RunAsync(received);
 
     private async Task<string?> RunPeerAsync(Socket socket, Stream stream, IPAddress source, ClientHello hello, ReadOnlyMemory<byte> received)

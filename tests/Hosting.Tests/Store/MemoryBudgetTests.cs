@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using DEngine.Configuration;
 using DEngine.Configuration.Loading;
+using DEngine.Engine;
 using DEngine.Hosting.Tests.Access;
 using DEngine.Hosting.Tests.Engine;
 using DEngine.Protocol.Messages;
@@ -187,6 +188,18 @@ public sealed class MemoryBudgetTests
 
         Task WriteUntilSavedAsync(EmbeddedEngine engine, long index) => EngineCluster.UntilAsync(async () =>
             await leader.Client.PutAsync("other", "1") > 0 && (await engine.GetStatusAsync()).SnapshotIndex >= index);
+    }
+
+    [Theory]
+    [InlineData(false, null, 2304)]
+    [InlineData(true, null, 1152)]
+    [InlineData(true, 10_000, 10_000)]
+    public void The_default_for_connections_follows_the_budget_and_a_setting_wins(bool hasTls, int? setting, int connections)
+    {
+        DEngineOptions options = new() { Memory = { MaxBytes = 288 << 20 }, Tls = { EnableTls = hasTls } };
+        if (setting is { } given) options.Limits.MaxConnections = given;
+
+        Assert.Equal(connections, MemoryPlan.ConnectionsOf(options));
     }
 
     [Fact]

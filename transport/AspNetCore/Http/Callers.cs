@@ -20,13 +20,13 @@ internal static class Callers
     /// <summary>A connection's certificate is parsed once.</summary>
     private static readonly ConditionalWeakTable<X509Certificate2, Subject> Subjects = [];
 
-    public static Caller Of(HttpContext context) => context.Features.Get<Caller>() ?? Caller.From(OriginOf(context), TokenOf(context), CertificateNameOf(context));
+    public static Caller Of(HttpContext context) => context.Features.Get<Caller>() ?? From(context, uses: null);
 
     /// <summary>The caller of etcd's API, whose token stays valid while it is used. <see cref="Of"/> then gives the same one, so the token is verified once.</summary>
     public static Caller OfEtcd(HttpContext context, EmbeddedEngine engine)
     {
         if (context.Features.Get<Caller>() is { } known) return known;
-        Caller caller = Caller.From(OriginOf(context), TokenOf(context), CertificateNameOf(context), engine.TokenUses);
+        Caller caller = From(context, engine.TokenUses);
         if (caller.HasToken) context.Features.Set(caller);
         return caller;
     }
@@ -77,6 +77,13 @@ internal static class Callers
     /// <summary>Throws if the request has not been admitted.</summary>
     public static Administrator AdministratorOf(HttpContext context) =>
         context.Items[typeof(Administrator)] as Administrator ?? throw new InvalidOperationException($"{context.Request.Path} is served without a check of its caller.");
+
+    private static Caller From(HttpContext context, TokenUses? uses)
+    {
+        Caller caller = Caller.From(OriginOf(context), TokenOf(context), CertificateNameOf(context), uses);
+        if (caller.HasToken) context.Features.Get<ConnectionLogin>()?.OnToken(caller);
+        return caller;
+    }
 
     private static string? CertificateNameOf(HttpContext context)
     {

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
+using DEngine.Network.Access;
 using DEngine.Network.Limits;
 using DEngine.Network.Tls;
 using Microsoft.AspNetCore.Connections;
@@ -73,7 +74,9 @@ internal sealed class HandedOverConnections(ILogger logger) : IConnectionListene
             try
             {
                 socket.NoDelay = true;
-                return tls is null ? _contexts.Create(socket) : new TlsConnectionContext(tls);
+                ConnectionContext connection = tls is null ? _contexts.Create(socket) : new TlsConnectionContext(tls);
+                connection.Features.Set(ConnectionLogin.Of(socket));
+                return connection;
             }
             catch (Exception e) when (e is SocketException or ObjectDisposedException)
             {

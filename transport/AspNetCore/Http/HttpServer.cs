@@ -1,4 +1,5 @@
 using System.Net;
+using DEngine.Network.Limits;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Options;
 
@@ -72,6 +73,7 @@ internal sealed class HttpServer : IAsyncDisposable
             listen.Protocols = HttpProtocols.Http1;
             if (etcd is not null) listen.Use(http1 => Http2Preface.Choose(connection => etcd.ServeHttp2Async(connection, others), http1));
             listen.Use(JsonRefusals.Around);
+            listen.Use(http1 => StrangerHeads.Around(http1, new ByteBudget(StrangerHeads.BytesMax)));
         });
 
         KestrelServer kestrel = new(Options.Create(options), transport, loggers);

@@ -17,7 +17,18 @@ internal sealed class JsonRefusals(IDuplexPipe transport) : PipeWriter, IDuplexP
     private ArrayBufferWriter<byte>? _refusal;
 
     /// <summary>From when a request goes to its handler until its answer has been written.</summary>
-    public bool IsHandled { get; set; }
+    public bool IsHandled
+    {
+        get;
+        set
+        {
+            if (value) Requests++;
+            field = value;
+        }
+    }
+
+    /// <summary>How many requests have gone to their handlers.</summary>
+    public long Requests { get; private set; }
 
     public PipeReader Input { get; } = transport.Input;
 

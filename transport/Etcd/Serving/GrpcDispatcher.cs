@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using DEngine.Engine;
 using DEngine.Network;
 using DEngine.Server.Http;
 using DEngine.Tracing;
@@ -21,10 +22,12 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
     /// <summary>Beyond the limit of calls, so that a full node is not taken for dead.</summary>
     private const int HealthChecksMax = 256;
 
+    /// <summary>By their <see cref="CallRoom.WeightOf"/>.</summary>
     private int _calls;
+    private long _callsMax;
 
-    /// <summary>A call costs about what a connection does, and each watch may have a call of its own. A node that is starting refuses calls at once.</summary>
-    private long CallsMax => node.Handle.Engine?.Options is { } options ? (long)options.Limits.MaxConnections + options.Watch.MaxWatcherCount : long.MaxValue;
+    /// <summary>A node that is starting refuses calls at once.</summary>
+    private long CallsMax => _callsMax > 0 ? _callsMax : node.Handle.Engine?.Options is { } options ? _callsMax = MemoryPlan.CallsOf(options) : long.MaxValue;
 
     public Slot CreateContext(IFeatureCollection contextFeatures)
     {
@@ -36,7 +39,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         }
 
         DefaultHttpContext context = new(contextFeatures);
-        Slot slot = new(context, new MemoryShare(node.Limits.Memory, context));
+        Slot slot = new(context, new MemoryShare(node.Limits.Memory, context), contextFeatures.GetRequiredFeature<CallRoom.Share>());
         container?.HostContext = slot;
         return slot;
     }
@@ -44,18 +47,32 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
     public Task ProcessRequestAsync(Slot context)
     {
         DefaultHttpContext http = context.Http;
-        if (Interlocked.Increment(ref _calls) - CallsMax is > 0 and var excess && (excess > HealthChecksMax || !PlainHttp.IsHealthCheck(http.Request.Method, http.Request.Path.Value)))
+        GrpcMethods.Handler? method = methods.Find(http.Request.Path.Value);
+        context.Weight = CallRoom.WeightOf(http);
+        long excess = Interlocked.Add(ref _calls, context.Weight) - CallsMax;
+        context.IsStranger = IsStranger(context, isGrpc: method is not null);
+        if (context.IsStranger && !context.Connection.TryBeginAsStranger(context.Weight)) return Task.CompletedTask;
+        if (excess > 0 && (excess > HealthChecksMax || !PlainHttp.IsHealthCheck(http.Request.Method, http.Request.Path.Value)))
             return IsGrpc(http) ? RefuseAsync(http, EtcdErrors.TooManyRequests().Status) : ApiResponse.WriteErrorAsync(http, ApiError.NoRoom);
-        if (methods.Find(http.Request.Path.Value) is not { } method) return ServeOtherAsync(http);
+        if (method is null) return ServeOtherAsync(http);
         http.Features.Set<IRequestBodyPipeFeature>(new MeteredBody(http, context.RequestMemory, method.Admit));
         return EngineActivities.HasListeners ? ServeTracedAsync(method.Serve, http) : ServeAsync(method.Serve, http);
     }
 
     public void DisposeContext(Slot context, Exception? exception)
     {
-        Interlocked.Decrement(ref _calls);
+        Interlocked.Add(ref _calls, -context.Weight);
+        context.Connection.End(context.Http, context.Weight, context.IsStranger);
         context.RequestMemory.TryHold(0);
         context.Http.Uninitialize();
+    }
+
+    /// <summary>The token is looked at with the headers. A client may open thousands of streams before it sends a request on the first.</summary>
+    private bool IsStranger(Slot call, bool isGrpc)
+    {
+        if (!call.Connection.IsStranger) return false;
+        _ = isGrpc && node.Handle.Engine is { } engine ? Callers.OfEtcd(call.Http, engine) : Callers.Of(call.Http);
+        return call.Connection.IsStranger;
     }
 
     private static async Task ServeTracedAsync(RequestDelegate method, HttpContext context)
@@ -100,5 +117,11 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
     }
 
     /// <summary>Kept with a stream of Kestrel's, which serves one call after the other.</summary>
-    internal sealed record Slot(DefaultHttpContext Http, MemoryShare RequestMemory);
+    internal sealed record Slot(DefaultHttpContext Http, MemoryShare RequestMemory, CallRoom.Share Connection)
+    {
+        public int Weight { get; set; }
+
+        /// <summary>The call began on a connection without a login.</summary>
+        public bool IsStranger { get; set; }
+    }
 }

@@ -17,6 +17,7 @@ internal sealed class GrpcServer : IAsyncDisposable
 
     private readonly KestrelServer _kestrel;
     private readonly GrpcMethods _methods;
+    private readonly SemaphoreSlim _strangerTurns = new(StrangerFrames.TurnsMax);
     private ConnectionDelegate? _http2;
 
     private GrpcServer(EtcdNode node, EtcdServices services)
@@ -46,7 +47,7 @@ internal sealed class GrpcServer : IAsyncDisposable
         options.Listen(IPAddress.None, 0, listen =>
         {
             listen.Protocols = HttpProtocols.Http2;
-            listen.Use(next => _http2 = LingeringClose.Around(GatheredAnswers.Around(next)));
+            listen.Use(next => _http2 = LingeringClose.Around(StrangerFrames.Around(new CallRoom().Around(GatheredAnswers.Around(next)), _strangerTurns)));
         });
         _kestrel = new KestrelServer(Options.Create(options), new NoListener(), node.Loggers);
     }

@@ -7,6 +7,8 @@ namespace DEngine.Configuration;
 /// </summary>
 public sealed class LimitsOptions
 {
+    private int? _maxConnections;
+
     /// <summary>Bytes of a key. Default 4096, range 1 to 65536.</summary>
     public int MaxKeyBytes { get; set; } = 4_096;
 
@@ -14,8 +16,14 @@ public sealed class LimitsOptions
     public int MaxValueBytes { get; set; } = KeyValueLimits.DefaultValueBytesMax;
 
     /// <summary>
-    /// Connections of clients at one time, HTTP included. Default 10000, range 1 to 1000000. Never more than the system's limit on open files leaves: 576 of
-    /// 1024.
+    /// Connections of clients at one time, HTTP included. Default 10000, range 1 to 1000000. Unless it is set, it is no more than the memory budget
+    /// holds. It is never more than the system's limit on open files leaves: 576 of 1024.
     /// </summary>
-    public int MaxConnections { get; set; } = 10_000;
+    public int MaxConnections
+    {
+        get => _maxConnections ?? 10_000;
+        set => _maxConnections = value;
+    }
+
+    internal bool HasMaxConnections => _maxConnections is not null;
 }

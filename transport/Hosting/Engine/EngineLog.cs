@@ -214,7 +214,7 @@ internal static partial class EngineLog
     [LoggerMessage(24, LogLevel.Error, "[Node {Node}] No new connections can be taken at the moment: {Reason}")]
     public static partial void ListenerTrouble(ILogger logger, uint node, string reason);
 
-    [LoggerMessage(100, LogLevel.Information, "[Node {Node}] The limit on open files (ulimit -n) leaves room for {Connections} connections of clients")]
+    [LoggerMessage(100, LogLevel.Information, "[Node {Node}] The memory budget and ulimit -n leave room for {Connections} connections of clients")]
     public static partial void FewerConnections(ILogger logger, uint node, int connections);
 
     [LoggerMessage(101, LogLevel.Error, "[Node {Node}] A client's read has failed: {Reason} ({More} more since this was last said; at most once a minute)")]

@@ -125,7 +125,7 @@ internal static class EngineSettings
         return new TransportOptions
         {
             ClientFrameBytesMax = Math.Max(FrameFormat.ClientFrameBytesMax, largest),
-            ConnectionsMax = DescriptorLimit.Connections(options.Limits.MaxConnections, files),
+            ConnectionsMax = DescriptorLimit.Connections(MemoryPlan.ConnectionsOf(options), files),
             PeerSilenceTimeout = TimeSpan.FromMilliseconds(Math.Max(5000, 2L * options.Election.ElectionTimeoutMaxMs)),
             SparePlaces = DescriptorLimit.Spare(files),
             ClientBytesMax = 2 * MemoryPlan.PendingWriteBytesOf(options),

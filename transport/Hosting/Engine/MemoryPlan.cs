@@ -8,6 +8,15 @@ namespace DEngine.Engine;
 /// <param name="ownsProcess">False: an application lives on the same heap.</param>
 internal sealed class MemoryPlan(DEngineOptions options, bool ownsProcess)
 {
+    /// <summary>What an open call of HTTP/2 with short headers takes.</summary>
+    public const int CallBytes = 16 << 10;
+
+    /// <summary>Of the budget for each connection. One takes a quarter of that; with TLS three eighths, most of it in OpenSSL and so outside the heap.</summary>
+    private const int BudgetPerConnection = 128 << 10, BudgetPerTlsConnection = 256 << 10;
+
+    /// <summary>The share of the budget for calls beyond one on each connection.</summary>
+    private const int CallsShare = 4;
+
     /// <summary>The queues hold some 16 times <see cref="PendingWriteBytesOf"/>, and have a quarter of the budget.</summary>
     private const int PendingWritesShare = 64;
 
@@ -47,6 +56,14 @@ internal sealed class MemoryPlan(DEngineOptions options, bool ownsProcess)
 
     /// <summary>W, from which the limits of all queues follow.</summary>
     public static long PendingWriteBytesOf(DEngineOptions options) => Math.Min(options.Backpressure.MaxPendingWriteBytes, ServerBytesOf(options) / PendingWritesShare);
+
+    /// <summary>How many clients may be connected, if the limit on open files allows it. An operator's own value is kept.</summary>
+    public static int ConnectionsOf(DEngineOptions options) => options.Limits.HasMaxConnections ? options.Limits.MaxConnections
+        : (int)Math.Min(options.Limits.MaxConnections, ServerBytesOf(options) / (options.Tls.EnableTls ? BudgetPerTlsConnection : BudgetPerConnection));
+
+    /// <summary>How many calls of HTTP/2 may be open: one on each connection, and one for each watch as far as the budget goes. An operator's own values are kept.</summary>
+    public static long CallsOf(DEngineOptions options) => ConnectionsOf(options)
+        + (options.Watch.HasMaxWatcherCount ? options.Watch.MaxWatcherCount : Math.Min(options.Watch.MaxWatcherCount, ServerBytesOf(options) / CallsShare / CallBytes));
 
     /// <summary>The last quarter is for the runtime and for garbage.</summary>
     private static long ServerBytesOf(DEngineOptions options) => options.Memory.MaxBytes > 0 ? Math.Min(options.Memory.MaxBytes, HeapBytes) : HeapBytes / 4 * 3;

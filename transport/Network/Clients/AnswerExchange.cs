@@ -53,6 +53,9 @@ internal sealed class AnswerExchange<TRead, TThreads>(int answerBytesMax, int in
         }
     }
 
+    /// <summary>Requests whose answers have not been sent. The reading task.</summary>
+    public int InFlight => Volatile.Read(ref _inFlight);
+
     /// <summary>Whether a read waits to be served. The writing task.</summary>
     public bool HasReads
     {

@@ -24,6 +24,9 @@ internal sealed partial class ClientConnection
     /// </summary>
     private const ulong NoSession = ulong.MaxValue;
 
+    /// <summary>Unanswered requests of a connection without a login.</summary>
+    private const int StrangerRequestsMax = 16;
+
     /// <summary>One that is refused unread.</summary>
     private static readonly StoreRequest LongRequest = StoreRequest.OfUser("request");
 
@@ -35,6 +38,11 @@ internal sealed partial class ClientConnection
 
     /// <summary>The common name in the client's certificate, which the port has verified; null: it has shown none, or one without a common name.</summary>
     public string? CertificateName { get; init; }
+
+    /// <summary>Null: the connection has a user's limits from the start.</summary>
+    public ConnectionLogin? Login { get; init; }
+
+    private bool IsBusyStranger => _answers.InFlight >= StrangerRequestsMax && Login is { IsStranger: true };
 
     private Caller Caller
     {
@@ -59,6 +67,7 @@ internal sealed partial class ClientConnection
         {
             if (user.Length == 0) _ = await _service.Access.CatchUpAsync(CancellationToken.None).ConfigureAwait(false);
             else Caller = await _service.Access.LoginAsync(user, password, Origin, CancellationToken.None).ConfigureAwait(false);
+            if (user.Length > 0) Login?.Prove();
         }
         catch (NotReadyException)
         {

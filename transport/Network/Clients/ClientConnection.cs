@@ -81,7 +81,7 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
     private ClientSpans? Spans => EngineActivities.HasListeners ? _spans ??= new ClientSpans(Node) : null;
 
     /// <summary>The reading task. Where memory is short, a client has fewer reads under way.</summary>
-    private bool MustWait => (!_answers.HasRoom || !TryHoldReads(0)) && !_answers.IsClosed;
+    private bool MustWait => (!_answers.HasRoom || IsBusyStranger || !TryHoldReads(0)) && !_answers.IsClosed;
 
     /// <summary>Until the other side closes, or sends what is no request; then the result says what.</summary>
     public async Task<string?> RunAsync(ReadOnlyMemory<byte> received)

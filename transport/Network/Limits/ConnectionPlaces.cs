@@ -21,12 +21,18 @@ internal sealed class ConnectionPlaces(int clientsMax, int spare)
     private readonly Places _guests = new(spare);
     private readonly ConcurrentDictionary<NodeId, Places> _members = new();
 
+    /// <summary>Whether a connection lacks a login that is required. It keeps a client's place only until another connection needs that.</summary>
+    public Func<Socket, bool> IsStranger { get; init; } = static _ => false;
+
+    /// <summary>How long a connection is left alone to log in.</summary>
+    public TimeSpan LoginTime { get; init; } = TimeSpan.FromSeconds(3);
+
     public int Clients => _clients.Count;
 
     /// <summary>A connection has been accepted. False: it may not stay as a client.</summary>
     public bool Take(Socket socket)
     {
-        if (_clients.TryTake(socket)) return true;
+        if (_clients.TryTake(socket) || _clients.TryReplace(socket, LoginTime, IsStranger)) return true;
         _undecided.Take(socket);
         return false;
     }

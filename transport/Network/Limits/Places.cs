@@ -14,7 +14,7 @@ internal sealed class Places(int max)
 
     private readonly MonotonicClock _clock = new();
     private readonly Lock _gate = new();
-    private readonly Dictionary<Socket, long> _arrivals = [];
+    private readonly Dictionary<Socket, (long Number, TimeSpan At)> _arrivals = [];
     private long _arrived;
     private int _sweepAt;
     private TimeSpan _waitsFrom;
@@ -34,7 +34,7 @@ internal sealed class Places(int max)
         {
             if (_arrivals.ContainsKey(socket)) return true;
             if (_arrivals.Count >= _sweepAt && Sweep() >= max) return false;
-            _arrivals[socket] = ++_arrived;
+            _arrivals[socket] = (++_arrived, _clock.Now);
             return true;
         }
     }
@@ -46,12 +46,33 @@ internal sealed class Places(int max)
         lock (_gate)
         {
             if (TryTake(socket)) return;
-            oldest = _arrivals.MinBy(place => place.Value).Key;
+            oldest = _arrivals.MinBy(place => place.Value.Number).Key;
             _arrivals.Remove(oldest);
-            _arrivals[socket] = ++_arrived;
+            _arrivals[socket] = (++_arrived, _clock.Now);
         }
 
         PolledStream.Close(oldest);
+    }
+
+    /// <summary>Closes the oldest connection that may give way and has been here for so long, and takes its place. False: there is none.</summary>
+    public bool TryReplace(Socket socket, TimeSpan ageMin, Func<Socket, bool> mayGiveWay)
+    {
+        Socket? oldest = null;
+        lock (_gate)
+        {
+            (long numberMax, TimeSpan now) = (long.MaxValue, _clock.Now);
+            foreach ((Socket other, (long number, TimeSpan at)) in _arrivals)
+            {
+                if (number < numberMax && now - at >= ageMin && mayGiveWay(other)) (oldest, numberMax) = (other, number);
+            }
+
+            if (oldest is null) return false;
+            _arrivals.Remove(oldest);
+            _arrivals[socket] = (++_arrived, now);
+        }
+
+        PolledStream.Close(oldest);
+        return true;
     }
 
     /// <summary>Moves a connection here, after a moment's wait if that spares another one. False: it has lost its place meanwhile.</summary>

@@ -175,7 +175,7 @@ internal static class ConfigurationSchema
             o => o.Limits.MaxValueBytes, (o, v) => o.Limits.MaxValueBytes = v, "The longest value."),
         Integer("raft.limits.max_connections", 1, 1_000_000, "connections",
             o => o.Limits.MaxConnections, (o, v) => o.Limits.MaxConnections = v,
-            "Concurrent client connections, HTTP included. The open-file limit caps it: `ulimit -n 1024` allows 576."),
+            "Concurrent client connections, HTTP included. Unless it is set, the memory budget may lower it. The open-file limit caps it: `ulimit -n 1024` allows 576."),
     ];
 
     private static IEnumerable<ConfigurationField<DEngineOptions>> Store() =>

@@ -1,0 +1,149 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using DEngine.Etcd.Rpc;
+using DEngine.Server.Tests.Access;
+using DEngine.Server.Tests.Etcd.Services;
+using DEngine.Server.Tests.Faces;
+using DEngine.Server.Tests.Processes;
+using Grpc.Core;
+using Grpc.Net.Client;
+
+namespace DEngine.Server.Tests.Limits;
+
+/// <summary>Connections and calls count against the memory budget, and a connection without a login gets little of either.</summary>
+public sealed class ConnectionCostTests
+{
+    private const string Range = "/etcdserverpb.KV/Range", Unknown = "/no.Such/Method";
+
+    [Theory]
+    [InlineData(0, 384)]
+    [InlineData(12_000, 192)]
+    public Task A_small_budget_has_few_connections_and_calls_and_long_headers_count_double(int headerLength, int calls) =>
+        FaceCluster.RunAsync(1, options => options.Memory.MaxBytes = 16 << 20, async cluster =>
+        {
+            Assert.Equal(128, cluster.Leader.Metrics.ClientConnectionsMax);
+            using GrpcChannel channel = ChannelTo(cluster);
+            Metadata headers = new() { { "note", new string('x', headerLength) } };
+
+            for (int call = 0; call < calls; call++) await WatchAsync(new Watch.WatchClient(channel).Watch(headers));
+
+            await GrpcNode.RefusedAsync(StatusCode.ResourceExhausted, "etcdserver: too many requests", () => new KV.KVClient(channel).RangeAsync(GrpcNode.Prefix("k")).ResponseAsync);
+        });
+
+    [Theory]
+    [InlineData(true, Range, 600)]
+    [InlineData(true, Unknown, 600)]
+    [InlineData(false, Unknown, 20_000)]
+    public Task A_connection_with_too_many_calls_that_send_no_request_is_closed(bool requiresLogins, string path, int calls) => FaceCluster.RunAsync(1, null, async cluster =>
+    {
+        if (requiresLogins) await SecuredNode.SecureAsync(cluster.Trusted.Auth);
+        using Socket flooding = await ConnectAsync(cluster);
+
+        await SendUntilClosedAsync(flooding, Http2Calls(path, calls, endsHeaders: true));
+
+        await cluster.Connect(Face.Grpc, user: requiresLogins ? "root" : null).PutAsync("key", "served");
+    });
+
+    [Fact]
+    public Task Headers_without_a_login_have_to_fit_one_frame() => FaceCluster.RunAsync(1, null, async cluster =>
+    {
+        await SecuredNode.SecureAsync(cluster.Trusted.Auth);
+        using Socket stranger = await ConnectAsync(cluster);
+
+        await SendUntilClosedAsync(stranger, Http2Calls(Range, calls: 1, endsHeaders: false));
+    });
+
+    [Fact]
+    public Task Long_heads_without_a_login_share_a_megabyte() => FaceCluster.RunAsync(1, null, async cluster =>
+    {
+        await SecuredNode.SecureAsync(cluster.Trusted.Auth);
+        byte[] unendedHead = Encoding.ASCII.GetBytes($"GET /get?key={new string('k', 20_000)} HTTP/1.1\r\nNote: {new string('x', 15_000)}\r\n");
+        Socket[] strangers = await Task.WhenAll(Enumerable.Range(0, 40).Select(_ => ConnectAsync(cluster)));
+        try
+        {
+            await await Task.WhenAny(strangers.Select(stranger => SendUntilClosedAsync(stranger, unendedHead)));
+
+            await cluster.Connect(Face.Http, user: "root").PutAsync("key", "served");
+        }
+        finally
+        {
+            Array.ForEach(strangers, stranger => stranger.Dispose());
+        }
+    });
+
+    [Fact]
+    public Task A_new_connection_with_a_token_opens_many_streams_at_once() => FaceCluster.RunAsync(1, null, async cluster =>
+    {
+        await SecuredNode.SecureAsync(cluster.Trusted.Auth);
+        using GrpcChannel login = ChannelTo(cluster), channel = ChannelTo(cluster);
+        string token = (await new Auth.AuthClient(login).AuthenticateAsync(new() { Name = "root", Password = SecuredNode.PasswordOf("root") })).Token;
+
+        await Task.WhenAll(Enumerable.Range(0, 1000).Select(_ => WatchAsync(new Watch.WatchClient(channel).Watch(new Metadata { { "token", token } }))));
+    });
+
+    [Theory]
+    [Faces(Except = [Face.Embedded, Face.Gateway])]
+    public Task Connections_without_a_login_give_way_to_a_user_and_users_keep_their_places(Face face) =>
+        FaceCluster.RunAsync(1, options => options.Limits.MaxConnections = 4, async cluster =>
+        {
+            await SecuredNode.SecureAsync(cluster.Trusted.Auth);
+            IKeyValueClient first = cluster.Connect(face, user: "root");
+            await first.PutAsync("key", "first");
+            using Socket oldest = await ConnectAsync(cluster);
+            Task closed = SendUntilClosedAsync(oldest, Http2Calls(Range, calls: 0, endsHeaders: true), RealCluster.Patience);
+            await RealCluster.UntilAsync(() => Task.FromResult(cluster.Leader.Metrics.ClientConnections == 2));
+            using Socket second = await ConnectAsync(cluster), third = await ConnectAsync(cluster);
+            foreach (Socket stranger in (Socket[])[second, third]) await stranger.SendAsync(Http2Calls(Range, calls: 0, endsHeaders: true));
+            await RealCluster.UntilAsync(() => Task.FromResult(cluster.Leader.Metrics.ClientConnections == 4));
+
+            IKeyValueClient next = cluster.Connect(Face.Native, user: "root");
+            await RealCluster.UntilAsync(async () => await next.PutAsync("key", "next").OutcomeAsync() == Cases.Ok);
+
+            // The first user's connection is older still, and would have been closed in place of this one.
+            await closed;
+        });
+
+    private static GrpcChannel ChannelTo(FaceCluster cluster) =>
+        GrpcChannel.ForAddress($"http://{cluster.Nodes.Endpoints[0]}", new GrpcChannelOptions { HttpHandler = new SocketsHttpHandler { UseProxy = false }, DisposeHttpClient = true });
+
+    /// <summary>The stream stays open until its channel is disposed of.</summary>
+    private static async Task WatchAsync(AsyncDuplexStreamingCall<WatchRequest, WatchResponse> stream)
+    {
+        await stream.RequestStream.WriteAsync(new() { CreateRequest = new() { Key = GrpcNode.Utf8("key") } });
+        Assert.False((await GrpcNode.NextAsync(stream.ResponseStream).WaitAsync(RealCluster.Patience)).Canceled);
+    }
+
+    private static async Task<Socket> ConnectAsync(FaceCluster cluster)
+    {
+        Socket socket = new(SocketType.Stream, ProtocolType.Tcp);
+        await socket.ConnectAsync(IPEndPoint.Parse(cluster.Nodes.Endpoints[0]));
+        return socket;
+    }
+
+    /// <summary>By default it fails before Kestrel's own 30 s for headers are over.</summary>
+    private static async Task SendUntilClosedAsync(Socket socket, byte[] bytes, TimeSpan? patience = null)
+    {
+        using CancellationTokenSource deadline = new(patience ?? TimeSpan.FromSeconds(25));
+        await using NetworkStream stream = new(socket);
+        Task reading = stream.CopyToAsync(Stream.Null, deadline.Token);
+        Exception? end = await Record.ExceptionAsync(() => Task.WhenAll(reading, stream.WriteAsync(bytes, deadline.Token).AsTask()));
+        Assert.True(end is null or IOException, $"The node has not closed the connection: {end?.Message}");
+    }
+
+    /// <summary>The greeting of HTTP/2, and the headers of calls whose requests never come.</summary>
+    private static byte[] Http2Calls(string path, int calls, bool endsHeaders)
+    {
+        const byte Headers = 1, Settings = 4, EndHeaders = 4;
+        (string Name, string Value)[] fields = [(":method", "POST"), (":scheme", "http"), (":path", path), (":authority", "node"), ("content-type", "application/grpc")];
+        byte[] block = [.. fields.SelectMany(field => (byte[])[0, .. Text(field.Name), .. Text(field.Value)])];
+        return
+        [
+            .. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8, .. Frame(Settings, 0, 0, []),
+            .. Enumerable.Range(0, calls).SelectMany(call => Frame(Headers, endsHeaders ? EndHeaders : default, (2 * call) + 1, block)),
+        ];
+
+        static byte[] Text(string text) => [(byte)text.Length, .. Encoding.ASCII.GetBytes(text)];
+        static byte[] Frame(byte type, byte flags, int stream, byte[] payload) => [0, 0, (byte)payload.Length, type, flags, 0, 0, (byte)(stream >> 8), (byte)stream, .. payload];
+    }
+}

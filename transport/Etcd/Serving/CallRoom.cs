@@ -1,0 +1,106 @@
+using DEngine.Engine;
+using DEngine.Network.Access;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.Primitives;
+
+namespace DEngine.Etcd.Serving;
+
+/// <summary>
+/// Bounds the streams of HTTP/2 that a refusal does not free. Kestrel keeps a stream whose client has not ended its request for a while after the answer. So
+/// a connection that has too many of them, or too many calls without a login, is closed. Any thread.
+/// </summary>
+internal sealed class CallRoom
+{
+    /// <summary>A login, and the call before it whose end is still under way.</summary>
+    private const int StrangerFreeCalls = 2;
+
+    /// <summary>What all connections without a login share beyond that.</summary>
+    private const int StrangerCallsMax = 512;
+
+    /// <summary>The same two bounds for unended streams of other connections.</summary>
+    private const int UnendedFreeCalls = 16, UnendedCallsMax = 4096;
+
+    /// <summary>The objects of one header beside its text.</summary>
+    private const int HeaderOverheadBytes = 96;
+
+    /// <summary>Kestrel's, which has no setting.</summary>
+    private static readonly TimeSpan DrainTime = TimeSpan.FromSeconds(5);
+
+    private readonly Pool _strangers = new(StrangerFreeCalls, StrangerCallsMax);
+    private readonly Pool _unended = new(UnendedFreeCalls, UnendedCallsMax);
+
+    /// <summary>A call with long headers counts as several, for HTTP/2 can repeat a header of kilobytes with one byte.</summary>
+    public static int WeightOf(HttpContext context)
+    {
+        // The target is kept twice: whole, and as path and query.
+        long bytes = 2L * sizeof(char) * context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Length;
+        foreach ((string name, StringValues values) in context.Request.Headers)
+        {
+            foreach (string? value in values) bytes += HeaderOverheadBytes + (sizeof(char) * (name.Length + (value?.Length ?? 0)));
+        }
+
+        return 1 + (int)(bytes / MemoryPlan.CallBytes);
+    }
+
+    /// <summary>Gives each connection its <see cref="Share"/> as a feature.</summary>
+    public ConnectionDelegate Around(ConnectionDelegate http2) => connection =>
+    {
+        connection.Features.Set(new Share(this, connection));
+        return http2(connection);
+    };
+
+    /// <summary>What one connection holds.</summary>
+    internal sealed class Share(CallRoom room, ConnectionContext connection)
+    {
+        private readonly ConnectionLogin? _login = connection.Features.Get<ConnectionLogin>();
+        private int _strangerCalls;
+        private int _unendedCalls;
+
+        public bool IsStranger => _login?.IsStranger == true;
+
+        /// <summary>Counts a call without a login, whatever the result. False: there is no room, and the connection is closed.</summary>
+        public bool TryBeginAsStranger(int weight) => room._strangers.Add(ref _strangerCalls, weight) || Close();
+
+        /// <summary>A call has been answered.</summary>
+        /// <param name="context">The call.</param>
+        /// <param name="weight">See <see cref="WeightOf"/>.</param>
+        /// <param name="isStranger">It was counted by <see cref="TryBeginAsStranger"/>.</param>
+        public void End(HttpContext context, int weight, bool isStranger)
+        {
+            // Trailers, if only none, are there once the client has ended its request.
+            bool isKept = !context.Request.CheckTrailersAvailable() && !context.RequestAborted.IsCancellationRequested;
+            if (isKept && !isStranger && !room._unended.Add(ref _unendedCalls, weight)) _ = Close();
+            if (isKept) _ = ReleaseLaterAsync(weight, isStranger);
+            else if (isStranger) Release(weight, isStranger);
+        }
+
+        private async Task ReleaseLaterAsync(int weight, bool isStranger)
+        {
+            await Task.Delay(DrainTime).ConfigureAwait(false);
+            Release(weight, isStranger);
+        }
+
+        private void Release(int weight, bool isStranger) => _ = isStranger ? room._strangers.Add(ref _strangerCalls, -weight) : room._unended.Add(ref _unendedCalls, -weight);
+
+        private bool Close()
+        {
+            connection.Abort(new ConnectionAbortedException("The connection has too many calls without a login, or without an end."));
+            return false;
+        }
+    }
+
+    /// <summary>Each connection has a few calls free, so that others cannot shut it out. All share a bound for the rest.</summary>
+    private sealed class Pool(int freeCalls, int sharedCallsMax)
+    {
+        private int _sharedCalls;
+
+        /// <returns>False: the connection has more than its free calls, and the shared ones are used up.</returns>
+        public bool Add(ref int connectionCalls, int calls)
+        {
+            int after = Interlocked.Add(ref connectionCalls, calls);
+            int shared = Interlocked.Add(ref _sharedCalls, Math.Max(0, after - freeCalls) - Math.Max(0, after - calls - freeCalls));
+            return after <= freeCalls || shared <= sharedCallsMax;
+        }
+    }
+}

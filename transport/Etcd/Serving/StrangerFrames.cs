@@ -1,0 +1,92 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using DEngine.Network.Access;
+using DEngine.Server.Http;
+using Microsoft.AspNetCore.Connections;
+
+namespace DEngine.Etcd.Serving;
+
+/// <summary>
+/// The input of an HTTP/2 connection without a login. Kestrel builds a stream and its headers before any handler can refuse it, and a few bytes can name 80 KB
+/// of headers. So Kestrel gets these bytes in small pieces, from a few connections at a time, and the handlers run between two pieces.
+/// </summary>
+internal sealed class StrangerFrames(ConnectionContext connection, ConnectionLogin login, SemaphoreSlim turns) : PipeReader
+{
+    public const int TurnsMax = 4;
+
+    private const int PieceBytes = 256;
+
+    /// <summary>RFC 9113, sections 3.4, 4.1 and 6.2.</summary>
+    private const int PrefaceBytes = 24, FrameHeadBytes = 9, HeadersType = 1, EndHeadersFlag = 4;
+
+    private readonly PipeReader _input = connection.Transport.Input;
+    private readonly byte[] _head = new byte[FrameHeadBytes];
+    private ReadOnlySequence<byte> _piece;
+    private int _headBytes;
+    private long _bytesBeforeHead = PrefaceBytes;
+
+    /// <param name="http2">Serves the connection.</param>
+    /// <param name="turns">Shared by all connections, with <see cref="TurnsMax"/> places.</param>
+    public static ConnectionDelegate Around(ConnectionDelegate http2, SemaphoreSlim turns) => connection =>
+    {
+        if (connection.Features.Get<ConnectionLogin>() is { IsStranger: true } login)
+            connection.Transport = new DuplexPipe(new StrangerFrames(connection, login, turns), connection.Transport.Output);
+        return http2(connection);
+    };
+
+    public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default) =>
+        _bytesBeforeHead >= 0 && login.IsStranger ? ReadPieceAsync(cancellationToken) : ReadFreely(cancellationToken);
+
+    public override bool TryRead(out ReadResult result)
+    {
+        result = default;
+        return false;
+    }
+
+    public override void AdvanceTo(SequencePosition consumed) => AdvanceTo(consumed, consumed);
+
+    public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
+    {
+        if (!_piece.IsEmpty) Scan(_piece.Slice(0, consumed));
+        _piece = default;
+        _input.AdvanceTo(consumed, examined);
+    }
+
+    public override void CancelPendingRead() => _input.CancelPendingRead();
+
+    public override void Complete(Exception? exception = null) => _input.Complete(exception);
+
+    /// <summary>The bounds of frames are lost from here on, so the connection stays free even if logins are turned off and on again.</summary>
+    private ValueTask<ReadResult> ReadFreely(CancellationToken cancellationToken)
+    {
+        _bytesBeforeHead = -1;
+        return _input.ReadAsync(cancellationToken);
+    }
+
+    private async ValueTask<ReadResult> ReadPieceAsync(CancellationToken cancellationToken)
+    {
+        ReadResult read = await _input.ReadAsync(cancellationToken).ConfigureAwait(false);
+        await turns.WaitAsync(CancellationToken.None).ConfigureAwait(false);
+
+        // The pool's queue has the handlers of earlier pieces ahead of this.
+        await Task.Yield();
+        turns.Release();
+        _piece = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, PieceBytes));
+        return new ReadResult(_piece, read.IsCanceled, read.IsCompleted && _piece.Length == read.Buffer.Length);
+    }
+
+    /// <summary>Headers that go on in a further frame would be kept until it comes, and no handler would know of them. One frame holds 16 KiB.</summary>
+    private void Scan(ReadOnlySequence<byte> bytes)
+    {
+        for (SequenceReader<byte> reader = new(bytes); !reader.End;)
+        {
+            long skipped = Math.Min(_bytesBeforeHead, reader.Remaining);
+            reader.Advance(skipped);
+            _bytesBeforeHead -= skipped;
+            if (!reader.TryRead(out _head[_headBytes]) || ++_headBytes < FrameHeadBytes) continue;
+            (_headBytes, _bytesBeforeHead) = (0, (_head[0] << 16) | (_head[1] << 8) | _head[2]);
+            if (_head[3] == HeadersType && (_head[4] & EndHeadersFlag) == 0 && login.IsStranger)
+                connection.Abort(new ConnectionAbortedException("The headers of a call without a login exceed one frame."));
+        }
+    }
+}
