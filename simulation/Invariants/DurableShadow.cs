@@ -231,7 +231,8 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
         if (recovery.Storage.Recovery == RecoveryReason.None)
         {
             JudgeLog(node, recovery);
-            if (_hasStarted) JudgeOrder(node, recovery);
+            if (SaysRecovering && _log.Count == 0 && _underWay.All(static batch => batch.Entries.Length == 0 && !batch.EndsRecovery)) JudgeReturn(node, recovery);
+            else if (_hasStarted) JudgeOrder(node, recovery);
             IsIncomplete = false;
             SaysRecovering = false;
             _owed.Clear();
@@ -262,6 +263,12 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
         if (recovered.Term > HardState.Term || (recovered.Term == HardState.Term && recovered.VotedFor == HardState.VotedFor)) return;
         if (HardState.VotedFor.IsNone && recovered.Term == HardState.Term) return;
         throw new ViolationException($"DUR {node} forgot its hard state: was {HardState}, recovered {recovered}");
+    }
+
+    /// <summary>A start ends a recovery by itself when a lost file is back. The node must then have every entry that it had before.</summary>
+    private void JudgeReturn(NodeId node, NodeRecovery recovery)
+    {
+        if (FindMissing(recovery.Log) is { } missing) throw new ViolationException($"DUR {node} ends its recovery at a start, and lacks entry {missing}");
     }
 
     private void JudgeLog(NodeId node, NodeRecovery recovery)
