@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.IO.Hashing;
 using DEngine.Etcd.Rpc;
+using DEngine.Network.Access;
 using DEngine.Protocol.Members;
 using DEngine.Protocol.Primitives;
 using DEngine.Server.Http;
@@ -9,7 +10,7 @@ using Grpc.Core;
 namespace DEngine.Etcd.Services;
 
 /// <summary>etcd's service Maintenance.</summary>
-internal sealed class MaintenanceService(EtcdNode node) : Maintenance.MaintenanceBase
+internal sealed partial class MaintenanceService(EtcdNode node) : Maintenance.MaintenanceBase
 {
     /// <summary>The store has no file of its own, so its size is that of its keys, values and history.</summary>
     public override async Task<StatusResponse> Status(StatusRequest request, ServerCallContext context)
@@ -81,12 +82,23 @@ internal sealed class MaintenanceService(EtcdNode node) : Maintenance.Maintenanc
         };
     }
 
+    /// <summary>Has every acknowledged write. Only without a leader it is this node's own state, because etcd's procedure for a lost majority begins with this call.</summary>
     public override async Task Snapshot(SnapshotRequest request, IServerStreamWriter<SnapshotResponse> responseStream, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context);
         using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, node.Stopping);
         await using SnapshotBlobs blobs = new(responseStream, call);
-        _ = await call.Engine.WriteSnapshotAsync(Callers.AdministratorOf(context.GetHttpContext()), blobs, Consistency.Linearizable, ending.Token).ConfigureAwait(false);
+        Administrator? by = Callers.AdministratorOf(context.GetHttpContext());
+        try
+        {
+            _ = await call.Engine.WriteSnapshotAsync(by, blobs, Consistency.Linearizable, ending.Token).ConfigureAwait(false);
+        }
+        catch (DEngineException refusal) when (refusal is NoLeaderException or NotReadyException && call.Engine.Leader is null && blobs.Length == 0)
+        {
+            long index = await call.Engine.WriteSnapshotAsync(by, blobs, Consistency.Eventual, ending.Token).ConfigureAwait(false);
+            LogSnapshotWithoutLeader(node.Log, call.Engine.NodeId, index);
+        }
+
         await blobs.WriteTrailerAsync(ending.Token).ConfigureAwait(false);
     }
 
@@ -110,6 +122,10 @@ internal sealed class MaintenanceService(EtcdNode node) : Maintenance.Maintenanc
         if (engine.Metrics.IsStorageFull || engine.Metrics.IsMemoryFull) yield return new AlarmMember { MemberID = engine.NodeId, Alarm = AlarmType.Nospace };
         if (engine.Metrics.DoubtIndex > 0) yield return new AlarmMember { MemberID = engine.NodeId, Alarm = AlarmType.Corrupt };
     }
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "node {Node} has no leader, so etcd's snapshot call got its own state, up to entry {Index}. "
+        + "Later writes may have been acknowledged: 'dengine snapshot save --data-dir' on the stopped node with the longest log saves those too")]
+    private static partial void LogSnapshotWithoutLeader(ILogger logger, uint node, long index);
 
     private static void Add(Crc32 hash, in KeyValueEntry entry)
     {
