@@ -51,18 +51,17 @@ internal sealed class BackupFile : IDisposable
         DurableFile.Sync(Open().SafeFileHandle, PartialPath);
         Open().Dispose();
         check?.Invoke(PartialPath);
-        _file = null;
         try
         {
             File.Move(PartialPath, _path, _replaces == true);
         }
         catch (IOException)
         {
-            File.Delete(PartialPath);
             ThrowIfTaken();
             throw;
         }
 
+        _file = null;
         RealDisk.SyncNames(Path.GetDirectoryName(_path)!);
     }
 
@@ -70,9 +69,11 @@ internal sealed class BackupFile : IDisposable
     public void Dispose()
     {
         if (_file is null) return;
-        _file.Dispose();
+
+        // Closing writes what is buffered, and fails again on the full volume that has ended the backup.
+        Cleanup.Try(_file.Dispose);
         _file = null;
-        File.Delete(PartialPath);
+        Cleanup.Try(() => File.Delete(PartialPath));
     }
 
     private FileStream Open()
