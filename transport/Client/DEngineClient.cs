@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Security.Cryptography;
 using DEngine.Connection;
+using DEngine.Platform;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -62,7 +62,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
             ReadsMax = options.RequestsMax,
             SilenceTimeout = Timeouts.Finite(options.SilenceTimeout),
         };
-        var random = new DeterministicRandom(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))));
+        var random = new DeterministicRandom(SystemRandom.Next());
         _router = new ClientRouter(_endpoints.Count, router, new RouterPort(this), random);
         _metrics = new ClientMetrics(options.ClusterId ?? _endpoints[0].Address, () => ConnectedNode is not null, CountWaiting);
         _changes = options.OnConnectionChange is { } handler ? new ConnectionChanges(handler) : null;

@@ -1,6 +1,4 @@
-using System.Buffers.Binary;
 using System.Collections;
-using System.Security.Cryptography;
 using DEngine.Configuration;
 using DEngine.Configuration.Loading;
 using DEngine.Core.Members;
@@ -17,6 +15,7 @@ using DEngine.Network.Clients;
 using DEngine.Network.Limits;
 using DEngine.Network.Peers;
 using DEngine.Network.Service;
+using DEngine.Platform;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire.Greeting;
@@ -63,7 +62,7 @@ public sealed partial class EmbeddedEngine
         _slowDisk = new SlowDiskLog(_log, NodeId);
         var ports = new NodeLoopPorts(_network, storage.Log, storage.Snapshots, observer, _clock, OnFatal, OnSyncTimed, OnScrubbed, SetDirectory);
         NodeLoopOptions loop = EngineSettings.ToLoop(options) with { HandOverTimeout = services.HandOverTimeout, SharesHeap = memory.SharesHeap };
-        _loop = new NodeLoop(start, ports, loop, RandomSeed());
+        _loop = new NodeLoop(start, ports, loop, SystemRandom.Next());
         _loop.OnStall = new StallLog(_log, NodeId, services.StateMachines.Keys).OnStall;
         _loop.OnSynced += Metrics.CountSync;
 
@@ -206,6 +205,8 @@ public sealed partial class EmbeddedEngine
 
             // Recovery reads the whole log: not on the caller's thread, which may be one that draws windows.
             storage = await Task.Run(() => EngineStorage.Open(options, services), cancellationToken).ConfigureAwait(false);
+            if (storage.Life.Logins.IsRequired && OpenSsl.IsMissing)
+                throw new ConfigurationException([new ConfigurationMistake("start", null, "logins", $"that {OpenSsl.Needed("checking a login")}", "logins only with OpenSSL")]);
             storage.BeginPromises(EngineSettings.ToNode(options).Raft.ElectionTimeoutMin);
             return new EmbeddedEngine(options, services, storage, listener, http);
         }
@@ -224,13 +225,6 @@ public sealed partial class EmbeddedEngine
         var variables = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (DictionaryEntry entry in Environment.GetEnvironmentVariables()) variables[(string)entry.Key] = (string?)entry.Value ?? "";
         return variables;
-    }
-
-    private static ulong RandomSeed()
-    {
-        Span<byte> bytes = stackalloc byte[sizeof(ulong)];
-        RandomNumberGenerator.Fill(bytes);
-        return BinaryPrimitives.ReadUInt64LittleEndian(bytes);
     }
 
     private void Start(IReadOnlyList<string> notices)

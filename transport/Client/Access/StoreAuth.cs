@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using DEngine.Platform;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Primitives;
 using DEngine.Store;
@@ -110,6 +111,7 @@ public sealed class StoreAuth
     /// <exception cref="InvalidRequestException">The password is empty, too long, or has been misread.</exception>
     internal static PasswordHash Hash(string password, int iterations)
     {
+        if (OpenSsl.IsMissing) throw new InvalidRequestException($"Nothing was done: {OpenSsl.Needed("hashing a password")}.");
         if (PasswordText.IsMisread(password)) throw new InvalidRequestException($"The password {PasswordText.Misread}. Save the file or variable that it comes from as UTF-8.");
         return Encoding.UTF8.GetBytes(password) is { Length: > 0 and <= PasswordHash.PasswordBytesMax } bytes
             ? PasswordHash.Of(bytes, RandomNumberGenerator.GetBytes(PasswordHash.SaltBytes), iterations)

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
+using DEngine.Platform;
 
 namespace DEngine.Tls;
 
@@ -26,6 +27,7 @@ internal sealed class CertificateFiles(string? authorityPath, string? certificat
     /// <exception cref="IOException">The message names the file and what is wrong with it.</exception>
     public CertificateSet Load()
     {
+        if (OpenSsl.IsMissing) throw new IOException(OpenSsl.Needed("TLS"));
         PemFile?[] files = [.. _paths.Select(path => path is null ? null : PemFile.Read(path))];
         string content = string.Concat(files.Select(file => Convert.ToHexString(SHA256.HashData(file?.Bytes ?? []))));
         if (_loaded is { } loaded && loaded.Content == content) return loaded.Set;

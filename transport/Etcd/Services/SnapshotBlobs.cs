@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using DEngine.Etcd.Rpc;
+using DEngine.Platform;
 using DEngine.Storage.Snapshots;
 using Google.Protobuf;
 using Grpc.Core;
@@ -14,7 +15,8 @@ internal sealed class SnapshotBlobs(IServerStreamWriter<SnapshotResponse> respon
     /// <summary>A node writes only two backups at a time, and HTTP/2 does not cut off a client that has stopped reading.</summary>
     private static readonly TimeSpan BlobPatience = TimeSpan.FromMinutes(1);
 
-    private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+    private readonly IncrementalHash? _systemHash = OpenSsl.IsMissing ? null : IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+    private readonly PortableSha256 _portableHash = new();
     private long _length;
 
     public override bool CanRead => false;
@@ -34,7 +36,8 @@ internal sealed class SnapshotBlobs(IServerStreamWriter<SnapshotResponse> respon
     /// <summary>The length is not known before the end, so each blob says only that the hash remains.</summary>
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        _hash.AppendData(buffer.Span);
+        if (_systemHash is null) _portableHash.Append(buffer.Span);
+        else _systemHash.AppendData(buffer.Span);
         _length += buffer.Length;
         for (int at = 0; at < buffer.Length; at += BlobBytesMax)
             await SendAsync(buffer.Slice(at, Math.Min(BlobBytesMax, buffer.Length - at)), EtcdTrailer.HashBytes, cancellationToken).ConfigureAwait(false);
@@ -43,7 +46,7 @@ internal sealed class SnapshotBlobs(IServerStreamWriter<SnapshotResponse> respon
     public async Task WriteTrailerAsync(CancellationToken cancellationToken)
     {
         await WriteAsync(EtcdTrailer.PaddingAfter(_length), cancellationToken).ConfigureAwait(false);
-        await SendAsync(_hash.GetCurrentHash(), remainingBytes: 0, cancellationToken).ConfigureAwait(false);
+        await SendAsync(_systemHash?.GetCurrentHash() ?? _portableHash.Finish(), remainingBytes: 0, cancellationToken).ConfigureAwait(false);
     }
 
     public override void Flush()
@@ -60,7 +63,7 @@ internal sealed class SnapshotBlobs(IServerStreamWriter<SnapshotResponse> respon
 
     protected override void Dispose(bool disposing)
     {
-        if (disposing) _hash.Dispose();
+        if (disposing) _systemHash?.Dispose();
         base.Dispose(disposing);
     }
 

@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using System.Security.Cryptography;
+using DEngine.Platform;
 
 namespace DEngine.Engine;
 
@@ -18,7 +18,7 @@ internal static class MachineRun
     {
         Span<byte> bytes = stackalloc byte[16];
         if (!File.Exists(LinuxBootIdPath) || !Guid.TryParse(File.ReadAllText(LinuxBootIdPath), out Guid boot) || !boot.TryWriteBytes(bytes))
-            RandomNumberGenerator.Fill(bytes);
+            BinaryPrimitives.WriteUInt64LittleEndian(bytes, SystemRandom.Next());
 
         // 0 is taken: it stands for no run at all.
         return Math.Max(1, BinaryPrimitives.ReadInt64LittleEndian(bytes) & long.MaxValue);

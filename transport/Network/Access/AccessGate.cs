@@ -2,6 +2,7 @@ using DEngine.Core.Nodes;
 using DEngine.Core.Service;
 using DEngine.Core.StateMachine.Access;
 using DEngine.Network.Service;
+using DEngine.Platform;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Identity;
 using DEngine.Runtime.EventLoop;
@@ -180,6 +181,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
         bool hasCaughtUp = await CatchUpAsync(cancellationToken).ConfigureAwait(false);
         AccessState state = await DecidingAsync(hasCaughtUp, isJudgedAgain, cancellationToken).ConfigureAwait(false) ?? throw Lags();
         if (!state.IsEnabled) throw NotEnabled();
+        if (OpenSsl.IsMissing) throw new NotReadyException($"Ask another node: on this one, {OpenSsl.Needed("checking a login")}.");
         Account? user = state.FindUser(name);
         if (user?.Password is null && RootAccount.IsPresumed(state))
             throw new NotReadyException("This node lacks the entries about users, so it cannot check that login. Ask another node. If none has them, see docs/recovery.md.");

@@ -1,5 +1,6 @@
 using DEngine.Core.Service;
 using DEngine.Core.StateMachine.Access;
+using DEngine.Platform;
 using DEngine.Protocol.Access;
 
 namespace DEngine.Network.Access;
@@ -50,7 +51,9 @@ internal sealed class Caller : ICaller
     {
         if (string.IsNullOrEmpty(token)) return new(origin) { _name = certificateName };
         long nowMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
-        return LoginToken.TryRead(token) is { } read && (uses is not null || read.EndMs > nowMs)
+
+        // A token that cannot be verified is invalid. The login that follows is told why.
+        return !OpenSsl.IsMissing && LoginToken.TryRead(token) is { } read && (uses is not null || read.EndMs > nowMs)
             ? new(origin) { HasToken = true, _token = read, _name = read.User, _uses = uses, _arrivedAtMs = nowMs }
             : new(origin) { HasToken = true };
     }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.CompilerServices;
+using DEngine.Platform;
 using DEngine.Tracing;
 using OpenTelemetry;
 using OpenTelemetry.Exporter;
@@ -26,6 +27,8 @@ internal static partial class TraceExport
         // The library would take its defaults for these, without a word.
         if (!Uri.TryCreate(Variable(Endpoint), UriKind.Absolute, out Uri? collector) || collector.Scheme is not ("http" or "https"))
             LogMistake(log, $"{Endpoint} must be a URL such as http://collector:4317");
+        else if (collector.Scheme == "https" && OpenSsl.IsMissing)
+            LogMistake(log, OpenSsl.Needed("https"));
         else if (Variable(Protocol) is not ("" or "grpc" or "http/protobuf"))
             LogMistake(log, $"{Protocol} must be grpc or http/protobuf");
         else

@@ -1,4 +1,4 @@
-using System.Security.Cryptography;
+using DEngine.Platform;
 
 namespace DEngine.Store;
 
@@ -71,7 +71,7 @@ internal sealed class IntervalTree
 
         public KeyRange Keys { get; } = group.Keys;
 
-        public int Priority { get; } = RandomNumberGenerator.GetInt32(int.MaxValue);
+        public int Priority { get; } = (int)(SystemRandom.Next() >> 33);
 
         public Node? Left { get; private set; }
 

@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Text;
+using DEngine.Platform;
 using DEngine.Server.CommandLine.Shared;
+using DEngine.Storage.Disk;
 using DEngine.Tls;
 
 namespace DEngine.Server.CommandLine.Certificates;
@@ -56,6 +58,8 @@ internal sealed class CertsCommand(Terminal terminal)
             return terminal.Fail(ExitCode.WrongUse, $"--days: found {days}, allowed: 1 to {DaysMax}");
         if (client.Length is 0 or > NameCharactersMax)
             return terminal.Fail(ExitCode.WrongUse, $"--client-name: found {client.Length} characters, allowed: 1 to {NameCharactersMax}");
+        if (OpenSsl.IsMissing)
+            return terminal.Fail(ExitCode.WrongUse, OpenSsl.Needed("making certificates"));
 
         string[] hosts = given.Length == 0 ? Loopback : [.. given.Select(host => ToHost(host)!).Distinct()];
         (DateTimeOffset from, DateTimeOffset until) = (DateTimeOffset.UtcNow - Backdating, DateTimeOffset.UtcNow.AddDays(days));
@@ -121,7 +125,7 @@ internal sealed class CertsCommand(Terminal terminal)
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            written.ForEach(File.Delete);
+            written.ForEach(path => Cleanup.Try(() => File.Delete(path)));
             return error.Message;
         }
     }

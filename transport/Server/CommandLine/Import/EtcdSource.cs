@@ -24,25 +24,14 @@ internal sealed class EtcdSource : IDisposable
     private readonly Metadata _login = [];
 
     /// <param name="endpoint">With the scheme http or https.</param>
-    /// <param name="certificates">For https.</param>
+    /// <param name="certificates">For https; null: there is no TLS.</param>
     /// <param name="timeout">Of each call.</param>
-    public EtcdSource(Uri endpoint, TlsCertificates certificates, TimeSpan timeout)
+    public EtcdSource(Uri endpoint, TlsCertificates? certificates, TimeSpan timeout)
     {
-        CertificateSet set = certificates.Current;
-        SslClientAuthenticationOptions tls = new()
-        {
-            CertificateChainPolicy = set.CreatePolicy(),
-            ClientCertificateContext = set.Own,
-
-            // Only an exception carries the reason out of the handshake.
-            RemoteCertificateValidationCallback = (_, shown, chain, errors) => set.CheckShown(shown, chain, errors, CertificateChecks.ServerUsage) is { } problem
-                ? throw new AuthenticationException($"its certificate {problem}")
-                : errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch) ? throw new AuthenticationException($"its certificate is not for {endpoint.Host}") : true,
-        };
         _timeout = timeout;
         _channel = GrpcChannel.ForAddress(endpoint, new GrpcChannelOptions
         {
-            HttpHandler = new SocketsHttpHandler { UseProxy = false, SslOptions = tls },
+            HttpHandler = new SocketsHttpHandler { UseProxy = false, SslOptions = certificates is null ? new() : TlsOf(endpoint, certificates) },
             DisposeHttpClient = true,
             MaxReceiveMessageSize = 8 * PageBytes,
         });
@@ -105,4 +94,19 @@ internal sealed class EtcdSource : IDisposable
         await new KV.KVClient(_channel).RangeAsync(request, Options(cancellationToken)).ConfigureAwait(false);
 
     private CallOptions Options(CancellationToken cancellationToken) => new(_login, DateTime.UtcNow + _timeout, cancellationToken);
+
+    private static SslClientAuthenticationOptions TlsOf(Uri endpoint, TlsCertificates certificates)
+    {
+        CertificateSet set = certificates.Current;
+        return new()
+        {
+            CertificateChainPolicy = set.CreatePolicy(),
+            ClientCertificateContext = set.Own,
+
+            // Only an exception carries the reason out of the handshake.
+            RemoteCertificateValidationCallback = (_, shown, chain, errors) => set.CheckShown(shown, chain, errors, CertificateChecks.ServerUsage) is { } problem
+                ? throw new AuthenticationException($"its certificate {problem}")
+                : errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch) ? throw new AuthenticationException($"its certificate is not for {endpoint.Host}") : true,
+        };
+    }
 }

@@ -59,7 +59,7 @@ internal sealed class ImportCommand(Terminal terminal)
         try
         {
             Login? login = _login.Read(parsed);
-            TlsCertificates certificates = TlsCertificates.FromFiles(
+            TlsCertificates? certificates = endpoint.Scheme == "http" && !hasCertificates ? null : TlsCertificates.FromFiles(
                 parsed.GetValue(_authority), parsed.GetValue(_certificate), parsed.GetValue(_key), parsed.GetValue(_keyPassword), terminal.Variable);
             using BackupFile file = new(path, parsed.GetValue(_force));
             using EtcdSource source = new(endpoint, certificates, TimeSpan.FromSeconds(parsed.GetValue(_timeout)));
