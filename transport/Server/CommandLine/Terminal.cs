@@ -40,7 +40,7 @@ internal sealed record Terminal(TextWriter Out, TextWriter Error)
     /// <summary>For a command that prints without end. The console's stream hides that a pipe's reader has gone, so <c>watch | head</c> would never end.</summary>
     public Terminal NoticingClosedPipe()
     {
-        if (!ReferenceEquals(this, Standard) || IsOutScreen || OperatingSystem.IsWindows())
+        if (!ReferenceEquals(this, Standard) || IsOutScreen || OperatingSystem.IsWindows() || RawOut == Stream.Null)
             return this;
         FileStream pipe = new(new SafeFileHandle(1, ownsHandle: false), FileAccess.Write, bufferSize: 0);
         return pipe.CanSeek ? this : this with { Out = new StreamWriter(pipe) { AutoFlush = true }, RawOut = pipe };
@@ -74,14 +74,14 @@ internal sealed record Terminal(TextWriter Out, TextWriter Error)
     {
         UTF8Encoding utf8 = new(encoderShouldEmitUTF8Identifier: false);
         Terminal terminal = Of(
-            new StreamWriter(Console.OpenStandardOutput(), utf8) { AutoFlush = true }, !Console.IsOutputRedirected,
-            new StreamWriter(Console.OpenStandardError(), utf8) { AutoFlush = true }, !Console.IsErrorRedirected);
+            new StreamWriter(StandardStreams.Open(1), utf8) { AutoFlush = true }, !Console.IsOutputRedirected,
+            new StreamWriter(StandardStreams.Open(2), utf8) { AutoFlush = true }, !Console.IsErrorRedirected);
         return terminal with
         {
             Variable = Environment.GetEnvironmentVariable,
             AskSecret = Console.IsInputRedirected ? null : question => SecretPrompt.Ask(terminal.Error, question),
-            In = Console.OpenStandardInput(),
-            RawOut = Console.OpenStandardOutput(),
+            In = StandardStreams.Open(0),
+            RawOut = StandardStreams.Open(1),
         };
     }
 }

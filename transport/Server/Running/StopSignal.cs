@@ -1,10 +1,12 @@
 using System.Runtime.InteropServices;
+using DEngine.Storage.Disk;
+using Microsoft.Win32.SafeHandles;
 
 namespace DEngine.Server.Running;
 
 /// <summary>
-/// Becomes set by SIGINT, SIGTERM or SIGHUP. Further signals change nothing: Ctrl+C reaches a node both from the terminal and from the script that
-/// started it, and stopping is bounded in time anyway.
+/// Becomes set by SIGINT or SIGTERM, and by SIGHUP in a terminal. Further signals change nothing: Ctrl+C reaches a node both from the terminal and from the
+/// script that started it, and stopping is bounded in time anyway.
 /// </summary>
 internal sealed class StopSignal : IDisposable
 {
@@ -13,6 +15,9 @@ internal sealed class StopSignal : IDisposable
 
     private readonly TaskCompletionSource _arrived = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly PosixSignalRegistration[] _registrations;
+
+    /// <summary>In a terminal SIGHUP says that the window has closed. A service gets it from a rotation of logs, which needs nothing: each write opens the log anew.</summary>
+    private readonly bool _stopsOnHangUp = OperatingSystem.IsWindows() || HasTerminal();
 
     public StopSignal() => _registrations =
     [
@@ -31,6 +36,12 @@ internal sealed class StopSignal : IDisposable
     private void OnSignal(PosixSignalContext context)
     {
         context.Cancel = true;
-        _ = _arrived.TrySetResult();
+        if (context.Signal != PosixSignal.SIGHUP || _stopsOnHangUp) _ = _arrived.TrySetResult();
+    }
+
+    private static bool HasTerminal()
+    {
+        using SafeFileHandle terminal = UnixLock.OpenToRead("/dev/tty", out _);
+        return !terminal.IsInvalid;
     }
 }
