@@ -2,6 +2,7 @@ using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Sessions;
 using DEngine.Protocol.Log;
+using DEngine.Storage.Directories;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Migration;
 using DEngine.Storage.Snapshots;
@@ -22,23 +23,21 @@ internal static class BackupRestore
     /// <summary>As a node takes a leader's snapshot in: every byte is checked on its way, and the name comes when all of it is durable. Blocks.</summary>
     /// <param name="source">The backup, at its beginning; seekable. One of release 0.1.0-preview is translated.</param>
     /// <param name="snapshot">What a first reading has found it to be.</param>
-    /// <param name="disk">Empty; empty again after a failure.</param>
+    /// <param name="disk">Has no files of a node; it has none after a failure either.</param>
     /// <param name="directory">What people call the disk.</param>
     /// <param name="machine">Empty; judges the content.</param>
     /// <param name="bump">Added to the backup's index: see <see cref="RevisionBump"/>.</param>
     public static void Restore(Stream source, SnapshotId snapshot, IDisk disk, string directory, IStateMachine machine, long bump = 0)
     {
-        if (disk.List().Count > 0)
-            throw new IOException($"{directory} is not empty, and nothing was restored: a backup begins a new cluster, in new data directories.");
-        try
-        {
-            if (Receive(source, snapshot, disk, machine, bump) is { } problem) throw new InvalidDataException($"Nothing was restored. {problem}");
-        }
-        catch
-        {
-            foreach (string name in disk.List()) disk.Delete(name);
-            throw;
-        }
+        using DirectoryChange change = DirectoryChange.BeginRestore(disk, directory);
+        Write(source, snapshot, disk, machine, bump);
+        change.Commit();
+    }
+
+    /// <summary>The same within a <see cref="DirectoryChange"/> of the caller, which cleans up after a failure.</summary>
+    public static void Write(Stream source, SnapshotId snapshot, IDisk disk, IStateMachine machine, long bump = 0)
+    {
+        if (Receive(source, snapshot, disk, machine, bump) is { } problem) throw new InvalidDataException($"Nothing was restored. {problem}");
     }
 
     /// <returns>Why the backup is of no use; null: it is in place.</returns>

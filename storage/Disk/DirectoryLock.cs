@@ -41,6 +41,24 @@ internal sealed class DirectoryLock : IDisposable
         }
     }
 
+    /// <summary>Keeps nodes off a directory that is only read. It writes nothing, so the volume may be read-only or full.</summary>
+    /// <exception cref="IOException">Another process has the directory.</exception>
+    public static IDisposable TakeToRead(string directory)
+    {
+        string path = Path.Combine(directory, RealDisk.LockName);
+        SafeFileHandle? folder = OperatingSystem.IsWindows() ? null : TakeDirectory(directory);
+        try
+        {
+            return new ReadLock(folder, File.Exists(path) ? File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.Read) : null);
+        }
+        catch (Exception error)
+        {
+            UnixLock.Close(folder);
+            if (error is IOException taken && DiskErrors.IsTaken(taken)) throw InUse(directory, path, error);
+            throw;
+        }
+    }
+
     /// <summary>
     /// What has become of the locked directory; null: it is where it was. Any thread. Opens a file; asks nothing on Windows, which keeps directories in use.
     /// </summary>
@@ -135,4 +153,13 @@ internal sealed class DirectoryLock : IDisposable
 
     private static IOException InUse(string directory, string path, Exception? cause) =>
         new($"The data directory {directory} is in use: another process holds {path}. One directory serves one node.", cause);
+
+    private sealed class ReadLock(SafeFileHandle? directory, SafeFileHandle? file) : IDisposable
+    {
+        public void Dispose()
+        {
+            UnixLock.Close(file);
+            UnixLock.Close(directory);
+        }
+    }
 }

@@ -23,7 +23,9 @@ public sealed class RealDisk : IDisk
     {
         _directory = Path.GetFullPath(directory);
         PrivateFiles.MakeDirectory(_directory);
+        Owner = FileOwner.ToKeep(PathOf(Identity.DirectoryIdentity.FileName), PathOf(LockName), _directory);
         _lock = new DirectoryLock(_directory);
+        Owner?.Take(PathOf(LockName));
     }
 
     /// <summary>Makes a directory and its parents as a disk does, and takes no lock.</summary>
@@ -32,6 +34,9 @@ public sealed class RealDisk : IDisk
 
     /// <summary>Full path of the directory.</summary>
     public string DirectoryPath => _directory;
+
+    /// <summary>Gets the files that root makes here; null: they stay with the user of the process.</summary>
+    internal FileOwner? Owner { get; }
 
     /// <summary>From now on a call that gets no descriptor (EMFILE, ENFILE) does not fail, but takes longer.</summary>
     /// <param name="wait">Gets the error and another attempt, on the thread of the call. Returns when an attempt has succeeded.</param>
@@ -110,7 +115,12 @@ public sealed class RealDisk : IDisk
             const FileShare share = FileShare.ReadWrite | FileShare.Delete;
             SafeFileHandle handle = null!;
             WithDescriptor(() => handle = File.OpenHandle(path, mode, FileAccess.ReadWrite, share, FileOptions.None));
-            if (mode == FileMode.CreateNew) PrivateFiles.Restrict(handle);
+            if (mode == FileMode.CreateNew)
+            {
+                PrivateFiles.Restrict(handle);
+                Owner?.Take(handle);
+            }
+
             _open.Add(handle, name);
             return new RealDiskFile(handle, path, _open);
         }

@@ -11,7 +11,9 @@ namespace DEngine.Storage.Migration;
 /// list of them in the place of the file <c>identity</c>, by one rename. Before that the old release works on the directory; after it, every release but this
 /// one refuses it, and <see cref="Install"/> can be repeated until it is complete.
 /// </summary>
-internal sealed class StagedFiles(IDisk disk) : IDisk
+/// <param name="disk">Stays the caller's.</param>
+/// <param name="prefix">Another one gives only the disk, for a caller that commits in its own way.</param>
+internal sealed class StagedFiles(IDisk disk, string prefix = StagedFiles.Prefix) : IDisk
 {
     public const string Prefix = "migrated-";
 
@@ -68,17 +70,17 @@ internal sealed class StagedFiles(IDisk disk) : IDisk
         foreach (string name in List()) Delete(name);
     }
 
-    public IDiskFile Create(string name) => disk.Create(Prefix + name);
+    public IDiskFile Create(string name) => disk.Create(prefix + name);
 
-    public IDiskFile Open(string name) => disk.Open(Prefix + name);
+    public IDiskFile Open(string name) => disk.Open(prefix + name);
 
-    public bool Exists(string name) => disk.Exists(Prefix + name);
+    public bool Exists(string name) => disk.Exists(prefix + name);
 
-    public void Rename(string oldName, string newName) => disk.Rename(Prefix + oldName, Prefix + newName);
+    public void Rename(string oldName, string newName) => disk.Rename(prefix + oldName, prefix + newName);
 
-    public void Delete(string name) => disk.Delete(Prefix + name);
+    public void Delete(string name) => disk.Delete(prefix + name);
 
-    public IReadOnlyList<string> List() => [.. disk.List().Where(name => name.StartsWith(Prefix, StringComparison.Ordinal)).Select(name => name[Prefix.Length..])];
+    public IReadOnlyList<string> List() => [.. disk.List().Where(name => name.StartsWith(prefix, StringComparison.Ordinal)).Select(name => name[prefix.Length..])];
 
     public void SyncDirectory() => disk.SyncDirectory();
 

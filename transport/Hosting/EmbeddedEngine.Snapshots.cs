@@ -2,12 +2,14 @@ using DEngine.Core.Persistence;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Named;
+using DEngine.Directories;
 using DEngine.Engine;
 using DEngine.Network.Access;
 using DEngine.Protocol.Messages;
 using DEngine.Runtime.EventLoop;
 using DEngine.StateMachines;
 using DEngine.Storage.Backups;
+using DEngine.Storage.Directories;
 using DEngine.Storage.Pages;
 using DEngine.Storage.Snapshots;
 
@@ -106,9 +108,9 @@ public sealed partial class EmbeddedEngine
     }
 
     /// <summary>Makes the data directory of one node of a new cluster from a backup. Do it for each node but witnesses, before they start.</summary>
-    /// <param name="backup">Read to its end; stays the caller's. A copy is kept beside the directory meanwhile.</param>
+    /// <param name="backup">Read to its end; stays the caller's. A copy is kept in the directory meanwhile.</param>
     /// <param name="dbRootDir">As in the node's configuration.</param>
-    /// <param name="nodeId">The node; its directory in there is empty or absent.</param>
+    /// <param name="nodeId">The node; its directory in there is absent, or has no data. No node starts on it until a restore has finished.</param>
     /// <param name="services">With the state machines that the backup holds.</param>
     /// <param name="cancellationToken">Gives up while the stream is read.</param>
     /// <returns>Index of the last entry whose effect is in it.</returns>
@@ -122,9 +124,9 @@ public sealed partial class EmbeddedEngine
     /// Restores a backup so that the new cluster's revisions go on above those that the old one has given out since. Fencing numbers then never fall, and
     /// watchers of the old cluster are told that their revision is compacted.
     /// </summary>
-    /// <param name="backup">Read to its end; stays the caller's. A copy is kept beside the directory meanwhile.</param>
+    /// <param name="backup">Read to its end; stays the caller's. A copy is kept in the directory meanwhile.</param>
     /// <param name="dbRootDir">As in the node's configuration.</param>
-    /// <param name="nodeId">The node; its directory in there is empty or absent.</param>
+    /// <param name="nodeId">The node; its directory in there is absent, or has no data. No node starts on it until a restore has finished.</param>
     /// <param name="services">With the state machines that the backup holds.</param>
     /// <param name="bumpRevision">
     /// Added to the backup's index; the same for every node, and more than the entries written since the backup. Unless it is 0, the backup's history is dropped.
@@ -138,10 +140,9 @@ public sealed partial class EmbeddedEngine
         Stream backup, string dbRootDir, uint nodeId, EngineServices? services, long bumpRevision, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(backup);
-        string directory = Path.Combine(Directory.CreateDirectory(dbRootDir).FullName, $"{nodeId}");
-        var temporary = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.ReadWrite, Options = FileOptions.DeleteOnClose };
-        if (!OperatingSystem.IsWindows()) temporary.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        using var copy = new FileStream($"{directory}.restore-{Path.GetRandomFileName()}", temporary);
+        using var directory = new OfflineDirectory(Path.Combine(dbRootDir, $"{nodeId}"));
+        using DirectoryChange change = directory.BeginRestore();
+        using FileStream copy = directory.CreateScratchFile("backup");
         var verifier = new SnapshotVerifier();
         byte[] buffer = new byte[128 << 10];
         while (await backup.ReadAsync(buffer, cancellationToken).ConfigureAwait(false) is > 0 and var count)
@@ -155,19 +156,20 @@ public sealed partial class EmbeddedEngine
         if (RevisionBump.RefusalOf(bumpRevision, verifier.Last.Index) is { } refusal) throw new ArgumentOutOfRangeException(nameof(bumpRevision), refusal);
         copy.Position = 0;
         using StateMachineSet machines = new HostedMachines(services).Beside(StoppedDirectory.StoreForJudging());
-        await Task.Run(() => StoppedDirectory.Restore(copy, verifier.Id, directory, machines, bumpRevision), cancellationToken).ConfigureAwait(false);
+        await Task.Run(() => BackupRestore.Write(copy, verifier.Id, directory.Disk, machines, bumpRevision), cancellationToken).ConfigureAwait(false);
+        change.Commit();
         return verifier.Last.Index + bumpRevision;
     }
 
     /// <summary>Writes all that the directory of a stopped node holds as a backup, for when a majority is lost. The directory stays as it is.</summary>
-    /// <param name="directory">db_root_dir and the node's id, such as db/1. A copy is kept beside it meanwhile.</param>
+    /// <param name="directory">db_root_dir and the node's id, such as db/1. A copy is kept inside it meanwhile, or beside it if only there is room.</param>
     /// <param name="destination">Written synchronously; stays the caller's.</param>
     /// <param name="services">With the state machines that the node had.</param>
     /// <returns>Why writes that this node had acknowledged may be missing; empty: none is.</returns>
     /// <exception cref="InvalidDataException">The directory is of level 0.1 and holds a state machine that is not given.</exception>
     /// <exception cref="IOException">A node runs on it, it holds no data, or it cannot be read.</exception>
     public static Task<string> SaveDirectoryAsync(string directory, Stream destination, EngineServices? services = null) => Task.Run(() =>
-        StoppedDirectory.Read(directory, Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory)), bytes => destination.Write(bytes.Span), services));
+        StoppedDirectory.Read(directory, OfflineDirectory.PlaceForCopyOf(directory), bytes => destination.Write(bytes.Span), services));
 
     private ReadOnlyMemory<byte> NextOf(BackupWriter writer)
     {

@@ -24,12 +24,12 @@ public sealed class BackupRestoreTests : SnapshotDirectory
     }
 
     [Fact]
-    public void A_directory_with_any_file_is_refused_and_left_as_it_is()
+    public void A_directory_with_a_file_of_a_node_is_refused_and_left_as_it_is()
     {
-        Put("notes", [1]);
+        Put("hard-state", [1]);
         byte[] bytes = Encode(10, 3, out SnapshotId id);
         Assert.StartsWith("db is not empty", Assert.Throws<IOException>(() => RestoreFrom(bytes, id)).Message, StringComparison.Ordinal);
-        Assert.Equal(["notes"], Disk.Shown());
+        Assert.Equal(["hard-state"], Disk.Shown());
     }
 
     [Theory]

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.CompilerServices;
-using System.Security.Cryptography;
 using DEngine.Configuration;
 using DEngine.Configuration.Loading;
 using DEngine.Configuration.Schema;
@@ -10,6 +9,8 @@ using DEngine.Core.Recovery;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Directories;
+using DEngine.Platform;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Primitives;
 using DEngine.StateMachines;
@@ -28,7 +29,7 @@ namespace DEngine.Engine;
 /// <summary>The configured log and state, opened and read back.</summary>
 internal sealed class EngineStorage : IDisposable
 {
-    private const string StateDirectory = "state";
+    public const string StateDirectory = "state";
 
     private readonly IDisk _disk;
     private readonly PageFiles _pages;
@@ -103,20 +104,20 @@ internal sealed class EngineStorage : IDisposable
         if (services.LogStorage is not null) ThrowUnlessFitForOwnLog(options);
         string directory = DirectoryOf(options);
         var machines = new HostedMachines(services);
-        EngineStorage storage = options.Storage.Log == LogStorageKind.Memory
-            ? InMemory(options, directory, services, machines)
-            : OnDisk(options, directory, services, machines);
+        EngineStorage? storage = null;
         try
         {
+            storage = options.Storage.Log == LogStorageKind.Memory ? InMemory(options, directory, services, machines) : OnDisk(options, directory, services, machines);
             NodeRecovery found = NodeRecovery.Read(
                 storage.Log, storage.Snapshots, storage.StateMachine, EngineSettings.ToNode(options).Sessions, IsOnlyVoter(options.Cluster));
             storage.Recovery = storage.Life.IsRepaired ? found with { Storage = found.Storage with { Repairs = found.Storage.Repairs + 1 } } : found;
             if (services.OwnsProcess && storage._pages is not null) ReturnGarbage();
             return storage;
         }
-        catch
+        catch (Exception error)
         {
-            storage.Dispose();
+            storage?.Dispose();
+            if (error is UnauthorizedAccessException refusal && StartChecks.ExplainRefusal(directory, refusal) is { } explained) throw explained;
             throw;
         }
     }
@@ -179,8 +180,7 @@ internal sealed class EngineStorage : IDisposable
                 OldDirectory.Migrate(real, owner, EngineSettings.ToLog(options, services.MachineRun), loggers.CreateLogger(EngineLog.EngineCategory));
             }
 
-            bool hasLog = WriteAheadLog.IsIn(disk) || FasterLogStorage.IsIn(disk) || OwnLog.IsIn(disk);
-            return DirectoryIdentity.Begin(disk, owner, hasLog, Draw, (uint)Draw(), IsOnlyVoter(options.Cluster));
+            return DirectoryIdentity.Begin(disk, owner, HasLog(disk), SystemRandom.Next, (uint)SystemRandom.Next(), IsOnlyVoter(options.Cluster));
         }
         catch (WrongDirectoryException wrong)
         {
@@ -203,7 +203,7 @@ internal sealed class EngineStorage : IDisposable
     private static bool IsOnlyVoter(ClusterOptions cluster) =>
         cluster.InitialCluster.All(member => (member.Id == cluster.NodeId) == (member.Role == MemberRole.Voter));
 
-    private static ulong Draw() => BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
+    private static bool HasLog(IDisk disk) => WriteAheadLog.IsIn(disk) || FasterLogStorage.IsIn(disk) || OwnLog.IsIn(disk);
 
     /// <summary>Where log, term and vote, and snapshots are.</summary>
     public static string DirectoryOf(DEngineOptions options) =>
@@ -242,9 +242,13 @@ internal sealed class EngineStorage : IDisposable
 
     private static EngineStorage OnDisk(DEngineOptions options, string directory, EngineServices services, HostedMachines machines)
     {
+        StartChecks.CheckSurroundings(directory);
         var disk = new RealDisk(directory);
         try
         {
+            StartChecks.CheckContent(disk, HasLog(disk));
+            OfflineDirectory.DeleteLeftovers(disk);
+            StartReserve.Adjust(disk);
             if (services.LogStorage is not null) return WithOwnLog(disk, options, directory, services, machines);
             if (OwnLog.IsIn(disk))
             {
@@ -306,7 +310,12 @@ internal sealed class EngineStorage : IDisposable
     private static IStateMachine? MakeStore(DEngineOptions options, MemoryPlan memory, PageFiles pages)
     {
         string state = Path.Combine(DirectoryOf(options), StateDirectory);
-        if (options.Storage.StateMachine == StateMachineKind.Faster) return new FasterKeyValueStore(state, ToFaster(options.Storage, memory));
+        if (options.Storage.StateMachine == StateMachineKind.Faster)
+        {
+            OfflineDirectory.MakeForOwnerOfParent(state);
+            return new FasterKeyValueStore(state, ToFaster(options.Storage, memory));
+        }
+
         if (Directory.Exists(state)) FasterKeyValueStore.DeleteFiles(state);
         return options.Storage.StateMachine == StateMachineKind.None ? null : memory.HasPages ? new PagedStore(pages) : new KeyValueStore();
     }

@@ -1,16 +1,16 @@
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Named;
+using DEngine.Directories;
 using DEngine.Protocol.Access;
-using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 using DEngine.StateMachines;
 using DEngine.Storage;
 using DEngine.Storage.Backups;
+using DEngine.Storage.Directories;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Faster.Log;
 using DEngine.Storage.Identity;
-using DEngine.Storage.Migration;
 using DEngine.Storage.Wal;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -22,25 +22,21 @@ namespace DEngine.Engine;
 /// </summary>
 internal static class StoppedDirectory
 {
-    private const string State = "state";
-
-    private static readonly string[] Prefixes = ["identity", HardStateFile.Name, "wal-", "snapshot-", "faster-log.", StagedFiles.Prefix, LostLogNote.Name];
-
-    /// <summary>Whether a node makes files or directories of such a name in its directory.</summary>
-    public static bool IsOfNode(string name) => name == State || Prefixes.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal));
-
     /// <summary>Reads the newest snapshot and the whole log behind it. The last entries may not have been committed: no other node is left to say so.</summary>
     /// <param name="directory">The node's: db_root_dir and its id.</param>
-    /// <param name="beside">A path beside which the copy is made, under a new name, and removed; needs up to three times the room that the directory takes, and once more if it has to be migrated.</param>
+    /// <param name="beside">A path beside which the copy is made, in a <see cref="ScratchFolder"/>; needs up to three times the room that the directory takes, and once more if it has to be migrated.</param>
     /// <param name="receive">Told the bytes of the snapshot, in order; valid during the call.</param>
     /// <param name="services">With the application's state machines; null: there are none.</param>
     /// <param name="rootPassword">Root's password in the snapshot; null: it stays as it is.</param>
+    /// <param name="isLocked">The caller has locked the directory, so that no node runs on it meanwhile. Otherwise this does.</param>
     /// <returns>Why acknowledged entries may be missing; empty: none is.</returns>
     /// <exception cref="IOException">
     /// There is nothing in the directory, a node runs on it, it cannot be read, or there is no room for the copy.
     /// </exception>
-    public static string Read(string directory, string beside, Action<ReadOnlyMemory<byte>> receive, EngineServices? services = null, string? rootPassword = null)
+    public static string Read(
+        string directory, string beside, Action<ReadOnlyMemory<byte>> receive, EngineServices? services = null, string? rootPassword = null, bool isLocked = false)
     {
+        using IDisposable? locked = isLocked || !Directory.Exists(directory) ? null : DirectoryLock.TakeToRead(directory);
         PasswordHash? password = rootPassword is null ? null : StoreAuth.Hash(rootPassword, PasswordHash.DefaultIterations);
         try
         {
@@ -94,42 +90,35 @@ internal static class StoppedDirectory
     /// <summary>It can be restored and counted in the memory of its keys, and neither read nor saved.</summary>
     public static KeyValueStore StoreForJudging() => new(KeyValueStore.PieceBytes, NodeFill.Default, CheckedValues.Instance);
 
-    /// <summary>Makes a directory from a backup, see <see cref="BackupRestore"/>. It is empty or absent before.</summary>
-    public static void Restore(Stream source, SnapshotId snapshot, string directory, IStateMachine machine, long bump)
+    /// <exception cref="IOException">The directory holds no files of a node, or a command has left it half changed.</exception>
+    private static string[] FilesIn(string directory)
     {
-        using RealDisk disk = new(directory);
-        BackupRestore.Restore(source, snapshot, disk, directory, machine, bump);
+        string[] names = [];
+        if (Directory.Exists(directory))
+        {
+            using var disk = new ReadOnlyDisk(directory);
+            if (DirectoryChange.FindUnfinished(disk) is { } unfinished) throw new IOException(DirectoryChange.Describe(unfinished, directory));
+            names = [.. disk.List().Where(NodeFiles.Includes)];
+        }
+
+        return names.Length > 0 ? names : throw new IOException(
+            ForeignData.FindHalfRecoverBeside(Path.GetFullPath(directory)) ?? $"{directory} is not the data directory of a node: that is db_root_dir and the node's id, such as db/1");
     }
 
     private static string OnCopy(string directory, string beside, Func<RealDisk, string> read)
     {
-        string[] files = Directory.Exists(directory) ? [.. Directory.EnumerateFiles(directory).Where(path => IsOfNode(Path.GetFileName(path)))] : [];
-        if (files.Length == 0)
-            throw new IOException($"{directory} is not the data directory of a node: that is db_root_dir and the node's id, such as db/1");
-        string scratch = Directory.CreateDirectory($"{beside}.copy-{Path.GetRandomFileName()}").FullName;
-        try
+        string[] names = FilesIn(directory);
+        using var scratch = new ScratchFolder(beside);
+        foreach (string name in names) File.Copy(Path.Combine(directory, name), Path.Combine(scratch.Path, name));
+        using RealDisk copy = new(scratch.Path);
+        if (OwnLog.IsIn(copy))
         {
-            // Locked, so that no node runs on it meanwhile.
-            using (new RealDisk(directory))
-            {
-                foreach (string file in files)
-                    File.Copy(file, Path.Combine(scratch, Path.GetFileName(file)));
-            }
-
-            using RealDisk copy = new(scratch);
-            if (OwnLog.IsIn(copy))
-            {
-                throw new IOException(
-                    $"The log of {directory} is in a storage of the application's own, so the directory alone is no backup. Start the node, and save what it "
-                    + "has applied: WriteSnapshotAsync with ReadConsistency.Eventual needs no leader.");
-            }
-
-            OldDirectory.Migrate(copy, new DirectoryOwner("", NodeId.None), new WriteAheadLogOptions { BootId = MachineRun.Id }, NullLogger.Instance);
-            return read(copy);
+            throw new IOException(
+                $"The log of {directory} is in a storage of the application's own, so the directory alone is no backup. Start the node, and save what it "
+                + "has applied: WriteSnapshotAsync with ReadConsistency.Eventual needs no leader.");
         }
-        finally
-        {
-            Directory.Delete(scratch, recursive: true);
-        }
+
+        OldDirectory.Migrate(copy, new DirectoryOwner("", NodeId.None), new WriteAheadLogOptions { BootId = MachineRun.Id }, NullLogger.Instance);
+        return read(copy);
     }
 }

@@ -1,5 +1,6 @@
 using DEngine.Configuration;
 using DEngine.Configuration.Loading;
+using DEngine.Directories;
 using DEngine.Engine;
 using DEngine.Etcd;
 using DEngine.Server.CommandLine;
@@ -41,7 +42,7 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
             // A service manager does not restart a node after a wrong use.
             return EmbeddedEngine.IsAddressMissing(e) ? ExitCode.Fatal : ExitCode.WrongUse;
         }
-        catch (WrongDirectoryException e)
+        catch (IOException e) when (e is WrongDirectoryException or UnusableDirectoryException)
         {
             LogRefused(log, options.Cluster.NodeId, e.Message);
             return ExitCode.WrongUse;

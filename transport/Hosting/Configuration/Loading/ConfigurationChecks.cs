@@ -32,7 +32,8 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
         CheckPortZero();
         CheckPorts();
         CheckMemory();
-        CheckDirectory(FieldPaths.DbRootDir, options.Cluster.DbRootDir);
+        if (purpose == ReadingPurpose.Offline) return;
+        CheckDirectory(FieldPaths.DbRootDir, DirectoryToWrite());
         if (purpose != ReadingPurpose.Embedded)
             CheckDirectory(FieldPaths.LogDir, options.Cluster.LogDir);
         if (TlsChecks.Run(options.Tls, ledger) is { } certificates && purpose == ReadingPurpose.Check)
@@ -173,6 +174,11 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
         if (isTaken && ledger.AreUsable(FieldPaths.PrometheusPort, FieldPaths.ListenAddress))
             ledger.ReportAcross(FieldPaths.PrometheusPort, $"{metrics}", $"another port than {FieldPaths.ListenAddress} has", FieldPaths.ListenAddress);
     }
+
+    /// <summary>A node whose own directory exists writes nothing beside it.</summary>
+    private string DirectoryToWrite() =>
+        $"{options.Cluster.DbRootDir}{Path.DirectorySeparatorChar}{options.Cluster.NodeId}" is var own && Directory.Exists(own)
+        && DirectoryProbe.ForeseeFault(options.Cluster.DbRootDir) is not null ? own : options.Cluster.DbRootDir;
 
     private void CheckDirectory(string path, string directory)
     {

@@ -10,4 +10,7 @@ internal enum ReadingPurpose
 
     /// <summary>As for the server, which is not started: nothing is made or written, and a certificate that other nodes would refuse is a mistake.</summary>
     Check,
+
+    /// <summary>For a command on the directory of a stopped node, perhaps under another user: directories and certificates are neither made nor looked at.</summary>
+    Offline,
 }

@@ -18,7 +18,7 @@ internal static class DataDirectory
     /// <inheritdoc cref="Of(string, Terminal)"/>
     public static ClusterOptions ClusterOf(string config, Terminal terminal)
     {
-        (ConfigurationResult? result, IReadOnlyList<string> mistakes) = StartSettings.Load(config, []);
+        (ConfigurationResult? result, IReadOnlyList<string> mistakes) = StartSettings.Load(config, [], ReadingPurpose.Offline);
         foreach (string mistake in mistakes)
             terminal.Error.WriteLine(mistake);
         if (mistakes.Count > 0 || result?.Options is not { } options)

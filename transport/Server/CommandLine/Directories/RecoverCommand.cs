@@ -1,10 +1,10 @@
 using System.CommandLine;
 using DEngine.Configuration;
-using DEngine.Engine;
+using DEngine.Core.Persistence;
+using DEngine.Directories;
 using DEngine.Server.CommandLine.Access;
-using DEngine.Server.CommandLine.Snapshots;
+using DEngine.Storage.Directories;
 using DEngine.Storage.Disk;
-using DEngine.Storage.Snapshots;
 
 namespace DEngine.Server.CommandLine.Directories;
 
@@ -34,12 +34,12 @@ internal sealed class RecoverCommand(Terminal terminal)
                 return terminal.Fail(ExitCode.WrongUse, $"the new cluster begins with node {cluster.NodeId} alone: list only it in initial_cluster of {config}, as a voter. Nothing was done");
             if (!isMeant)
                 return terminal.Fail(ExitCode.WrongUse, "recover gives up every write that this node lacks. Stop all nodes, choose the one with the longest log, and say --yes for that one only");
-            string directory = DataDirectory.Of(cluster);
-
-            // Behind a link, so that the data stays on its volume.
-            string? target = Path.Exists(directory) ? Directory.ResolveLinkTarget(Path.GetFullPath(directory), returnFinalTarget: true)?.FullName : null;
-            string? rootPassword = resetsRoot ? SecretPrompt.ReadNewPassword(terminal, RoleCommand.Root) : null;
-            return Recover(Path.TrimEndingDirectorySeparator(target ?? directory), rootPassword);
+            string directory = Path.GetFullPath(DataDirectory.Of(cluster));
+            if (ForeignData.FindHalfRecoverBeside(directory) is { } half)
+                return terminal.Fail(ExitCode.WrongUse, half);
+            if (!Directory.Exists(directory))
+                return terminal.Fail(ExitCode.WrongUse, $"there is no directory {directory}: nothing to recover");
+            return Recover(directory, resetsRoot ? SecretPrompt.ReadNewPassword(terminal, RoleCommand.Root) : null);
         }
         catch (CommandFailedException refused)
         {
@@ -51,44 +51,26 @@ internal sealed class RecoverCommand(Terminal terminal)
         }
     }
 
-    private int Recover(string directory, string? rootPassword)
+    private int Recover(string path, string? rootPassword)
     {
-        string kept = directory + ".before-recover";
-        if (Path.Exists(kept))
-            return terminal.Fail(ExitCode.WrongUse, $"{kept} is the directory from before an earlier recover. That one is complete if {directory} is there: start the node, or move {kept} away to recover again. If not, move it back there. Nothing was done");
-        string work = Directory.CreateDirectory($"{directory}.recover-{Path.GetRandomFileName()}").FullName;
+        using OfflineDirectory directory = new(path);
+        bool wasBegun = DirectoryChange.FindUnfinished(directory.Disk) == ChangeKind.Recover;
         try
         {
-            (string backup, string restored) = (Path.Combine(work, "backup"), Path.Combine(work, "restored"));
-            SnapshotVerifier saved = Save(directory, backup, rootPassword, out string missing);
-            SnapshotRestoreCommand.Restore(backup, restored, saved.Id);
-            Directory.Move(directory, kept);
-            Directory.Move(restored, directory);
-
-            // Opening a data directory syncs its parents, and with them both names.
-            new RealDisk(directory).Dispose();
+            long last = directory.Recover(rootPassword, out string missing);
             terminal.Out.WriteLine(
-                $"{directory} begins a new cluster with everything up to entry {saved.Last.Index}; the old directory is kept as {kept}. Start the node. "
+                $"{path} begins a new cluster with everything up to entry {last}; the old files are kept in {directory.KeptPath}. Start the node. "
                 + "The others join it as learners, on empty directories");
+            if (wasBegun && rootPassword is not null)
+                terminal.Warn("this has finished an interrupted recover, so root's password is the one that was given then, or the old one if none was");
             return missing.Length == 0 ? ExitCode.Done : terminal.Fail(ExitCode.No, $"This may not be all that the node had acknowledged: {missing}");
         }
-        finally
+        catch (IOException full) when (full is DiskFullException || RealDisk.IsFull(full))
         {
-            Directory.Delete(work, recursive: true);
+            return terminal.Fail(ExitCode.WrongUse, DirectoryChange.FindUnfinished(directory.Disk) is not null
+                ? $"the volume of {path} is full. Nothing is lost: free some room, and run recover again"
+                : $"the volume of {path} has no room for a copy of the data, and nothing was changed. Free up to three times what the directory takes. Or run "
+                    + $"'dengine snapshot save FILE --data-dir {path}' with FILE on another volume, then 'dengine reset' and 'dengine snapshot restore FILE'");
         }
-    }
-
-    private static SnapshotVerifier Save(string directory, string backup, string? rootPassword, out string missing)
-    {
-        using BackupFile file = new(backup, replaces: null);
-        SnapshotVerifier verifier = new();
-        missing = StoppedDirectory.Read(directory, backup, bytes =>
-        {
-            verifier.Add(bytes.Span);
-            file.Write(bytes.Span);
-        }, rootPassword: rootPassword);
-        verifier.Complete();
-        file.Complete();
-        return verifier;
     }
 }

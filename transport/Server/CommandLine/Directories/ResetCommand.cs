@@ -1,7 +1,5 @@
 using System.CommandLine;
-using DEngine.Engine;
-using DEngine.Storage.Disk;
-using DEngine.Storage.Identity;
+using DEngine.Directories;
 
 namespace DEngine.Server.CommandLine.Directories;
 
@@ -36,8 +34,9 @@ internal sealed class ResetCommand(Terminal terminal)
                     + "that is meant");
             }
 
-            List<string> left = Empty(directory);
-            string remains = left.Count == 0 ? "" : $" Left there, for it is not the node's: {string.Join(", ", left)}.";
+            using OfflineDirectory stopped = new(directory);
+            string[] left = stopped.Reset();
+            string remains = left.Length == 0 ? "" : $" Left there, for it is not the node's: {string.Join(", ", left)}.";
             terminal.Out.WriteLine($"{directory} is empty.{remains} Start the node, then run 'dengine replace {Path.GetFileName(Path.TrimEndingDirectorySeparator(directory))}': the node does not vote until then. "
                 + "But a node that is the only voter in its cluster.initial_cluster begins a new, empty cluster: if there are other voters, list them first");
             return ExitCode.Done;
@@ -50,26 +49,5 @@ internal sealed class ResetCommand(Terminal terminal)
         {
             return terminal.Fail(ExitCode.WrongUse, failed.Message);
         }
-    }
-
-    /// <summary>The identity first: should this end half way, what is left is refused by the next start.</summary>
-    private static List<string> Empty(string directory)
-    {
-        using RealDisk disk = new(directory);
-        disk.Delete(DirectoryIdentity.FileName);
-        disk.SyncDirectory();
-        List<string> left = [];
-        foreach (string path in Directory.EnumerateFileSystemEntries(directory))
-        {
-            string name = Path.GetFileName(path);
-            if (name == RealDisk.LockName) continue;
-            if (!StoppedDirectory.IsOfNode(name)) left.Add(name);
-            else if (Directory.Exists(path)) Directory.Delete(path, recursive: true);
-            else File.Delete(path);
-        }
-
-        disk.SyncDirectory();
-        left.Sort(StringComparer.Ordinal);
-        return left;
     }
 }

@@ -1,4 +1,5 @@
 using DEngine.Configuration;
+using DEngine.Directories;
 using DEngine.Etcd.Rpc;
 using DEngine.Server.CommandLine.Snapshots;
 using DEngine.Storage.Backups;
@@ -27,16 +28,9 @@ internal sealed class EtcdImport(EtcdSource source, Terminal terminal)
     public async Task<ImportResult> RunAsync(BackupFile file, CancellationToken cancellationToken)
     {
         ImportResult result;
-        string scratch = $"{file.FullPath}.values-{Path.GetRandomFileName()}";
-        try
-        {
-            using RealDisk disk = new(scratch);
+        using (ScratchFolder scratch = new(file.FullPath))
+        using (RealDisk disk = new(scratch.Path))
             result = await CopyAsync(file, disk, cancellationToken).ConfigureAwait(false);
-        }
-        finally
-        {
-            if (Directory.Exists(scratch)) Directory.Delete(scratch, recursive: true);
-        }
 
         file.Complete(path => Verify(SnapshotContent.Read(path), result));
         return result;

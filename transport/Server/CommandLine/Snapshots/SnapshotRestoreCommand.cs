@@ -1,9 +1,11 @@
 using System.CommandLine;
+using DEngine.Core.Persistence;
+using DEngine.Directories;
 using DEngine.Engine;
-using DEngine.Protocol.Log;
 using DEngine.Server.CommandLine.Directories;
 using DEngine.Server.CommandLine.Shared;
 using DEngine.Storage.Backups;
+using DEngine.Storage.Directories;
 using DEngine.Storage.Disk;
 
 namespace DEngine.Server.CommandLine.Snapshots;
@@ -37,21 +39,25 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
             if (config is not null && DataDirectory.ClusterOf(config, terminal) is var cluster
                 && cluster.InitialCluster.Any(member => member.Witness && member.Id == cluster.NodeId))
                 return terminal.Fail(ExitCode.WrongUse, $"node {cluster.NodeId} is a witness, and nothing was restored: start it on an empty directory");
-            directory ??= DataDirectory.Of(config!, terminal);
-            ThrowUnlessEmpty(directory);
+
+            // Marked before the backup is read, which takes half of the time.
+            using OfflineDirectory target = new(directory ?? DataDirectory.Of(config!, terminal));
+            using DirectoryChange change = target.BeginRestore();
             SnapshotContent content = SnapshotContent.Read(file);
-            if (content.Damage.Count > 0 && IsOfEtcd(file))
+            if (content.Damage.Count > 0 && ForeignData.IsEtcdSnapshot(file))
                 return terminal.Fail(ExitCode.No, $"{file} is a snapshot of etcd, and nothing was restored. Start an etcd on it, and run 'dengine import --from-etcd'");
             if (content.Damage.Count > 0)
                 return terminal.Fail(ExitCode.No, $"{file} is damaged or of no use here, and nothing was restored: {content.Damage[0]}. 'dengine snapshot inspect' says more");
             if (RevisionBump.RefusalOf(bump, content.Verifier.Last.Index) is { } refusal)
                 return terminal.Fail(ExitCode.WrongUse, $"--bump-revision: {refusal}");
 
-            Restore(file, directory, content.Verifier.Id, bump);
+            using (FileStream source = new(file, FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 0))
+                BackupRestore.Write(source, content.Verifier.Id, target.Disk, StoppedDirectory.StoreForJudging(), bump);
+            change.Commit();
             string next = bump == 0 ? "Restore the same file"
                 : $"Revisions go on from {content.Verifier.Last.Index + bump}. Restore the same file with --bump-revision {bump}";
             terminal.Out.WriteLine(
-                $"restored everything up to entry {content.Verifier.Last.Index} of term {content.Verifier.Last.Term} to {directory}: "
+                $"restored everything up to entry {content.Verifier.Last.Index} of term {content.Verifier.Last.Term} to {target.FullPath}: "
                 + $"{content.Keys} keys, {content.Sessions} sessions. {next} for every node of the new cluster, then start them");
             return ExitCode.Done;
         }
@@ -59,35 +65,13 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
         {
             return terminal.Fail(refused.ExitCode, refused.Message);
         }
+        catch (IOException full) when (full is DiskFullException || RealDisk.IsFull(full))
+        {
+            return terminal.Fail(ExitCode.WrongUse, $"the backup does not fit on the volume of the data directory, and nothing was restored. Free room there, and restore again. ({full.Message})");
+        }
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException or InvalidDataException)
         {
             return terminal.Fail(ExitCode.WrongUse, failed.Message);
         }
-    }
-
-    /// <summary>A node that has a log has given votes and acknowledgements, and must not forget them.</summary>
-    private static void ThrowUnlessEmpty(string directory)
-    {
-        bool isFilled = Directory.Exists(directory) && Directory.EnumerateFileSystemEntries(directory).Any(path => Path.GetFileName(path) != RealDisk.LockName);
-        if (isFilled || File.Exists(directory))
-        {
-            throw new CommandFailedException(
-                ExitCode.WrongUse,
-                $"{directory} is not empty, and nothing was restored: a backup begins a new cluster, in new data directories. Name another directory, or move this one away");
-        }
-    }
-
-    internal static void Restore(string file, string directory, SnapshotId snapshot, long bump = 0)
-    {
-        using FileStream source = new(file, FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 0);
-        StoppedDirectory.Restore(source, snapshot, directory, StoppedDirectory.StoreForJudging(), bump);
-    }
-
-    /// <summary>etcd's snapshot is a bbolt database, whose magic number follows the header of its first page.</summary>
-    private static bool IsOfEtcd(string file)
-    {
-        using FileStream stream = File.OpenRead(file);
-        Span<byte> head = stackalloc byte[20];
-        return stream.ReadAtLeast(head, head.Length, throwOnEndOfStream: false) == head.Length && head[16..] is [0xED, 0xDA, 0x0C, 0xED];
     }
 }

@@ -1,0 +1,177 @@
+using DEngine.Configuration.Loading;
+using DEngine.Engine;
+using DEngine.Protocol.Primitives;
+using DEngine.Storage.Backups;
+using DEngine.Storage.Directories;
+using DEngine.Storage.Disk;
+using DEngine.Storage.Snapshots;
+
+namespace DEngine.Directories;
+
+/// <summary>
+/// The locked data directory of a stopped node, for the commands that change it. All work happens inside it: it may be a mount point or a link, and its parent
+/// may be closed to this process. So it keeps its owner and mode too.
+/// </summary>
+internal sealed class OfflineDirectory : IDisposable
+{
+    /// <summary>The folder in which a recover keeps the old files.</summary>
+    public const string KeptName = "before-recover";
+
+    private readonly bool _isNew;
+    private ScratchFolder? _scratch;
+
+    /// <param name="directory">Made if it is missing; removed again if it then stays empty.</param>
+    /// <exception cref="IOException">A node runs on it, or it cannot be made.</exception>
+    public OfflineDirectory(string directory)
+    {
+        FullPath = Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
+        _isNew = !Path.Exists(FullPath);
+        MakeForOwnerOfParent(FullPath);
+        Disk = new RealDisk(FullPath);
+        DeleteLeftovers(Disk);
+    }
+
+    public string FullPath { get; }
+
+    public RealDisk Disk { get; }
+
+    public string KeptPath => Path.Combine(FullPath, KeptName);
+
+    /// <summary>Frees the room that an interrupted command has taken for its temporary files.</summary>
+    public static void DeleteLeftovers(RealDisk disk)
+    {
+        Cleanup.Try(() => ScratchFolder.Delete(ScratchStem(disk.DirectoryPath)));
+        Cleanup.Try(() => DirectoryChange.DeleteStaged(disk));
+    }
+
+    /// <summary>Makes a directory and its missing parents. Under root, each belongs to the owner of the directory in which it is made.</summary>
+    public static void MakeForOwnerOfParent(string path)
+    {
+        if (Path.GetDirectoryName(path) is not { } parent) return;
+        FileOwner? owner = FileOwner.ToKeep(parent);
+        if (Directory.Exists(path) && !(owner is not null && IsJustMadeByRoot(path))) return;
+        MakeForOwnerOfParent(parent);
+        RealDisk.MakeDirectory(path);
+        FileOwner.ToKeep(parent)?.Take(path);
+    }
+
+    /// <summary>Where a <see cref="ScratchFolder"/> for a copy of the directory goes: inside it, unless its parent can be written and it cannot, or has far less room.</summary>
+    public static string PlaceForCopyOf(string directory)
+    {
+        string full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
+        if (!Directory.Exists(full) || Path.GetDirectoryName(full) is not { } parent || DirectoryProbe.ForeseeFault(parent) is not null) return ScratchStem(full);
+        bool fitsInside = DirectoryProbe.ForeseeFault(full) is null
+            && (OperatingSystem.IsWindows() || new DriveInfo(full).AvailableFreeSpace >= new DriveInfo(parent).AvailableFreeSpace / 2);
+        return fitsInside ? ScratchStem(full) : full;
+    }
+
+    /// <summary>A temporary file to write and read back. It has no buffer, so closing it cannot fail on a full volume.</summary>
+    public FileStream CreateScratchFile(string name)
+    {
+        _scratch ??= new ScratchFolder(ScratchStem(FullPath));
+        Disk.Owner?.Take(_scratch.Path);
+        return new FileStream(Path.Combine(_scratch.Path, name), FileMode.CreateNew, FileAccess.ReadWrite, FileShare.None, bufferSize: 0);
+    }
+
+    /// <inheritdoc cref="DirectoryChange.BeginRestore"/>
+    public DirectoryChange BeginRestore() => ForeignData.FindStoreIn(FullPath) is { } found
+        ? throw new IOException($"{FullPath} is not empty, and nothing was restored: it holds {found}. Name the node's own directory, such as db/1, or a new one.")
+        : DirectoryChange.BeginRestore(Disk, FullPath);
+
+    /// <summary>Replaces the node's files by a backup of them, which begins a new cluster. Finishes an interrupted recover instead, if there is one.</summary>
+    /// <param name="rootPassword">Root's new password; null: it stays.</param>
+    /// <param name="missing">Why acknowledged entries may be missing; empty: none is.</param>
+    /// <returns>The index of the last entry in the backup.</returns>
+    public long Recover(string? rootPassword, out string missing)
+    {
+        if (DirectoryChange.FindUnfinished(Disk) != ChangeKind.Recover)
+        {
+            if (Directory.Exists(KeptPath) && Directory.EnumerateFileSystemEntries(KeptPath).Any())
+            {
+                throw new IOException(
+                    $"An earlier recover has finished here, and keeps the old files in {KeptPath}. Start the node, or move that folder away to recover again. Nothing was done.");
+            }
+
+            DirectoryChange.BeginRecover(Disk, staged => WriteRecovered(staged, rootPassword));
+        }
+
+        missing = DirectoryChange.FinishRecover(Disk, Keep);
+        foreach (string name in Disk.List())
+        {
+            if (SnapshotName.TryParse(name, out LogPosition last)) return last.Index;
+        }
+
+        throw new IOException($"The recovered snapshot is missing from {FullPath}. The old files are in {KeptPath}: move them back, and recover again.");
+    }
+
+    /// <summary>Deletes all that the node has stored.</summary>
+    /// <returns>The names of what is left, because it is not the node's.</returns>
+    public string[] Reset()
+    {
+        DirectoryChange.Reset(Disk);
+
+        // These hold nothing that a start would read.
+        StartReserve.Release(Disk);
+        string state = Path.Combine(FullPath, EngineStorage.StateDirectory);
+        if (Directory.Exists(state)) Directory.Delete(state, recursive: true);
+        return [.. Directory.EnumerateFileSystemEntries(FullPath).Select(path => Path.GetFileName(path)).Where(name => name != RealDisk.LockName).Order(StringComparer.Ordinal)];
+    }
+
+    public void Dispose()
+    {
+        _scratch?.Dispose();
+        Disk.Dispose();
+        if (_isNew) Cleanup.Try(DeleteIfUnused);
+    }
+
+    private static string ScratchStem(string directory) => Path.Combine(directory, "temporary");
+
+    /// <summary>A command that was killed between making a directory and handing it over has left it so.</summary>
+    private static bool IsJustMadeByRoot(string path) =>
+        OperatingSystem.IsLinux() && FileOwner.Of(path) is { User: 0 } && !Directory.EnumerateFileSystemEntries(path).Any()
+        && File.GetUnixFileMode(path) == (UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+
+    private string WriteRecovered(IDisk staged, string? rootPassword)
+    {
+        string missing;
+        using (FileStream backup = CreateScratchFile("backup"))
+        {
+            var verifier = new SnapshotVerifier();
+            missing = StoppedDirectory.Read(FullPath, backup.Name, Receive, rootPassword: rootPassword, isLocked: true);
+            verifier.Complete();
+            backup.Position = 0;
+            BackupRestore.Write(backup, verifier.Id, staged, StoppedDirectory.StoreForJudging());
+
+            void Receive(ReadOnlyMemory<byte> bytes)
+            {
+                verifier.Add(bytes.Span);
+                backup.Write(bytes.Span);
+            }
+        }
+
+        // Before the old files are touched, for these steps need room.
+        _scratch!.Dispose();
+        MakeKeptFolder();
+        return missing;
+    }
+
+    private void MakeKeptFolder()
+    {
+        RealDisk.MakeDirectory(KeptPath);
+        Disk.Owner?.Take(KeptPath);
+    }
+
+    private void Keep(IReadOnlyList<string> names)
+    {
+        MakeKeptFolder();
+        foreach (string name in names) File.Move(Path.Combine(FullPath, name), Path.Combine(KeptPath, name), overwrite: true);
+        RealDisk.SyncNames(KeptPath);
+    }
+
+    private void DeleteIfUnused()
+    {
+        if (Directory.GetFileSystemEntries(FullPath) is not [var only] || Path.GetFileName(only) != RealDisk.LockName) return;
+        File.Delete(only);
+        Directory.Delete(FullPath);
+    }
+}

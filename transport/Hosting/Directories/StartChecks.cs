@@ -1,0 +1,68 @@
+using DEngine.Configuration.Schema;
+using DEngine.Storage;
+using DEngine.Storage.Directories;
+using DEngine.Storage.Disk;
+using DEngine.Storage.Migration;
+using DEngine.Storage.Pages;
+using DEngine.Storage.Snapshots;
+
+namespace DEngine.Directories;
+
+/// <summary>
+/// Keeps a node from starting as an empty store where its operator expects data. Such a node would be ready, take writes, and tell its clients that their keys
+/// do not exist. Files that are known to be no data, and unknown ones, never stop a start.
+/// </summary>
+internal static class StartChecks
+{
+    /// <summary>Before the directory is made.</summary>
+    /// <exception cref="UnusableDirectoryException">The data is beside it.</exception>
+    public static void CheckSurroundings(string directory)
+    {
+        if (ForeignData.FindHalfRecoverBeside(directory) is { } half) throw new UnusableDirectoryException(half);
+        if (Path.Exists(directory)) return;
+        string root = Path.GetDirectoryName(directory)!;
+        string? found = ForeignData.FindEtcdIn(root) ?? (ForeignData.IsDataDirectory(root) ? "the files of one node, which belong into a directory named by its id" : null);
+        if (found is not null)
+        {
+            throw new UnusableDirectoryException(
+                $"There is no data directory {directory}, and {root} holds {found}. Nothing has been changed. Correct {FieldPaths.DbRootDir}. "
+                + $"If the node is meant to begin empty, make the directory {directory}.");
+        }
+    }
+
+    /// <summary>Under the lock, before anything in the directory is changed.</summary>
+    /// <exception cref="UnusableDirectoryException">It holds something else, or half of something.</exception>
+    public static void CheckContent(RealDisk disk, bool hasLog)
+    {
+        string directory = disk.DirectoryPath;
+        if (DirectoryChange.FindUnfinished(disk) is { } unfinished) throw new UnusableDirectoryException(DirectoryChange.Describe(unfinished, directory));
+        IReadOnlyList<string> names = disk.List();
+        if (hasLog || names.Any(NodeFiles.IsWholeSnapshot) || names.Any(name => name.StartsWith(StagedFiles.Prefix, StringComparison.Ordinal))) return;
+        if (names.FirstOrDefault(name => PageName.TryParse(name, out _) || SnapshotName.IsDamaged(name)) is { } part)
+        {
+            throw new UnusableDirectoryException(
+                $"The data directory {directory} holds {part}, but neither a log nor a usable snapshot: it is a part of a node's directory. Nothing has been changed. "
+                + $"Put the other files back, if you can. {ResetAdvice.Text}");
+        }
+
+        if ((ForeignData.FindStoreIn(directory) ?? ForeignData.FindBackupIn(directory)) is { } found)
+        {
+            throw new UnusableDirectoryException(
+                $"The data directory {directory} has no data of this node, but holds {found}. Nothing has been changed. The directory is {FieldPaths.DbRootDir} and the "
+                + "node's id. If the node is meant to begin empty, move that data out of it.");
+        }
+    }
+
+    /// <summary>Names the owner of a file that the node may not open, as after a copy or a command of an earlier release under root.</summary>
+    /// <returns>Null: owners do not explain the refusal.</returns>
+    public static UnusableDirectoryException? ExplainRefusal(string directory, UnauthorizedAccessException refusal)
+    {
+        // The process's own entry in /proc belongs to its user.
+        if (FileOwner.Of("/proc/self") is not { } process) return null;
+        string[] paths = [directory];
+        Cleanup.Try(() => paths = [directory, .. Directory.GetFileSystemEntries(directory).Where(path => refusal.Message.Contains(path, StringComparison.Ordinal))]);
+        return paths.LastOrDefault(path => FileOwner.Of(path) is { } owner && owner.User != process.User) is not { } foreign ? null : new(
+            $"{refusal.Message} {foreign} belongs to user {FileOwner.Of(foreign)?.User}, and the node runs as user {process.User}. Start it as that owner, or run "
+            + $"'chown -R {process.User}:{process.Group} {directory}{Path.DirectorySeparatorChar}' as root.", refusal);
+    }
+}
