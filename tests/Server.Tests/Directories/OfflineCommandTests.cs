@@ -145,7 +145,7 @@ public sealed class OfflineCommandTests : IAsyncLifetime, IDisposable
             export DENGINE__CLUSTER__DB_ROOT_DIR="$VOLUME"
             "$0" snapshot restore "$1" --config "$2" >/dev/null || exit 9
             cat /dev/zero >filler 2>/dev/null; truncate -s -300K filler
-            before=$(find . | sort)
+            mkdir 2; touch 2/LOCK; before=$(find . | sort)
             "$0" recover --config "$2" --yes; echo "recover: $?"
             "$0" snapshot restore "$1" --data-dir 2; echo "restore: $?"
             "$0" snapshot save backup --data-dir 1; echo "save: $?"

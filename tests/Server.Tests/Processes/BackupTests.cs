@@ -55,7 +55,7 @@ public sealed class BackupTests : IDisposable
         // A node that has data keeps it.
         Session again = await Session.Run("snapshot", "restore", File, "--data-dir", cluster.DataOf(2));
         Assert.Equal(2, again.ExitCode);
-        Assert.Contains("is not empty", again.Error, StringComparison.Ordinal);
+        Assert.Contains("is in use", again.Error, StringComparison.Ordinal);
     }
 
     /// <summary>Two of three disks are lost: no leader can be elected any more, and the third directory has everything that was acknowledged.</summary>
@@ -127,7 +127,7 @@ public sealed class BackupTests : IDisposable
         Session restored = await Session.Run("snapshot", "restore", File, "--data-dir", data);
         Assert.Equal(1, restored.ExitCode);
         Assert.Contains("nothing was restored", restored.Error, StringComparison.Ordinal);
-        Assert.False(Directory.Exists(data));
+        Assert.Equal([Path.Combine(data, "LOCK")], Directory.GetFileSystemEntries(data));
     }
 
     [Theory]

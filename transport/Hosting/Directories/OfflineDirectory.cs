@@ -17,15 +17,13 @@ internal sealed class OfflineDirectory : IDisposable
     /// <summary>The folder in which a recover keeps the old files.</summary>
     public const string KeptName = "before-recover";
 
-    private readonly bool _isNew;
     private ScratchFolder? _scratch;
 
-    /// <param name="directory">Made if it is missing; removed again if it then stays empty.</param>
+    /// <param name="directory">Made if it is missing.</param>
     /// <exception cref="IOException">A node runs on it, or it cannot be made.</exception>
     public OfflineDirectory(string directory)
     {
         FullPath = Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
-        _isNew = !Path.Exists(FullPath);
         MakeForOwnerOfParent(FullPath);
         Disk = new RealDisk(FullPath);
         DeleteLeftovers(Disk);
@@ -121,7 +119,6 @@ internal sealed class OfflineDirectory : IDisposable
     {
         _scratch?.Dispose();
         Disk.Dispose();
-        if (_isNew) Cleanup.Try(DeleteIfUnused);
     }
 
     private static string ScratchStem(string directory) => Path.Combine(directory, "temporary");
@@ -166,12 +163,5 @@ internal sealed class OfflineDirectory : IDisposable
         MakeKeptFolder();
         foreach (string name in names) File.Move(Path.Combine(FullPath, name), Path.Combine(KeptPath, name), overwrite: true);
         RealDisk.SyncNames(KeptPath);
-    }
-
-    private void DeleteIfUnused()
-    {
-        if (Directory.GetFileSystemEntries(FullPath) is not [var only] || Path.GetFileName(only) != RealDisk.LockName) return;
-        File.Delete(only);
-        Directory.Delete(FullPath);
     }
 }
