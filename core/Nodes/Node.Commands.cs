@@ -126,7 +126,7 @@ public sealed partial class Node
 
         // The client asks again, and is told the cause as soon as its node has caught up.
         if (IsStrangersSession(kind, payload)) return CommandStatus.NoLeader;
-        if (HasNoRoomFor(payload.Length)) return CommandStatus.StorageFull;
+        if (HasNoRoomFor(kind, payload)) return CommandStatus.StorageFull;
         if (RefusalByMachines(payload) is { } byMachines) return byMachines;
         if (IsBacklogged(payload, waited)) return CommandStatus.Overloaded;
         if (NeedsUpgrade(payload) || !_timer.CanApply(_applier, payload)) return CommandStatus.Malformed;

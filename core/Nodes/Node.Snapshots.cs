@@ -1,3 +1,4 @@
+using DEngine.Core.DiskSpace;
 using DEngine.Core.Output;
 using DEngine.Core.Pacing;
 using DEngine.Core.Persistence;
@@ -23,7 +24,11 @@ public sealed partial class Node
     /// <summary>A witness's snapshot costs next to nothing, so its log stays short.</summary>
     private const int WitnessEntriesMax = 256;
 
+    /// <summary>Commands that add no data leave this part of the snapshots' reserve free, which a log needs to begin a new segment.</summary>
+    private const int LastReserveShare = 6;
+
     private readonly SnapshotPolicy _snapshotPolicy;
+    private readonly FullDisks _fullDisks;
     private bool _isSaving;
     private bool _isHurried;
     private long _appliedBytes;
@@ -48,6 +53,13 @@ public sealed partial class Node
     /// <summary>A follower that the leader can do without goes on getting entries. It takes no more when they have used that room twice, or pile up behind a page.</summary>
     internal bool PausesAppends => (_isSaving && (_appliedBytes - _bytesInCapture) / 2 > Memory.Budget?.BurstBytesOfSave(CheckpointBytes))
         || (WaitsForValues && _raft.Log.Bytes - _raft.LogBytesMax > Memory.Budget?.BurstBytes);
+
+    /// <summary>Null: the disk has not said.</summary>
+    internal long? DiskFreeBytes => _freeBytes == long.MaxValue ? null : _freeBytes;
+
+    internal DiskPressure DiskPressure => IsStorageFull && IsReserveUsedUp(0) ? DiskPressure.Full
+        : _isIncomingRefused ? DiskPressure.NoRoomForState
+        : IsGrowthBlocked(0) ? DiskPressure.RefusesGrowth : DiskPressure.None;
 
     /// <summary>Begins an empty state to build a snapshot's in. Any thread.</summary>
     public SnapshotRestore BeginRestore() => _applier.BeginRestore();
@@ -243,7 +255,7 @@ public sealed partial class Node
         get
         {
             long made = _appliedBytes - _bytesInSnapshot;
-            return made * 4 > _raft.Snapshot.Bytes || made > _freeBytes - _snapshotPolicy.ReserveBytes - NextSnapshotBytes;
+            return made * 4 > _raft.Snapshot.Bytes || made > _freeBytes - _snapshotPolicy.ReserveBytes - KeptFreeBytes;
         }
     }
 
@@ -261,25 +273,38 @@ public sealed partial class Node
     private long NextSnapshotBytes => _raft.Snapshot.Bytes + (_pages?.Store.UnwrittenBytes is not { } unwritten ? _raft.Log.Bytes
         : WritesCheckpoints ? Math.Max(unwritten, _raft.Log.Bytes) : unwritten + _raft.Log.Bytes);
 
+    /// <summary>What new data leaves free, so that a full store can be emptied: room for the next snapshot, and for one step of cleaning (D7).</summary>
+    private long KeptFreeBytes => NextSnapshotBytes + (WritesCheckpoints ? _pages!.Store.CleaningBytes : 0);
+
     /// <summary>
     /// There is room for two snapshots at most. The log leaves that of one alone (<see cref="PersistBatch.FullBelow"/>): what is between the two is the time
     /// in which a snapshot can make room before a command is refused.
     /// </summary>
-    private bool IsRoomShort => IsOutOfRoom || _freeBytes - _snapshotPolicy.ReserveBytes < 2 * NextSnapshotBytes;
+    private bool IsRoomShort => IsOutOfRoom || _freeBytes - _snapshotPolicy.ReserveBytes < NextSnapshotBytes + KeptFreeBytes;
+
+    /// <summary>A command is read only when room is short, which keeps the usual put cheap.</summary>
+    private bool HasNoRoomFor(EntryKind kind, ReadOnlySpan<byte> payload) => IsGrowthBlocked(PendingWriteBytes + payload.Length)
+        && (IsReserveUsedUp(PendingWriteBytes + payload.Length) || _storeKeeper is null || DiskGrowth.IsCausedBy(kind, payload));
+
+    private bool IsGrowthBlocked(long bytes) => IsOwnDiskFull(bytes) || _fullDisks.BlockGrowth;
+
+    /// <summary>Whether so many bytes of new data would take what is kept free. The log itself says so a little earlier, if it gets to it.</summary>
+    private bool IsOwnDiskFull(long bytes) => IsStorageFull || (_snapshotPolicy.IsEnabled && _freeBytes - bytes < KeptFreeBytes);
 
     /// <summary>
-    /// Whether a command would take the room of the next snapshot, with those that are still on their way to the disk. The log itself says so a little earlier,
-    /// if it gets to it.
+    /// Whether even a deletion does not fit. Tombstones that are in no page yet are left out here, because a compaction can drop them unwritten. Without a store,
+    /// snapshots or a known free space there is no reserve.
     /// </summary>
-    private bool HasNoRoomFor(int bytes) =>
-        IsStorageFull || (_snapshotPolicy.IsEnabled && _freeBytes - PendingWriteBytes - bytes < NextSnapshotBytes);
+    private bool IsReserveUsedUp(long bytes) => _storeKeeper is null || !_snapshotPolicy.IsEnabled || DiskFreeBytes is null ? IsOwnDiskFull(bytes)
+        : _freeBytes - bytes < _raft.Snapshot.Bytes + _raft.Log.Bytes + (_snapshotPolicy.ReserveBytes / LastReserveShare);
 
     /// <summary>Says what the log has to leave alone, as things are now (D7).</summary>
     private void KeepRoomForSnapshot(PersistBatch batch)
     {
         if (!_snapshotPolicy.IsEnabled) return;
-        batch.FullBelow = NextSnapshotBytes;
-        if (AppliedIndex > _raft.Snapshot.Last.Index) batch.LeavesFree = NextSnapshotBytes;
+        batch.FullBelow = KeptFreeBytes;
+        batch.IsOfStore = _storeKeeper is not null;
+        if (AppliedIndex > _raft.Snapshot.Last.Index) batch.LeavesFree = KeptFreeBytes;
         else batch.LeavesFree = _raft.Snapshot.IsNone ? NextSnapshotBytes / 2 : _raft.Snapshot.Bytes;
         batch.IsBesideSnapshot = _isSaving;
     }

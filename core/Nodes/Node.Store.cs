@@ -1,3 +1,4 @@
+using DEngine.Core.DiskSpace;
 using DEngine.Core.Memory;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Access;
@@ -13,7 +14,7 @@ public sealed partial class Node
     /// <summary>A pass applies no further entry after so much <see cref="StoreEngine.Work"/>, so that heartbeats are not late.</summary>
     private const long StoreWorkMax = 50_000;
 
-    private const long HistoryBytesMin = 1 << 20, HistoryShareOfDisk = 16, PagedHistoryShareOfDisk = 4;
+    private const long HistoryShareOfReserve = 12, HistoryShareOfDisk = 16, PagedHistoryShareOfDisk = 4;
 
     /// <summary>Null: the node has no key-value store.</summary>
     private readonly StoreKeeper? _storeKeeper;
@@ -35,13 +36,23 @@ public sealed partial class Node
 
     internal MemoryKeeper Memory { get; }
 
+    /// <summary>
+    /// New data is refused, by a disk, the memory budget or the quota. The budget counts from 99%: data never takes all of it, because the write that would
+    /// cross the limit is refused.
+    /// </summary>
+    internal bool RefusesGrowth => DiskPressure != DiskPressure.None || Store is { IsAtQuota: true }
+        || (Memory.RefusedFromBytes is > 0 and var limit && Memory.DataBytes >= limit - (limit / 100));
+
     /// <summary>Below feature level 0.3 the pages are scratch files, so that release 0.2.0 can take the directory back.</summary>
     private bool WritesCheckpoints => _pages is not null && _applier.Level >= FeatureLevel.Third;
 
     /// <summary>Snapshots hold history too. On a short disk it gives way, or a small store could be left without room for good.</summary>
-    private long HistoryBytesOnDisk => !_options.Store.YieldsToBudget ? long.MaxValue
+    private long HistoryBytesOnDisk => IsGrowthBlocked(0) ? HistoryBytesMin
+        : !_options.Store.YieldsToBudget ? long.MaxValue
         : _raft.IsRoomShort ? Math.Max(HistoryBytesMin, _freeBytes / HistoryShareOfDisk)
         : Math.Max(_options.Store.HistoryBytesMax, (_freeBytes / PagedHistoryShareOfDisk) + (Store?.Keys.HistoryBytes / PagedHistoryShareOfDisk ?? 0));
+
+    private long HistoryBytesMin => Math.Max(1, _snapshotPolicy.ReserveBytes / HistoryShareOfReserve);
 
     /// <summary>Puts wait for the compaction, because its entries need room in the log too. The newest revision is never compacted.</summary>
     private bool IsHistoryInTheWay => Store?.Keys is { HistoryRevisions: > 1 } keys && keys.HistoryBytes / 2 > HistoryBytesOnDisk;
@@ -54,12 +65,13 @@ public sealed partial class Node
     /// <summary>The entries that a leader writes by itself.</summary>
     private void MaintainStore(TimeSpan now)
     {
-        bool mayPropose = !_stopping && !IsInDoubt && !_applier.LacksData && !HasNoRoomFor(0);
-        Logins.Tick(mayPropose, now);
+        bool mayPropose = !_stopping && !IsInDoubt && !_applier.LacksData;
+        Logins.Tick(mayPropose && !(IsStorageFull && IsReserveUsedUp(0)), now);
+        if (Memory.Budget is { } budget) _fullDisks.Tick(IsOwnDiskFull(0), budget.Bytes, now);
         SharedLogins.Tick(now);
         Memory.Tick(IsOutgrown, now);
         _pages?.Tick(WritesCheckpoints, now);
         _raft.StateBytes = Store?.Keys is { } keys ? keys.LiveBytes + keys.HistoryBytes : 0;
-        _storeKeeper?.Tick(_applier.Applied, mayPropose, Math.Min(Memory.HistoryBytesMax, HistoryBytesOnDisk), now);
+        _storeKeeper?.Tick(_applier.Applied, mayPropose, Memory.HistoryBytesMax, HistoryBytesOnDisk, now);
     }
 }

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using DEngine.Core.DiskSpace;
 using DEngine.Core.Log;
 using DEngine.Core.Members;
 using DEngine.Core.Memory;
@@ -97,6 +98,7 @@ public sealed partial class Node
         _promotion = new LearnerPromotion(_raft, _options.Raft);
         if (_machineHolder is not null) Machines = new MachineKeeper(_machineHolder.Set, _raft, _sender, ports, _options, SubmitControl);
         Memory = new MemoryKeeper(_raft, () => Store, _options, _sender);
+        _fullDisks = new FullDisks(_raft, ports.Network, _sender, _options.Raft.ElectionTimeoutMin);
         if (IStoreHolder.StoreIn(start.StateMachine) is { } store) _storeKeeper = new StoreKeeper(store, _raft, _options.Store);
         _storeKeeper?.OnRestored(start.Restore?.Ages ?? default, _applier.Time);
         if (_storeKeeper is not null) _donor = new ValueDonor(_storeKeeper.Store, ports.Snapshots, _sender);
@@ -148,7 +150,7 @@ public sealed partial class Node
     public ulong ComputeDigest() => _applier.ComputeDigest();
 
     /// <summary>
-    /// Set by the owner of the disk: there is no room for more. While set, a leader refuses commands (StorageFull) and everything else goes on.
+    /// Set by the owner of the disk: there is no room for more. While set, a leader refuses new data (StorageFull) and everything else goes on.
     /// </summary>
     public bool IsStorageFull
     {

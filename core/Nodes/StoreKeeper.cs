@@ -1,3 +1,4 @@
+using DEngine.Core.DiskSpace;
 using DEngine.Core.Raft;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.KeyValue;
@@ -42,6 +43,7 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
     private (TimeSpan At, long Revision) _newestMark;
     private long _settledRevision;
     private long _agedRevision;
+    private (long Term, long Revision) _marked;
     private int _roundEntries = 1;
     private int _changesAtRound;
     private int _leasesAtRound;
@@ -67,10 +69,11 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
 
     /// <summary>At the end of a pass.</summary>
     /// <param name="applied">The newest entry that the store has.</param>
-    /// <param name="mayPropose">The node is not stopping, trusts its state, and has room on its disk.</param>
-    /// <param name="historyBytesMax">Takes the place of the setting, for which memory or disk may have no room.</param>
+    /// <param name="mayPropose">The node is not stopping, and trusts its state. A full disk stops nothing here, for these entries are what frees it.</param>
+    /// <param name="historyBytesMax">Takes the place of the setting, for which memory may have no room; 0: no bound.</param>
+    /// <param name="historyBytesOnDisk">What the disk has room for; <see cref="long.MaxValue"/>: no bound.</param>
     /// <param name="now">The instant of the pass.</param>
-    public void Tick(LogPosition applied, bool mayPropose, long historyBytesMax, TimeSpan now)
+    public void Tick(LogPosition applied, bool mayPropose, long historyBytesMax, long historyBytesOnDisk, TimeSpan now)
     {
         NextDeadline = null;
         StoreEngine engine = store.Engine;
@@ -78,7 +81,13 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
         Mark(engine.Header, now);
         if (!mayPropose || !raft.TakesProposals || applied.Term != raft.Term || (_proposed.Term == raft.Term && _proposed.Index > applied.Index)) return;
 
-        long compactRevision = CompactionTarget(engine, historyBytesMax);
+        if (IsNewestRevisionInTheWay(engine, historyBytesOnDisk))
+        {
+            _marked = (raft.Term, engine.Header.Revision);
+            Propose(RevisionMarker.Payload, now);
+        }
+
+        long compactRevision = CompactionTarget(engine, historyBytesMax == 0 ? historyBytesOnDisk : Math.Min(historyBytesMax, historyBytesOnDisk));
         TimeSpan? leasesAt = LeasesDueAt(engine, now);
         if (leasesAt <= now || compactRevision > engine.Header.CompactRevision || engine.HasChangesToDrop || engine.Header.QuotaBytes != bounds.QuotaBytes
             || IsClockDue(engine, now))
@@ -100,12 +109,19 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
         (_changesAtRound, _leasesAtRound, _proposedAt) = (changes, leases, now);
 
         ReadOnlyMemory<byte> payload = command.Encode().Fill(0, 0, 0);
-        for (int i = 0; i < _roundEntries; i++)
-        {
-            bool isProposed = raft.Propose(EntryKind.Command, payload, now, out _proposed);
-            Invariant.Holds(isProposed, "a leader that takes proposals takes its own");
-        }
+        for (int i = 0; i < _roundEntries; i++) Propose(payload, now);
     }
+
+    private void Propose(ReadOnlyMemory<byte> payload, TimeSpan now)
+    {
+        bool isProposed = raft.Propose(EntryKind.Command, payload, now, out _proposed);
+        Invariant.Holds(isProposed, "a leader that takes proposals takes its own");
+    }
+
+    /// <summary>All that is left of history is one revision, too large for the disk. A marker is tried once for it, since the quota may refuse the marker.</summary>
+    private bool IsNewestRevisionInTheWay(StoreEngine engine, long historyBytesOnDisk) =>
+        engine.Keys is { HistoryRevisions: 1 } keys && keys.HistoryBytes > historyBytesOnDisk && engine.Header.Revision <= _settledRevision
+        && _marked != (raft.Term, engine.Header.Revision) && !keys.Changes[keys.Changes.Count - 1].Record.KeyBytes.SequenceEqual(RevisionMarker.Key);
 
     private bool IsClockDue(StoreEngine engine, TimeSpan now) => Ages.IsAging && engine.Keys.HistoryRevisions > 1
         && raft.ClusterTimeAt(now) - TimeSpan.FromMilliseconds(engine.Header.Clock.StampMs) > bounds.HistoryAgeMax / IdleClockShare;

@@ -1,10 +1,11 @@
+using DEngine.Core.DiskSpace;
 using DEngine.Protocol.Log;
 
 namespace DEngine.Core.Persistence;
 
 /// <summary>
 /// The room that the log may take. The next snapshot needs its own, and nothing but a snapshot makes any: a log that took the last of it would stay full for
-/// good. So a command is refused that would leave less (D7). What a cluster needs to get on by itself is written as long as there is any.
+/// good. So new data that would leave less has to wait (D7). Deletions, and what a cluster needs to get on by itself, are written as long as there is any room.
 /// </summary>
 internal sealed class LogRoom(ILogStorage storage, LogWorkOptions options)
 {
@@ -12,6 +13,7 @@ internal sealed class LogRoom(ILogStorage storage, LogWorkOptions options)
     private long _fullBelow;
     private long _written;
     private bool _isBesideSnapshot;
+    private bool _isOfStore;
     private bool _isStale;
 
     /// <summary>Bytes that the device had free when it was looked at last.</summary>
@@ -33,11 +35,12 @@ internal sealed class LogRoom(ILogStorage storage, LogWorkOptions options)
     public void OnAdded(PersistBatch batch)
     {
         _isStale |= _isBesideSnapshot && !batch.IsBesideSnapshot;
-        (_leavesFree, _fullBelow, _isBesideSnapshot) = (batch.LeavesFree, batch.FullBelow, batch.IsBesideSnapshot);
+        (_leavesFree, _fullBelow, _isBesideSnapshot, _isOfStore) = (batch.LeavesFree, batch.FullBelow, batch.IsBesideSnapshot, batch.IsOfStore);
     }
 
     /// <summary>Whether a write may be tried: half of the margin is for what a log takes ahead of use.</summary>
-    public bool Admits(PersistBatch part, long bytes) => !part.HasCommands || Leaves(_leavesFree, bytes + (options.RoomMarginBytes / 2));
+    public bool Admits(PersistBatch part, long bytes) =>
+        !part.HasCommands || Leaves(_leavesFree, bytes + (options.RoomMarginBytes / 2)) || (_isOfStore && !AddsData(part));
 
     public void OnWritten(long bytes) => _written += bytes + Entry.HeaderSize;
 
@@ -57,6 +60,16 @@ internal sealed class LogRoom(ILogStorage storage, LogWorkOptions options)
     }
 
     public void Look() => See(storage.FreeBytes);
+
+    private static bool AddsData(PersistBatch part)
+    {
+        foreach (ref readonly Entry entry in part.Entries)
+        {
+            if (DiskGrowth.IsCausedBy(entry.Kind, entry.Payload.Span)) return true;
+        }
+
+        return false;
+    }
 
     private void See(long free)
     {

@@ -47,6 +47,9 @@ public sealed class LogWork
         _storage = storage;
         _options = options;
         _room = new LogRoom(storage, options);
+
+        // A follower may write nothing for a long time, and its free space is a metric.
+        _room.Look();
         _flush = new FlushSchedule(options.Flush);
         _scrub = new ScrubSchedule(options.Scrub, now);
     }

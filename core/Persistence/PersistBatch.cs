@@ -54,6 +54,9 @@ public sealed class PersistBatch
     /// </summary>
     public long FullBelow { get; set; }
 
+    /// <summary>The node has a key-value store, so commands that add no data can be recognised, and need not leave <see cref="LeavesFree"/> alone.</summary>
+    internal bool IsOfStore { get; set; }
+
     /// <summary>A snapshot is being written meanwhile, and takes of what is left free.</summary>
     public bool IsBesideSnapshot { get; set; }
 
@@ -107,6 +110,7 @@ public sealed class PersistBatch
         LeavesFree = 0;
         FullBelow = 0;
         IsBesideSnapshot = false;
+        IsOfStore = false;
         HardState = null;
         TruncateFrom = null;
         RestartsBehind = 0;

@@ -72,6 +72,20 @@ tests:
           - { labels: '{alertname="DEngineSlowDisk"}', value: 1 }
           - { labels: '{alertname="DEngineFrequentElections"}', value: 1 }
 
+  - name: A disk alerts hours before it is full, and one that is large or unknown never
+    interval: 1m
+    input_series:
+      - { series: 'dengine_disk_free_bytes{job="dengine",instance="filling"}', values: '30000000000-100000000x90' }
+      - { series: 'dengine_disk_free_bytes{job="dengine",instance="small"}', values: '100000000x90' }
+      - { series: 'dengine_disk_free_bytes{job="dengine",instance="large"}', values: '30000000000-1000000x90' }
+      - { series: 'dengine_disk_free_bytes{job="dengine",instance="unknown"}', values: '-1x90' }
+    promql_expr_test:
+      - eval_time: 80m
+        expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - { labels: '{alertname="DEngineDiskNearlyFull",instance="filling"}', value: 1 }
+          - { labels: '{alertname="DEngineDiskNearlyFull",instance="small"}', value: 1 }
+
   - name: A store without a quota is never near it
     interval: 1m
     input_series:

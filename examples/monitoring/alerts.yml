@@ -49,12 +49,24 @@ groups:
           summary: "One sync in a hundred takes over 250 ms at {{ $labels.instance }}."
           description: "Give the data directory a faster disk, or one of its own."
 
+      - alert: DEngineDiskNearlyFull
+        expr: >-
+          dengine_disk_free_bytes >= 0 and (
+            dengine_disk_free_bytes < 256 * 2^20
+            or dengine_disk_free_bytes < dengine_store_live_bytes / 2
+            or (predict_linear(dengine_disk_free_bytes[1h], 4 * 3600) < 0 and dengine_disk_free_bytes offset 1h))
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The disk of {{ $labels.instance }} has {{ $value | humanize1024 }}B free, which is little or does not last four hours."
+          description: "Delete keys, or enlarge the volume."
+
       - alert: DEngineDiskFull
         expr: dengine_storage_full == 1
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} has no room for its log."
-          description: "Free some space. The node needs no restart."
+          summary: "{{ $labels.instance }} has no room for new data."
+          description: "Delete keys, or free some space. The node needs no restart."
 
       - alert: DEngineQuotaNearlyUsed
         expr: max by (job) (dengine_store_live_bytes / (dengine_store_quota_bytes > 0)) > 0.9

@@ -17,7 +17,7 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
 {
     /// <summary>
     /// Dead bytes may be so many sixteenths of the live ones. Under random overwrites a page is then a third alive when it is cleaned, so cleaning writes half
-    /// a byte for each byte put. A short disk is worth much more work.
+    /// a byte for each byte put. A short disk is worth much more work, and there dead bytes never take more than is free.
     /// </summary>
     private const int DeadShare = 10, DeadShareOnShortDisk = 1;
 
@@ -41,6 +41,10 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
             (_notes, volume.WantsSave) = (null, false);
             volume.Apply(taken);
             MarkMissing();
+
+            // The tombstones of a large deletion may not fit. Writing some would leave the log no room for the compaction that drops them all.
+            if (isRoomShort && volume.UnwrittenBytes > 0 && !HasRoomFor(volume.UnwrittenBytes, Math.Min(files.Options.ReserveBytes / 4, files.Options.PageBytes / 2)))
+                throw new DiskFullException($"No room for {volume.UnwrittenBytes} bytes of pages.");
         }
 
         if (volume.UnwrittenBytes > 0 && !isRoomShort && !HasRoomFor(Math.Min(volume.UnwrittenBytes, volume.PageBytes), files.Options.ReserveBytes))
@@ -69,14 +73,17 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
 
     private bool TryClean(bool isRoomShort)
     {
-        List<Page> victims = volume.Pages.FirstOrDefault(page => page.IsFlawed && !volume.HasLostIn(page)) is { } flawed ? [flawed] : Victims(isRoomShort);
-        long bytes = victims.Sum(static page => page.LiveBytes);
+        if (volume.Pages.Count == 0) return false;
 
-        // Half of a short disk's room stays for the checkpoint, without which nothing that was cleaned comes back.
-        if (bytes == 0 || !(isRoomShort ? HasRoomFor(2 * bytes, reserve: 0) : HasRoomFor(bytes, files.Options.ReserveBytes))) return false;
-        if (_movedBytes >= _movedBytesMax)
+        // The room of cleaned pages comes back only with the checkpoint. So on a short disk all cleaning of one save takes at most half of what that leaves.
+        long free = files.Disk.FreeBytes, room = isRoomShort ? (free - snapshotBytes - _movedBytes) / 2 : free - files.Options.ReserveBytes;
+        List<Page> victims = volume.Pages.FirstOrDefault(page => page.IsFlawed && !volume.HasLostIn(page)) is { } flawed ? [flawed] : Victims(isRoomShort, free, room);
+        long bytes = victims.Sum(static page => page.LiveBytes);
+        if (bytes == 0) return false;
+        if (bytes > room || _movedBytes >= _movedBytesMax)
         {
-            volume.WantsSave = true;
+            // This checkpoint frees what has been moved, so the next save gets further.
+            volume.WantsSave |= _movedBytes > 0;
             return false;
         }
 
@@ -111,22 +118,27 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
         }
     }
 
-    /// <summary>Neighbours that fit into one new page.</summary>
-    private List<Page> Victims(bool isRoomShort)
+    /// <summary>Neighbours that fit into one new page. They take no more than the room, unless every page with dead bytes does.</summary>
+    private List<Page> Victims(bool isRoomShort, long free, long room)
     {
         IReadOnlyList<Page> pages = volume.Pages;
         int[] sound = [.. Enumerable.Range(0, pages.Count).Where(at => !volume.HasLostIn(pages[at]))];
         long live = pages.Sum(static page => page.LiveBytes), dead = sound.Sum(at => pages[at].Bytes - pages[at].LiveBytes);
-        if (dead > (isRoomShort ? live / 16 * DeadShareOnShortDisk : Math.Max(live / 16 * DeadShare, files.Options.DeadBytesMin)))
-            return Around(sound.MinBy(at => LiveShareOf(pages[at])), page => IsSmall(page) || LiveShareOf(page) < (double)live / (live + dead));
+        if (dead > (isRoomShort ? Math.Min(live / 16 * DeadShareOnShortDisk, free) : Math.Max(live / 16 * DeadShare, files.Options.DeadBytesMin)))
+        {
+            bool IsSparse(Page page) => LiveShareOf(page) <= (double)live / (live + dead);
+            int emptiest = sound.MinBy(at => (pages[at].LiveBytes > room || !IsSparse(pages[at]), LiveShareOf(pages[at])));
+            return Around(emptiest, room, page => IsSmall(page) || LiveShareOf(page) < (double)live / (live + dead));
+        }
+
         int[] followers = Array.FindAll(sound, at => at > 0 && IsSmall(pages[at]) && IsSmall(pages[at - 1]) && !volume.HasLostIn(pages[at - 1]));
-        return followers.Length > SmallPagesMax && Around(followers[^1], IsSmall) is [_, _, ..] small ? small : [];
+        return followers.Length > SmallPagesMax && Around(followers[^1], room, IsSmall) is [_, _, ..] small ? small : [];
     }
 
     private bool IsSmall(Page page) => page.LiveBytes < volume.PageBytes / SmallShare;
 
     /// <summary>The page at a position, and on each side those that are worth moving, the emptier side first.</summary>
-    private List<Page> Around(int position, Func<Page, bool> isWorthMoving)
+    private List<Page> Around(int position, long room, Func<Page, bool> isWorthMoving)
     {
         IReadOnlyList<Page> pages = volume.Pages;
         (int first, int last, long bytes, int count) = (position, position, pages[position].LiveBytes, pages[position].LiveCount);
@@ -140,6 +152,6 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
         return [.. pages.Take(first..(last + 1))];
 
         bool Fits(int at) => at >= 0 && at < pages.Count && pages[at] is var page
-            && bytes + page.LiveBytes <= volume.PageBytes && count + page.LiveCount <= Page.SlotsMax && isWorthMoving(page) && !volume.HasLostIn(page);
+            && bytes + page.LiveBytes <= Math.Min(volume.PageBytes, room) && count + page.LiveCount <= Page.SlotsMax && isWorthMoving(page) && !volume.HasLostIn(page);
     }
 }

@@ -68,6 +68,9 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
 
     public long DiskBytes => _volume.DiskBytes;
 
+    /// <summary>Twice a page (<see cref="PageSave"/>), but a small store is not charged more than a share of its size.</summary>
+    public long CleaningBytes => Math.Min(2 * _volume.PageBytes, _volume.DiskBytes / DroppedShare);
+
     public long CacheBytes => _volume.Cache.Bytes;
 
     IStore IStoreHolder.Store => this;

@@ -33,7 +33,8 @@ public sealed class StorageFullException(string message) : DEngineException(Erro
     internal static StorageFullException Of(bool isMemory) => new(isMemory
         ? "The store has used up a voter's memory budget (the leader's log names it): nothing was written. Reads, deletions and renewals go on. "
             + "Delete keys, or give that node more memory."
-        : "The leader's disk is full: nothing was written, and reads go on. Make room in its data directory (its log names it), then write again; it needs no restart.");
+        : "The disk of the leader, or of a majority, is full: nothing was written. Reads go on, and so do deletions while the reserve for them lasts. "
+            + "Make room: delete keys, or free space on the volume of the data directory (the node's log names it). It needs no restart.");
 }
 
 /// <summary>The store no longer keeps a revision that was asked for. Read the present state, and go on from its revision.</summary>

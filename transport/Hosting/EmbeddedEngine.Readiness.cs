@@ -16,7 +16,7 @@ public sealed partial class EmbeddedEngine
     private volatile Task<EngineStatus>? _probedStatus;
 
     /// <summary>
-    /// Whether this node serves: its directory counts, it lacks nothing, its disk has room, it reaches a leader, and what was committed when this was
+    /// Whether this node serves: its directory counts, it lacks nothing, its disk takes deletions at least, it reaches a leader, and what was committed when this was
     /// called is applied here within 0.6 s. Health checks, <c>/readyz</c> and <see cref="WaitReadyAsync"/> all ask this.
     /// A witness has nothing to apply: it is ready while it can vote.
     /// </summary>
@@ -87,7 +87,8 @@ public sealed partial class EmbeddedEngine
 
     private string Behind() => IsLeader
         ? "This node leads, and no majority has confirmed that in time, or it has not applied what is committed."
-        : $"This node has applied the log up to entry {Metrics.AppliedIndex}, and has not caught up with what its leader has committed. That passes by itself, unless it is cut off from the leader.";
+        : $"This node has applied the log up to entry {Metrics.AppliedIndex}, and has not caught up with what its leader has committed. "
+            + (_condition.WhyBehind ?? "That passes by itself, unless it is cut off from the leader.");
 
     /// <summary>A peer that refuses this node, and why, where that may be the reason that it knows no leader.</summary>
     private string? RefusalByPeer()

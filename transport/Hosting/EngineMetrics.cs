@@ -164,12 +164,11 @@ public sealed partial class EngineMetrics : IDisposable
     /// <summary>Entries acknowledged by this node and not synced yet; 0 unless persistence is MemFirst.</summary>
     public int BufferedEntries => _loop?.BufferedEntries ?? 0;
 
-    /// <summary>Whether this node has no room for its log: while it leads, writes are refused.</summary>
+    /// <summary>Whether this node's disk has no room for new data: while it leads, puts are refused.</summary>
     public bool IsStorageFull => Volatile.Read(ref _isStorageFull);
 
-    /// <summary>Data has 99% of the memory beyond which it is refused. It never has all, for the write that would cross the limit is refused.</summary>
-    internal bool IsMemoryFull => _loop?.Counters is { } counters && counters[NodeNumber.MemoryDataLimitBytes] is > 0 and var limit
-        && counters[NodeNumber.MemoryDataBytes] >= limit - (limit / 100);
+    /// <inheritdoc cref="Core.Nodes.Node.RefusesGrowth"/>
+    internal bool RefusesGrowth => _loop?.Counters[NodeNumber.RefusesGrowth] == 1;
 
     /// <summary>Whether this node lacks what it has acknowledged, and does not vote, lead or count.</summary>
     public bool IsRecovering => Volatile.Read(ref _recovery) != 0;

@@ -14,7 +14,8 @@ public sealed record EngineStatus
     internal IEnumerable<(string Name, long Number)> NamedNumbers => Named(NodeNumber.All.ToArray());
 
     /// <summary>Those that say how near the node is to refusing new data.</summary>
-    internal IEnumerable<(string Name, long Number)> MemoryNumbers => Named([NodeNumber.MemoryDataBytes, NodeNumber.MemoryDataLimitBytes]);
+    internal IEnumerable<(string Name, long Number)> GrowthNumbers =>
+        Named([NodeNumber.MemoryDataBytes, NodeNumber.MemoryDataLimitBytes, NodeNumber.DiskFreeBytes, NodeNumber.RefusesGrowth]);
 
     private IEnumerable<(string Name, long Number)> Named(NodeNumber[] numbers) => numbers.Select(number => (number.Name, Numbers[number.Position]));
 

@@ -358,9 +358,9 @@ public sealed partial class SessionClient
     {
         operation.Attempt = 0;
 
-        // What memory has no room for must not hold up the window, for renewals and deletions still pass.
+        // What memory or disk has no room for must not hold up the window, for renewals and deletions still pass.
         bool isOfMemory = status is CommandStatus.Overloaded or CommandStatus.StorageFull && RefusalCause.IsMemory(reply);
-        bool isInTheWay = isOfMemory && (long)(_nextSequence - operation.Sequence) > _options.WindowMax / 2;
+        bool isInTheWay = (isOfMemory || status == CommandStatus.StorageFull) && (long)(_nextSequence - operation.Sequence) > _options.WindowMax / 2;
         operation.IsPutOff = status == CommandStatus.Overloaded && isOfMemory && !isInTheWay;
         switch (status)
         {

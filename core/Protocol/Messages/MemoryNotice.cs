@@ -16,6 +16,11 @@ internal readonly record struct MemoryNotice(long Term, long Bytes, long DataByt
 
     public TermRule SentIn => TermRule.From(Term);
 
+    /// <summary>The sender's disk takes no new data, and the other fields say nothing. A leader of release 0.3.0 reads it as a budget without room.</summary>
+    public bool IsOfFullDisk => DataBytes == 0 && IsOutgrown;
+
+    public static MemoryNotice OfFullDisk(long term, long bytes) => new(term, bytes, DataBytes: 0, CountsValues: false, IsOutgrown: true, HasPages: true);
+
     public static MemoryNotice Read(ref BodyReader body) => new(body.Term(), body.Int64(min: 0), body.Int64(min: 0), body.Boolean(), body.Boolean(), body.Boolean());
 
     public void Write(ref BodyWriter body) => body.Int64(Term).Int64(Bytes).Int64(DataBytes).Boolean(CountsValues).Boolean(IsOutgrown).Boolean(HasPages);

@@ -18,6 +18,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
     private readonly List<long> _emptiedLeases = [];
     private StoreHeader _header;
     private long _lastApplied;
+    private long _refusedBytes;
     private PreparedEntries _prepared;
 
     /// <summary>Of the entry that is being applied, if it was prepared.</summary>
@@ -40,6 +41,9 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
 
     /// <summary>The last entry that the quota has refused; 0: none. Not replicated: it is for operators.</summary>
     public long QuotaRefusalIndex { get; private set; }
+
+    /// <summary>Data has 99% of the quota, or the last write was refused and would be refused again. Not replicated: it is for operators.</summary>
+    public bool IsAtQuota => _header.QuotaBytes is > 0 and var quota && Keys.LiveBytes + Math.Max(quota / 100, QuotaRefusalIndex > _header.Revision ? _refusedBytes : 0) > quota;
 
     /// <summary>
     /// Counts the keys that commands have gone through, and each KiB of stored values that they have read. A short command may be long work, and this tells the
@@ -185,7 +189,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
     private bool ExceedsQuota(long moreBytes)
     {
         bool exceeds = _header.QuotaBytes > 0 && Keys.LiveBytes + moreBytes > _header.QuotaBytes;
-        if (exceeds) QuotaRefusalIndex = _lastApplied;
+        if (exceeds) (QuotaRefusalIndex, _refusedBytes) = (_lastApplied, moreBytes);
         return exceeds;
     }
 

@@ -41,7 +41,7 @@ internal sealed class OnceOnlyStore(NodeId node, NodeFill fill, SimulatedPages? 
         Reached?.Invoke(PassPoint.Apply);
         if (WorkloadCommand.TryRead(command, out WorkloadCommand own)) Note(index, own.Text);
         else if (KeyValueCommand.TryRead(command, out KeyValueCommand parsed) && parsed.Operation == KeyValueOperation.Put) Note(index, parsed.Value);
-        else if (StoreCommand.TryRead(command) is StoreCommand.Transact) Note(index, command);
+        else if (StoreCommand.TryRead(command) is StoreCommand.Transact && !Core.DiskSpace.RevisionMarker.IsIn(command)) Note(index, command);
         Inner.Apply(context, command, reply);
         if (!_isToGoWrong) return;
         _isToGoWrong = false;

@@ -55,7 +55,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         IsRecovering = Running.Raft.IsRecovering,
         IsMajorityLost = _isMajorityLost,
         KnowsLeader = !Running.Raft.Leader.IsNone,
-        IsDiskFull = Running.IsStorageFull,
+        IsDiskFull = Running.DiskPressure != Core.DiskSpace.DiskPressure.None,
     };
 
     public bool SaysWitnessIsAhead => _world.Queue.Now - _saidWitnessIsAheadAt < _plan.Node.Raft.ElectionTimeoutMax * 20;

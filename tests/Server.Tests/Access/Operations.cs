@@ -50,6 +50,7 @@ internal static class Operations
         ["/lease/revoke"] = (Keys, "{'id':'$LEASE'}"),
         ["/leases"] = (Root, ""),
         ["/compact"] = (Root, "{'revision':1}"),
+        ["/defrag"] = (Root, "{}"),
         ["/snapshot"] = (Root, ""),
         ["/transfer"] = (Root, "{'node_id':1}"),
         ["/accept-loss"] = (Root, "{}"),

@@ -123,7 +123,7 @@ public sealed class TypedInputTests(ServedNode node) : IClassFixture<ServedNode>
     [InlineData("--timeout 5 get k", "options follow the command")]
     [InlineData("rm k", "did you mean 'delete'?")]
     [InlineData("clsuter", "did you mean 'cluster'?")]
-    [InlineData("defrag", "'defrag' is no command. ")]
+    [InlineData("vacuum", "'vacuum' is no command. ")]
     [InlineData("a\nb", @"$'a\nb' is no command")]
     public async Task A_mistake_is_named(string line, string message)
     {

@@ -34,7 +34,7 @@ public sealed class FullDiskTests : IDisposable
         for (int i = 0; i < 120; i++) Assert.Equal(HttpStatusCode.OK, (await PutAsync(cluster, i, acknowledged)).Status);
         await UntilAsync(async () => await NumberAsync(cluster, 1, "snapshot_index") > 0);
 
-        disk.Fill(cluster[1], leftBytes: 2 << 20);
+        disk.Fill(cluster[1], leftBytes: 1 << 20);
         (HttpStatusCode Status, string Body) refused = await PutUntilAsync(cluster, acknowledged, HttpStatusCode.InsufficientStorage);
         JsonElement error = JsonDocument.Parse(refused.Body).RootElement;
         Assert.Equal("storage_full", error.GetProperty("error").GetString());
@@ -133,7 +133,8 @@ public sealed class FullDiskTests : IDisposable
 
         // It may have written a small one of its own, which is how a full disk gets room again.
         Assert.InRange(await NumberAsync(cluster, 3, "snapshot_index"), 0, dropped - 1);
-        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await _http.GetAsync(new Uri($"http://{cluster.Addresses[2]}/readyz"))).StatusCode);
+        await RealCluster.UntilAsync(async () => await _http.GetAsync(new Uri($"http://{cluster.Addresses[2]}/readyz")) is { StatusCode: HttpStatusCode.ServiceUnavailable } readiness
+            && (await readiness.Content.ReadAsStringAsync()).Contains("Make room", StringComparison.Ordinal));
         Assert.Equal(HttpStatusCode.OK, (await PutAsync(cluster, 1, acknowledged)).Status);
 
         disk.MakeRoom(cluster[3]);

@@ -24,6 +24,10 @@ internal sealed class SmallDisk(string directory, int megabytes)
         return [.. Unshare, "sh", "-c", $"{mount}; {(runsTwice ? "\"$@\"; " : "")}exec \"$@\"", directory];
     }
 
+    /// <summary>The same, but another server runs first, with the same arguments, until it is ended.</summary>
+    public string[] AroundAfter(string program) =>
+        [.. Unshare, "sh", "-c", $"mount -t tmpfs -o size={megabytes}m tmpfs \"$0\" || exit 1; '{program}' \"$2\" \"$3\"; exec \"$@\"", directory];
+
     /// <summary>Takes all the room that is left but so much.</summary>
     public void Fill(RealNode node, long leftBytes)
     {

@@ -6,7 +6,10 @@ internal sealed class ReleasedTheoryAttribute : TheoryAttribute
 {
     private static readonly string Folder = Environment.GetEnvironmentVariable("DENGINE_RELEASES") ?? "";
 
-    public override string? Skip => Folder.Length == 0 ? "DENGINE_RELEASES names no folder with released servers; `make test-update` builds them." : null;
+    public bool NeedsSmallDisk { get; set; }
+
+    public override string? Skip => Folder.Length == 0 ? "DENGINE_RELEASES names no folder with released servers; `make test-update` builds them."
+        : NeedsSmallDisk ? Processes.SmallDisk.Missing : null;
 
     /// <param name="release">Such as 0.2.0.</param>
     public static string ProgramOf(string release) => Path.Combine(Folder, release, "dengine");

@@ -154,7 +154,7 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
             json.WriteNumber("node_id"u8, status.NodeId);
             json.WriteString("role"u8, NameOf(status.Role));
             json.WriteNumber("term"u8, status.Term);
-            foreach ((string name, long number) in status.MemoryNumbers) json.WriteNumber(name, number);
+            foreach ((string name, long number) in status.GrowthNumbers) json.WriteNumber(name, number);
         });
 
     private static void Write(Utf8JsonWriter json, EngineStatus status, string? leadersMembers)

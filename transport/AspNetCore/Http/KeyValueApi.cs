@@ -75,9 +75,14 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
     public async Task CompactAsync(HttpContext context, IKeyValueClient client)
     {
         RequestBody body = await RequestReader.ReadAsync(context, RequestFields.Revision, RequestFields.None, limits, limits.BodyBytesMax).ConfigureAwait(false);
-        long oldest = await client.CompactAsync(body.Index, context.RequestAborted).ConfigureAwait(false);
-        await ApiResponse.WriteAsync(context, oldest, static (json, oldest) => json.WriteNumber("compact_revision"u8, oldest)).ConfigureAwait(false);
+        await WriteCompactedAsync(context, await client.CompactAsync(body.Index, context.RequestAborted).ConfigureAwait(false)).ConfigureAwait(false);
     }
+
+    public async Task DefragmentAsync(HttpContext context) =>
+        await WriteCompactedAsync(context, await Defragmentation.RunAsync(node.Require(), context.RequestAborted).ConfigureAwait(false)).ConfigureAwait(false);
+
+    private static async Task WriteCompactedAsync(HttpContext context, long oldest) =>
+        await ApiResponse.WriteAsync(context, oldest, static (json, oldest) => json.WriteNumber("compact_revision"u8, oldest)).ConfigureAwait(false);
 
     public async Task SwapAsync(HttpContext context, IKeyValueClient client)
     {

@@ -33,6 +33,7 @@ internal static class Routes
         routes.ForStore("/lease/keepalive", HttpMethods.Post, leases.KeepAliveAsync);
         routes.ForStore("/lease/revoke", HttpMethods.Post, leases.RevokeAsync);
         routes.ForUsers("/cluster", Check(cluster.ClusterAsync, IsCrowded));
+        routes.ForRoot("/defrag", Post(keys.DefragmentAsync), isJudgedAgain: false);
         routes.ForRoot("/transfer", Order(cluster.TransferAsync));
         routes.ForRoot("/snapshot", Get(new SnapshotApi(node).SnapshotAsync), isJudgedAgain: false);
         routes.ForRescuer("/accept-loss", Order(cluster.AcceptLossAsync));

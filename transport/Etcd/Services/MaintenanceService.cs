@@ -51,9 +51,13 @@ internal sealed partial class MaintenanceService(EtcdNode node) : Maintenance.Ma
         };
     }
 
-    /// <summary>There is nothing to do: compaction frees memory, and snapshots free the disk. It succeeds for the sake of etcd's maintenance jobs.</summary>
-    public override Task<DefragmentResponse> Defragment(DefragmentRequest request, ServerCallContext context) =>
-        Task.FromResult(new DefragmentResponse { Header = node.Enter(context).Header() });
+    /// <summary>etcd's maintenance jobs call this on every member, so it succeeds without a leader too, and does nothing then.</summary>
+    public override async Task<DefragmentResponse> Defragment(DefragmentRequest request, ServerCallContext context)
+    {
+        EtcdCall call = node.Enter(context);
+        if (call.Engine.Leader is not null && !call.Engine.Metrics.IsWitness) _ = await Store.Defragmentation.RunAsync(call.Engine, context.CancellationToken).ConfigureAwait(false);
+        return new DefragmentResponse { Header = call.Header() };
+    }
 
     public override async Task<HashResponse> Hash(HashRequest request, ServerCallContext context)
     {
@@ -119,7 +123,7 @@ internal sealed partial class MaintenanceService(EtcdNode node) : Maintenance.Ma
 
     private static IEnumerable<AlarmMember> AlarmsOf(EmbeddedEngine engine)
     {
-        if (engine.Metrics.IsStorageFull || engine.Metrics.IsMemoryFull) yield return new AlarmMember { MemberID = engine.NodeId, Alarm = AlarmType.Nospace };
+        if (engine.Metrics.RefusesGrowth) yield return new AlarmMember { MemberID = engine.NodeId, Alarm = AlarmType.Nospace };
         if (engine.Metrics.DoubtIndex > 0) yield return new AlarmMember { MemberID = engine.NodeId, Alarm = AlarmType.Corrupt };
     }
 

@@ -62,8 +62,8 @@ internal static partial class EngineLog
         + "another one (said once until one has come)")]
     public static partial void SnapshotUseless(ILogger logger, uint node, long index, string problem);
 
-    [LoggerMessage(36, LogLevel.Error, "[Node {Node}] The disk is full: no room for the log in {Directory}. Reads go on; while this node leads, writes are refused (storage_full). "
-        + "Make room there; it goes on by itself, without a restart")]
+    [LoggerMessage(36, LogLevel.Error, "[Node {Node}] The disk is full: no room for new data in {Directory}. Reads go on, and so do deletions while their reserve lasts. "
+        + "Delete keys, or make room there; the node goes on by itself, without a restart")]
     public static partial void StorageFull(ILogger logger, uint node, string directory);
 
     [LoggerMessage(37, LogLevel.Warning, "[Node {Node}] There is room for the log again: this node goes on")]

@@ -1,3 +1,4 @@
+using DEngine.Core.DiskSpace;
 using DEngine.Core.Identity;
 using DEngine.Core.Members;
 using DEngine.Core.Nodes;
@@ -34,13 +35,18 @@ internal sealed class NodeCondition(
     public string? WhyNotReady => Advised(Health switch
     {
         { Advice: Advice.AwaitLeader } => Recovering,
-        { Advice: Advice.MakeRoom } => DiskFull,
+        { Advice: Advice.MakeRoom } when Pressure == DiskPressure.Full => DiskFull,
         var health => WhatIsWrong(health) ?? (leader() is { } known ? OfWayTo(known) ?? WhyStalled() : NoLeader),
     });
 
     /// <summary>Why a node that leads may still take no write; null: it knows no reason.</summary>
     public string? WhyNotWritten => counters[NodeNumber.PagesDamaged] == 0 ? null
         : "A value in this node's pages is damaged, and a write that compares or keeps it is refused. Its log says more.";
+
+    /// <summary>Why a follower that is behind will not catch up by itself; null: it knows no reason.</summary>
+    public string? WhyBehind => Pressure != DiskPressure.NoRoomForState && !metrics.IsStorageFull ? null
+        : "The disk of this node has no room for what its leader sends. Make room on the volume of its data directory; it needs no restart. "
+            + $"Or, to free the room of its old state, {ToReplace}.";
 
     /// <summary>Why a loss cannot be accepted here.</summary>
     public string WhyNoLossToAccept => Advise(OfStanding(counters.Standing) is { } standing
@@ -74,7 +80,7 @@ internal sealed class NodeCondition(
         IsRecovering = counters.Recovery != RecoveryReason.None,
         IsMajorityLost = metrics.IsMajorityLost,
         KnowsLeader = leader() is not null,
-        IsDiskFull = metrics.IsStorageFull,
+        IsDiskFull = Pressure != DiskPressure.None,
     };
 
     /// <summary>The troubles that keep a node from serving until an operator acts.</summary>
@@ -106,7 +112,10 @@ internal sealed class NodeCondition(
         + "If one cannot come back, or if all run and it stays like this, `dengine accept-loss --endpoints HOST:PORT --yes`, said to a majority one by one, has them go on with "
         + "what there is; acknowledged writes may be lost then, so copy the data directories first." + Missing;
 
-    private static string DiskFull => "The disk of this node is full. Make room in its data directory; it needs no restart.";
+    private DiskPressure Pressure => (DiskPressure)counters[NodeNumber.DiskPressure];
+
+    private static string DiskFull =>
+        "The disk of this node is full, and the reserve for deletions is used up. Make room on the volume of its data directory; it needs no restart.";
 
     private string? OfMajority
     {

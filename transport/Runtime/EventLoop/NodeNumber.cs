@@ -84,6 +84,10 @@ public sealed class NodeNumber
     internal static readonly NodeNumber StoreCompactRevision = new(
         "store_compact_revision", "Oldest revision that can be read or watched from", static node => node.Store?.Header.CompactRevision ?? 0);
 
+    internal static readonly NodeNumber StoreOldestChange = new(
+        "store_oldest_change", "Revision of the oldest change in history; 0: there is none",
+        static node => node.Store?.Keys.Changes is { Count: > 0 } changes ? changes.FirstRevision : 0);
+
     internal static readonly NodeNumber StoreKeys = new("store_keys", "Keys that exist", static node => node.Store?.Keys.Live.Count ?? 0);
 
     internal static readonly NodeNumber StoreLiveBytes = new(
@@ -122,6 +126,15 @@ public sealed class NodeNumber
 
     internal static readonly NodeNumber MemoryFullNode = new(
         "memory_full_node", "The voter whose memory had no room for the last of these writes", static node => node.Memory.FullNode.Value);
+
+    internal static readonly NodeNumber DiskFreeBytes = new(
+        "disk_free_bytes", "Free space on the volume of the data directory; -1: not known", static node => node.DiskFreeBytes ?? -1, unit: "By");
+
+    internal static readonly NodeNumber DiskPressure = new(
+        "disk_pressure", "For lack of disk space, 1: new data is refused; 2: every write is; 3: the leader's state does not fit; else 0", static node => (long)node.DiskPressure);
+
+    internal static readonly NodeNumber RefusesGrowth = new(
+        "refuses_growth", "1 while a disk, the memory budget or the quota has no room for new data", static node => node.RefusesGrowth ? 1 : 0);
 
     internal static readonly NodeNumber PageBytes = new("page_bytes", "Size of the store's pages on disk", static node => node.Pages?.DiskBytes ?? 0, unit: "By");
 

@@ -86,6 +86,7 @@ internal static class DEngineCommandLine
             LeaseCommand.Build(terminal),
             new LockCommand(terminal).Build(),
             new CompactCommand(terminal).Build(),
+            new DefragCommand(terminal).Build(),
             new ShowClusterCommand(terminal).Build(),
             new ReadyCommand(terminal).Build(),
             new JoinCommand(terminal).Build(),

@@ -21,6 +21,9 @@ internal interface IPagedStore : IStore
 
     long DiskBytes { get; }
 
+    /// <summary>The free space that one step of cleaning needs at most.</summary>
+    long CleaningBytes { get; }
+
     /// <summary>Of values that are in pages and also in memory.</summary>
     long CacheBytes { get; }
 

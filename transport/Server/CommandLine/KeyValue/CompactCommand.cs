@@ -13,9 +13,11 @@ internal sealed class CompactCommand(Terminal terminal) : ClusterCommand(termina
     protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
         cluster.PostAsync("/compact", JsonSerializer.SerializeToUtf8Bytes(new CompactRequest(parsed.GetValue(_revision)), ApiJson.Default.CompactRequest), cancellationToken);
 
-    protected override int Show(ParseResult parsed, byte[] body)
+    protected override int Show(ParseResult parsed, byte[] body) => ShowHistory(Terminal, body);
+
+    internal static int ShowHistory(Terminal terminal, byte[] body)
     {
-        Terminal.Out.WriteLine($"compacted, history begins at revision {JsonSerializer.Deserialize(body, ApiJson.Default.CompactAnswer)!.CompactRevision}");
+        terminal.Out.WriteLine($"compacted, history begins at revision {JsonSerializer.Deserialize(body, ApiJson.Default.CompactAnswer)!.CompactRevision}");
         return ExitCode.Done;
     }
 }

@@ -1,0 +1,34 @@
+using DEngine.Core.StateMachine.Control;
+using DEngine.Protocol.Access;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Log;
+
+namespace DEngine.Core.DiskSpace;
+
+/// <summary>
+/// Tells the entries that add data from those that a full disk still takes: deletions and compactions, and what an operator needs to send them, such as
+/// sessions, logins and renewals (D7).
+/// </summary>
+internal static class DiskGrowth
+{
+    /// <summary>Only for a node with a key-value store. The commands of an application's state machines count as growth, because their effect is unknown.</summary>
+    public static bool IsCausedBy(EntryKind kind, ReadOnlySpan<byte> payload)
+    {
+        if (kind != EntryKind.Command) return false;
+        if (!SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)) return true;
+        ReadOnlySpan<byte> command = envelope.Command;
+        _ = CallerMark.Take(ref command);
+        if (envelope.Closes || AccessCommand.IsIn(command) || MachineControl.IsIn(command) || RevisionMarker.IsIn(command)) return false;
+        if (KeyValueCommand.TryRead(command, out KeyValueCommand simple)) return simple.Operation != KeyValueOperation.Delete;
+        return StoreCommand.TryRead(command) switch
+        {
+            StoreCommand.Transact transact => HasPut(transact.Transaction),
+            StoreCommand.Renew or StoreCommand.Revoke or StoreCommand.Compact or StoreCommand.Maintain => false,
+            _ => true,
+        };
+    }
+
+    private static bool HasPut(TxnOperation operation) =>
+        operation is PutOperation || (operation is Txn transaction && (Array.Exists(transaction.Success, HasPut) || Array.Exists(transaction.Failure, HasPut)));
+}

@@ -1,0 +1,60 @@
+using DEngine.Core.Members;
+using DEngine.Core.Nodes;
+using DEngine.Core.Output;
+using DEngine.Core.Raft;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.DiskSpace;
+
+/// <summary>
+/// Shares between a leader and its followers that new data does not fit on their disks. A follower tells its leader, because a put that a majority cannot write
+/// would block every deletion behind it (D7). A leader tells its followers, so that each of them shows the alarm. A notice is repeated while it holds.
+/// </summary>
+internal sealed class FullDisks(RaftNode raft, INetwork network, MessageSender sender, TimeSpan electionTimeout)
+{
+    /// <summary>The peers whose notices still hold, and until when.</summary>
+    private readonly List<(NodeId Peer, TimeSpan Until)> _full = [];
+    private TimeSpan _nextNoticeAt;
+
+    /// <summary>At a leader, the voters in reach that have room are no majority. At a follower, its leader refuses new data.</summary>
+    public bool BlockGrowth => _full.Count > 0 && (raft.IsLeader ? LacksQuorumWithRoom() : IsFull(raft.Leader));
+
+    public void OnNotice(NodeId from, in MemoryNotice notice, TimeSpan now)
+    {
+        if (notice.Term != raft.Term) return;
+        for (int i = _full.Count - 1; i >= 0; i--)
+        {
+            if (_full[i].Peer == from) _full.RemoveAt(i);
+        }
+
+        _full.Add((from, now + (electionTimeout * 1.5)));
+    }
+
+    /// <summary>At the end of a pass.</summary>
+    /// <param name="isFull">This node's own disk takes no new data.</param>
+    /// <param name="budgetBytes">This node's memory budget, which the notice has to carry.</param>
+    /// <param name="now">The instant of the pass.</param>
+    public void Tick(bool isFull, long budgetBytes, TimeSpan now)
+    {
+        for (int i = _full.Count - 1; i >= 0; i--)
+        {
+            if (now >= _full[i].Until) _full.RemoveAt(i);
+        }
+
+        if (!(isFull || (raft.IsLeader && BlockGrowth)) || now < _nextNoticeAt || raft.Membership.Level < FeatureLevel.Third || !raft.IsMember) return;
+        _nextNoticeAt = now + (electionTimeout / 2);
+        var notice = MemoryNotice.OfFullDisk(raft.Term, budgetBytes);
+        foreach (ref readonly Member member in raft.Membership.Members)
+        {
+            if (member.Id != raft.Id && (raft.IsLeader || member.Id == raft.Leader)) sender.Send(member.Id, notice);
+        }
+    }
+
+    private bool IsFull(NodeId peer) => _full.Exists(full => full.Peer == peer);
+
+    private bool LacksQuorumWithRoom() => raft.Membership.IsQuorum(IsInReach) && !raft.Membership.IsQuorum(node => IsInReach(node) && !IsFull(node));
+
+    private bool IsInReach(NodeId node) => node == raft.Id || network.IsConnected(node);
+}

@@ -1,0 +1,23 @@
+using DEngine.Protocol.Access;
+using DEngine.Protocol.KeyValue;
+
+namespace DEngine.Core.DiskSpace;
+
+/// <summary>
+/// A write whose only purpose is a new revision. A compaction keeps the values that were replaced at the revision to which it compacts, and it cannot go beyond
+/// the store's newest revision. So the values of a last, large deletion can be dropped only after a further write. This one puts an empty key that expires at once.
+/// </summary>
+internal static class RevisionMarker
+{
+    public static readonly byte[] Key = ".dengine/revision"u8.ToArray();
+
+    public static readonly Txn Transaction = Txn.If(Txn.Absent(Key)).Then(Txn.Put(Key, "", TimeSpan.FromMilliseconds(StoreLimits.TimeToLiveMsMin)));
+
+    private static readonly byte[] Command = new StoreCommand.Transact(Transaction).Encode().Span.ToArray();
+
+    /// <summary>For an entry that a leader proposes by itself.</summary>
+    public static ReadOnlyMemory<byte> Payload => CallerMark.Trusted.Before(Command).Fill(0, 0, 0);
+
+    /// <param name="command">Without its caller's mark.</param>
+    public static bool IsIn(ReadOnlySpan<byte> command) => command.SequenceEqual(Command);
+}

@@ -1,0 +1,190 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Text.Json;
+using DEngine.Server.Tests.Releases;
+
+namespace DEngine.Server.Tests.Processes;
+
+/// <summary>Real nodes on volumes that hold nothing but the store, which their own keys fill.</summary>
+public sealed class FullStoreTests : IDisposable
+{
+    private static readonly string Value = new('v', 100_000);
+
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = RealCluster.Patience };
+
+    public void Dispose() => _http.Dispose();
+
+    [SmallDiskFact]
+    public async Task A_full_store_stays_ready_raises_the_alarm_and_gets_room_from_deletions()
+    {
+        using RealCluster cluster = await StartAsync(megabytes: 48);
+        int count = await FillAsync(cluster);
+
+        await UntilAlarmAsync(cluster, 1);
+        await RealCluster.UntilAsync(async () => (await _http.GetAsync(UriOf(cluster, 1, "readyz"))).IsSuccessStatusCode);
+        Assert.InRange((await cluster.ViewOfAsync(1)).GetProperty("disk_free_bytes").GetInt64(), 1, 24 << 20);
+
+        await DeleteEverySecondKeyAndWriteAsync(cluster, count);
+        await RealCluster.UntilAsync(async () => !await HasAlarmAsync(cluster, 1));
+    }
+
+    [SmallDiskFact]
+    public async Task A_lease_is_renewed_and_expires_on_a_full_disk_and_its_keys_give_their_room_back()
+    {
+        using RealCluster cluster = await StartAsync(megabytes: 40);
+        string lease = (await MustAsync(cluster, "lease/grant", new { ttl_secs = 5 })).GetProperty("id").GetString()!;
+        using (CancellationTokenSource filled = new())
+        {
+            Task renewing = RenewAsync(filled.Token);
+            await FillAsync(cluster, lease);
+            await MustAsync(cluster, "lease/keepalive", new { id = lease });
+            await filled.CancelAsync();
+            await renewing;
+        }
+
+        await RealCluster.UntilAsync(async () => await cluster.ViewOfAsync(1) is var view
+            && view.GetProperty("store_keys").GetInt64() == 0 && view.GetProperty("disk_free_bytes").GetInt64() > 30 << 20);
+        await MustAsync(cluster, "put", new { key = "after", value = Value });
+
+        async Task RenewAsync(CancellationToken end)
+        {
+            for (; !end.IsCancellationRequested; await Task.Delay(200, CancellationToken.None)) await PostAsync(cluster, 1, "lease/keepalive", new { id = lease });
+        }
+    }
+
+    [SmallDiskFact]
+    public async Task Followers_with_less_room_than_their_leader_stop_growth_before_it_blocks_deletions()
+    {
+        using RealCluster cluster = new();
+        for (int node = 1; node <= 3; node++) cluster.Start(node, new SmallDisk(cluster.MakeDataOf(node), megabytes: node == 1 ? 400 : 40).Around());
+        if (await cluster.LeaderAsync() != 1) Assert.Equal(0, (await cluster.Run("transfer", "1")).ExitCode);
+        int count = await FillAsync(cluster);
+
+        for (int node = 1; node <= 3; node++) await UntilAlarmAsync(cluster, node);
+        await MustAsync(cluster, "delete", new { prefix = "k" });
+        await PutAsync(cluster, count / 2);
+    }
+
+    [SmallDiskFact]
+    [Trait("Size", "Long")]
+    public async Task A_store_of_keys_without_values_is_emptied_although_its_tombstones_do_not_fit()
+    {
+        using RealCluster cluster = await StartAsync(megabytes: 64);
+        await FillAsync(cluster, batch => ("txn", new { success = Enumerable.Range(0, 100).Select(i => new { put = new { key = $"k{batch}/{i}".PadRight(1000), value = "" } }) }));
+
+        await MustAsync(cluster, "delete", new { prefix = "k" });
+        await RealCluster.UntilAsync(async () => (await cluster.ViewOfAsync(1)).GetProperty("disk_free_bytes").GetInt64() > 50 << 20);
+    }
+
+    [ReleasedTheory(NeedsSmallDisk = true)]
+    [InlineData("0.3.0")]
+    public async Task A_volume_that_a_release_has_filled_gets_room_from_deletions(string release)
+    {
+        using RealCluster cluster = new(nodes: 1);
+        cluster.Start(1, new SmallDisk(cluster.MakeDataOf(1), megabytes: 48).AroundAfter(ReleasedTheoryAttribute.ProgramOf(release)));
+        await cluster.LeaderAsync();
+        int count = await FillAsync(cluster);
+        await cluster[1].SignalChildAsync("KILL");
+        await RealCluster.UntilAsync(async () => (await cluster.Run("cluster", "--json")).Out.Contains("disk_free_bytes", StringComparison.Ordinal));
+        await cluster.LeaderAsync();
+
+        await DeleteEverySecondKeyAndWriteAsync(cluster, count);
+    }
+
+    [Fact]
+    public async Task Delete_compact_and_defrag_take_the_values_out_of_pages_and_history()
+    {
+        using RealCluster cluster = await RealCluster.StartAsync(nodes: 1);
+        for (int i = 0; i < 400; i++) await MustAsync(cluster, "put", new { key = $"k{i}", value = Value });
+        await RealCluster.UntilAsync(async () => (await cluster.ViewOfAsync(1)).GetProperty("page_bytes").GetInt64() > 20 << 20);
+        long deleted = (await MustAsync(cluster, "delete", new { prefix = "k" })).GetProperty("revision").GetInt64();
+
+        // Before the compaction there is nothing to give up.
+        Assert.Equal(0, (await cluster.Run("defrag")).ExitCode);
+        Assert.Equal(0, (await cluster.Run("get", "k7", "--revision", $"{deleted - 1}")).ExitCode);
+
+        await MustAsync(cluster, "compact", new { revision = deleted });
+        await MustAsync(cluster, "v3/maintenance/defragment", new { });
+        await RealCluster.UntilAsync(async () => await cluster.ViewOfAsync(1) is var view
+            && view.GetProperty("page_bytes").GetInt64() + view.GetProperty("store_history_bytes").GetInt64() < 8 << 20 && view.GetProperty("store_keys").GetInt64() == 1);
+    }
+
+    [Fact]
+    public async Task The_quota_raises_the_alarm_while_it_refuses_writes()
+    {
+        using RealCluster cluster = await RealCluster.StartAsync(nodes: 1, "[store]\nmax_bytes = 450000");
+        Assert.False(await HasAlarmAsync(cluster, 1));
+        await FillAsync(cluster);
+        await RealCluster.UntilAsync(() => HasAlarmAsync(cluster, 1));
+
+        await MustAsync(cluster, "delete", new { key = "k0" });
+        await RealCluster.UntilAsync(async () => !await HasAlarmAsync(cluster, 1));
+    }
+
+    private static async Task<RealCluster> StartAsync(int megabytes)
+    {
+        RealCluster cluster = new(nodes: 1);
+        cluster.Start(1, new SmallDisk(cluster.MakeDataOf(1), megabytes).Around());
+        await cluster.LeaderAsync();
+        return cluster;
+    }
+
+    private static Uri UriOf(RealCluster cluster, int node, string path) => new($"http://{cluster.Addresses[node - 1]}/{path}");
+
+    /// <summary>No page is emptied whole, so only cleaning gives the room back.</summary>
+    private async Task DeleteEverySecondKeyAndWriteAsync(RealCluster cluster, int count)
+    {
+        for (int i = 0; i < count; i += 2) await MustAsync(cluster, "delete", new { key = $"k{i}" });
+        await PutAsync(cluster, count / 8);
+        for (int i = 1; i < count; i += 2) Assert.Contains(Value, await _http.GetStringAsync(UriOf(cluster, 1, $"get?key=k{i}")), StringComparison.Ordinal);
+    }
+
+    /// <summary>Each put is repeated while it is refused.</summary>
+    private async Task PutAsync(RealCluster cluster, int count)
+    {
+        for (int i = 0; i < count; i++)
+            await RealCluster.UntilAsync(async () => (await PostAsync(cluster, 1, "put", new { key = $"new{i}", value = Value })).Status == HttpStatusCode.OK);
+    }
+
+    /// <summary>Writes on meanwhile, because a last snapshot may have made room for a few more keys.</summary>
+    private Task UntilAlarmAsync(RealCluster cluster, int node) => RealCluster.UntilAsync(async () =>
+        (await PostAsync(cluster, 1, "put", new { key = $"k-{Guid.NewGuid()}", value = Value })).Status == HttpStatusCode.InsufficientStorage && await HasAlarmAsync(cluster, node));
+
+    private Task<int> FillAsync(RealCluster cluster, string? lease = null) =>
+        FillAsync(cluster, i => ("put", lease is null ? new { key = $"k{i}", value = Value } : new { key = $"k{i}", value = Value, lease }));
+
+    /// <summary>Writes until one write has been refused twenty times in a row, for the first refusals end when a snapshot has made room.</summary>
+    /// <returns>How many were written.</returns>
+    private async Task<int> FillAsync(RealCluster cluster, Func<int, (string Path, object Body)> write)
+    {
+        int count = 0;
+        for (int refusals = 0; refusals < 20;)
+        {
+            (string path, object body) = write(count);
+            (HttpStatusCode status, JsonElement answer) = await PostAsync(cluster, 1, path, body);
+            Assert.True(status is HttpStatusCode.OK or >= HttpStatusCode.TooManyRequests, answer.ToString());
+            if (status == HttpStatusCode.OK) (count, refusals) = (count + 1, 0);
+            if (status == HttpStatusCode.InsufficientStorage) refusals++;
+            if (status != HttpStatusCode.OK) await Task.Delay(50);
+            Assert.True(count < 1000, "the store has taken more than its volume holds");
+        }
+
+        return count;
+    }
+
+    private async Task<bool> HasAlarmAsync(RealCluster cluster, int node) =>
+        (await PostAsync(cluster, node, "v3/maintenance/alarm", new { action = "GET" })).Answer.ToString().Contains("NOSPACE", StringComparison.Ordinal);
+
+    private async Task<JsonElement> MustAsync(RealCluster cluster, string path, object body)
+    {
+        (HttpStatusCode status, JsonElement answer) = await PostAsync(cluster, 1, path, body);
+        Assert.True(status == HttpStatusCode.OK, $"{path}: {answer}");
+        return answer;
+    }
+
+    private async Task<(HttpStatusCode Status, JsonElement Answer)> PostAsync(RealCluster cluster, int node, string path, object body)
+    {
+        using HttpResponseMessage answer = await _http.PostAsJsonAsync(UriOf(cluster, node, path), body);
+        return (answer.StatusCode, await answer.Content.ReadFromJsonAsync<JsonElement>());
+    }
+}

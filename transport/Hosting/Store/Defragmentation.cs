@@ -1,0 +1,23 @@
+using DEngine.Core.DiskSpace;
+using DEngine.Runtime.EventLoop;
+
+namespace DEngine.Store;
+
+/// <summary>
+/// Drops what the last compaction had to keep: the values that were replaced or deleted at the very revision to which it compacted. History then begins one
+/// revision later. Nothing else needs defragmenting, because nodes clean their pages by themselves.
+/// </summary>
+internal static class Defragmentation
+{
+    /// <returns>The oldest revision that can be read afterwards.</returns>
+    public static async Task<long> RunAsync(EmbeddedEngine engine, CancellationToken cancellationToken)
+    {
+        // A follower may have answered the compaction before it has applied it.
+        _ = await engine.Service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+        EngineStatus status = await engine.GetStatusAsync(cancellationToken).ConfigureAwait(false);
+        long compacted = status.Store.CompactRevision, oldestChange = status.Numbers[NodeNumber.StoreOldestChange.Position];
+        if (oldestChange == 0 || oldestChange > compacted) return compacted;
+        if (status.Store.Revision == compacted) _ = await engine.Client.CommitAsync(RevisionMarker.Transaction, cancellationToken).ConfigureAwait(false);
+        return await engine.Client.CompactAsync(compacted + 1, cancellationToken).ConfigureAwait(false);
+    }
+}
