@@ -7,7 +7,7 @@ namespace DEngine.Extensions.Tests;
 [Collection(nameof(SharedNode))]
 public abstract class StoreTest(SharedNode node) : IDisposable
 {
-    protected static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    protected static readonly TimeSpan Patience = Waiting.Limit;
 
     private readonly List<IHost> _hosts = [];
 
@@ -23,14 +23,9 @@ public abstract class StoreTest(SharedNode node) : IDisposable
         GC.SuppressFinalize(this);
     }
 
-    protected static Task UntilAsync(Func<bool> condition, [CallerArgumentExpression(nameof(condition))] string text = "") =>
-        UntilAsync(() => Task.FromResult(condition()), text);
+    protected static Task UntilAsync(Func<bool> isSo, [CallerArgumentExpression(nameof(isSo))] string text = "") => Waiting.UntilAsync(isSo, text: text);
 
-    protected static async Task UntilAsync(Func<Task<bool>> condition, [CallerArgumentExpression(nameof(condition))] string text = "")
-    {
-        using var patience = new CancellationTokenSource(Patience);
-        for (; !await condition(); await Task.Delay(10)) Assert.False(patience.IsCancellationRequested, $"never true: {text}");
-    }
+    protected static Task UntilAsync(Func<Task<bool>> isSo, [CallerArgumentExpression(nameof(isSo))] string text = "") => Waiting.UntilAsync(isSo, text: text);
 
     protected IHost Application(IKeyValueClient? store, Action<HostApplicationBuilder> configure)
     {

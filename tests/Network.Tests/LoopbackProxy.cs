@@ -10,9 +10,9 @@ internal sealed class LoopbackProxy : IDisposable
     private readonly Socket _listener = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
     private readonly ConcurrentQueue<Pipe> _pipes = new();
 
-    public LoopbackProxy(int targetPort)
+    public LoopbackProxy(int targetPort, int ownPort = 0)
     {
-        _listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        _listener.Bind(new IPEndPoint(IPAddress.Loopback, ownPort));
         _listener.Listen();
         Address = $"{_listener.LocalEndPoint}";
         _ = AcceptAsync(targetPort);

@@ -150,7 +150,8 @@ public sealed class PeerNetworkTests
         await using (PeerNetwork network = Network(port, observer, new TransportOptions { RedialMax = TimeSpan.FromMilliseconds(20) }))
         {
             await Patience.UntilAsync(() => !observer.Events.IsEmpty);
-            await Task.Delay(200);
+            int reportedAt = observer.FailedDials;
+            await Patience.UntilAsync(() => observer.FailedDials >= reportedAt + 10);
         }
 
         Assert.Equal(["lost"], observer.Events);
@@ -164,7 +165,7 @@ public sealed class PeerNetworkTests
         reserved.Dispose();
         var observer = new Observer();
         await using PeerNetwork network = Network(address.Port, observer, new TransportOptions { RedialMax = Patience.Long });
-        await Task.Delay(100);
+        await Patience.UntilAsync(() => observer.FailedDials >= 2);
 
         using Socket listener = TcpPort.Listen(address);
         using Socket accepted = await AcceptAsync(listener, HandshakeStatus.Ok);
@@ -283,7 +284,11 @@ public sealed class PeerNetworkTests
 
     internal sealed class Observer : ITransportObserver
     {
+        private int _failedDials;
+
         public ConcurrentQueue<string> Events { get; } = new();
+
+        public int FailedDials => Volatile.Read(ref _failedDials);
 
         /// <summary>Why peers were reported as lost.</summary>
         public ConcurrentQueue<string> Reasons { get; } = new();
@@ -307,6 +312,8 @@ public sealed class PeerNetworkTests
             Reasons.Enqueue(reason);
             Events.Enqueue("lost");
         }
+
+        public void OnDialFailed(NodeId peer, string address, string reason) => Interlocked.Increment(ref _failedDials);
 
         public void OnPeerRefuses(NodeId peer, string address, ServerHello answer) => Events.Enqueue($"refuses {answer.Status}");
 

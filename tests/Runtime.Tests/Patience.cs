@@ -1,13 +1,11 @@
+using System.Runtime.CompilerServices;
+
 namespace DEngine.Runtime.Tests;
 
-/// <summary>How long tests wait for what happens by itself: far longer than it takes, since they share the machine.</summary>
+/// <summary><see cref="Waiting"/>, for the tests of runtime and network.</summary>
 internal static class Patience
 {
-    public static readonly TimeSpan Long = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan Long = Waiting.Limit;
 
-    public static async Task UntilAsync(Func<bool> condition)
-    {
-        using var end = new CancellationTokenSource(Long);
-        while (!condition()) await Task.Delay(5, end.Token);
-    }
+    public static Task UntilAsync(Func<bool> isSo, [CallerArgumentExpression(nameof(isSo))] string text = "") => Waiting.UntilAsync(isSo, text: text);
 }

@@ -106,7 +106,7 @@ public sealed class LateAuthenticationTests
     /// <summary>Three stopped nodes with logins on. The logs of nodes 2 and 3 are damaged at the first user.</summary>
     private static async Task<EngineCluster> LoseUsersAsync()
     {
-        EngineCluster cluster = await EngineCluster.StartAsync(3);
+        EngineCluster cluster = await EngineCluster.StartAsync(3, EngineCluster.Quick);
         await cluster.Any.Client.PutAsync("before", "kept");
         await SecuredCluster.SecureAsync(cluster.Any);
         foreach (EmbeddedEngine engine in cluster.Running) await engine.Client.GetAsync("before");

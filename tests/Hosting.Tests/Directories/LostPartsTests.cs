@@ -39,6 +39,7 @@ public sealed class LostPartsTests
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3, options =>
         {
+            EngineCluster.Quick(options);
             options.Storage.Log = kind;
             options.Snapshot.MaxLogEntriesBeforeSnapshot = 1;
             options.Snapshot.RetainedLogEntries = 0;
@@ -46,10 +47,7 @@ public sealed class LostPartsTests
         await cluster.StopNodeAsync(3);
         for (int i = 0; i < 5; i++) await (await cluster.LeaderAsync()).Client.PutAsync($"precious{i}", "p");
         EmbeddedEngine victim = cluster.Engines[1]!;
-        using (var patience = new CancellationTokenSource(EngineCluster.Patience))
-        {
-            while (victim.Metrics.FirstIndex <= victim.Metrics.AppliedIndex || victim.Metrics.AppliedIndex < 5) await Task.Delay(10, patience.Token);
-        }
+        await Waiting.UntilAsync(() => victim.Metrics.FirstIndex > victim.Metrics.AppliedIndex && victim.Metrics.AppliedIndex >= 5);
 
         foreach (int node in (int[])[1, 2]) await cluster.StopNodeAsync(node);
         foreach (string snapshot in Directory.GetFiles(DataOf(cluster, 2), "*.snap")) File.Delete(snapshot);
@@ -57,12 +55,15 @@ public sealed class LostPartsTests
         // With a node that was away meanwhile it would be a majority that knows nothing of the writes.
         victim = await cluster.StartNodeAsync(2);
         Assert.True(victim.Metrics.IsRecovering);
+        int before = RefusedVotes();
         await cluster.StartNodeAsync(3);
-        await Task.Delay(3000);
+        await Waiting.UntilAsync(() => RefusedVotes() >= before + 3 || cluster.Running.Any(engine => engine.IsLeader));
         Assert.DoesNotContain(cluster.Running, engine => engine.IsLeader);
         await cluster.StartNodeAsync(1);
         EmbeddedEngine leader = await cluster.LeaderAsync();
         for (int i = 0; i < 5; i++) Assert.Equal("p", (await leader.Client.GetAsync($"precious{i}"))?.ValueText);
+
+        int RefusedVotes() => cluster.Loggers.LinesOf(EngineLog.EngineCategory).Count(line => line.Contains("[Node 2] Refuses node 3 a ", StringComparison.Ordinal));
     }
 
     [Theory]

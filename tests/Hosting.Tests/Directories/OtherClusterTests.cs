@@ -50,9 +50,6 @@ public sealed class OtherClusterTests
         foreach (int node in (int[])[2, 3]) await cluster.Engines[node - 1]!.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
     }
 
-    private static async Task UntilStandingAsync(EmbeddedEngine engine, string standing)
-    {
-        using var patience = new CancellationTokenSource(EngineCluster.Patience);
-        while ((await engine.GetStatusAsync()).Standing != standing) await Task.Delay(10, patience.Token);
-    }
+    private static Task UntilStandingAsync(EmbeddedEngine engine, string standing) =>
+        Waiting.UntilAsync(async () => (await engine.GetStatusAsync()).Standing == standing);
 }

@@ -13,7 +13,7 @@ public sealed class RestartedAloneTests
         EmbeddedEngine leader = await cluster.LeaderAsync();
         for (int i = 0; i < 20; i++) await leader.Client.PutAsync("k", $"{i}");
         int last = (int)cluster.Running.First(engine => !engine.IsLeader).NodeId;
-        while (await ShownAsync(cluster.Engines[last - 1]!) != "19") await Task.Delay(10);
+        await Waiting.UntilAsync(async () => await ShownAsync(cluster.Engines[last - 1]!) == "19");
         for (int node = 1; node <= 3; node++)
         {
             if (node != last) await cluster.StopNodeAsync(node);

@@ -1,17 +1,18 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using DEngine.Configuration;
 using DEngine.Core.StateMachine;
 using DEngine.Protocol.Identity;
 
 namespace DEngine.Hosting.Tests.Engine;
 
-/// <summary>Engines of one cluster in this process, on real sockets and in a temporary directory.</summary>
+/// <summary>Engines of one cluster in this process, on real sockets and in a temporary directory. The leader stays unless a test asks for <see cref="Quick"/>.</summary>
 internal sealed class EngineCluster : IAsyncDisposable
 {
     /// <summary>For everything that happens by itself: generous, since tests share the machine.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan Patience = Waiting.Limit;
 
     private static int _nextPort = Random.Shared.Next(10_000);
 
@@ -55,20 +56,15 @@ internal sealed class EngineCluster : IAsyncDisposable
 
     public string DirectoryOf(int node) => Path.Combine(_directory.FullName, "db", $"{node}");
 
-    public static async Task UntilAsync(Func<bool> isSo)
-    {
-        using var patience = new CancellationTokenSource(Patience);
-        while (!isSo()) await Task.Delay(10, patience.Token);
-    }
+    public static Task UntilAsync(Func<bool> isSo, [CallerArgumentExpression(nameof(isSo))] string text = "") => Waiting.UntilAsync(isSo, text: text);
 
-    public static async Task UntilAsync(Func<Task<bool>> isSo)
-    {
-        using var patience = new CancellationTokenSource(Patience);
-        while (!await isSo()) await Task.Delay(10, patience.Token);
-    }
+    public static Task UntilAsync(Func<Task<bool>> isSo, [CallerArgumentExpression(nameof(isSo))] string text = "") => Waiting.UntilAsync(isSo, text: text);
 
-    /// <summary>For tests that count on one leader, and wait for no election timeout: a thread that stands still for a second changes nothing.</summary>
-    public static void Steady(DEngineOptions options) => options.Election = new ElectionOptions { ElectionTimeoutMinMs = 5000, ElectionTimeoutMaxMs = 10_000 };
+    /// <summary>The default of several nodes: a node that stands still for some seconds causes no election.</summary>
+    public static void Steady(DEngineOptions options) => SteadyCluster.Configure(options);
+
+    /// <summary>For tests that wait for election timeouts. Such a test must also pass if the leader changes at any other moment.</summary>
+    public static void Quick(DEngineOptions options) => options.Election = new ElectionOptions { ElectionTimeoutMinMs = 600, ElectionTimeoutMaxMs = 1200 };
 
     public Task UntilLoggedAsync(string text) =>
         UntilAsync(() => Loggers.LinesOf(DEngine.Engine.EngineLog.EngineCategory).Any(line => line.Contains(text, StringComparison.Ordinal)));
@@ -127,12 +123,13 @@ internal sealed class EngineCluster : IAsyncDisposable
                 DbRootDir = Path.Combine(_directory.FullName, "db"),
                 LogDir = Path.Combine(_directory.FullName, "logs"),
             },
-
-            // Short enough for tests that wait for elections, long enough for a machine that does other things as well.
-            Election = new ElectionOptions { ElectionTimeoutMinMs = 600, ElectionTimeoutMaxMs = 1200 },
             Replication = new ReplicationOptions { HeartbeatIntervalMs = 60 },
             ReadConsistency = new ReadConsistencyOptions { LeaseDurationMs = 300 },
         };
+
+        // A lone node cannot lose its lead, and it would wait out a long timeout at each restart.
+        if (_ports.Length == 1) Quick(options);
+        else Steady(options);
         _configure?.Invoke(options);
         return options;
     }
@@ -140,14 +137,14 @@ internal sealed class EngineCluster : IAsyncDisposable
     /// <summary>The engine that leads, once one does and all running ones agree.</summary>
     public async Task<EmbeddedEngine> LeaderAsync()
     {
-        using var patience = new CancellationTokenSource(Patience);
-        while (true)
+        EmbeddedEngine? leader = null;
+        await UntilAsync(() =>
         {
             EmbeddedEngine[] running = [.. Running];
-            EmbeddedEngine? leader = Array.Find(running, engine => engine.IsLeader);
-            if (leader is not null && Array.TrueForAll(running, engine => engine.Leader == leader.Leader)) return leader;
-            await Task.Delay(10, patience.Token);
-        }
+            leader = Array.Find(running, engine => engine.IsLeader);
+            return leader is not null && Array.TrueForAll(running, engine => engine.Leader == leader.Leader);
+        });
+        return leader!;
     }
 
     public async ValueTask DisposeAsync()

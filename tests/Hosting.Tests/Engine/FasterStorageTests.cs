@@ -48,10 +48,10 @@ public sealed class FasterStorageTests
         await PutAsync(cluster, "first");
         await PutAsync(cluster, "second");
         EmbeddedEngine leader = await cluster.LeaderAsync();
-        await UntilAsync(() => leader.Metrics is { SnapshotIndex: > Keys, FirstIndex: > Keys / 2 });
+        await Waiting.UntilAsync(() => leader.Metrics is { SnapshotIndex: > Keys, FirstIndex: > Keys / 2 });
 
         EmbeddedEngine back = await cluster.StartNodeAsync(away);
-        await UntilAsync(() => back.Metrics.AppliedIndex >= leader.Metrics.AppliedIndex);
+        await Waiting.UntilAsync(() => back.Metrics.AppliedIndex >= leader.Metrics.AppliedIndex);
         ScanPage page = await back.Client.ScanAsync("", limit: Keys + 1, consistency: ReadConsistency.Eventual);
         Assert.Equal(Keys, page.Entries.Count);
         Assert.All(page.Entries, entry => Assert.Equal("second", entry.ValueText));
@@ -71,7 +71,7 @@ public sealed class FasterStorageTests
             options.Snapshot.RetainedLogEntries = 0;
         });
         await PutAsync(cluster, "kept");
-        await UntilAsync(() => cluster.Any.Metrics.FirstIndex > 1);
+        await Waiting.UntilAsync(() => cluster.Any.Metrics.FirstIndex > 1);
         await cluster.StopNodeAsync(1);
         EmbeddedEngine again = await cluster.StartNodeAsync(1, options => options.Storage.StateMachine = after);
         await again.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
@@ -119,10 +119,4 @@ public sealed class FasterStorageTests
 
     private static async Task PutAsync(EngineCluster cluster, string value) =>
         await Task.WhenAll(Enumerable.Range(0, Keys).Select(i => cluster.Any.Client.PutAsync($"key{i:000}", value).AsTask())).WaitAsync(EngineCluster.Patience);
-
-    private static async Task UntilAsync(Func<bool> condition)
-    {
-        using var patience = new CancellationTokenSource(EngineCluster.Patience);
-        while (!condition()) await Task.Delay(10, patience.Token);
-    }
 }

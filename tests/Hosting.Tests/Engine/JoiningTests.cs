@@ -20,7 +20,7 @@ public sealed class JoiningTests
             await cluster.StopNodeAsync(2);
             if (start == 5) Wipe(cluster, 2);
             second = await StartAsync(cluster, 2);
-            await UntilAsync(() => second.Standing == "removed");
+            await Waiting.UntilAsync(() => second.Standing == "removed");
             Assert.Equal("1 active", await MembersAsync(first));
         }
 
@@ -72,7 +72,7 @@ public sealed class JoiningTests
     [InlineData(true)]
     public async Task A_member_comes_back_at_another_address_with_its_data_or_without(bool isWiped)
     {
-        await using var cluster = new EngineCluster(4, EngineCluster.Steady);
+        await using var cluster = new EngineCluster(4);
         for (int node = 1; node <= 3; node++) await StartAsync(cluster, node);
         await UntilMembersAsync(cluster.Engines[2]!, "1 active, 2 active, 3 active");
         await cluster.StopNodeAsync(3);
@@ -106,7 +106,7 @@ public sealed class JoiningTests
         await cluster.StopNodeAsync(1);
         Wipe(cluster, 1);
         EmbeddedEngine wiped = await StartAsync(cluster, 1);
-        await UntilAsync(() => wiped.Standing != EngineStatus.MemberStanding);
+        await Waiting.UntilAsync(() => wiped.Standing != EngineStatus.MemberStanding);
         await Assert.ThrowsAsync<NotReadyException>(() => wiped.Client.PutAsync("a", "1").AsTask());
     }
 
@@ -149,18 +149,8 @@ public sealed class JoiningTests
     private static async Task<string> MembersAsync(EmbeddedEngine engine) =>
         string.Join(", ", (await engine.GetStatusAsync()).Members.Select(member => $"{member.Id} {member.Status}"));
 
-    private static async Task UntilMembersAsync(EmbeddedEngine engine, string members)
-    {
-        using var patience = new CancellationTokenSource(EngineCluster.Patience);
-        while (await MembersAsync(engine) != members) await Task.Delay(10, patience.Token);
-    }
+    private static Task UntilMembersAsync(EmbeddedEngine engine, string members) => Waiting.UntilAsync(async () => await MembersAsync(engine) == members);
 
     private static Task UntilLoggedAsync(EngineCluster cluster, string category, string text) =>
-        UntilAsync(() => cluster.Loggers.LinesOf(category).Any(line => line.Contains(text, StringComparison.Ordinal)));
-
-    private static async Task UntilAsync(Func<bool> isSo)
-    {
-        using var patience = new CancellationTokenSource(EngineCluster.Patience);
-        while (!isSo()) await Task.Delay(10, patience.Token);
-    }
+        Waiting.UntilAsync(() => cluster.Loggers.LinesOf(category).Any(line => line.Contains(text, StringComparison.Ordinal)));
 }

@@ -8,7 +8,7 @@ public sealed class LeadershipTests
     [Fact]
     public async Task A_leader_that_stops_hands_over_before_it_is_gone_and_the_next_write_succeeds()
     {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(3, EngineCluster.Steady);
+        await using EngineCluster cluster = await EngineCluster.StartAsync(3);
         for (int round = 0; round < 3; round++)
         {
             EmbeddedEngine leader = await cluster.LeaderAsync();
@@ -31,7 +31,7 @@ public sealed class LeadershipTests
     [Fact]
     public async Task A_leader_that_stops_says_that_it_leads_no_more_before_another_node_does()
     {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(3, EngineCluster.Steady);
+        await using EngineCluster cluster = await EngineCluster.StartAsync(3);
         EmbeddedEngine leader = await cluster.LeaderAsync();
         EmbeddedEngine[] others = [.. cluster.Running.Where(engine => engine != leader)];
         var seen = new ConcurrentQueue<(LeaderInfo? Leader, bool IsLeader, bool IsAnother)>();
@@ -45,13 +45,12 @@ public sealed class LeadershipTests
     [Fact]
     public async Task A_leader_that_stops_does_not_hand_over_to_a_node_that_has_just_gone()
     {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(3, EngineCluster.Steady);
+        await using EngineCluster cluster = await EngineCluster.StartAsync(3);
         EmbeddedEngine leader = await cluster.LeaderAsync();
         await leader.Client.PutAsync("a", "1");
         int gone = (int)cluster.Running.First(engine => engine != leader).NodeId;
         await cluster.StopNodeAsync(gone);
-        using var patience = new CancellationTokenSource(EngineCluster.Patience);
-        while ((await leader.GetStatusAsync()).Members[gone - 1].Role != NodeRole.Unknown) await Task.Delay(10, patience.Token);
+        await Waiting.UntilAsync(async () => (await leader.GetStatusAsync()).Members[gone - 1].Role == NodeRole.Unknown);
         await cluster.StopNodeAsync((int)leader.NodeId);
         Assert.True(cluster.Any.IsLeader);
     }
@@ -59,7 +58,7 @@ public sealed class LeadershipTests
     [Fact]
     public async Task Leadership_goes_where_it_is_sent_and_everyone_is_told()
     {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(3, EngineCluster.Steady);
+        await using EngineCluster cluster = await EngineCluster.StartAsync(3);
         EmbeddedEngine leader = await cluster.LeaderAsync();
         EmbeddedEngine target = cluster.Running.First(engine => engine != leader);
         var seen = new ConcurrentQueue<LeaderChange>();
@@ -72,7 +71,7 @@ public sealed class LeadershipTests
         LeaderInfo now = await told;
         Assert.Equal((target.NodeId, cluster.EndpointOf((int)target.NodeId)), (now.NodeId, now.Address));
         Assert.Equal(target, await cluster.LeaderAsync());
-        while (!seen.Any(change => change.Leader?.NodeId == target.NodeId)) await Task.Delay(5, patience.Token);
+        await Waiting.UntilAsync(() => seen.Any(change => change.Leader?.NodeId == target.NodeId));
 
         Assert.False(await leader.TransferLeadershipAsync(target.NodeId), "it leads already");
         await Assert.ThrowsAsync<InvalidRequestException>(() => target.TransferLeadershipAsync(9));
@@ -81,31 +80,27 @@ public sealed class LeadershipTests
     [Fact]
     public async Task The_leader_knows_how_far_everyone_is_and_who_is_away()
     {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(3, EngineCluster.Steady);
+        await using EngineCluster cluster = await EngineCluster.StartAsync(3);
         EmbeddedEngine leader = await cluster.LeaderAsync();
         int away = (int)cluster.Running.First(engine => engine != leader).NodeId;
         await cluster.StopNodeAsync(away);
-        using var patience = new CancellationTokenSource(EngineCluster.Patience);
-        EngineMember member;
-        do
+        await Waiting.UntilAsync(async () =>
         {
             await leader.Client.PutAsync("a", "1");
             EngineStatus status = await leader.GetStatusAsync();
             Assert.Equal([1u, 2u, 3u], status.Members.Select(m => m.Id));
-            member = status.Members[away - 1];
-            await Task.Delay(10, patience.Token);
-        }
-        while (member.Role != NodeRole.Unknown);
-        Assert.True(member.Lag > 0);
+            return status.Members[away - 1].Role == NodeRole.Unknown;
+        });
+        Assert.True((await leader.GetStatusAsync()).Members[away - 1].Lag > 0);
 
         await cluster.StartNodeAsync(away);
-        while ((await leader.GetStatusAsync()).Members[away - 1] is not { Role: NodeRole.Follower, Lag: 0 }) await Task.Delay(10, patience.Token);
+        await Waiting.UntilAsync(async () => (await leader.GetStatusAsync()).Members[away - 1] is { Role: NodeRole.Follower, Lag: 0 });
     }
 
     [Fact]
     public async Task A_leader_serves_lease_reads_without_a_round_and_gives_its_lease_up_with_its_leadership()
     {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(3, EngineCluster.Steady);
+        await using EngineCluster cluster = await EngineCluster.StartAsync(3);
         EmbeddedEngine leader = await cluster.LeaderAsync();
         await leader.Client.PutAsync("a", "1");
         for (int i = 2; i < 50; i++)

@@ -39,11 +39,11 @@ public sealed class NativeClientTests
 
         for (int round = 0; round < 3; round++)
         {
-            int node;
-            while ((node = (int)(client.ConnectedNode ?? 0)) == 0 || cluster.Engines[node - 1] is null) await Task.Delay(5);
+            int node = 0;
+            await Waiting.UntilAsync(() => (node = (int)(client.ConnectedNode ?? 0)) != 0 && cluster.Engines[node - 1] is not null);
             int before = Volatile.Read(ref acknowledged);
             await cluster.StopNodeAsync(node);
-            while (Volatile.Read(ref acknowledged) < before + 20 && !counting.IsCompleted) await Task.Delay(5);
+            await Waiting.UntilAsync(() => Volatile.Read(ref acknowledged) >= before + 20 || counting.IsCompleted);
             await cluster.StartNodeAsync(node);
             await cluster.Engines[node - 1]!.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
         }

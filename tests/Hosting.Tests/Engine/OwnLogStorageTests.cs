@@ -11,7 +11,7 @@ public sealed class OwnLogStorageTests
     {
         MemoryLog[] logs = [new(), new(), new()];
         EngineServices services = new() { LogStorage = node => logs[node.NodeId - 1], RequestTimeout = EngineCluster.Patience };
-        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(3, services, options =>
+        await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(3, services, options =>
             (options.Snapshot.MaxLogEntriesBeforeSnapshot, options.Snapshot.RetainedLogEntries) = (100, 1));
         await cluster.StopNodeAsync(3);
         await Task.WhenAll(Enumerable.Range(0, 150).Select(i => cluster[1].Client.PutAsync($"key{i}", "value").AsTask()));

@@ -28,8 +28,7 @@ public sealed class ReadinessTests
         await cluster.StopNodeAsync(follower);
         RecoveryTests.PutBack(cluster, follower, image);
         EmbeddedEngine older = await cluster.StartNodeAsync(follower);
-        using var patience = new CancellationTokenSource(EngineCluster.Patience);
-        while ((await older.GetStatusAsync()).Standing != "older_image") await Task.Delay(10, patience.Token);
+        await Waiting.UntilAsync(async () => (await older.GetStatusAsync()).Standing == "older_image");
 
         // Half of what a request may take.
         TimeSpan atOnce = TimeSpan.FromSeconds(10);
@@ -58,7 +57,7 @@ public sealed class ReadinessTests
         using var goOn = new ManualResetEventSlim();
         var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         uint blocked = 0;
-        await using var cluster = new EngineCluster(3, EngineCluster.Steady);
+        await using var cluster = new EngineCluster(3);
         foreach (int node in Enumerable.Range(1, 3))
         {
             cluster.StateMachines["blocking"] = () => new BlockingMachine(() =>

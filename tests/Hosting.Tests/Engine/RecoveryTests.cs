@@ -45,7 +45,7 @@ public sealed class RecoveryTests
         await using EngineCluster cluster = await EngineCluster.StartAsync(3, MemoryFirst);
         await PutAsync(cluster);
         int follower = (int)cluster.Running.First(engine => !engine.IsLeader).NodeId;
-        await UntilAsync(() => cluster.Engines[follower - 1]!.Metrics is { AppliedIndex: >= Keys, DurableIndex: >= Keys });
+        await Waiting.UntilAsync(() => cluster.Engines[follower - 1]!.Metrics is { AppliedIndex: >= Keys, DurableIndex: >= Keys });
         Dictionary<string, byte[]> killed = FilesOf(cluster, follower);
         await cluster.StopNodeAsync(follower);
         Assert.True(CutTail(killed), "the tail was not synced, so it can be lost");
@@ -53,7 +53,7 @@ public sealed class RecoveryTests
 
         cluster.MachineRun = 2;
         EmbeddedEngine back = await cluster.StartNodeAsync(follower);
-        await UntilAsync(() => !back.Metrics.IsRecovering && back.Metrics.AppliedIndex >= Keys);
+        await Waiting.UntilAsync(() => !back.Metrics.IsRecovering && back.Metrics.AppliedIndex >= Keys);
         await cluster.UntilLoggedAsync("with entries that were acknowledged and not synced yet");
         await cluster.UntilLoggedAsync("votes and counts again");
         Assert.Equal(0, back.Metrics.LossesAccepted);
@@ -74,19 +74,19 @@ public sealed class RecoveryTests
         cluster.MachineRun = 2;
         EmbeddedEngine first = await cluster.StartNodeAsync(1);
         EmbeddedEngine second = await cluster.StartNodeAsync(2);
-        await UntilAsync(() => cluster.Loggers.LinesOf("DEngine.Engine").Any(line => line.Contains("A majority of the voters lacks", StringComparison.Ordinal)));
+        await Waiting.UntilAsync(() => cluster.Loggers.LinesOf("DEngine.Engine").Any(line => line.Contains("A majority of the voters lacks", StringComparison.Ordinal)));
         Assert.True(first.Leader is null && second.Leader is null);
         Assert.Equal("unsynced_lost", (await first.GetStatusAsync()).Recovering);
 
         // At once, and not when the time of the request is over.
-        await UntilAsync(() => first.Metrics.IsMajorityLost);
+        await Waiting.UntilAsync(() => first.Metrics.IsMajorityLost);
         NotReadyException refused = await Assert.ThrowsAsync<NotReadyException>(() => first.Client.GetAsync("key000").AsTask().WaitAsync(TimeSpan.FromSeconds(10)));
         Assert.Contains("Start every node that is down", refused.Message, StringComparison.Ordinal);
         Assert.Equal(refused.Message, (await first.GetReadinessAsync()).Reason);
 
         EmbeddedEngine third = await cluster.StartNodeAsync(3);
         await third.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
-        await UntilAsync(() => cluster.Running.All(engine => !engine.Metrics.IsRecovering));
+        await Waiting.UntilAsync(() => cluster.Running.All(engine => !engine.Metrics.IsRecovering));
         Assert.Contains(cluster.Running, engine => engine.Metrics.LossesAccepted > 0);
         Assert.Equal(Keys, (await third.Client.ScanAsync("", limit: Keys + 1)).Entries.Count);
         Assert.Empty(cluster.Fatal);
@@ -102,11 +102,11 @@ public sealed class RecoveryTests
         for (int node = 1; node <= 2; node++) PutBack(cluster, node, killed[node - 1]);
         cluster.MachineRun = 2;
         for (int node = 1; node <= 2; node++) await cluster.StartNodeAsync(node);
-        await UntilAsync(() => cluster.Loggers.LinesOf("DEngine.Engine").Any(line => line.Contains("dengine accept-loss", StringComparison.Ordinal)));
-        await UntilAsync(() => cluster.Running.All(engine => engine.Metrics.IsMajorityLost));
+        await Waiting.UntilAsync(() => cluster.Loggers.LinesOf("DEngine.Engine").Any(line => line.Contains("dengine accept-loss", StringComparison.Ordinal)));
+        await Waiting.UntilAsync(() => cluster.Running.All(engine => engine.Metrics.IsMajorityLost));
         foreach (EmbeddedEngine engine in cluster.Running) await engine.AcceptLossAsync([3]);
         await cluster.Any.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
-        await UntilAsync(() => cluster.Running.All(engine => !engine.Metrics.IsRecovering));
+        await Waiting.UntilAsync(() => cluster.Running.All(engine => !engine.Metrics.IsRecovering));
         await Assert.ThrowsAsync<InvalidRequestException>(() => cluster.Any.AcceptLossAsync());
         await cluster.Any.Client.PutAsync("one more", "1");
     }
@@ -123,7 +123,7 @@ public sealed class RecoveryTests
         cluster.MachineRun = 2;
         await cluster.StartNodeAsync(1);
         EmbeddedEngine waiting = await cluster.StartNodeAsync(2);
-        await UntilAsync(() => cluster.Loggers.LinesOf("DEngine.Engine").Any(line => line.Contains("None can be elected without node 3", StringComparison.Ordinal)));
+        await Waiting.UntilAsync(() => cluster.Loggers.LinesOf("DEngine.Engine").Any(line => line.Contains("None can be elected without node 3", StringComparison.Ordinal)));
         Assert.Equal([3u], (await waiting.GetStatusAsync()).MissingMembers);
         await Assert.ThrowsAsync<InvalidRequestException>(() => waiting.AcceptLossAsync());
         LossAcceptance accepted = await waiting.AcceptLossAsync([3]);
@@ -139,7 +139,7 @@ public sealed class RecoveryTests
         await using EngineCluster cluster = await EngineCluster.StartAsync(3);
         await PutAsync(cluster);
         int follower = (int)cluster.Running.First(engine => !engine.IsLeader).NodeId;
-        await UntilAsync(() => cluster.Engines[follower - 1]!.Metrics.AppliedIndex >= Keys);
+        await Waiting.UntilAsync(() => cluster.Engines[follower - 1]!.Metrics.AppliedIndex >= Keys);
         await cluster.StopNodeAsync(follower);
         string log = Directory.GetFiles(DirectoryOf(cluster, follower), "wal-*.log").Single();
         byte[] bytes = await File.ReadAllBytesAsync(log);
@@ -155,7 +155,7 @@ public sealed class RecoveryTests
         await File.WriteAllBytesAsync(log, bytes);
         EmbeddedEngine back = await cluster.StartNodeAsync(follower);
         Assert.True(back.Metrics.WasDamaged);
-        await UntilAsync(() => !back.Metrics.IsRecovering && back.Metrics.AppliedIndex >= Keys);
+        await Waiting.UntilAsync(() => !back.Metrics.IsRecovering && back.Metrics.AppliedIndex >= Keys);
         Assert.Contains(cluster.Loggers.LinesOf("DEngine.Engine"), line => line.Contains("is damaged at offset", StringComparison.Ordinal));
         Assert.Equal(Keys, (await back.Client.ScanAsync("", limit: Keys + 1)).Entries.Count);
 
@@ -167,6 +167,8 @@ public sealed class RecoveryTests
 
     private static void MemoryFirst(DEngineOptions options)
     {
+        // After a loss of power, nodes ask each other once in an election timeout.
+        EngineCluster.Quick(options);
         options.Persistence.Strategy = PersistenceStrategy.MemFirst;
         options.Persistence.FlushPolicy = new FlushPolicy { Batch = new BatchFlush { Threshold = 1_000_000, IntervalMs = 60_000 } };
         options.Persistence.MaxBufferedEntries = 1_000_000;
@@ -211,11 +213,5 @@ public sealed class RecoveryTests
         if (from <= 2048) return false;
         files[last].AsSpan(from).Clear();
         return true;
-    }
-
-    private static async Task UntilAsync(Func<bool> condition)
-    {
-        using var patience = new CancellationTokenSource(EngineCluster.Patience);
-        while (!condition()) await Task.Delay(10, patience.Token);
     }
 }

@@ -8,7 +8,7 @@ public sealed class ReplacementTests
     [Fact]
     public async Task A_node_whose_directory_was_wiped_counts_for_nothing_until_it_is_replaced()
     {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(3, EngineCluster.Steady);
+        await using EngineCluster cluster = await EngineCluster.StartAsync(3);
         await cluster.Any.Client.PutAsync("a", "1");
         EmbeddedEngine leader = cluster.Running.First(engine => engine.IsLeader);
         uint wiped = cluster.Running.First(engine => !engine.IsLeader).NodeId;

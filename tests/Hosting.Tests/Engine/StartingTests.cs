@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using DEngine.Configuration;
 using DEngine.Network;
+using DEngine.Network.Tests;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire.Greeting;
 using Microsoft.Extensions.DependencyInjection;
@@ -47,12 +48,13 @@ public sealed class StartingTests
     public async Task Nodes_of_two_clusters_refuse_each_other_and_say_why()
     {
         await using var cluster = new EngineCluster(3);
-        await cluster.StartNodeAsync(1, options => options.Cluster.ClusterId = "blue");
         await cluster.StartNodeAsync(2, options => options.Cluster.ClusterId = "green");
-        using var patience = new CancellationTokenSource(EngineCluster.Patience);
-        while (!cluster.Loggers.LinesOf("DEngine.Transport").Any(line => line.Contains("it belongs to cluster \"green\"", StringComparison.Ordinal)))
-            await Task.Delay(10, patience.Token);
-        await Task.Delay(300);
+        using var toGreen = new LoopbackProxy(cluster.PortOf(2));
+        await cluster.StartNodeAsync(1, options => (options.Cluster.ClusterId, options.Cluster.InitialCluster[1].Address) = ("blue", toGreen.Address));
+
+        // Each connection is a refused attempt, and the reason is logged for the first one only.
+        await Waiting.UntilAsync(() => toGreen.Pipes.Count >= 5);
+        await Waiting.UntilAsync(() => cluster.Loggers.LinesOf("DEngine.Transport").Any(line => line.Contains("belongs to cluster \"green\"", StringComparison.Ordinal)));
         Assert.Single(cluster.Loggers.LinesOf("DEngine.Transport"), line => line.Contains("it belongs to cluster \"green\"", StringComparison.Ordinal));
         Assert.Null(cluster.Any.Leader);
     }

@@ -17,8 +17,7 @@ public sealed class StateDivergenceTests
         await TurnAsync(wrong, "k");
         await DropAsync(leader, "k");
         await wrong.Completion.WaitAsync(EngineCluster.Patience);
-        using var patience = new CancellationTokenSource(EngineCluster.Patience);
-        while (cluster.Fatal.IsEmpty) await Task.Delay(10, patience.Token);
+        await Waiting.UntilAsync(() => !cluster.Fatal.IsEmpty);
         StateDivergedException reason = Assert.IsType<StateDivergedException>(Assert.Single(cluster.Fatal));
         Assert.StartsWith("Applying the log up to entry", reason.Message, StringComparison.Ordinal);
         Assert.Contains($"node {wrong.NodeId}", reason.Message, StringComparison.Ordinal);
@@ -38,8 +37,7 @@ public sealed class StateDivergenceTests
         await DropAsync(leader, "k");
         foreach (EmbeddedEngine engine in cluster.Running)
         {
-            using var patience = new CancellationTokenSource(EngineCluster.Patience);
-            while (engine.Metrics.DoubtIndex == 0) await Task.Delay(10, patience.Token);
+            await Waiting.UntilAsync(() => engine.Metrics.DoubtIndex != 0);
             foreach (ReadConsistency consistency in Enum.GetValues<ReadConsistency>())
             {
                 NotReadyException refused = await Assert.ThrowsAsync<NotReadyException>(async () => await engine.Client.GetAsync("k", consistency));
@@ -59,16 +57,15 @@ public sealed class StateDivergenceTests
     [Fact]
     public async Task Nodes_that_agree_say_up_to_where()
     {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(3, EngineCluster.Steady);
+        await using EngineCluster cluster = await EngineCluster.StartAsync(3);
         for (int i = 0; i < 10; i++) await cluster.Any.Client.PutAsync($"k{i}", "1");
         EmbeddedEngine leader = await cluster.LeaderAsync();
-        using var patience = new CancellationTokenSource(EngineCluster.Patience);
         EngineStatus status = await leader.GetStatusAsync();
-        while (status.ConfirmedDigestIndex < status.AppliedIndex || status.Members.Any(member => member.DigestIndex != status.AppliedIndex))
+        await Waiting.UntilAsync(async () =>
         {
-            await Task.Delay(50, patience.Token);
             status = await leader.GetStatusAsync();
-        }
+            return status.ConfirmedDigestIndex >= status.AppliedIndex && status.Members.All(member => member.DigestIndex == status.AppliedIndex);
+        });
 
         Assert.All(status.Members, member => Assert.Equal(status.Digest, member.Digest));
         Assert.Equal(status.Digest, leader.Metrics.Digest);

@@ -37,7 +37,7 @@ public sealed class ReplicatedTests
     [Fact]
     public async Task A_leader_refuses_commands_for_a_machine_that_it_lacks()
     {
-        await using var cluster = new EngineCluster(2, EngineCluster.Steady);
+        await using var cluster = new EngineCluster(2);
         await cluster.StartNodeAsync(1);
         cluster.StateMachines["mail"] = () => new JobQueue();
         EmbeddedEngine newer = await cluster.StartNodeAsync(2);

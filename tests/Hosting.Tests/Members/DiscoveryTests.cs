@@ -1,4 +1,5 @@
 using DEngine.Hosting.Tests.Engine;
+using DEngine.Network.Tests;
 
 namespace DEngine.Hosting.Tests.Members;
 
@@ -15,9 +16,14 @@ public sealed class DiscoveryTests
 
         await cluster.StopNodeAsync(2);
         await cluster.StopNodeAsync(3);
-        await using EngineCluster other = await EngineCluster.StartAsync(
-            1, options => options.Cluster.ListenAddress = options.Cluster.InitialCluster[0].Address = cluster.EndpointOf(2));
-        using var enough = new CancellationTokenSource(TimeSpan.FromSeconds(4));
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await client.GetAsync("a", null, enough.Token));
+        await using EngineCluster other = await EngineCluster.StartAsync(1, options => options.Cluster.InitialCluster[0].Address = cluster.EndpointOf(2));
+        using var toOther = new LoopbackProxy(other.PortOf(1), ownPort: cluster.PortOf(2));
+        using var enough = new CancellationTokenSource();
+        Task read = client.GetAsync("a", null, enough.Token).AsTask();
+
+        // A client that connects again has turned its last connection down.
+        await Waiting.UntilAsync(() => toOther.Pipes.Count >= 3 || read.IsCompleted);
+        await enough.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => read);
     }
 }

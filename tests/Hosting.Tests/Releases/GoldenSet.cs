@@ -35,6 +35,8 @@ internal sealed class GoldenSet : IDisposable
     /// <summary>The log of that archive. A paged archive runs with pages, and any other with the state that is asked for.</summary>
     public static void Configure(DEngineOptions options, string name, bool isStateOnFaster)
     {
+        // Nodes that start on stored data wait for an election timeout.
+        EngineCluster.Quick(options);
         options.Storage.Log = IsFaster(name) ? LogStorageKind.Faster : LogStorageKind.Wal;
         options.Storage.StateMachine = IsPaged(name) ? StateMachineKind.Paged : isStateOnFaster ? StateMachineKind.Faster : StateMachineKind.Memory;
     }

@@ -58,7 +58,7 @@ public sealed class GoldenTests
     public async Task A_client_with_one_endpoint_finds_the_other_members_of_a_migrated_cluster()
     {
         using var golden = new GoldenSet("0.1.0-preview-wal");
-        await using var cluster = new EngineCluster(3);
+        await using var cluster = new EngineCluster(3, EngineCluster.Quick);
         for (int node = 1; node <= 3; node++) golden.MoveTo(cluster, "cluster", node);
         await AssertStartsWithAsync(golden, "cluster", cluster);
         await using var client = new DEngineClient(new() { Endpoints = [cluster.EndpointOf(1)], RequestTimeout = EngineCluster.Patience });

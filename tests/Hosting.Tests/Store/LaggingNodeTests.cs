@@ -32,7 +32,10 @@ public sealed class LaggingNodeTests
     {
         using var isWell = new ManualResetEventSlim(initialState: true);
         await using var cluster = new EngineCluster(2, options =>
-            (options.Cluster.InitialCluster[1].Role, options.Cluster.InitialCluster[1].Status) = (MemberRole.Learner, MemberStatus.ReadOnly));
+        {
+            EngineCluster.Quick(options);
+            (options.Cluster.InitialCluster[1].Role, options.Cluster.InitialCluster[1].Status) = (MemberRole.Learner, MemberStatus.ReadOnly);
+        });
         cluster.StateMachines["counter"] = () => new BlockingMachine(() => { });
         EmbeddedEngine leader = await cluster.StartNodeAsync(1);
         EmbeddedEngine lagging = cluster.Engines[1] = await EmbeddedEngine.StartAsync(cluster.OptionsOf(2), new EngineServices

@@ -8,7 +8,7 @@ public sealed class OpenWatchTests
     [Fact]
     public async Task An_open_watch_has_the_next_write_and_not_the_one_before()
     {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(3, EngineCluster.Steady);
+        await using EngineCluster cluster = await EngineCluster.StartAsync(3);
         await using DEngineClient remote = RemoteStoreTests.Connect(cluster.EndpointOf(1));
         foreach (IKeyValueClient store in cluster.Running.Select(engine => engine.Client).Append(remote))
         {

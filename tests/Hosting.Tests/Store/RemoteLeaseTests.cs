@@ -36,7 +36,11 @@ public sealed class RemoteLeaseTests
     [Fact]
     public async Task A_lease_is_not_kept_beyond_an_accepted_loss_at_a_node_that_runs_on()
     {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(3, options => options.Persistence.Strategy = PersistenceStrategy.MemFirst);
+        await using EngineCluster cluster = await EngineCluster.StartAsync(3, options =>
+        {
+            EngineCluster.Quick(options);
+            options.Persistence.Strategy = PersistenceStrategy.MemFirst;
+        });
         await using var remote = new DEngineClient(new DEngineClientOptions { Endpoints = [cluster.EndpointOf(1)], DiscoversMembers = false, RequestTimeout = EngineCluster.Patience });
         await cluster.Engines[1]!.Client.PutAsync("key", "1");
         SteppedTime remoteTime = new(), embeddedTime = new();

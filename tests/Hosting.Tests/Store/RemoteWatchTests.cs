@@ -84,7 +84,7 @@ public sealed class RemoteWatchTests
     [Trait("Size", "Long")]
     public async Task A_watch_leaves_a_node_that_is_cut_off_from_its_cluster()
     {
-        await using var cluster = new EngineCluster(3);
+        await using var cluster = new EngineCluster(3, EngineCluster.Quick);
         using var toThird = new LoopbackProxy(cluster.PortOf(3));
         for (int node = 1; node <= 3; node++)
             await cluster.StartNodeAsync(node, options =>

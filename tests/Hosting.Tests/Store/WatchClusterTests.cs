@@ -112,7 +112,11 @@ public sealed class WatchClusterTests
     [Trait("Size", "Long")]
     public async Task An_accepted_loss_ends_a_watch_because_revisions_may_be_used_again()
     {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(3, options => options.Persistence.Strategy = PersistenceStrategy.MemFirst);
+        await using EngineCluster cluster = await EngineCluster.StartAsync(3, options =>
+        {
+            EngineCluster.Quick(options);
+            options.Persistence.Strategy = PersistenceStrategy.MemFirst;
+        });
         await cluster.Engines[1]!.Client.PutAsync("key", "1");
         await using Watcher watcher = await Watcher.BeginAsync(cluster.Any.Client, "key");
         Task<WatchBatch> next = watcher.NextChangeAsync();
@@ -129,6 +133,10 @@ public sealed class WatchClusterTests
         Assert.Equal(ErrorCodes.HistoryChanged, (await Assert.ThrowsAsync<InvalidRequestException>(() => next)).Code);
     }
 
-    private static void SecondIsLearner(DEngineOptions options) =>
+    /// <summary>The only voter keeps its lead whatever the timeouts are.</summary>
+    private static void SecondIsLearner(DEngineOptions options)
+    {
+        EngineCluster.Quick(options);
         (options.Cluster.InitialCluster[1].Role, options.Cluster.InitialCluster[1].Status) = (MemberRole.Learner, MemberStatus.ReadOnly);
+    }
 }

@@ -82,10 +82,12 @@ public sealed class InboxTests
     public async Task The_consumer_wakes_when_something_comes()
     {
         var inbox = new Inbox<RealThreads>(10, 100);
-        Task<int> taking = Task.Run(() => inbox.Take(_output, TimeSpan.FromDays(1)));
-        await Task.Delay(20);
+        var taken = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var consumer = new Thread(() => taken.SetResult(inbox.Take(_output, TimeSpan.FromDays(1)))) { IsBackground = true };
+        consumer.Start();
+        await Patience.UntilAsync(() => consumer.ThreadState.HasFlag(ThreadState.WaitSleepJoin));
         inbox.Post(InboxItem.Persisted(1));
-        Assert.Equal(1, await taking.WaitAsync(Patience.Long));
+        Assert.Equal(1, await taken.Task.WaitAsync(Patience.Long));
     }
 
     private static InboxItem Frames(int length) => InboxItem.PeerFrames(new NodeId(1), default, new byte[length], length);

@@ -33,9 +33,7 @@ public sealed class LoopPairTests
         first.Loop.Start();
         second.Loop.Start();
 
-        // On a busy machine a leader may change under a write.
-        using var end = new CancellationTokenSource(Patience.Long);
-        while (await first.PutAsync().WaitAsync(end.Token) != OperationOutcome.Applied) await Task.Delay(5, end.Token);
+        await Waiting.UntilAsync(async () => await first.PutAsync().WaitAsync(Patience.Long) == OperationOutcome.Applied);
         await Patience.UntilAsync(() => second.Store.View().Count == 1 && first.Told.Any(told => told.History.IsFormed));
         await first.Loop.StopAsync();
         DirectoryStamp[] told = [.. first.Told];
@@ -55,8 +53,8 @@ public sealed class LoopPairTests
             _id = new NodeId(id);
             var raft = new RaftOptions
             {
-                ElectionTimeoutMin = TimeSpan.FromMilliseconds(100 * id),
-                ElectionTimeoutMax = TimeSpan.FromMilliseconds(400),
+                ElectionTimeoutMin = TimeSpan.FromSeconds(5),
+                ElectionTimeoutMax = TimeSpan.FromSeconds(7),
                 HeartbeatInterval = TimeSpan.FromMilliseconds(10),
                 LeaseDuration = TimeSpan.FromMilliseconds(30),
             };

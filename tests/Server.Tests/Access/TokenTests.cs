@@ -19,7 +19,7 @@ public sealed class TokenTests : IAsyncLifetime, IDisposable
 
     public async Task InitializeAsync()
     {
-        _cluster = await EmbeddedTestCluster.StartAsync(3, new EngineServices().WithEtcdApi(), options => options.Auth.TokenTtlSecs = LifetimeSeconds);
+        _cluster = await SteadyCluster.StartAsync(3, new EngineServices().WithEtcdApi(), options => options.Auth.TokenTtlSecs = LifetimeSeconds);
         await SecuredNode.SecureAsync(_cluster[1].Client.Auth);
     }
 

@@ -52,13 +52,8 @@ internal sealed partial class EmbeddedExample : IDisposable
     public Task<(int Status, string Body)> PutAsync(int port, string key, string? value) =>
         ReadAsync(_http.PostAsJsonAsync(UriOf(port, "/kv"), new { key, value }));
 
-    public async Task UntilAsync(string what, Func<Task<bool>> holds)
-    {
-        for (DateTime deadline = DateTime.UtcNow + RealCluster.Patience; !await holds(); await Task.Delay(20))
-        {
-            if (DateTime.UtcNow > deadline) Assert.Fail($"Not in time: {what}.\n{_balancer?.Said}{string.Concat(_instances.Values.Select(n => n.Said))}");
-        }
-    }
+    public Task UntilAsync(string what, Func<Task<bool>> holds) =>
+        Waiting.UntilAsync(holds, () => $"{_balancer?.Said}{string.Concat(_instances.Values.Select(n => n.Said))}", text: what);
 
     public void Dispose()
     {

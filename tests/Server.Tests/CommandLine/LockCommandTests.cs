@@ -332,11 +332,7 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
         await UntilSaidAsync(until);
     }
 
-    private async Task UntilSaidAsync(string text)
-    {
-        for (DateTime deadline = DateTime.UtcNow + RealCluster.Patience; !Said.Contains(text, StringComparison.Ordinal); await Task.Delay(20))
-            Assert.True(DateTime.UtcNow < deadline, $"no process says \"{text}\": {Said}");
-    }
+    private Task UntilSaidAsync(string text) => Waiting.UntilAsync(() => Said.Contains(text, StringComparison.Ordinal), () => $"no process says \"{text}\": {Said}");
 
     private async Task<int> QueuedAsync() => (await Store.ScanAsync($"{_name}/")).Entries.Count;
 

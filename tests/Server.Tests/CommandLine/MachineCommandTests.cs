@@ -12,7 +12,7 @@ public sealed class MachineCommandTests
     [Fact]
     public async Task An_operator_raises_a_version_skips_a_command_and_adopts_a_state()
     {
-        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(3, Release(1));
+        await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(3, Release(1));
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri($"http://{cluster.Endpoints[0]}") };
         await SayAsync("a");
         Assert.Contains("notes: version 1", await RunAsync(0, "list"), StringComparison.Ordinal);

@@ -7,7 +7,7 @@ public sealed class ReadyCommandTests
     [Fact]
     public async Task The_exit_code_tells_a_ready_node_from_one_without_a_majority_and_from_none()
     {
-        using RealCluster cluster = await RealCluster.StartAsync(2);
+        using RealCluster cluster = await RealCluster.StartAsync(2, RealCluster.DefaultTimeouts);
         string first = cluster.Addresses[0];
         await RealCluster.UntilAsync(async () => (await Session.Run("ready", first)).ExitCode == 0);
 

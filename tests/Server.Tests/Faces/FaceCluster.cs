@@ -38,7 +38,7 @@ public class FaceCluster(int nodes, Action<DEngineOptions>? configure = null) : 
         }
     }
 
-    public virtual async Task InitializeAsync() => Nodes = await EmbeddedTestCluster.StartAsync(nodes, ServicesWith(RealCluster.Patience), configure);
+    public virtual async Task InitializeAsync() => Nodes = await SteadyCluster.StartAsync(nodes, ServicesWith(RealCluster.Patience), configure);
 
     public virtual async Task DisposeAsync()
     {

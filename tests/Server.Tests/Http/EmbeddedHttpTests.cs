@@ -23,7 +23,7 @@ public sealed class EmbeddedHttpTests : IDisposable
     public async Task The_command_line_and_Prometheus_reach_an_embedded_node_that_has_opted_in()
     {
         int[] metricsPorts = [.. FreePorts.Take(3)];
-        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(3, new EngineServices().WithHttpApi(), options =>
+        await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(3, new EngineServices().WithHttpApi(), options =>
             options.Monitoring = new MonitoringOptions { PrometheusEnabled = true, PrometheusPort = metricsPorts[options.Cluster.NodeId - 1] });
         Assert.Equal(0, (await Session.Run("put", "key", "value", "--endpoints", cluster.Endpoints[0])).ExitCode);
         Assert.Equal("value", (await cluster[2].Client.GetAsync("key"))?.ValueText);

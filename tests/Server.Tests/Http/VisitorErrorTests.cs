@@ -38,8 +38,7 @@ public sealed class VisitorErrorTests
         app.MapGet("/order", string () => throw new InvalidRequestException("An order needs an item."));
         await app.StartAsync();
         using var http = new HttpClient { BaseAddress = new Uri(app.Urls.Single()) };
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        while ((await GetAsync("/readyz")).Code != 200) await Task.Delay(10, patience.Token);
+        await Waiting.UntilAsync(async () => (await GetAsync("/readyz")).Code == 200);
 
         Assert.Contains("An order needs an item.", (await GetAsync("/order")).Body, StringComparison.Ordinal);
         await AssertHiddenAsync("/banner", 500, "shop-service");

@@ -14,7 +14,7 @@ public sealed class ContainerTests
     [Fact]
     public async Task Full_nodes_refuse_new_data_and_outlive_overwrites_and_a_transfer_of_the_state()
     {
-        using RealCluster cluster = await RealCluster.StartAsync(nodes: 3, "[storage]\nstate_machine = 'memory'", Limited);
+        using RealCluster cluster = await RealCluster.StartAsync(nodes: 3, RealCluster.DefaultTimeouts + "[storage]\nstate_machine = 'memory'", Limited);
         int away = (await cluster.LeaderAsync() % 3) + 1;
         await using DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.Patience });
         int keys = 0;

@@ -30,7 +30,7 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
     [Trait("Size", "Long")]
     public async Task Four_hundred_writers_of_a_megabyte_are_refused_before_memory_grows(string way)
     {
-        using RealCluster cluster = await RealCluster.StartAsync(nodes: 3);
+        using RealCluster cluster = await RealCluster.StartAsync(nodes: 3, RealCluster.DefaultTimeouts);
         byte[][] bodies = [.. Enumerable.Range(0, 16).Select(key => Encoding.UTF8.GetBytes($$"""{"key":"{{key}}","value":"{{new string('a', MiB)}}"}"""))];
         ConcurrentDictionary<string, int> outcomes = [];
         DateTime end = DateTime.UtcNow + Duration;

@@ -71,7 +71,7 @@ public sealed class BrowserTests(SecuredNode node) : IClassFixture<SecuredNode>
     [Trait("Size", "Long")]
     public async Task A_follower_shows_a_killed_leader_its_successor_and_its_own_end_and_return()
     {
-        using RealCluster cluster = await RealCluster.StartAsync(3, "[raft.snapshot]\nmax_log_entries_before_snapshot = 20");
+        using RealCluster cluster = await RealCluster.StartAsync(3, RealCluster.DefaultTimeouts + "[raft.snapshot]\nmax_log_entries_before_snapshot = 20");
         int leader = await cluster.LeaderAsync(), own = (leader % 3) + 1;
         await using BrowserTab tab = await BrowserTab.OpenAsync($"http://{cluster.Addresses[own - 1]}");
         await tab.ShowsAsync($"[aria-label='Node {own}']", "Round trip");

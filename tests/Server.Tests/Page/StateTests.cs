@@ -12,7 +12,7 @@ public sealed class StateTests(SecuredNode node) : IClassFixture<SecuredNode>
     public async Task The_monitoring_port_of_a_follower_tells_lag_and_round_trips_without_a_login_and_has_no_keys()
     {
         int[] ports = FreePorts.Take(2);
-        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(2, new EngineServices().WithHttpApi(), options =>
+        await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(2, new EngineServices().WithHttpApi(), options =>
             (options.Monitoring.PrometheusEnabled, options.Monitoring.PrometheusPort) = (true, ports[options.Cluster.NodeId - 1]));
         await SecuredNode.SecureAsync(cluster[1].Client.Auth);
         int follower = 0;

@@ -24,8 +24,8 @@ public sealed class AcceptedLossTests
         using (FileStream file = File.OpenWrite(newest)) file.SetLength(Array.FindLastIndex(bytes, value => value != 0) - 1000);
         cluster.Start(1);
         cluster.Start(2);
-        await UntilAsync(cluster, 1, "a snapshot that it rests on, is damaged or gone");
-        await UntilAsync(cluster, 1, "dengine accept-loss");
+        await cluster.UntilLoggedAsync(1, "a snapshot that it rests on, is damaged or gone");
+        await cluster.UntilLoggedAsync(1, "dengine accept-loss");
         Session refused = await Session.Run("accept-loss", "--yes", "--endpoints", cluster.Addresses[0]);
         Assert.Equal(1, refused.ExitCode);
         Assert.Contains("node 3 has not been heard from", refused.Error, StringComparison.Ordinal);
@@ -35,7 +35,7 @@ public sealed class AcceptedLossTests
         await cluster.PutAsync("after", "2");
 
         cluster.Start(3);
-        await UntilAsync(cluster, 3, "that the cluster has given up in an accepted loss");
+        await cluster.UntilLoggedAsync(3, "that the cluster has given up in an accepted loss");
         Assert.Contains("dengine replace 3", cluster.LogOf(3), StringComparison.Ordinal);
         Assert.NotEqual(0, (await Session.Run("get", "before", "--endpoints", cluster.Addresses[2], "--timeout", "3")).ExitCode);
         await cluster.PutAsync("after", "3");
@@ -51,15 +51,5 @@ public sealed class AcceptedLossTests
         cluster.Start(3);
         Session replaced = await cluster.Run("replace", "3");
         Assert.Equal((0, ""), (replaced.ExitCode, replaced.Error));
-    }
-
-    private static async Task UntilAsync(RealCluster cluster, int node, string text)
-    {
-        DateTime deadline = DateTime.UtcNow + RealCluster.Patience;
-        while (!cluster.HasLogged(node, text))
-        {
-            Assert.True(DateTime.UtcNow < deadline, cluster.LogOf(node));
-            await Task.Delay(50);
-        }
     }
 }

@@ -11,7 +11,7 @@ public sealed class FailoverTests(ITestOutputHelper output)
     [Fact]
     public async Task What_was_acknowledged_is_there_after_the_leader_was_killed_and_has_come_back()
     {
-        using RealCluster cluster = new();
+        using RealCluster cluster = new(RealCluster.DefaultTimeouts);
         for (int node = 1; node <= 3; node++) cluster.Start(node);
         int leader = await cluster.LeaderAsync();
         await WriteAsync(cluster, "before");
@@ -37,7 +37,7 @@ public sealed class FailoverTests(ITestOutputHelper output)
     [Fact]
     public async Task An_order_for_the_leader_waits_until_there_is_one()
     {
-        using RealCluster cluster = new();
+        using RealCluster cluster = new(RealCluster.DefaultTimeouts);
         cluster.Start(1);
         Assert.Equal(0, (await Session.Run("cluster", "--endpoints", cluster.Addresses[0], "--wait", "--timeout", "60")).ExitCode);
         Session alone = await Session.Run("replace", "2", "--endpoints", cluster.Addresses[0], "--timeout", "5");
@@ -78,11 +78,20 @@ public sealed class FailoverTests(ITestOutputHelper output)
         foreach (string address in cluster.Addresses)
             Assert.Equal(0, (await Session.Run("put", "ready", "1", "-e", address, "--wait", "--timeout", "60")).ExitCode);
         Task<TimeSpan>[] writers = [.. cluster.Addresses.Where((_, i) => i != leader - 1).Select(address => PutUntilStoppedAsync(http, address, stop.Token))];
-        await Task.Delay(500);
+        await UntilWrittenAsync();
         Assert.Equal(0, await cluster[leader].TerminateAsync());
-        await Task.Delay(500);
+        await UntilWrittenAsync();
         await stop.CancelAsync();
         foreach (Task<TimeSpan> writer in writers) output.WriteLine($"the longest write took {(await writer).TotalMilliseconds:0} ms");
+
+        async Task UntilWrittenAsync()
+        {
+            int follower = (leader % 3) + 1;
+            long before = await AppliedAsync();
+            await Waiting.UntilAsync(async () => writers.Any(writer => writer.IsCompleted) || await AppliedAsync() >= before + 50);
+
+            async Task<long> AppliedAsync() => (await cluster.ViewOfAsync(follower)).GetProperty("applied_index").GetInt64();
+        }
     }
 
     /// <summary>One write after another; how long the longest of them took.</summary>

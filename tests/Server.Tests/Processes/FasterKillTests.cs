@@ -8,7 +8,7 @@ public sealed class FasterKillTests
     [Trait("Size", "Long")]
     public async Task Nodes_on_FASTER_keep_what_they_acknowledged_over_kill_9_of_one_and_of_all()
     {
-        using RealCluster cluster = new("""
+        using RealCluster cluster = new(RealCluster.DefaultTimeouts + """
             [storage]
             log = "faster"
             state_machine = "faster"

@@ -44,7 +44,7 @@ public sealed class ForeignDirectoryTests : IDisposable
         await NoLeaderAsync(cluster, 2, 3);
         cluster.Start(1);
         await cluster.LeaderAsync();
-        await UntilAsync(() => cluster.HasLogged(3, "by another data directory"));
+        await Waiting.UntilAsync(() => cluster.HasLogged(3, "by another data directory"));
         Assert.Equal("precious", await GetAsync(cluster, "x"));
         await ReplaceAsync(cluster, 3);
         Assert.Equal(0, await cluster[2].TerminateAsync());
@@ -71,7 +71,7 @@ public sealed class ForeignDirectoryTests : IDisposable
 
         try
         {
-            foreach (int node in nodes) await UntilAsync(() => cluster.HasLogged(node, "Two processes say that they are node"));
+            foreach (int node in nodes) await Waiting.UntilAsync(() => cluster.HasLogged(node, "Two processes say that they are node"));
             for (int i = 0; i < 20; i++)
             {
                 await cluster.PutAsync("x", $"with copies, {i}");
@@ -125,7 +125,7 @@ public sealed class ForeignDirectoryTests : IDisposable
         await cluster.PutAsync("x", "backup");
         Assert.Equal(0, (await cluster.Run("snapshot", "save", Backup)).ExitCode);
         for (int i = 0; i < 60; i++) await cluster.PutAsync("x", $"old{i}");
-        await UntilAsync(() => Directory.EnumerateFiles(cluster.DataOf(3), "*.snap").Any());
+        await Waiting.UntilAsync(() => Directory.EnumerateFiles(cluster.DataOf(3), "*.snap").Any());
         for (int node = 1; node <= 3; node++) Assert.Equal(0, await cluster[node].TerminateAsync());
         string aside = cluster.DataOf(3) + "-old";
         Directory.Move(cluster.DataOf(3), aside);
@@ -137,7 +137,7 @@ public sealed class ForeignDirectoryTests : IDisposable
         Directory.Delete(cluster.DataOf(3), recursive: true);
         Directory.Move(aside, cluster.DataOf(3));
         cluster.Start(3);
-        await UntilAsync(() => cluster.HasLogged(3, "of another history") && cluster.HasLogged(1, "of another history"));
+        await Waiting.UntilAsync(() => cluster.HasLogged(3, "of another history") && cluster.HasLogged(1, "of another history"));
         await DoesNotServeAsync(cluster, 3);
 
         Session refused = await cluster.Run("replace", "3");
@@ -169,7 +169,7 @@ public sealed class ForeignDirectoryTests : IDisposable
         Directory.Delete(cluster.DataOf(restored), recursive: true);
         await RestoreAsync(cluster, restored);
         cluster.Start(restored);
-        await UntilAsync(() => cluster.HasLogged(restored, "of another history"));
+        await Waiting.UntilAsync(() => cluster.HasLogged(restored, "of another history"));
         Assert.Equal(1, (await cluster.Run("replace", $"{restored}")).ExitCode);
         await DoesNotServeAsync(cluster, restored);
         await cluster.PutAsync("x", "own");
@@ -196,7 +196,7 @@ public sealed class ForeignDirectoryTests : IDisposable
         Directory.Delete(cluster.DataOf(node), recursive: true);
         Directory.Move(image, cluster.DataOf(node));
         cluster.Start(node);
-        await UntilAsync(() => cluster.HasLogged(node, "an older image of itself") || cluster[node].HasExited);
+        await Waiting.UntilAsync(() => cluster.HasLogged(node, "an older image of itself") || cluster[node].HasExited);
         Assert.False(cluster[node].HasExited, cluster[node].Said);
         Assert.Contains($"dengine replace {node}", cluster.LogOf(node), StringComparison.Ordinal);
         await DoesNotServeAsync(cluster, node);
@@ -225,7 +225,7 @@ public sealed class ForeignDirectoryTests : IDisposable
         }
 
         for (int node = 1; node <= 3; node++) cluster.Start(node);
-        await UntilAsync(() => Enumerable.Range(1, 3).All(node => cluster.HasLogged(node, "of another history")));
+        await Waiting.UntilAsync(() => Enumerable.Range(1, 3).All(node => cluster.HasLogged(node, "of another history")));
         await NoLeaderAsync(cluster, 1, 2, 3);
 
         Assert.Equal(0, await cluster[3].TerminateAsync());
@@ -256,7 +256,7 @@ public sealed class ForeignDirectoryTests : IDisposable
 
         for (int node = 1; node <= 3; node++) cluster.Start(node);
         const string reason = "has formed a cluster by itself";
-        await UntilAsync(() => cluster.HasLogged(1, reason));
+        await Waiting.UntilAsync(() => cluster.HasLogged(1, reason));
         using var http = new HttpClient { BaseAddress = new Uri($"http://{cluster.Addresses[0]}") };
         await RealCluster.UntilAsync(async () =>
         {
@@ -362,16 +362,7 @@ public sealed class ForeignDirectoryTests : IDisposable
     /// <summary>Several election timeouts pass, and no node leads.</summary>
     private static async Task NoLeaderAsync(RealCluster cluster, params int[] nodes)
     {
-        for (int i = 0; i < 20; i++)
-        {
-            Assert.All(nodes, node => Assert.DoesNotContain("Became leader", cluster[node].Said, StringComparison.Ordinal));
-            await Task.Delay(200);
-        }
-    }
-
-    private static async Task UntilAsync(Func<bool> condition)
-    {
-        using var patience = new CancellationTokenSource(RealCluster.Patience);
-        while (!condition()) await Task.Delay(50, patience.Token);
+        await cluster.OutlastElectionsAsync(nodes);
+        Assert.All(nodes, node => Assert.DoesNotContain("Became leader", cluster[node].Said, StringComparison.Ordinal));
     }
 }

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using DEngine.Network.Tests;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
@@ -88,13 +89,14 @@ public sealed class GarbageTests(ITestOutputHelper output)
         long term = await cluster.TermOfAsync(1);
         DirectoryInfo directory = Directory.CreateTempSubdirectory("dengine-stranger-");
         int port = FreePorts.Take(1)[0];
+        using var toFirst = new LoopbackProxy(IPEndPoint.Parse(cluster.Addresses[0]).Port);
         string config = Path.Combine(directory.FullName, "stranger");
         File.WriteAllText(config + ".toml", $$"""
             [cluster]
             cluster_id = "another"
             node_id = 9
             listen_address = "127.0.0.1:{{port}}"
-            initial_cluster = [{ id = 9, address = "127.0.0.1:{{port}}" }, { id = 1, address = "{{cluster.Addresses[0]}}" }]
+            initial_cluster = [{ id = 9, address = "127.0.0.1:{{port}}" }, { id = 1, address = "{{toFirst.Address}}" }]
             db_root_dir = "{{directory.FullName}}/db"
             log_dir = "{{directory.FullName}}/logs"
             """);
@@ -103,12 +105,13 @@ public sealed class GarbageTests(ITestOutputHelper output)
             await stranger.UntilSaidAsync("refuses this node");
             await cluster[1].UntilSaidAsync("Closed a connection from 127.0.0.1");
 
-            // It dials again after a second at the latest, so these are several attempts.
-            for (int i = 0; i < 40; i++)
+            // The cluster takes writes through several more attempts.
+            int refused = toFirst.Pipes.Count;
+            await Waiting.UntilAsync(async () =>
             {
-                Assert.Equal(0, (await cluster.Run("put", $"k{i}", "v")).ExitCode);
-                await Task.Delay(100);
-            }
+                Assert.Equal(0, (await cluster.Run("put", "k", "v")).ExitCode);
+                return toFirst.Pipes.Count > refused + 3;
+            });
             string refusal = Assert.Single(LinesWith(stranger.Said, "refuses this node"));
             Assert.Contains("it belongs to cluster \"dengine\"", refusal, StringComparison.Ordinal);
             string closed = Assert.Single(LinesWith(cluster[1].Said, "Closed a connection from 127.0.0.1"));

@@ -11,7 +11,7 @@ public sealed class LostPartTests
     [Fact]
     public async Task A_lone_node_without_its_newest_segment_says_so_and_does_not_lead()
     {
-        using RealCluster cluster = new(nodes: 1);
+        using RealCluster cluster = new(RealCluster.Quick, nodes: 1);
         cluster.Start(1);
         await cluster.LeaderAsync();
         string value = new('v', 1_000_000);
@@ -23,10 +23,10 @@ public sealed class LostPartTests
         Assert.True(segments.Length > 1);
         File.Delete(segments[^1]);
         cluster.Start(1);
-        await UntilAsync(() => cluster.HasLogged(1, CannotBeRead));
+        await Waiting.UntilAsync(() => cluster.HasLogged(1, CannotBeRead));
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false });
-        await UntilAsync(async () => await StatusAsync(http, $"http://{cluster.Addresses[0]}/healthz") == HttpStatusCode.OK);
-        await Task.Delay(4000);
+        await Waiting.UntilAsync(async () => await StatusAsync(http, $"http://{cluster.Addresses[0]}/healthz") == HttpStatusCode.OK);
+        await cluster.OutlastElectionsAsync(1);
         Assert.NotEqual(HttpStatusCode.OK, await StatusAsync(http, $"http://{cluster.Addresses[0]}/readyz"));
         Assert.NotEqual(HttpStatusCode.OK, await StatusAsync(http, $"http://{cluster.Addresses[0]}/get?key=last&consistency=linearizable"));
     }
@@ -45,8 +45,8 @@ public sealed class LostPartTests
         byte[] bytes = File.ReadAllBytes(newest);
         using (FileStream file = File.OpenWrite(newest)) file.SetLength(Array.FindLastIndex(bytes, value => value != 0) - 600);
         cluster.Start(victim);
-        await UntilAsync(() => cluster.HasLogged(victim, CannotBeRead), () => cluster.LogOf(victim));
-        await UntilAsync(() => cluster.HasLogged(victim, "votes and counts again"), () => cluster.LogOf(victim));
+        await Waiting.UntilAsync(() => cluster.HasLogged(victim, CannotBeRead), () => cluster.LogOf(victim));
+        await Waiting.UntilAsync(() => cluster.HasLogged(victim, "votes and counts again"), () => cluster.LogOf(victim));
 
         // It is one of two that are left now, so what it lost must be back.
         int other = 6 - victim - leader;
@@ -67,18 +67,6 @@ public sealed class LostPartTests
         catch (HttpRequestException)
         {
             return HttpStatusCode.BadGateway;
-        }
-    }
-
-    private static Task UntilAsync(Func<bool> condition, Func<string>? story = null) => UntilAsync(() => Task.FromResult(condition()), story);
-
-    private static async Task UntilAsync(Func<Task<bool>> condition, Func<string>? story = null)
-    {
-        DateTime deadline = DateTime.UtcNow + RealCluster.Patience;
-        while (!await condition())
-        {
-            Assert.True(DateTime.UtcNow < deadline, story?.Invoke() ?? "in time");
-            await Task.Delay(50);
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using DEngine.Server.CommandLine;
@@ -6,13 +7,13 @@ using DEngine.Server.Tests.CommandLine;
 namespace DEngine.Server.Tests.Processes;
 
 /// <summary>Nodes as processes, on free ports and in a temporary directory.</summary>
-/// <param name="settings">More lines of every node's configuration.</param>
+/// <param name="settings">More lines of every node's configuration. Unless they set the election timeouts, the cluster keeps its leader on a busy machine.</param>
 /// <param name="nodes">How many.</param>
 internal sealed class RealCluster(string settings = "", int nodes = 3) : IDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan Patience = Waiting.Limit;
 
-    /// <summary>Settings of a cluster that elects quickly, as far as a busy machine lets it.</summary>
+    /// <summary>For tests that wait for election timeouts. Such a test must also pass if the leader changes at any other moment.</summary>
     public const string Quick = """
         [raft.election]
         election_timeout_min = 400
@@ -21,12 +22,23 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
         lease_duration_ms = 200
         """;
 
+    /// <summary>The product's own timeouts, for tests of how a cluster fares with them. It may stand before or after other settings.</summary>
+    public const string DefaultTimeouts = "\n[raft.election]\n";
+
+    private const int QuickTimeoutMaxMs = 800;
+
     private const string Slow = """
         [raft.election]
         election_timeout_min = 15000
         election_timeout_max = 20000
         [raft.read_consistency]
         lease_duration_ms = 200
+        """;
+
+    private static readonly string Steady = $"""
+        [raft.election]
+        election_timeout_min = {SteadyCluster.ElectionTimeoutMinMs}
+        election_timeout_max = {SteadyCluster.ElectionTimeoutMaxMs}
         """;
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-processes-");
@@ -52,16 +64,13 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
         new RealCluster(settings, nodes).StartAllAsync(leader: null, around);
 
     /// <summary>
-    /// The same with a leader that no pause of the machine deposes. Only the <see cref="Impatient"/> follower campaigns within seconds, and the others
+    /// The same with a chosen leader, which stays for 15 s without a majority. Only the <see cref="Impatient"/> follower campaigns within seconds, and the others
     /// refuse it.
     /// </summary>
     public static Task<RealCluster> StartSteadyAsync(int nodes, int leader, params string[] around) =>
         new RealCluster("", nodes) { Impatient = leader == nodes ? 1 : nodes }.StartAllAsync(leader, around);
 
-    public static async Task UntilAsync(Func<Task<bool>> isSo)
-    {
-        for (DateTime deadline = DateTime.UtcNow + Patience; !await isSo(); await Task.Delay(50)) Assert.True(DateTime.UtcNow < deadline, "it did not come to that");
-    }
+    public static Task UntilAsync(Func<Task<bool>> isSo, [CallerArgumentExpression(nameof(isSo))] string text = "") => Waiting.UntilAsync(isSo, text: text);
 
     /// <summary>The data directory of a node.</summary>
     public string DataOf(int node) => Path.Combine(_directory.FullName, "db", $"{node}");
@@ -80,7 +89,7 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
             initial_cluster = [{members}]
             db_root_dir = "{_directory.FullName}/db"
             log_dir = "{_directory.FullName}/logs"
-            {(Impatient is null ? settings : Impatient == node ? Quick : Slow)}
+            {SettingsOf(node)}
             """);
         return config;
     }
@@ -111,11 +120,8 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
     public bool HasLogged(int node, string text) =>
         File.Exists(PathOfLog(node)) && LogOf(node).Contains(text, StringComparison.Ordinal);
 
-    public async Task UntilLoggedAsync(int node, string text)
-    {
-        for (DateTime deadline = DateTime.UtcNow + Patience; !HasLogged(node, text); await Task.Delay(50))
-            Assert.True(DateTime.UtcNow < deadline, $"node {node} does not log \"{text}\": {this[node].Said}");
-    }
+    public Task UntilLoggedAsync(int node, string text) =>
+        Waiting.UntilAsync(() => HasLogged(node, text), () => $"node {node} does not log \"{text}\": {this[node].Said}");
 
     public Task<Session> Run(params string[] arguments) => RunWith(input: null, arguments);
 
@@ -135,18 +141,12 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
     /// <summary>As the nodes that answer see it, other than the one that is known to be gone.</summary>
     public async Task<int> LeaderAsync(int? other = null)
     {
-        DateTime deadline = DateTime.UtcNow + Patience;
-        while (DateTime.UtcNow < deadline)
-        {
-            Session cluster = await Run("cluster", "--json");
-            if (cluster.ExitCode == 0 && JsonDocument.Parse(cluster.Out).RootElement.GetProperty("leader") is { ValueKind: JsonValueKind.Object } leader
-                && leader.GetProperty("id").GetInt32() != other)
-            {
-                return leader.GetProperty("id").GetInt32();
-            }
-            await Task.Delay(50);
-        }
-        throw new TimeoutException("no leader: " + string.Join(Environment.NewLine, _nodes.Select(n => n?.Said)));
+        int? leader = null;
+        await Waiting.UntilAsync(async () => (leader = await AskAsync()) is not null && leader != other, () => string.Join(Environment.NewLine, _nodes.Select(n => n?.Said)));
+        return leader!.Value;
+
+        async Task<int?> AskAsync() => await Run("cluster", "--json") is { ExitCode: 0 } cluster
+            && JsonDocument.Parse(cluster.Out).RootElement.GetProperty("leader") is { ValueKind: JsonValueKind.Object } known ? known.GetProperty("id").GetInt32() : null;
     }
 
     /// <summary>What a node answers to <c>GET /cluster</c>.</summary>
@@ -159,12 +159,34 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
     /// <summary>The term stays as long as no election takes place.</summary>
     public async Task<long> TermOfAsync(int node) => (await ViewOfAsync(node)).GetProperty("term").GetInt64();
 
+    /// <summary>
+    /// Completes when the election timer of each of these nodes has run out five times. Each round lasts one timeout, and ends when the nodes' event loops have
+    /// answered. So a slow machine makes the rounds longer, and never fewer.
+    /// </summary>
+    public async Task OutlastElectionsAsync(params int[] running)
+    {
+        Assert.Contains(Quick, settings, StringComparison.Ordinal);
+        for (int round = 0; round <= 5; round++)
+        {
+            if (round > 0) await Task.Delay(QuickTimeoutMaxMs);
+            foreach (int node in running) await Waiting.UntilAsync(async () => await Record.ExceptionAsync(() => ViewOfAsync(node)) is null, () => this[node].Said);
+        }
+    }
+
     public string PathOfLog(int node) => Path.Combine(_directory.FullName, "logs", $"{node}", "d.log");
 
     public void Dispose()
     {
         foreach (RealNode? node in _nodes) node?.Dispose();
         _directory.Delete(recursive: true);
+    }
+
+    private string SettingsOf(int node)
+    {
+        if (Impatient is not null) return Impatient == node ? Quick : Slow;
+
+        // A lone node cannot lose its lead, and it would wait out a long timeout at each restart.
+        return nodes == 1 || settings.Contains("election", StringComparison.Ordinal) ? settings : $"{settings}\n{Steady}";
     }
 
     private async Task<RealCluster> StartAllAsync(int? leader, string[] around)

@@ -59,11 +59,7 @@ internal sealed class RealNode : IDisposable
     public bool HasExited => _process.HasExited;
 
     /// <summary>A line comes some time after what it tells of. The log file has the lines of earlier runs too; the output of a process has not.</summary>
-    public async Task UntilSaidAsync(string text)
-    {
-        for (DateTime deadline = DateTime.UtcNow + RealCluster.Patience; !Said.Contains(text, StringComparison.Ordinal); await Task.Delay(20))
-            Assert.True(DateTime.UtcNow < deadline, $"the node does not say \"{text}\": {Said}");
-    }
+    public Task UntilSaidAsync(string text) => Waiting.UntilAsync(() => Said.Contains(text, StringComparison.Ordinal), () => $"the node does not say \"{text}\": {Said}");
 
     /// <summary>As kill -9 does.</summary>
     public async Task KillAsync()

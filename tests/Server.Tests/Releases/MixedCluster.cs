@@ -59,12 +59,9 @@ internal sealed class MixedCluster(string release, string settings = "") : IDisp
     /// <summary>Repeats a command until it succeeds, and returns its output.</summary>
     public async Task<string> RunAsync(params string[] arguments)
     {
-        for (DateTime deadline = DateTime.UtcNow + RealCluster.Patience; ; await Task.Delay(50))
-        {
-            Session session = await Nodes.Run([.. arguments, .. _login]);
-            if (session.ExitCode == 0) return session.Out;
-            Assert.True(DateTime.UtcNow < deadline, $"{string.Join(' ', arguments)}: {session.Error}");
-        }
+        Session? last = null;
+        await Waiting.UntilAsync(async () => (last = await Nodes.Run([.. arguments, .. _login])).ExitCode == 0, () => $"{string.Join(' ', arguments)}: {last!.Error}");
+        return last!.Out;
     }
 
     /// <summary>A client of all nodes, or of that one alone.</summary>

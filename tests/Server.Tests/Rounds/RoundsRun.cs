@@ -30,7 +30,7 @@ internal sealed class RoundsRun : IAsyncDisposable
         _say = say;
         _modeIndex = RoundMode.All.ToList().IndexOf(_mode);
         _faults = new Random((plan.Seed * 31) + _modeIndex);
-        _cluster = new RealCluster(_mode.Settings);
+        _cluster = new RealCluster(_mode.Settings + RealCluster.DefaultTimeouts);
         _eyes = new NodeEyes(_cluster);
         _directories = new DirectoryFaults(_cluster, _eyes, _history);
     }

@@ -16,7 +16,7 @@ public sealed class LeaseSituationTests(ITestOutputHelper output)
     {
         const int Leases = 20;
         TimeSpan timeToLive = TimeSpan.FromSeconds(5);
-        using RealCluster cluster = await RealCluster.StartAsync(3);
+        using RealCluster cluster = await RealCluster.StartAsync(3, RealCluster.DefaultTimeouts);
         int frozen = await cluster.LeaderAsync();
         await using DEngineClient client = cluster.ClientOf(StoreCluster.OthersThan(frozen));
         using CancellationTokenSource enough = new();
@@ -52,7 +52,7 @@ public sealed class LeaseSituationTests(ITestOutputHelper output)
     public async Task A_key_ends_after_its_time_under_leaders_although_each_is_killed_before_that()
     {
         TimeSpan timeToLive = TimeSpan.FromSeconds(10), killInterval = TimeSpan.FromSeconds(4), second = TimeSpan.FromSeconds(1);
-        using RealCluster cluster = await RealCluster.StartAsync(3);
+        using RealCluster cluster = await RealCluster.StartAsync(3, RealCluster.DefaultTimeouts);
         using NodeEyes eyes = new(cluster);
         await using DEngineClient client = cluster.ClientOf(1, 2, 3);
         var clock = Stopwatch.StartNew();
@@ -89,7 +89,7 @@ public sealed class LeaseSituationTests(ITestOutputHelper output)
     public async Task A_key_with_a_time_to_live_arrives_by_snapshot_and_ends_when_that_node_leads()
     {
         TimeSpan timeToLive = TimeSpan.FromSeconds(20);
-        using RealCluster cluster = await RealCluster.StartAsync(3, StoreCluster.ShortLog);
+        using RealCluster cluster = await RealCluster.StartAsync(3, StoreCluster.ShortLog + RealCluster.DefaultTimeouts);
         using NodeEyes eyes = new(cluster);
         int late = StoreCluster.OthersThan(await cluster.LeaderAsync())[0];
         await cluster[late].KillAsync();

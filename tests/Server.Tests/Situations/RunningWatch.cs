@@ -1,5 +1,3 @@
-using DEngine.Server.Tests.Processes;
-
 namespace DEngine.Server.Tests.Situations;
 
 /// <summary>A watch that is read in the background. Its reader's exception reaches whatever waits for it.</summary>
@@ -31,14 +29,13 @@ internal sealed class RunningWatch : IAsyncDisposable
     /// <summary>The revision of each event so far.</summary>
     public long[] EventRevisions => [.. Batches.SelectMany(batch => batch.Events).Select(change => change.Entry.Revision)];
 
-    public async Task UntilAsync(long revision)
-    {
-        for (DateTime deadline = DateTime.UtcNow + RealCluster.Patience; Revision < revision; await Task.Delay(5))
+    public Task UntilAsync(long revision) => Waiting.UntilAsync(
+        async () =>
         {
-            if (_reading.IsCompleted) await _reading;
-            if (DateTime.UtcNow > deadline) Assert.Fail($"the watch stays at revision {Revision}, and {revision} has been written");
-        }
-    }
+            if (Revision < revision && _reading.IsCompleted) await _reading;
+            return Revision >= revision;
+        },
+        () => $"the watch stays at revision {Revision}, and {revision} has been written");
 
     public async ValueTask DisposeAsync()
     {

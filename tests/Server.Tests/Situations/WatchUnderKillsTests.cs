@@ -23,7 +23,7 @@ public sealed class WatchUnderKillsTests(ITestOutputHelper output)
     public async Task Every_watcher_sees_every_acknowledged_transaction_once_whole_and_in_order()
     {
         int seconds = int.Parse(Environment.GetEnvironmentVariable("DENGINE_KILL_SECONDS") ?? "30", CultureInfo.InvariantCulture);
-        using RealCluster cluster = await RealCluster.StartAsync(3);
+        using RealCluster cluster = await RealCluster.StartAsync(3, RealCluster.DefaultTimeouts);
         using NodeEyes eyes = new(cluster);
         using CancellationTokenSource enough = new();
         DEngineClient[] clients = [.. Enumerable.Range(0, Writers + Watchers).Select(i => cluster.ClientOf([(i % 3) + 1, .. StoreCluster.OthersThan((i % 3) + 1)]))];

@@ -64,7 +64,8 @@ public sealed class NoDescriptorsTests
 
     private static async Task UntilAsync(RealNode node, Func<bool> isSo)
     {
-        for (DateTime deadline = DateTime.UtcNow + RealCluster.Patience; !isSo(); await Task.Delay(20))
-            Assert.True(!node.HasExited && DateTime.UtcNow < deadline, node.Said);
+        bool holds = false;
+        await Waiting.UntilAsync(() => (holds = isSo()) || node.HasExited, () => node.Said);
+        Assert.True(holds, node.Said);
     }
 }

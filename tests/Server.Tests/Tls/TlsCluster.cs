@@ -67,7 +67,7 @@ internal sealed class TlsCluster : IAsyncDisposable
     public async Task StartOnFilesAsync(int nodes, bool lastIsWitness = false)
     {
         EngineServices services = new() { LoggerFactory = _loggers, RequestTimeout = RealCluster.Patience };
-        _nodes = await EmbeddedTestCluster.StartAsync(nodes, ServesEtcdApi ? services.WithEtcdApi() : services.WithHttpApi(), options =>
+        _nodes = await SteadyCluster.StartAsync(nodes, ServesEtcdApi ? services.WithEtcdApi() : services.WithHttpApi(), options =>
         {
             uint node = options.Cluster.NodeId;
             options.Cluster.InitialCluster[^1].Witness = lastIsWitness;
@@ -94,11 +94,8 @@ internal sealed class TlsCluster : IAsyncDisposable
     public int CountLines(uint node, string text) =>
         _lines.Count(line => line.StartsWith($"[Node {node}]", StringComparison.Ordinal) && line.Contains(text, StringComparison.Ordinal));
 
-    public async Task UntilLoggedAsync(uint node, string text)
-    {
-        for (DateTime end = DateTime.UtcNow + RealCluster.Patience; CountLines(node, text) == 0; await Task.Delay(20))
-            Assert.True(DateTime.UtcNow < end, $"node {node} has not logged \"{text}\":\n{string.Join('\n', _lines)}");
-    }
+    public Task UntilLoggedAsync(uint node, string text) =>
+        Waiting.UntilAsync(() => CountLines(node, text) > 0, () => $"node {node} has not logged \"{text}\":\n{string.Join('\n', _lines)}");
 
     /// <summary>Writes without a pause while the steps run. No write may fail, and every node must have the last one in the end.</summary>
     public async Task UnderWritesAsync(IKeyValueClient writer, Func<Task> steps)

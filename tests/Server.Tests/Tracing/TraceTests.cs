@@ -29,7 +29,7 @@ public sealed class TraceTests : IDisposable
     [Fact]
     public async Task A_write_at_a_follower_is_one_trace_up_to_its_commit_by_every_way_in()
     {
-        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(3, new EngineServices { RequestTimeout = RealCluster.Patience }.WithEtcdApi());
+        await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(3, new EngineServices { RequestTimeout = RealCluster.Patience }.WithEtcdApi());
         EmbeddedEngine follower = cluster.Running.First(node => node.Leader?.NodeId != node.NodeId);
         string address = cluster.Endpoints[(int)follower.NodeId - 1];
         await using DEngineClient native = new(new DEngineClientOptions { Endpoints = [address], DiscoversMembers = false, RequestTimeout = RealCluster.Patience });

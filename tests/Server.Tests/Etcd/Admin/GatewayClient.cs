@@ -11,7 +11,7 @@ internal sealed class GatewayClient(string address) : IDisposable
 
     public HttpClient Http { get; } = new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri($"http://{address}"), Timeout = Patience };
 
-    public static Task<EmbeddedTestCluster> StartClusterAsync(int nodes) => EmbeddedTestCluster.StartAsync(nodes, new EngineServices().WithEtcdApi());
+    public static Task<EmbeddedTestCluster> StartClusterAsync(int nodes) => SteadyCluster.StartAsync(nodes, new EngineServices().WithEtcdApi());
 
     public async Task<Answer> GetAsync(string path)
     {

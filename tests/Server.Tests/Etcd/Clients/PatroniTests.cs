@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using DEngine.Server.Tests.Etcd.Support;
 
 namespace DEngine.Server.Tests.Etcd.Clients;
@@ -43,10 +42,7 @@ public sealed class PatroniTests
         Assert.Equal([before[0].Timeline + 1, before[0].Timeline + 1], (await patroni.StatesAsync()).Select(state => state.Timeline));
         Assert.Equal($"PUT /service/shop/leader pg{primary} DELETE /service/shop/leader PUT /service/shop/leader pg{successor}", Etcdctl.OneLine(leaders.Out));
 
-        async Task UntilAsync(Func<Task<bool>> isSo)
-        {
-            for (var clock = Stopwatch.StartNew(); !await isSo(); await Task.Delay(500)) Assert.True(clock.Elapsed.TotalMinutes < 4, patroni.Logs);
-        }
+        Task UntilAsync(Func<Task<bool>> isSo) => Waiting.UntilAsync(isSo, () => patroni.Logs, limit: TimeSpan.FromMinutes(4));
     }
 
     /// <summary>A failover that must not happen gives no condition to wait for. It would have begun when the primary's lease ran out.</summary>

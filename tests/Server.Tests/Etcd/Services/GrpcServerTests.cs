@@ -36,8 +36,14 @@ public sealed class GrpcServerTests(GrpcNode node) : IClassFixture<GrpcNode>
         KV.KVClient keys = new(channel);
         await keys.RangeAsync(Prefix("idle"));
 
-        // Kestrel looks at its timeouts once a second.
-        await Task.Delay(2500);
+        // Kestrel looks at its timeouts once a second, and then also renews the date that it sends. Another connection counts these rounds.
+        HashSet<string?> dates = [];
+        await Waiting.UntilAsync(async () =>
+        {
+            using AsyncUnaryCall<RangeResponse> call = node.Keys.RangeAsync(Prefix("idle"));
+            dates.Add((await call.ResponseHeadersAsync).GetValue("date"));
+            return dates.Count > 3;
+        });
         await keys.RangeAsync(Prefix("idle"));
         Assert.Equal(1, connections);
     }

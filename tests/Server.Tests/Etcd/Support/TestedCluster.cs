@@ -104,8 +104,8 @@ internal abstract class TestedCluster : IDisposable
     {
         foreach (int node in Running)
         {
-            for (DateTime deadline = DateTime.UtcNow + RealCluster.Patience; !await TryAsync(node, ServesAsync); await Task.Delay(50))
-                Assert.True(DateTime.UtcNow < deadline && !NodeOf(node).HasExited, $"node {node} does not serve: {NodeOf(node).Said}");
+            await Waiting.UntilAsync(async () => await TryAsync(node, ServesAsync) || NodeOf(node).HasExited, () => $"node {node} does not serve: {NodeOf(node).Said}");
+            Assert.False(NodeOf(node).HasExited, $"node {node} has ended: {NodeOf(node).Said}");
         }
     }
 
@@ -124,7 +124,8 @@ internal abstract class TestedCluster : IDisposable
 
     private sealed class DEngineNodes(int nodes) : TestedCluster
     {
-        private readonly RealCluster _cluster = new(nodes: nodes);
+        // The tests kill leaders, and the timeouts of etcd's clients are made for elections of the usual length.
+        private readonly RealCluster _cluster = new(RealCluster.DefaultTimeouts, nodes);
 
         public override IReadOnlyList<string> Addresses => _cluster.Addresses;
 

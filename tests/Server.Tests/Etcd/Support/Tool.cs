@@ -40,11 +40,9 @@ internal sealed class Tool : IDisposable
 
     public async Task UntilPrintedAsync(string text)
     {
-        for (DateTime deadline = DateTime.UtcNow + RealCluster.Patience; !Out.Contains(text, StringComparison.Ordinal); await Task.Delay(20))
-        {
-            if (_process.HasExited) await _process.WaitForExitAsync();
-            Assert.True(Out.Contains(text, StringComparison.Ordinal) || (!_process.HasExited && DateTime.UtcNow < deadline), $"no \"{text}\" from {this}");
-        }
+        await Waiting.UntilAsync(() => Out.Contains(text, StringComparison.Ordinal) || _process.HasExited, () => $"no \"{text}\" from {this}");
+        if (_process.HasExited) await _process.WaitForExitAsync();
+        Assert.True(Out.Contains(text, StringComparison.Ordinal), $"no \"{text}\" from {this}");
     }
 
     /// <returns>The exit code.</returns>

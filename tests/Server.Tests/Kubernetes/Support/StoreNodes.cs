@@ -10,7 +10,7 @@ internal sealed class StoreNodes(Credentials credentials) : IDisposable
 {
     public static readonly int[] All = [1, 2, 3];
 
-    private readonly RealCluster _cluster = new($"""
+    private readonly RealCluster _cluster = new(RealCluster.DefaultTimeouts + $"""
         [tls]
         enable_tls = true
         enable_mtls = true
