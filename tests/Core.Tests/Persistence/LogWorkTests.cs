@@ -45,8 +45,8 @@ public sealed class LogWorkTests : IDisposable
     [Fact]
     public void A_snapshot_under_way_does_not_make_the_log_full()
     {
-        LogWork work = Begin(margin: 10);
         _log.Room = 150;
+        LogWork work = Begin(margin: 10);
         work.Add(new PersistBatch { Ticket = 1, HardState = new HardState(1, default), LeavesFree = 100, FullBelow = 100, IsBesideSnapshot = true });
         work.Step(_now);
         _log.Room = 60;

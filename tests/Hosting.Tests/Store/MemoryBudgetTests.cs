@@ -81,11 +81,11 @@ public sealed class MemoryBudgetTests
     [Fact]
     public async Task Every_leader_shows_the_limit_of_the_voter_with_the_least_room()
     {
-        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(3, configure: options => options.Memory.MaxBytes = options.Cluster.NodeId * Small);
+        await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(3, configure: options => options.Memory.MaxBytes = options.Cluster.NodeId * Small);
         await cluster[1].Client.PutAsync("k", "v");
         await cluster[1].TransferLeadershipAsync(3);
 
-        await EngineCluster.UntilAsync(async () => (await cluster[3].GetStatusAsync()).MemoryNumbers.Contains(("memory_data_limit_bytes", 6L << 20)));
+        await EngineCluster.UntilAsync(async () => (await cluster[3].GetStatusAsync()).GrowthNumbers.Contains(("memory_data_limit_bytes", 6L << 20)));
     }
 
     [Theory]
