@@ -9,6 +9,7 @@ using DEngine.Protocol.Access;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
+using DEngine.Storage.Backups.Salvaging;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Identity;
 using DEngine.Storage.Pages;
@@ -25,7 +26,9 @@ namespace DEngine.Storage.Backups;
 /// <param name="bootId">Names the present run of the machine.</param>
 internal sealed class DirectoryBackup(IDisk copy, long bootId)
 {
-    public const string WaysOut =
+    public const string WaysOut = $"{OtherCopies} Without any of these, {NodeRecovery.SalvageAdvice}";
+
+    private const string OtherCopies =
         "Save the directory of another node, put a sound copy of the file back, or restore the newest backup with 'dengine snapshot restore'.";
 
     /// <summary>Opens the log if it is no write-ahead log, given the life that it must know of and its <see cref="WriteAheadLogOptions.KeepEntry"/>; null: it is one.</summary>
@@ -52,6 +55,9 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
     /// <summary>The failure of an attempt with <see cref="Pages"/>. It is thrown again unless this attempt reaches as far.</summary>
     public LostValueException? EarlierFailure { get; init; }
 
+    /// <summary>Null: the backup has every key, or fails. Needs <see cref="Pages"/> to leave keys out.</summary>
+    public Salvage? Salvage { get; init; }
+
     /// <param name="machine">Empty.</param>
     /// <param name="receive">Told the bytes of the backup, in order; valid during the call.</param>
     /// <returns>Why acknowledged entries may be missing; empty: none is.</returns>
@@ -73,7 +79,9 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
         using ILogStorage log = OtherLog?.Invoke(life, payloads.Keep)
             ?? new WriteAheadLog(copy, Log with { Owner = owner, IsForReading = true, BootId = bootId, LifeKnown = life, KeepEntry = payloads.Keep });
         using PagedSnapshots snapshots = Pages?.CreateSnapshots() ?? PagedSnapshots.ForReading(copy);
+        if (Salvage is { LeavesKeysOut: true } salvage) snapshots.CheckpointLoader = (name, snapshot, restore) => salvage.Load(copy, name, snapshot, restore);
         NodeRecovery found = NodeRecovery.Read(log, snapshots, machine, Sessions);
+        Salvage?.OnRead(found);
         if (found.Log.LastIndex < EarlierFailure?.LastIndex) throw EarlierFailure;
         Applier applier = ApplyAll(found, payloads, machine);
         if (RootAccount.IsMissing(directory.Logins, applier.Access.State, found.Members?.Losses ?? default)) Append(applier, RootAccount.Requiring);
@@ -81,6 +89,7 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
         (machine as IMachineSetHolder)?.Set.PrepareCapture(snapshots, found.Snapshot);
         using SnapshotCapture capture = applier.Capture(level: applier.Level > found.Level ? applier.Level : found.Level);
         var writer = new BackupWriter(capture);
+        Salvage?.OnWriting();
         while (writer.Next() is { IsEmpty: false } bytes) receive(bytes);
         string missing = found.Storage.Recovery switch
         {
@@ -111,7 +120,9 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
         {
             while (applier.AppliedIndex < found.Log.LastIndex)
             {
-                _ = applier.Apply(payloads.Load(found.Log[applier.AppliedIndex + 1]), out _);
+                Entry entry = payloads.Load(found.Log[applier.AppliedIndex + 1]);
+                if (Salvage is { LeavesKeysOut: true }) Salvage.Keys.Apply(applier, Pages!.Store.Engine, entry);
+                else _ = applier.Apply(entry, out _);
                 Pages?.WriteIfDue(applier);
             }
 
@@ -128,6 +139,7 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
         if (applier.LacksData) throw new IOException(BackupRestore.OfWitness);
         return applier.AppliedIndex > 0 ? applier : throw new IOException(found.Storage.Damage.Length == 0
             ? "There is no entry in the directory, and nothing to save."
-            : $"Nothing can be saved, for the first entries cannot be read: {found.Storage.Damage}. Keep the directory. {WaysOut}");
+            : $"Nothing can be saved, for the first entries cannot be read: {found.Storage.Damage}. Keep the directory. "
+                + (Salvage is null ? WaysOut : OtherCopies));
     }
 }

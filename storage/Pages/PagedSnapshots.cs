@@ -44,6 +44,9 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
         }
     }
 
+    /// <summary>Loads a checkpoint in another way, given the name of its file; null: it is loaded with all of its pages, or not at all.</summary>
+    public Func<string, SnapshotId, SnapshotRestore, SnapshotId>? CheckpointLoader { get; set; }
+
     private ISetAsideSnapshots SetAsideFiles => snapshots;
 
     /// <summary>For a tool, which reads a directory on one thread into a store without pages.</summary>
@@ -64,11 +67,12 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
     }
 
     public SnapshotId Load(SnapshotId snapshot, SnapshotRestore restore) =>
-        restore.IsStateOnly ? snapshots.Load(snapshot, restore) : LoadWithPages(snapshots.Load, snapshot, restore);
+        restore.IsStateOnly ? snapshots.Load(snapshot, restore) : LoadWithPages(snapshots.Load, SnapshotName.Of(snapshot.Last), snapshot, restore);
 
     public IReadOnlyList<SnapshotId> ListSetAside() => SetAsideFiles.ListSetAside();
 
-    public SnapshotId LoadSetAside(SnapshotId snapshot, SnapshotRestore restore) => LoadWithPages(SetAsideFiles.LoadSetAside, snapshot, restore);
+    public SnapshotId LoadSetAside(SnapshotId snapshot, SnapshotRestore restore) =>
+        LoadWithPages(SetAsideFiles.LoadSetAside, SnapshotName.Damaged(snapshot.Last), snapshot, restore);
 
     public void TakeBack(SnapshotId snapshot) => SetAsideFiles.TakeBack(snapshot);
 
@@ -161,8 +165,9 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
 
     public void Dispose() => snapshots.Dispose();
 
-    private SnapshotId LoadWithPages(Func<SnapshotId, SnapshotRestore, SnapshotId> loadFile, SnapshotId snapshot, SnapshotRestore restore)
+    private SnapshotId LoadWithPages(Func<SnapshotId, SnapshotRestore, SnapshotId> loadFile, string name, SnapshotId snapshot, SnapshotRestore restore)
     {
+        if (CheckpointLoader is { } other && ReadManifest(name) is not null) return other(name, snapshot, restore);
         var load = new CheckpointLoad(files, store);
         (restore.Pages, files.IsStarting) = (load, true);
         try

@@ -7,6 +7,7 @@ using DEngine.Protocol.Primitives;
 using DEngine.StateMachines;
 using DEngine.Storage;
 using DEngine.Storage.Backups;
+using DEngine.Storage.Backups.Salvaging;
 using DEngine.Storage.Directories;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Faster.Log;
@@ -29,18 +30,20 @@ internal static class StoppedDirectory
     /// <param name="services">With the application's state machines; null: there are none.</param>
     /// <param name="rootPassword">Root's password in the snapshot; null: it stays as it is.</param>
     /// <param name="isLocked">The caller has locked the directory, so that no node runs on it meanwhile. Otherwise this does.</param>
+    /// <param name="salvage">Its present attempt decides what is left out; null: the snapshot has every key, or this fails.</param>
     /// <returns>Why acknowledged entries may be missing; empty: none is.</returns>
     /// <exception cref="IOException">
     /// There is nothing in the directory, a node runs on it, it cannot be read, or there is no room for the copy.
     /// </exception>
     public static string Read(
-        string directory, string beside, Action<ReadOnlyMemory<byte>> receive, EngineServices? services = null, string? rootPassword = null, bool isLocked = false)
+        string directory, string beside, Action<ReadOnlyMemory<byte>> receive, EngineServices? services = null, string? rootPassword = null, bool isLocked = false,
+        Salvage? salvage = null)
     {
         using IDisposable? locked = isLocked || !Directory.Exists(directory) ? null : DirectoryLock.TakeToRead(directory);
         PasswordHash? password = rootPassword is null ? null : StoreAuth.Hash(rootPassword, PasswordHash.DefaultIterations);
         try
         {
-            return OnCopy(directory, beside, copy =>
+            return OnCopy(directory, beside, salvage, copy =>
             {
                 using var pages = new DirectoryPages(copy);
                 return Write(copy, pages.Store, pages, earlierFailure: null);
@@ -56,7 +59,7 @@ internal static class StoppedDirectory
         {
             try
             {
-                return OnCopy(directory, beside, copy =>
+                return OnCopy(directory, beside, salvage, copy =>
                 {
                     using var values = new ScratchValues(copy);
                     return Write(copy, new KeyValueStore(KeyValueStore.PieceBytes, NodeFill.Default, values), pages: null, lost);
@@ -81,6 +84,7 @@ internal static class StoppedDirectory
                 HasMachineNote = new MachineNote(MachineNote.Memory, WriteAheadLog.OwnerOf(copy)).IsThere,
                 Pages = pages,
                 EarlierFailure = earlierFailure,
+                Salvage = salvage,
             };
             string missing = backup.Write(machines, receive);
             return copy.Exists(LostLogNote.Name) ? LostLogNote.What : missing;
@@ -105,12 +109,21 @@ internal static class StoppedDirectory
             ForeignData.FindHalfRecoverBeside(Path.GetFullPath(directory)) ?? $"{directory} is not the data directory of a node: that is db_root_dir and the node's id, such as db/1");
     }
 
-    private static string OnCopy(string directory, string beside, Func<RealDisk, string> read)
+    private static string OnCopy(string directory, string beside, Salvage? salvage, Func<RealDisk, string> read)
     {
         string[] names = FilesIn(directory);
         using var scratch = new ScratchFolder(beside);
-        foreach (string name in names) File.Copy(Path.Combine(directory, name), Path.Combine(scratch.Path, name));
         using RealDisk copy = new(scratch.Path);
+        if (salvage is null)
+        {
+            foreach (string name in names) File.Copy(Path.Combine(directory, name), Path.Combine(scratch.Path, name));
+        }
+        else
+        {
+            using var source = new ReadOnlyDisk(directory);
+            salvage.Copy(source, names, copy);
+        }
+
         if (OwnLog.IsIn(copy))
         {
             throw new IOException(

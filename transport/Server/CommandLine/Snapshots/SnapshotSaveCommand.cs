@@ -4,6 +4,7 @@ using System.Text.Json;
 using DEngine.Engine;
 using DEngine.Server.CommandLine.KeyValue;
 using DEngine.Server.Http;
+using DEngine.Storage.Backups.Salvaging;
 using DEngine.Storage.Snapshots;
 
 namespace DEngine.Server.CommandLine.Snapshots;
@@ -23,7 +24,17 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(te
         HelpName = "DIR",
     };
 
-    protected override Command Define() => new("save", "Save everything in the cluster, as of one instant, to a file") { _file, _force, _consistency, _directory };
+    private readonly Option<bool> _salvage = new("--salvage") { Description = "With --data-dir: leave out what is damaged, and list the keys that are lost or may be old" };
+
+    protected override Command Define()
+    {
+        var command = new Command("save", "Save everything in the cluster, as of one instant, to a file") { _file, _force, _consistency, _directory, _salvage };
+        command.Validators.Add(result =>
+        {
+            if (result.GetValue(_salvage) && result.GetResult(_directory) is null) result.AddError("--salvage reads the directory of a stopped node: add --data-dir DIR");
+        });
+        return command;
+    }
 
     protected override async Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
     {
@@ -41,8 +52,9 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(te
             }
 
             string missing = "";
+            Salvage? salvage = parsed.GetValue(_salvage) ? new Salvage() : null;
             ClusterReply reply = parsed.GetValue(_directory) is { } directory
-                ? Read(directory, path, Receive, out missing)
+                ? Read(directory, path, Receive, salvage, out missing)
                 : await cluster.DownloadAsync($"/snapshot?{ConsistencyOption.Query(parsed.GetValue(_consistency)).TrimStart('&')}", Receive, cancellationToken).ConfigureAwait(false);
             if (reply.Status != HttpStatusCode.OK)
                 return reply;
@@ -53,7 +65,7 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(te
             if (!verifier.IsWhole)
                 throw new CommandFailedException(ExitCode.No, $"what came is not a whole snapshot, and was not kept: {verifier.Damage[0]}. Try again, or another node");
             file.Complete();
-            return reply with { Body = Describe(path, verifier, missing) };
+            return reply with { Body = Describe(path, verifier, missing, salvage?.Keys) };
         }
         catch (Exception failed) when (failed is IOException or InvalidDataException)
         {
@@ -69,22 +81,27 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(te
     {
         JsonElement saved = JsonDocument.Parse(body).RootElement;
         string missing = saved.GetProperty("missing").GetString()!;
+        bool isSalvage = saved.TryGetProperty("salvage", out JsonElement report);
+        if (isSalvage) SalvageReport.Show(Terminal.Out, report);
         Terminal.Out.WriteLine(
-            $"saved everything up to entry {saved.GetProperty("index").GetInt64()} of term {saved.GetProperty("term").GetInt64()} to {saved.GetProperty("file").GetString()}: "
+            $"saved {(isSalvage ? "what can be read" : "everything")} up to entry {saved.GetProperty("index").GetInt64()} of term {saved.GetProperty("term").GetInt64()} to {saved.GetProperty("file").GetString()}: "
             + $"{saved.GetProperty("bytes").GetInt64()} bytes, checked");
         if (missing.Length == 0)
             return ExitCode.Done;
-        Terminal.Error.WriteLine($"This may not be all that the node has acknowledged. {missing}. The directory of another node may have more.");
-        return ExitCode.No;
+        Terminal.Error.WriteLine($"This may not be all that the node has acknowledged. {missing}. The directory of another node may have more."
+            + (isSalvage ? "" : " If a page is damaged or missing, --salvage saves more of this one."));
+        return isSalvage ? ExitCode.Done : ExitCode.No;
     }
 
-    private static ClusterReply Read(string directory, string path, Action<ReadOnlyMemory<byte>> receive, out string missing)
+    private static ClusterReply Read(string directory, string path, Action<ReadOnlyMemory<byte>> receive, Salvage? salvage, out string missing)
     {
-        missing = StoppedDirectory.Read(directory, Path.GetFullPath(path), receive);
+        missing = salvage is null ? Save() : salvage.Run(Save);
         return new ClusterReply(HttpStatusCode.OK, []);
+
+        string Save() => StoppedDirectory.Read(directory, Path.GetFullPath(path), receive, salvage: salvage);
     }
 
-    private static byte[] Describe(string path, SnapshotVerifier verifier, string missing)
+    private static byte[] Describe(string path, SnapshotVerifier verifier, string missing, LostKeys? salvaged)
     {
         using MemoryStream text = new();
         using (Utf8JsonWriter json = new(text))
@@ -96,6 +113,7 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(te
             json.WriteNumber("bytes", verifier.Bytes);
             json.WriteString("missing", missing);
             json.WriteString("checksum", verifier.Id.Checksum.ToString("x8"));
+            if (salvaged is not null) SalvageReport.Write(json, salvaged);
             json.WriteEndObject();
         }
 

@@ -1,0 +1,97 @@
+using System.Buffers;
+using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+using DEngine.Storage.Disk;
+using DEngine.Storage.Pages;
+using DEngine.Storage.Snapshots;
+using DEngine.Storage.Wal.Recovery;
+
+namespace DEngine.Storage.Backups.Salvaging;
+
+/// <summary>
+/// Gives a checkpoint to a restore as if it were a whole snapshot of the keys that survive, without history: history with holes would tell watches a past that
+/// never was. Sessions, users, leases and the application's state machines pass unchanged.
+/// </summary>
+internal sealed class SalvagedCheckpoint(IDisk disk, SnapshotRestore restore, LostKeys lost)
+{
+    private readonly ArrayBufferWriter<byte> _piece = new();
+    private readonly Manifest _manifest = new();
+    private SurvivingKeys? _keys;
+    private long _lease;
+
+    /// <exception cref="IOException">The snapshot's own file is damaged.</exception>
+    public SnapshotId Load(string name, LogPosition last)
+    {
+        using IDiskFile file = disk.Open(name);
+        SnapshotReader reader = SnapshotReader.Open(file, mayRepair: true);
+        restore.BackupLevel = reader.Level;
+
+        // Only the state's digest confirms the repair of a long chunk, and a state without some keys has another digest.
+        while (reader.TryRead(out SnapshotSection section, out ReadOnlySpan<byte> piece) && !reader.NeedsDigest) Read(section, piece);
+        if (!reader.IsWhole || reader.Last != last) throw LogDamage.Snapshot(name, reader.Sound, last.Index);
+        _keys?.Complete();
+        return new SnapshotId(last, reader.Sound, reader.Checksum);
+    }
+
+    private void Read(SnapshotSection section, ReadOnlySpan<byte> piece)
+    {
+        if (section == SnapshotSection.Pages) _manifest.Add(piece);
+        else if (section == SnapshotSection.State && piece.SequenceEqual(StoreCapture.PagesMark)) ReadPages();
+        else if (section == SnapshotSection.State && piece.StartsWith(StoreCapture.Mark)) ReadItems(new FieldReader(piece[StoreCapture.Mark.Length..].ToArray()));
+        else if (section == SnapshotSection.Digest && SnapshotDigest.TryRead(piece, out SnapshotDigest digest)) ReadDigest(digest);
+        else if (section != SnapshotSection.Ages) restore.Read(section, piece);
+    }
+
+    private void ReadPages()
+    {
+        _keys = new SurvivingKeys(new DiskPageReads(disk), _manifest, lost);
+        foreach (KeyValueRecord record in _keys.TakeUnleased()) Give(record);
+    }
+
+    /// <summary>Beside its pages, a checkpoint has the store's header and its leases.</summary>
+    private void ReadItems(FieldReader fields)
+    {
+        while (!fields.IsAtEnd)
+        {
+            var kind = (StoreItem)fields.Byte();
+            if (kind == StoreItem.Header) ReadHeader(fields);
+            else if (kind == StoreItem.Lease) Give(kind, item => item.Numbers(_lease = fields.Number(), fields.Number(), fields.Number()).Byte(fields.Byte()));
+            else if (kind == StoreItem.LeaseKey && _keys is not null) ReadLeaseKey(_keys, fields.Bytes().ToArray());
+            else throw new InvalidDataException($"A checkpoint has an item of kind {kind} beside its pages: another version wrote it.");
+        }
+    }
+
+    private void ReadHeader(FieldReader fields)
+    {
+        long revision = lost.HistoryFrom = fields.Number();
+        _ = fields.Number();
+        Give(StoreItem.Header, item => item.Numbers(revision, revision, fields.Number(), fields.Number(), fields.Number(), fields.Number()));
+    }
+
+    private void ReadLeaseKey(SurvivingKeys keys, byte[] key)
+    {
+        if (keys.TakeLeased(key, _lease) is not { } record) return;
+        Give(record);
+        Give(StoreItem.LeaseKey, item => item.Bytes(key));
+    }
+
+    private void ReadDigest(SnapshotDigest digest)
+    {
+        _piece.ResetWrittenCount();
+        (digest with { State = restore.StateDigest }).Write(_piece);
+        restore.Read(SnapshotSection.Digest, _piece.WrittenSpan);
+    }
+
+    private void Give(KeyValueRecord whole) => Give(StoreItem.Base, item => StoreCapture.WriteVersion(item, StoreItem.Base, whole));
+
+    private void Give(StoreItem kind, Action<FieldWriter> write)
+    {
+        _piece.ResetWrittenCount();
+        _piece.Write(StoreCapture.Mark);
+        write(new FieldWriter(_piece).Byte((byte)kind));
+        restore.Read(SnapshotSection.State, _piece.WrittenSpan);
+    }
+}

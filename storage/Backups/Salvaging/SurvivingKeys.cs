@@ -1,0 +1,93 @@
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Storage.Pages;
+
+namespace DEngine.Storage.Backups.Salvaging;
+
+/// <summary>The newest version of each key in those pages of a checkpoint whose summaries can be read. A key's later versions are in later pages.</summary>
+internal sealed class SurvivingKeys
+{
+    private readonly SortedDictionary<byte[], Version> _newest = new(LostKeys.KeyOrder);
+    private readonly IPageReads _reads;
+    private readonly LostKeys _lost;
+
+    /// <summary>The position in the checkpoint of the last page whose summary is gone; -1: there is none.</summary>
+    private readonly int _lastGap = -1;
+
+    /// <summary>That page may have had a change of history, and so a newer version of a key that is alive in an earlier page.</summary>
+    private readonly bool _mayLackChanges;
+
+    public SurvivingKeys(IPageReads reads, Manifest manifest, LostKeys lost)
+    {
+        (_reads, _lost) = (reads, lost);
+        foreach ((int position, ListedPage listed) in manifest.Pages.Index())
+        {
+            if (TryAdd(listed, position)) continue;
+            _lastGap = position;
+            lost.DamagedPages.Add(PageName.Of(listed.Head.Number));
+            lost.UnnamedVersions += Enumerable.Range(0, listed.Slots).Count(listed.IsAlive);
+        }
+
+        // History follows the live versions that are older than it. A version in a page's last slot proves nothing: the change that replaces it may be in the next.
+        _mayLackChanges = manifest.FirstRevision != long.MaxValue && !_newest.Values.Any(version =>
+            version.Position > _lastGap && version.Exists && version.Record.ModifyRevision < manifest.FirstRevision && version.Slot < version.Page.Slots - 1);
+    }
+
+    /// <summary>The keys without a lease, with their values. The others wait for <see cref="TakeLeased"/>.</summary>
+    public IEnumerable<KeyValueRecord> TakeUnleased()
+    {
+        // In the order of the files.
+        foreach (Version version in _newest.Values.Where(static version => version.Record.Lease == 0 || !version.Exists).OrderBy(static version => (version.Position, version.Slot)).ToArray())
+        {
+            _newest.Remove(version.Record.Key.ToArray());
+            if (!version.Exists && version.Position < _lastGap) _lost.Add(version.Record.KeyBytes, KeyLoss.MayBeLost);
+            if (version.Exists && Load(version) is { } whole) yield return whole;
+        }
+    }
+
+    /// <summary>A key that the checkpoint lists under a lease, with its value; null: that version is lost.</summary>
+    public KeyValueRecord? TakeLeased(byte[] key, long lease)
+    {
+        if (_newest.Remove(key, out Version? version) && version.Record.Lease == lease) return Load(version);
+
+        // An older version without the lease may have been saved already.
+        if (!_lost.MayBeOld(key)) _lost.Add(key, KeyLoss.Lost);
+        return null;
+    }
+
+    /// <summary>The keys that are left have a lease that no longer lists them: a lost change has replaced or deleted them.</summary>
+    public void Complete()
+    {
+        foreach (byte[] key in _newest.Keys) _lost.Add(key, KeyLoss.MayBeLost);
+    }
+
+    private bool TryAdd(ListedPage listed, int position)
+    {
+        if (PageReader.ReadSummary(_reads, listed.Head, out _) is not { } summary) return false;
+        var page = new Page(listed.Head.Number, listed.Slots) { Head = listed.Head };
+        foreach ((int slot, KeyValueRecord record) in PageReader.Rows(summary, page.Number, page.Slots, static slot => slot + 1).Index())
+        {
+            page.Add(record);
+            _newest[record.Key.ToArray()] = new Version(record, page, slot, position, listed.IsAlive(slot) && !record.IsTombstone);
+        }
+
+        return true;
+    }
+
+    private KeyValueRecord? Load(Version version)
+    {
+        (KeyValueRecord record, Page page, int slot, int position, _) = version;
+        byte[]? bytes = record.HasLongValue ? PageReader.ReadValue(_reads, page, page.OffsetOf(slot), record, record.Digest()) : null;
+        if (record.HasLongValue && bytes is null)
+        {
+            _lost.DamagedPages.Add(PageName.Of(page.Number));
+            _lost.Add(record.KeyBytes, KeyLoss.Lost);
+            return null;
+        }
+
+        if (_mayLackChanges && position < _lastGap) _lost.Add(record.KeyBytes, KeyLoss.MayBeOld);
+        return bytes is null ? record : record.CopyWith(bytes);
+    }
+
+    /// <summary>A row of a summary. <c>Exists</c> is false for a deletion, and for a version that history has dropped.</summary>
+    private sealed record Version(KeyValueRecord Record, Page Page, int Slot, int Position, bool Exists);
+}

@@ -1,0 +1,50 @@
+using System.Text.Json;
+using DEngine.Server.CommandLine.Shared;
+using DEngine.Storage.Backups.Salvaging;
+
+namespace DEngine.Server.CommandLine.Snapshots;
+
+/// <summary>What <c>snapshot save --salvage</c> could not save, as JSON and for people. A key is shown as text that a terminal prints and does not obey.</summary>
+internal static class SalvageReport
+{
+    private static readonly (KeyLoss Loss, string Field, string Label)[] Kinds =
+    [
+        (KeyLoss.Lost, "lost", "lost"),
+        (KeyLoss.MayBeLost, "may_be_lost", "may be lost"),
+        (KeyLoss.MayBeOld, "may_be_old", "may be old"),
+    ];
+
+    public static void Write(Utf8JsonWriter json, LostKeys keys)
+    {
+        json.WriteStartObject("salvage");
+        foreach ((KeyLoss loss, string field, _) in Kinds) WriteList(json, field, keys.All.Where(key => key.Value == loss).Select(static key => ScreenText.Show(key.Key)));
+        WriteList(json, "damaged_pages", keys.DamagedPages);
+        json.WriteNumber("unnamed_versions", keys.UnnamedVersions);
+        json.WriteNumber("history_from", keys.HistoryFrom);
+        json.WriteEndObject();
+    }
+
+    /// <summary>A line for each key, and then the totals.</summary>
+    public static void Show(TextWriter output, JsonElement report)
+    {
+        foreach ((_, string field, string label) in Kinds)
+        {
+            foreach (JsonElement key in report.GetProperty(field).EnumerateArray()) output.WriteLine($"{label}: {key.GetString()}");
+        }
+
+        if (report.GetProperty("history_from").GetInt64() is > 0 and var from) output.WriteLine($"The history before revision {from} is left out.");
+        string[] pages = [.. report.GetProperty("damaged_pages").EnumerateArray().Select(static page => page.GetString()!)];
+        if (pages.Length == 0) return;
+        output.WriteLine($"Missing or damaged: {string.Join(", ", pages)}.");
+        output.WriteLine($"Keys: {string.Join(", ", Kinds.Select(kind => $"{report.GetProperty(kind.Field).GetArrayLength()} {kind.Label}"))}.");
+        if (report.GetProperty("unnamed_versions").GetInt64() is > 0 and var unnamed)
+            output.WriteLine($"Up to {unnamed} more keys are lost, and cannot be listed: their names were in those files too.");
+    }
+
+    private static void WriteList(Utf8JsonWriter json, string field, IEnumerable<string> texts)
+    {
+        json.WriteStartArray(field);
+        foreach (string text in texts) json.WriteStringValue(text);
+        json.WriteEndArray();
+    }
+}
