@@ -1,0 +1,147 @@
+using DEngine.Server.Tests.CommandLine;
+using static DEngine.Server.Tests.Processes.WaysOut.PagedCluster;
+
+namespace DEngine.Server.Tests.Processes.WaysOut;
+
+/// <summary>The steps of docs/recovery.md for a page that is missing, damaged, or cannot be read.</summary>
+public sealed class MissingPageTests
+{
+    [Fact]
+    public async Task With_a_page_missing_on_every_node_nothing_is_given_up_and_the_files_bring_all_keys_back()
+    {
+        using RealCluster cluster = new(Settings);
+        await FillAsync(cluster);
+        await KillAllAsync(cluster);
+        int[] nodes = [1, 2, 3];
+        string[] pages = [.. nodes.Select(node => PageWith(cluster, node, ValueOf(node * 10)))];
+        foreach (int node in nodes) File.Move(pages[node - 1], Aside(node));
+        string[][] pagesLeft = [.. nodes.Select(node => FilesOf(cluster, node, "*.page"))];
+
+        StartAll(cluster);
+        foreach (int node in nodes) await cluster[node].UntilSaidAsync("A majority of the voters lacks");
+        Session preview = await AcceptLossAsync(cluster, 1, "--dry-run");
+        Session refused = await AcceptLossAsync(cluster, 1, "--yes");
+        await KillAllAsync(cluster);
+
+        Assert.Contains(Path.GetFileName(pages[0]), cluster[1].Said, StringComparison.Ordinal);
+        Assert.Equal((0, 1), (preview.ExitCode, refused.ExitCode));
+        Assert.Contains("every key is lost", preview.Out, StringComparison.Ordinal);
+        Assert.All(["put sound copies back", "--salvage", "--empty-store"], way => Assert.Contains(way, refused.Error, StringComparison.Ordinal));
+        Assert.All(nodes, node => Assert.Equal(pagesLeft[node - 1], FilesOf(cluster, node, "*.page")));
+
+        foreach (int node in nodes) File.Move(Aside(node), pages[node - 1]);
+        Session saved = await Session.Run("snapshot", "save", Aside(1), "--data-dir", cluster.DataOf(1));
+        StartAll(cluster);
+
+        Assert.Equal((0, ""), (saved.ExitCode, saved.Error));
+        Assert.Equal("1", (await cluster.Run("get", LastKey)).Out.TrimEnd());
+        Assert.Empty(await FindMissingAsync(cluster));
+
+        string Aside(int node) => cluster.DataOf(node) + ".aside";
+    }
+
+    [Fact]
+    [Trait("Size", "Long")]
+    public async Task An_operator_who_says_so_goes_on_with_an_empty_store()
+    {
+        using RealCluster cluster = new(Settings, nodes: 2);
+        await FillAsync(cluster);
+        await KillAllAsync(cluster);
+        foreach (int node in (int[])[1, 2]) File.Delete(PageWith(cluster, node, ValueOf(0)));
+        StartAll(cluster);
+        foreach (int node in (int[])[1, 2]) await cluster[node].UntilSaidAsync("A majority of the voters lacks");
+
+        foreach (int node in (int[])[1, 2])
+        {
+            Session accepted = await AcceptLossAsync(cluster, node, "--yes", "--empty-store");
+            Assert.True(accepted.ExitCode == 0, accepted.Error);
+            Assert.Contains("every key is lost", accepted.Out, StringComparison.Ordinal);
+        }
+
+        await cluster.PutAsync("anew", "1");
+        Assert.Equal(Keys, (await FindMissingAsync(cluster)).Count);
+    }
+
+    [Fact]
+    [Trait("Size", "Long")]
+    public async Task Peers_repair_a_missing_page_and_a_damaged_value_by_themselves()
+    {
+        using RealCluster cluster = new(Settings);
+        await FillAsync(cluster);
+        await KillAllAsync(cluster);
+        File.Delete(PageWith(cluster, 1, ValueOf(0)));
+        StartAll(cluster);
+        await RealCluster.UntilAsync(() => HasValueAsync(1, 0));
+
+        await cluster[2].KillAsync();
+        Spoil(cluster, 2, ValueOf(1));
+        cluster.Start(2);
+
+        await RealCluster.UntilAsync(() => HasValueAsync(2, 1));
+        await cluster[2].UntilSaidAsync($"its key is {KeyOf(1)}");
+
+        async Task<bool> HasValueAsync(int node, int number) =>
+            (await Session.Run("get", KeyOf(number), "--consistency", "eventual", "--endpoints", cluster.Addresses[node - 1])).Out.TrimEnd() == ValueOf(number);
+    }
+
+    [Fact]
+    public async Task A_lone_node_waits_for_a_page_that_it_cannot_open_or_find_and_serves_when_it_is_back()
+    {
+        using RealCluster cluster = new(Settings, nodes: 1);
+        await FillAsync(cluster);
+        await KillAllAsync(cluster);
+        string page = PageWith(cluster, 1, ValueOf(0)), aside = cluster.DataOf(1) + ".aside";
+        File.Move(page, aside);
+        string[] files = FilesOf(cluster, 1, "snapshot-*");
+
+        // A link to itself cannot be opened, not even by root.
+        File.CreateSymbolicLink(page, page);
+        await AssertRefusedAsync("cannot be read now");
+        File.Delete(page);
+        await AssertRefusedAsync("is missing");
+
+        Assert.Equal(files, FilesOf(cluster, 1, "snapshot-*"));
+        File.Move(aside, page);
+        cluster.Start(1);
+        Assert.Equal("1", (await cluster.Run("get", LastKey)).Out.TrimEnd());
+        Assert.Empty(await FindMissingAsync(cluster));
+
+        async Task AssertRefusedAsync(string why)
+        {
+            cluster.Start(1);
+            Assert.NotEqual(0, await cluster[1].WaitForExitAsync());
+            Assert.All([$"{Path.GetFileName(page)} {why}", "--salvage"], part => Assert.Contains(part, cluster[1].Said, StringComparison.Ordinal));
+        }
+    }
+
+    [Fact]
+    public async Task A_lone_node_gets_rid_of_a_damaged_value_by_a_put_and_a_compaction()
+    {
+        using RealCluster cluster = new(Settings, nodes: 1);
+        await FillAsync(cluster);
+        await KillAllAsync(cluster);
+        Spoil(cluster, 1, ValueOf(0));
+        cluster.Start(1);
+        await cluster.LeaderAsync();
+        string[] save = ["snapshot", "save", cluster.DataOf(1) + ".backup"];
+        Assert.NotEqual(0, (await cluster.Run(save)).ExitCode);
+
+        await using DEngineClient client = ClientOf(cluster);
+        await client.PutAsync(KeyOf(0), ValueOf(0));
+        await client.CompactAsync(await client.PutAsync(LastKey, "2"));
+
+        Assert.Equal(0, (await cluster.Run(save)).ExitCode);
+        Assert.Empty(await FindMissingAsync(cluster));
+    }
+
+    private static Task<Session> AcceptLossAsync(RealCluster cluster, int node, params string[] flags) =>
+        UntilHeardAsync(["accept-loss", .. flags, "--endpoints", cluster.Addresses[node - 1], "--timeout", $"{RealCluster.Patience.TotalSeconds}"]);
+
+    /// <summary>A node refuses the order until every member has answered it.</summary>
+    private static async Task<Session> UntilHeardAsync(string[] order)
+    {
+        Session? answer = null;
+        await RealCluster.UntilAsync(async () => !(answer = await Session.Run(order)).Error.Contains("has not been heard from", StringComparison.Ordinal));
+        return answer!;
+    }
+}
