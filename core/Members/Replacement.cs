@@ -21,12 +21,16 @@ public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = 
     private TimeSpan? _began;
     private long _firstRound;
     private Member? _before;
+    private (long Match, long Transfer)? _progress;
 
     /// <summary>Where the node is reached; null: where it says.</summary>
     public string? Address { get; init; }
 
     /// <summary>This request has changed the members.</summary>
     public bool HasBegun { get; private set; }
+
+    /// <summary>The node has got more entries since this request began, or its transfer has made progress.</summary>
+    internal bool HasProgressed { get; private set; }
 
     /// <summary>
     /// Makes the node what it was. A learner without attributes may be a voter whose replacement was interrupted: it stays a learner only if the file says so.
@@ -59,6 +63,8 @@ public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = 
         if (peer is null) return Make(MembershipTarget.Learner, raft, now);
         if (standing == DirectoryStanding.Replaced) return Make(MembershipTarget.Removed, raft, now);
         if (peer.ConfirmedRound < _firstRound) return Wait(ReplacementReason.NotHeard);
+        HasProgressed |= peer.Match > _progress?.Match || peer.TransferProgress > _progress?.Transfer;
+        _progress = (peer.Match, peer.TransferProgress);
         bool isVoter = raft.Membership.IsVoter(node);
         if (isVoter && !HasBegun && !raft.HasTakenPlace(node)) return Refuse(ReplacementReason.NotReplaced);
 

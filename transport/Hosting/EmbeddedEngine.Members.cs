@@ -182,7 +182,8 @@ public sealed partial class EmbeddedEngine
                 : new NotReadyException($"Node {node} has not answered: start it on its new directory, then ask again.");
         }
 
+        string wait = step.Reason == ReplacementReason.NotCaughtUp && replacement.HasProgressed ? ReplacementText.MakesProgress : ReplacementText.WaitOf(step.Reason);
         return new UnknownOutcomeException(
-            $"Node {node} does not vote on a new directory yet: {ReplacementText.WaitOf(step.Reason)}. The cluster has {voters} voters until it does; ask again to go on.");
+            $"Node {node} does not vote on a new directory yet: {wait}. The cluster has {voters} voters until it does; ask again to go on.");
     }
 }

@@ -65,6 +65,9 @@ internal sealed partial class ClusterClient : IDisposable
     /// <summary>Whether to go on until the time is over although no node runs, or no majority.</summary>
     public bool Waits { get; set; }
 
+    /// <summary>A refusal that contains these words reports progress, and the time allowed begins anew; null: none does.</summary>
+    public string? ProgressWords { get; set; }
+
     /// <summary>The revision up to which a watch has its events; further requests resume behind it.</summary>
     public long? LastEventId { get; set; }
 
@@ -133,6 +136,8 @@ internal sealed partial class ClusterClient : IDisposable
             {
                 end = TryEnd.Refused;
                 isLeaderKnown |= hint is not null;
+                if (ProgressWords is not null && failure.Contains(ProgressWords, StringComparison.Ordinal))
+                    start = Stopwatch.GetTimestamp();
 
                 // A node that knows no leader may be cut off, or no member at all: what the others said counts.
                 if (hint is null && !((isLeaderKnown || refusal.Length > 0) && ReadError(answered).Error == ErrorCodes.NoLeader))

@@ -38,6 +38,8 @@ internal abstract class ClusterCommand(Terminal terminal, bool oneNode = false)
     /// <summary>The exit code of an answer of status 200; for --json, where the answer itself is printed.</summary>
     protected virtual int Judge(byte[] body) => ExitCode.Done;
 
+    protected bool IsTimeoutGiven(ParseResult parsed) => _options.GivenTimeout(parsed) is not null;
+
     protected bool IsJson(ParseResult parsed) => _options.IsJson(parsed);
 
     /// <summary>Prints an answer of status 200, for people or as JSON.</summary>

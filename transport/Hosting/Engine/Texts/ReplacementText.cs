@@ -7,6 +7,9 @@ namespace DEngine.Engine.Texts;
 /// <summary>What people are told about the replacement of a member.</summary>
 internal static class ReplacementText
 {
+    /// <summary>The command line waits on for as long as the leader says this.</summary>
+    public const string MakesProgress = "it has to catch up, and is making progress";
+
     private const string NewMachine =
         "To put a new machine in the place of a dead one, start it with the number of the dead one and its own address, and say `dengine replace` for that number.";
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using DEngine.Engine.Texts;
 using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Server.CommandLine.Cluster;
@@ -15,9 +16,12 @@ internal sealed class ReplaceCommand(Terminal terminal) : ClusterCommand(termina
 
     protected override Command Define() => new("replace", "Let a node whose data directory was wiped come back as a new member under its number") { _node };
 
-    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
-        cluster.PostUntilDoneAsync("/replace",
+    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
+    {
+        cluster.ProgressWords = IsTimeoutGiven(parsed) ? null : ReplacementText.MakesProgress;
+        return cluster.PostUntilDoneAsync("/replace",
             JsonSerializer.SerializeToUtf8Bytes(new TransferRequest(parsed.GetValue(_node)), ApiJson.Default.TransferRequest), cancellationToken);
+    }
 
     protected override int Show(ParseResult parsed, byte[] body)
     {

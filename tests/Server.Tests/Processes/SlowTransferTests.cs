@@ -1,0 +1,29 @@
+using DEngine.Server.Tests.CommandLine;
+
+namespace DEngine.Server.Tests.Processes;
+
+public sealed class SlowTransferTests
+{
+    /// <summary>At this bandwidth the state needs 20 s, twice the default timeout of a command.</summary>
+    [Fact]
+    [Trait("Size", "Long")]
+    public async Task Replace_waits_for_as_long_as_the_transfer_makes_progress()
+    {
+        using RealCluster cluster = await RealCluster.StartAsync(3, """
+            [raft.snapshot]
+            max_log_entries_before_snapshot = 5
+            retained_log_entries = 0
+            max_bandwidth_mbps = 1
+            chunk_size = 32768
+            """);
+        for (int key = 0; key < 25; key++) await cluster.PutAsync($"key{key}", new string('v', 100_000));
+        int lost = (await cluster.LeaderAsync() % 3) + 1;
+        await cluster[lost].TerminateAsync();
+        Directory.Delete(cluster.DataOf(lost), recursive: true);
+        cluster.Start(lost);
+
+        Session replaced = await Session.Run("replace", $"{lost}", "--endpoints", cluster.Endpoints);
+
+        Assert.Equal((0, ""), (replaced.ExitCode, replaced.Error));
+    }
+}
