@@ -13,6 +13,9 @@ internal sealed class StateTransfer(Replica replica, RaftNode raft, MessageSende
 {
     private const int PausesDoubledMax = 6;
 
+    /// <summary>Only a whole chunk is a sign of life, so it has to cross a thin link in time.</summary>
+    private const int ChunkBytesMax = 128 << 10;
+
     private readonly TimeSpan _patience = options.Raft.ElectionTimeoutMax;
     private Fetch? _fetch;
     private NodeId _lastAsked;
@@ -39,11 +42,11 @@ internal sealed class StateTransfer(Replica replica, RaftNode raft, MessageSende
         if (replica.IsRunning && now - _nextFetchAt > _patience * (1 << PausesDoubledMax)) _fetches = 0;
         if (_fetch is null && replica.WantsPeerState && now >= _nextFetchAt && NextSource() is { IsNone: false } source)
         {
-            _fetch = new Fetch(_lastAsked = source, appliedIndex) { BegunAt = now, HeardAt = now };
+            _fetch = new Fetch(_lastAsked = source, appliedIndex) { BegunAt = now, HeardAt = now, AdvancedAt = now };
             _nextFetchAt = now + (_patience / 4 * (1 << Math.Min(_fetches++, PausesDoubledMax)));
         }
 
-        if (_fetch is { } fetch && now >= fetch.AskAgainAt) Ask(fetch, now);
+        if (_fetch is { } fetch && now >= fetch.AskAgainAt) Ask(fetch, now - fetch.AdvancedAt, now);
     }
 
     /// <summary>A running replica is about to be written out as of this entry.</summary>
@@ -62,7 +65,7 @@ internal sealed class StateTransfer(Replica replica, RaftNode raft, MessageSende
 
         (int piece, int offset) = request.Index == offer.Index ? (request.Piece, request.Offset) : (0, 0);
         ReadOnlySpan<byte> rest = piece < offer.Pieces.Count && offset <= offer.Pieces[piece].Length ? offer.Pieces[piece].AsSpan(offset) : [];
-        ReadOnlySpan<byte> bytes = rest[..Math.Min(rest.Length, options.Snapshots.ChunkBytes)];
+        ReadOnlySpan<byte> bytes = rest[..Math.Min(rest.Length, Math.Min(ChunkBytesMax, options.Snapshots.ChunkBytes))];
         var chunk = new StateChunk(
             replica.Name, _offered, offer.Header.Replies, offer.Header.StateDigest ?? 0, offer.Pieces.Count, piece, offset, bytes.Length == rest.Length);
         sender.Send(from, chunk, new(bytes));
@@ -72,6 +75,9 @@ internal sealed class StateTransfer(Replica replica, RaftNode raft, MessageSende
     {
         if (_fetch is not { } fetch || from != fetch.Source) return;
         fetch.HeardAt = now;
+
+        // The source is still writing its state out.
+        if (chunk.Last.Index == 0) fetch.AdvancedAt = now;
         if (chunk.Last.Index < fetch.MinIndex || chunk.Last.Index < fetch.Image?.Index) return;
 
         // A state of entries that this log does not have, as after an accepted loss.
@@ -93,7 +99,8 @@ internal sealed class StateTransfer(Replica replica, RaftNode raft, MessageSende
 
         if (pieces.Count < chunk.Pieces)
         {
-            Ask(fetch, now);
+            Ask(fetch, now - fetch.AdvancedAt, now);
+            fetch.AdvancedAt = now;
             return;
         }
 
@@ -101,9 +108,10 @@ internal sealed class StateTransfer(Replica replica, RaftNode raft, MessageSende
         _fetch = null;
     }
 
-    private void Ask(Fetch fetch, TimeSpan now)
+    /// <summary>Each request brings a chunk, so it is repeated only after twice the time that the last chunk has taken, or that this one has taken so far.</summary>
+    private void Ask(Fetch fetch, TimeSpan taken, TimeSpan now)
     {
-        fetch.AskAgainAt = now + options.Raft.HeartbeatInterval;
+        fetch.AskAgainAt = now + TimeSpan.FromTicks(Math.Clamp(2 * taken.Ticks, options.Raft.HeartbeatInterval.Ticks, _patience.Ticks));
         sender.Send(fetch.Source, new StateRequest(replica.Name, fetch.MinIndex, fetch.Image?.Index ?? 0, fetch.Image?.Pieces.Count ?? 0, fetch.Piece.WrittenCount));
     }
 
@@ -130,6 +138,9 @@ internal sealed class StateTransfer(Replica replica, RaftNode raft, MessageSende
         public TimeSpan BegunAt { get; init; }
 
         public TimeSpan HeardAt { get; set; }
+
+        /// <summary>When the chunk that is awaited was first asked for.</summary>
+        public TimeSpan AdvancedAt { get; set; }
 
         public TimeSpan AskAgainAt { get; set; }
     }
