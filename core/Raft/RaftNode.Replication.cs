@@ -11,6 +11,9 @@ namespace DEngine.Core.Raft;
 /// <summary>The leader's side of replication (paper §5.3).</summary>
 public sealed partial class RaftNode
 {
+    /// <summary>An append may have so many bytes beyond what its peer has accepted lately. On a thin link a longer one would look like a stall (E6).</summary>
+    private const int AppendBytesUnproven = 64 << 10;
+
     private readonly ClusterClock _clusterClock;
     private readonly ProgressTracker _progress;
     private readonly Commitment _commitment;
@@ -209,11 +212,13 @@ public sealed partial class RaftNode
 
     private void SendNextEntries(PeerProgress peer, RaftLog entries)
     {
-        int count = entries.CountFitting(peer.Next, _options.AppendEntriesMax, _options.AppendBytesMax, out long bytes);
+        peer.AcceptedBytes.Fade(_options.ElectionTimeoutMin / 2, _now);
+        int bytesMax = (int)Math.Min(_options.AppendBytesMax, AppendBytesUnproven + peer.AcceptedBytes.Bytes);
+        int count = entries.CountFitting(peer.Next, _options.AppendEntriesMax, bytesMax, out long bytes);
         if (peer.IsWitness) count = (int)Math.Clamp(LastToSend(peer) + 1 - peer.Next, 0, count);
 
         // Heartbeats overtake a long probe, which may still be on its way when they are answered: its copies would fill a slow link.
-        if (peer.IsProbeRepeated && bytes > _options.AppendBytesMax / 16) (count, bytes) = (0, 0);
+        if (peer.IsProbeRepeated && bytes > bytesMax / 16) (count, bytes) = (0, 0);
         SendAppend(peer, count, bytes);
     }
 

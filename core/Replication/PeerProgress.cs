@@ -120,6 +120,9 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
 
     internal OwedState Owed { get; } = new();
 
+    /// <summary>How fast the peer acknowledges entries.</summary>
+    internal RecentBytes AcceptedBytes { get; } = new();
+
     /// <summary>
     /// Rises while a state gets closer to the peer: while the leader reads it, while the peer confirms its bytes, and while the peer builds it. Whatever waits
     /// for a transfer is patient for as long as this rises.
@@ -287,7 +290,9 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
     {
         Match = Math.Max(Match, match);
         Next = Math.Max(Next, Match + 1);
+        long underWay = Inflight.Bytes;
         Inflight.FreeUpTo(match);
+        AcceptedBytes.Add(underWay - Inflight.Bytes);
 
         // Late acknowledgements of entries do not end the transfer to a damaged peer.
         if (Owed.Index > 0 && Transfer is { } owed)

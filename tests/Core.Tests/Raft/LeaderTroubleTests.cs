@@ -67,6 +67,22 @@ public sealed class LeaderTroubleTests
     }
 
     [Fact]
+    public void A_burst_of_entries_leaves_in_appends_of_which_each_crosses_a_thin_link_before_the_leader_gives_way()
+    {
+        const int EntryBytes = 10_000, BytesPerHeartbeat = 6_250;
+        for (int i = 0; i < 100; i++) _n1.Raft.Propose(EntryKind.Command, new byte[EntryBytes], _n1.Now, out _);
+        Beat(1);
+        foreach ((_, AppendRequest append) in _n1.Take<AppendRequest>().Where(sent => sent.To == N2))
+        {
+            Beat(append.EntryCount * EntryBytes / BytesPerHeartbeat);
+            _n1.AcknowledgeUpTo(2, append.Previous.Index + append.EntryCount);
+        }
+
+        Assert.True(_n1.Raft.IsLeader);
+        Assert.Equal(_n1.Raft.Log.LastIndex, _n1.Raft.CommitIndex);
+    }
+
+    [Fact]
     public void A_large_entry_gets_more_time()
     {
         _n1.Raft.Propose(EntryKind.Command, new byte[1 << 20], _n1.Now, out _);
