@@ -1,13 +1,11 @@
 namespace DEngine.Core.Snapshots;
 
 /// <summary>
-/// Does reads that do not depend on each other, as many as fit into one step of a job. This class has no clock and no threads, so it counts them and does
-/// one after the other. A running node has a subclass that reads side by side, for a bounded time.
+/// Does reads that do not depend on each other, as many as fit into one step of a job. This class has no clock and no threads, so a step has one read.
+/// A running node has a subclass that reads side by side, for a bounded time.
 /// </summary>
 internal class Readers
 {
-    private const int ReadsPerStep = 4;
-
     public static Readers OneByOne { get; } = new();
 
     /// <summary>Does the first reads of a range, at least one. An exception of a read is thrown on, when no other read is under way any more.</summary>
@@ -17,8 +15,7 @@ internal class Readers
     /// <returns>The number of the first read that is left for a later step.</returns>
     public virtual int Read(int first, int end, Action<int> read)
     {
-        end = Math.Min(end, first + ReadsPerStep);
-        for (int number = first; number < end; number++) read(number);
-        return end;
+        read(first);
+        return first + 1;
     }
 }
