@@ -60,7 +60,7 @@ internal sealed class PagedOffer(PageFiles files, SnapshotCapture capture, Publi
         long end = offset + bytes.Length, portionEnd = pass.Bytes.End + files.Options.PortionBytes;
         try
         {
-            if (!pass.Advance(offset > portionEnd ? portionEnd : end, (long)ReadsKept * _longestRead)) return 0;
+            if (!pass.Advance(Math.Min(end, portionEnd), (long)ReadsKept * _longestRead)) return 0;
             if (pass.Bytes.End < end)
             {
                 Steps++;
