@@ -26,15 +26,16 @@ internal static class SweepCommand
         };
         var joining = new Option<bool>("--joining") { Description = "Run only those of the seeds in which nodes join and operators give orders; not with --coverage." };
         var witnesses = new Option<bool>("--witnesses") { Description = "Run only those of the seeds that have a witness; not with --coverage." };
+        var hardships = new Option<bool>("--hardships") { Description = "Run only those of the seeds in which an operator must find a way out; not with --coverage." };
         var contents = new Option<bool>("--contents") { Description = "Print how much of everything the runs have had, and what they have had together." };
         var command = new Command("sweep", "Run many seeds. Exit code 1: at least one violation or stuck run.")
         {
-            seeds, jobs, stopAtFirst, coverage, corpus, joining, witnesses, contents,
+            seeds, jobs, stopAtFirst, coverage, corpus, joining, witnesses, hardships, contents,
         };
         command.Validators.Add(result =>
         {
-            if ((result.GetValue(joining) || result.GetValue(witnesses)) && (result.GetValue(coverage) || result.GetValue(corpus) is not null))
-                result.AddError("coverage is of all seeds: leave --joining and --witnesses out");
+            if ((result.GetValue(joining) || result.GetValue(witnesses) || result.GetValue(hardships)) && (result.GetValue(coverage) || result.GetValue(corpus) is not null))
+                result.AddError("coverage is of all seeds: leave --joining, --witnesses and --hardships out");
         });
         command.SetAction(parsed =>
         {
@@ -45,12 +46,13 @@ internal static class SweepCommand
             {
                 OnlyJoining = parsed.GetValue(joining),
                 OnlyWitnesses = parsed.GetValue(witnesses),
+                OnlyHardships = parsed.GetValue(hardships),
                 Contents = parsed.GetValue(contents) ? new SweepContents() : null,
             };
             int code = Run(range, parsed.GetValue(jobs), parsed.GetValue(stopAtFirst), totals, parsed.InvocationConfiguration.Output);
             if (totals.Runs == 0)
             {
-                parsed.InvocationConfiguration.Error.WriteLine("No seed was run: --joining or --witnesses leaves out all of these. Give more with --seeds.");
+                parsed.InvocationConfiguration.Error.WriteLine("No seed was run: --joining, --witnesses or --hardships leaves out all of these. Give more with --seeds.");
                 return ExitCodes.WrongUse;
             }
 

@@ -28,6 +28,8 @@ internal sealed class SweepTotals(SweepCoverage? coverage)
 
     public bool OnlyWitnesses { get; init; }
 
+    public bool OnlyHardships { get; init; }
+
     /// <summary>Seeds that were run or skipped.</summary>
     public long Visited => Runs + Volatile.Read(ref _skipped);
 
@@ -54,7 +56,8 @@ internal sealed class SweepTotals(SweepCoverage? coverage)
     /// <summary>Runs a seed and counts it.</summary>
     public void Run(ulong seed)
     {
-        if ((OnlyJoining && !RunPlan.Draw(seed).HasAddresses) || (OnlyWitnesses && RunPlan.Draw(seed).Witnesses == 0))
+        if ((OnlyJoining && !RunPlan.Draw(seed).HasAddresses) || (OnlyWitnesses && RunPlan.Draw(seed).Witnesses == 0)
+            || (OnlyHardships && RunPlan.Draw(seed).Hardship == Hardship.None))
         {
             Interlocked.Increment(ref _skipped);
             return;

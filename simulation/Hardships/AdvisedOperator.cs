@@ -1,5 +1,6 @@
 using DEngine.Core.Members;
 using DEngine.Core.Nodes;
+using DEngine.Core.Recovery;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.World;
 using DEngine.Simulation.World.Nodes;
@@ -12,6 +13,12 @@ internal sealed class AdvisedOperator(SimulatedWorld world, RunPlan plan, KeptVa
     private readonly HashSet<int> _replacing = [];
     private readonly List<string> _steps = [];
     private TimeSpan _busyUntil;
+
+    /// <summary>The files that were moved away can be put back. No loss is excused then, whatever a node warns of.</summary>
+    public bool HasFiles { get; set; } = true;
+
+    /// <summary>The files are gone, and a node has warned that no key would be left.</summary>
+    public bool HasDeclinedEmptyStore { get; private set; }
 
     /// <summary>What the operator has done, for the reason of a failure.</summary>
     public string Steps => _steps.Count == 0 ? "nothing" : string.Join(", ", _steps.Distinct());
@@ -59,7 +66,7 @@ internal sealed class AdvisedOperator(SimulatedWorld world, RunPlan plan, KeptVa
 
     private void RestoreMajority()
     {
-        SimulatedNode[] lacking = Array.FindAll(world.Nodes.ToArray(), node => node.HasPageAway);
+        SimulatedNode[] lacking = Array.FindAll(world.Nodes.ToArray(), node => HasFiles && node.HasPageAway);
         foreach (SimulatedNode node in lacking) world.Restart(node, node.PutPageBack);
         if (lacking.Length > 0)
         {
@@ -67,6 +74,15 @@ internal sealed class AdvisedOperator(SimulatedWorld world, RunPlan plan, KeptVa
             return;
         }
 
+        (LossAnswer Answer, LossCost Cost)[] previews = [.. world.Nodes.ToArray().Select(node => node.Node?.PreviewLoss([]) ?? default)];
+        if (Array.Exists(previews, preview => preview.Cost.EmptiesStore))
+        {
+            HasDeclinedEmptyStore = !HasFiles;
+            Note("declined to empty the store");
+            return;
+        }
+
+        if (!HasFiles) values.GiveUpAfter(previews.Max(preview => preview.Answer.Last.Index));
         world.AcceptLosses();
         Note("asked to accept the loss");
     }

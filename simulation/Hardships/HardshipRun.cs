@@ -52,17 +52,24 @@ internal sealed class HardshipRun
         Strike(follower);
 
         // The room of deleted keys has to come back, so one put is not enough there.
-        if (!ServesAgain(putsOwed: _plan.Hardship == Hardship.FullDisks ? Math.Max(1, filled / 8) : 1)) return NoWayOut("the cluster does not serve again with all its nodes");
+        bool serves = ServesAgain(putsOwed: _plan.Hardship == Hardship.FullDisks ? Math.Max(1, filled / 8) : 1);
+        if (_operator.HasDeclinedEmptyStore) return new Ending(RunVerdict.Unrecoverable, "files are gone for good, and the operator was warned that accepting the loss would empty the store");
+        if (!serves) return NoWayOut("the cluster does not serve again with all its nodes");
         if (_values.FindUnreadable() is { } key) return NoWayOut($"{key} cannot be read");
         if (_plan.Hardship == Hardship.LostDisk && FindWaste(_world.HighestTerm() - term, follower.BulkBytesReceived - received) is { } waste)
             return Ending.StuckIf($"PRICE {waste} to replace {follower.Id}");
         Phases.CompareDigests(_world);
-        return Ending.StuckIf(Phases.JudgeHistory(_world));
+        if (Phases.JudgeHistory(_world) is { Length: > 0 } undecided) return Ending.StuckIf(undecided);
+        return _world.Branches.HasForked ? new Ending(RunVerdict.Unrecoverable, Phases.DescribeLoss(_world)) : Ending.Passed;
     }
 
     private void Fill()
     {
         _world.RunUntil(_world.Queue.Now + Patience, IsWhole);
+
+        // Only its followers can tell a leader with a larger disk that the cluster is full.
+        if (_plan is { Hardship: Hardship.FullDisks, NodeCount: > 1, Disk.CapacityBytes: < long.MaxValue } && _random.Chance(0.3))
+            _world.Nodes[_world.LeaderOr(0)].Disk.CapacityBytes *= 2;
         for (int failures = 0; _values.Count < _plan.Workload.KeyCount && failures < FailuresInARowMax;)
         {
             failures = _values.Put() ? 0 : failures + 1;
@@ -84,13 +91,14 @@ internal sealed class HardshipRun
     {
         int spared = _random.Chance(0.75) ? -1 : (int)_random.Next(_plan.NodeCount);
         foreach (SimulatedNode node in _world.Nodes) _world.Restart(node, node.Position == spared ? null : () => node.MovePageAway(_random.Next(int.MaxValue)));
+        _operator.HasFiles = _random.Chance(0.7);
     }
 
     private void FailReads()
     {
-        bool sparesLog = _random.Chance(0.7);
+        string suffix = _random.Next(4) switch { 0 => "", 1 => ".snap", _ => ".page" };
         double restarts = _random.Next(3) / 2.0;
-        foreach (SimulatedNode node in _world.Nodes) node.Faults.FailReads(node.Position, sparesLog, down: Timeout);
+        foreach (SimulatedNode node in _world.Nodes) node.Faults.FailReads(node.Position, suffix, down: Timeout);
         foreach (SimulatedNode node in _world.Nodes)
         {
             _values.Touch(node.Position, _random.Next(int.MaxValue));
@@ -104,7 +112,7 @@ internal sealed class HardshipRun
     /// <summary>The application keeps writing while the operator works.</summary>
     private bool ServesAgain(int putsOwed)
     {
-        for (TimeSpan end = _world.Queue.Now + Patience; _world.Queue.Now < end; Wait(Timeout))
+        for (TimeSpan end = _world.Queue.Now + Patience; _world.Queue.Now < end && !_operator.HasDeclinedEmptyStore; Wait(Timeout))
         {
             bool isWell = !_operator.FollowAdvice() && _world.RunUntil(_world.Queue.Now + Timeout, IsWhole);
             while (_values.Put() && isWell)

@@ -17,7 +17,7 @@ internal sealed class KeptValues(SimulatedWorld world, RunPlan plan)
 
     private const int ReadAttempts = 5;
 
-    private readonly List<(string Key, string Value)> _acknowledged = [];
+    private readonly List<(string Key, string Value, long RevisionMax)> _acknowledged = [];
     private long _number = FirstNumber;
 
     /// <summary>Of the values that were acknowledged, and that no client has tried to delete.</summary>
@@ -38,7 +38,7 @@ internal sealed class KeptValues(SimulatedWorld world, RunPlan plan)
         var put = new OperationStep(0, number, ClientFunction.Write, $"kept/{number}") { Value = $"{number}".PadRight(length, '.') };
         ClientOperation done = Carry(put);
         IsRefusedRoom = done.Answer == OperationOutcome.StorageFull;
-        if (IsOk(done)) _acknowledged.Add((put.Key, put.Value));
+        if (IsOk(done)) _acknowledged.Add((put.Key, put.Value, world.States.LastIndex));
         return IsOk(done);
     }
 
@@ -57,6 +57,9 @@ internal sealed class KeptValues(SimulatedWorld world, RunPlan plan)
         Carry(OperationStep.OfStore(client.Index, ++_number, StoreAction.CompactAll));
     }
 
+    /// <summary>The operator was warned that the writes after a revision will be lost.</summary>
+    public void GiveUpAfter(long revision) => _acknowledged.RemoveAll(kept => kept.RevisionMax > revision);
+
     /// <summary>Reads one of the values at a node, whatever comes of it.</summary>
     public void Touch(int node, long which)
     {
@@ -69,14 +72,14 @@ internal sealed class KeptValues(SimulatedWorld world, RunPlan plan)
     public string? FindUnreadable()
     {
         int lost = 0;
-        foreach ((int at, (string key, string value)) in _acknowledged.Index())
+        foreach ((int at, (string key, string value, _)) in _acknowledged.Index())
         {
             if (Enumerable.Range(0, ReadAttempts).Select(_ => Read(key, at % plan.NodeCount)).FirstOrDefault(IsOk) is not { } read) return key;
             if (read.ValueRead != value) lost++;
         }
 
         return lost == 0 ? null
-            : throw new ViolationException($"KEPT {lost} of {Count} acknowledged values are gone, although each was intact on a disk and the operator only followed advice");
+            : throw new ViolationException($"KEPT {lost} of {Count} acknowledged values are gone, although the operator only followed advice and was not warned of it");
     }
 
     private static bool IsOk(ClientOperation operation) => operation.Outcome == nameof(HistoryEventType.Ok);

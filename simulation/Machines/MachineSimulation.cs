@@ -1,5 +1,6 @@
 using DEngine.Core.StateMachine;
 using DEngine.Simulation.Plans;
+using DEngine.Simulation.Plans.Regimes;
 using DEngine.Simulation.Reporting;
 using DEngine.Simulation.Runs;
 using DEngine.Simulation.Scenarios;
@@ -108,7 +109,7 @@ public sealed class MachineSimulation
     /// <summary>The seed's plan, in which most operations are proposals. A disk still runs full, but has no fixed size: the state may be of any.</summary>
     private RunPlan PlanOf(ulong seed)
     {
-        RunPlan plan = RunPlan.Draw(seed);
+        RunPlan plan = Swarm.Draw(seed);
         // A leader cannot size the counts, which are commands of the simulator's own.
         plan = plan with { Node = plan.Node with { Memory = null } };
         WorkloadPlan load = plan.Workload.With(ClientFunction.Add, 2 * plan.Workload.TotalWeight) with { CounterCount = 1 };

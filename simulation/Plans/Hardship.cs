@@ -12,7 +12,7 @@ internal enum Hardship : byte
     /// <summary>Clients write until the store has filled its disks.</summary>
     FullDisks,
 
-    /// <summary>All nodes end, and most or all of them start without one of their pages. The operator still has those files.</summary>
+    /// <summary>All nodes end, and most or all of them start without one of their pages. In most runs the operator still has those files.</summary>
     MissingPages,
 
     /// <summary>Reads fail on all disks for a while, and some nodes are restarted meanwhile.</summary>

@@ -5,6 +5,7 @@ using DEngine.Core.Raft;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Identity;
 using DEngine.Simulation.Machines;
+using DEngine.Simulation.Plans.Drawing;
 using DEngine.Simulation.Plans.Regimes;
 using DEngine.Simulation.World.Nodes;
 
@@ -96,5 +97,5 @@ public sealed record RunPlan
     }
 
     /// <summary>Draws the plan of a seed.</summary>
-    public static RunPlan Draw(ulong seed) => Swarm.Draw(seed);
+    public static RunPlan Draw(ulong seed) => HardshipDraw.Draw(seed) ?? Swarm.Draw(seed);
 }

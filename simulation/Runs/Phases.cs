@@ -46,7 +46,7 @@ internal static class Phases
         return undecided.Length > 0 ? Ending.StuckIf(undecided) : new Ending(RunVerdict.Unrecoverable, reason);
     }
 
-    private static string DescribeLoss(SimulatedWorld world)
+    public static string DescribeLoss(SimulatedWorld world)
     {
         int lost = world.Branches.All.SelectMany(branch => branch.Positions).Distinct().Count(position => !world.States.Contains(position));
         return $"an accepted loss has cost {lost} committed entries, and the cluster has gone on without them";

@@ -18,7 +18,7 @@ internal sealed class DiskFaults : IDiskFaults
     private Extent? _copy;
     private DiskFaultStep? _failure;
     private bool _hasRefused;
-    private (DiskFaultStep Step, bool SparesLog)? _failingReads;
+    private (DiskFaultStep Step, string Suffix)? _failingReads;
 
     /// <summary>Told when a fault comes true, and of which operation; null: there is no listener.</summary>
     public Action<DiskFaultKind, DiskOperationKind>? Told { get; set; }
@@ -54,10 +54,10 @@ internal sealed class DiskFaults : IDiskFaults
 
     /// <summary>Every read fails until <see cref="EndFailingReads"/>, in this process and the next ones. The bytes stay intact.</summary>
     /// <param name="node">Whose disk this is.</param>
-    /// <param name="sparesLog">Only reads of pages and snapshots fail.</param>
+    /// <param name="suffix">Only reads of files whose names end so fail.</param>
     /// <param name="down">How long a process that ends by it stays down.</param>
-    public void FailReads(int node, bool sparesLog, TimeSpan down) =>
-        _failingReads = (new DiskFaultStep(node, DiskFaultKind.IoError, DiskOperationKind.Read, 1, 0, down), sparesLog);
+    public void FailReads(int node, string suffix, TimeSpan down) =>
+        _failingReads = (new DiskFaultStep(node, DiskFaultKind.IoError, DiskOperationKind.Read, 1, 0, down), suffix);
 
     public void EndFailingReads() => (_failingReads, Fired) = (null, null);
 
@@ -105,8 +105,7 @@ internal sealed class DiskFaults : IDiskFaults
     {
         Note(operation);
         Misdirected?.Before(operation);
-        if (_failingReads is var (failing, sparesLog) && operation.Kind == DiskOperationKind.Read
-            && (!sparesLog || operation.File.StartsWith("snapshot-", StringComparison.Ordinal)))
+        if (_failingReads is var (failing, suffix) && operation.Kind == DiskOperationKind.Read && operation.File.EndsWith(suffix, StringComparison.Ordinal))
         {
             (Fired, FailedReads) = (failing, FailedReads + 1);
             Told?.Invoke(DiskFaultKind.IoError, operation.Kind);

@@ -41,9 +41,6 @@ internal sealed class SimulatedSnapshotWorker(SimulatedWorld world, RunPlan plan
     /// <summary>It has nothing to do, and the node has heard of everything.</summary>
     public bool IsIdle => !_work!.HasWork && _results.Count == 0;
 
-    /// <summary>The thread's clock within a step: each read moves it on.</summary>
-    private TimeSpan NowInStep => world.Queue.Now + (plan.Disk.ReadLatency * node.Faults.Reads.Count);
-
     /// <summary>The last step has taken effect, but its result and the next step wait until its reads would have ended.</summary>
     private TimeSpan TimeOfReadsLeft => _readsUntil > world.Queue.Now ? _readsUntil - world.Queue.Now : TimeSpan.Zero;
 
@@ -87,7 +84,7 @@ internal sealed class SimulatedSnapshotWorker(SimulatedWorld world, RunPlan plan
         {
             _isAtStep = false;
             SnapshotResult? result = _work!.Step();
-            _readsUntil = NowInStep;
+            _readsUntil = world.Queue.Now + (plan.Disk.ReadLatency * node.Faults.Reads.Count);
             if (result is SnapshotResult.NotSaved) world.FaultWatcher?.OnDiskFault(world.Queue.Now, node, DiskFaultKind.Full, DiskOperationKind.Write);
             IsSaving &= result is not (SnapshotResult.Saved or SnapshotResult.NotSaved);
             if (result is SnapshotResult.Received received && received.Snapshot == Incoming) Incoming = default;

@@ -2,6 +2,7 @@ using DEngine.Simulation.Hardships;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Runs;
 using DEngine.Simulation.Scenarios;
+using DEngine.Simulation.Scenarios.Language;
 using DEngine.Simulation.Scenarios.Steps;
 using DEngine.Simulation.Tests.Invariants;
 using static DEngine.Simulation.Tests.Invariants.Stage;
@@ -12,19 +13,39 @@ public sealed class HardshipTests
 {
     private const string Store = "forming yes, pages 512, keys 40, longest-value 400, snapshot-entries 10, retained-entries 0";
 
+    /// <summary>Slow reads, full disks, missing pages, thin links and failing reads. Release 0.3.0 failed the first four.</summary>
     [Theory]
-    [InlineData("lost-disk")]
-    [InlineData("failing-reads")]
-    public void An_operator_who_follows_the_advice_gets_the_cluster_back(string hardship) =>
-        Assert.Equal("passed", Run($"hardship {hardship}", "finish").Describe());
+    [InlineData(25)]
+    [InlineData(43)]
+    [InlineData(61)]
+    [InlineData(79)]
+    [InlineData(97)]
+    public void An_operator_who_follows_the_advice_gets_the_cluster_back(ulong seed)
+    {
+        RunPlan plan = RunPlan.Draw(seed);
+        Assert.NotEqual(Hardship.None, plan.Hardship);
+        Assert.Equal("passed", Simulator.Run(plan).Describe());
+    }
+
+    [Fact]
+    public void A_drawn_hardship_can_be_written_as_a_scenario_and_replayed()
+    {
+        RunPlan plan = Enumerable.Range(1, 200).Select(seed => RunPlan.Draw((ulong)seed)).First(drawn => drawn.Hardship == Hardship.MissingPages);
+        var recording = new RunScript();
+        RunResult run = Simulator.Run(plan, new RunOptions { Recording = recording });
+        Assert.Equal(run.Summary, ScenarioRunner.Run("replay", ScenarioWriter.Write(plan, [], recording, [])).Run.Summary);
+    }
 
     [Fact]
     public void A_node_that_does_not_come_back_is_found() =>
         Red("OUT", "does not serve again", Run("hardship lost-disk", "finish leaving n3 Down").Reason);
 
     [Fact]
-    public void A_transfer_that_sends_too_much_is_found() =>
+    public void A_transfer_that_sends_too_much_is_found()
+    {
+        Assert.Equal("passed", Run("hardship lost-disk", "finish").Describe());
         Red("PRICE", "bytes were sent", Run("hardship lost-disk, snapshot-chunk 16", "finish").Reason);
+    }
 
     [Fact]
     public void A_value_that_is_gone_is_found()

@@ -1,0 +1,119 @@
+using DEngine.Core.Memory;
+using DEngine.Core.Snapshots;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Plans.Regimes;
+
+namespace DEngine.Simulation.Plans.Drawing;
+
+/// <summary>
+/// Draws the plans with a <see cref="Hardship"/>. Their timeouts are those of a real node. Their stores are small, so disks and links are slower than real ones
+/// in proportion.
+/// </summary>
+internal static class HardshipDraw
+{
+    /// <summary>The kinds take turns at fixed distances, so that every sweep of a hundred seeds has them all.</summary>
+    private const ulong FirstSeed = 25, Spacing = 18, Kinds = 5;
+
+    private const int SegmentBytes = 8 << 10;
+
+    /// <summary>Every real node has a memory budget. This one is never reached.</summary>
+    private const int BudgetBytes = 64 << 20;
+
+    /// <summary>Null: the seed has no hardship.</summary>
+    public static RunPlan? Draw(ulong seed)
+    {
+        if (seed < FirstSeed || (seed - FirstSeed) % Spacing != 0) return null;
+        DeterministicRandom random = new Draws(seed).Of(Concern.Hardship);
+        RunPlan plan = DrawCluster(seed, ref random);
+        return ((seed - FirstSeed) / Spacing % Kinds) switch
+        {
+            0 => WithSlowReads(plan, ref random),
+            1 => WithSmallDisks(plan, ref random),
+            2 => plan with { Hardship = Hardship.MissingPages },
+            3 => WithThinLinks(plan, ref random),
+            _ => plan with { Hardship = Hardship.FailingReads },
+        };
+    }
+
+    private static RunPlan DrawCluster(ulong seed, ref DeterministicRandom random)
+    {
+        RunPlan plain = PlainPlan.Create();
+        int nodes = random.Chance(0.8) ? 3 : 5;
+        return plain with
+        {
+            Seed = seed,
+            NodeCount = nodes,
+            Aftermath = new Aftermath[nodes],
+            IsForming = true,
+            SafetyPhase = TimeSpan.FromSeconds(3),
+            Node = plain.Node with
+            {
+                Raft = plain.Node.Raft with
+                {
+                    ElectionTimeoutMin = TimeSpan.FromSeconds(1),
+                    ElectionTimeoutMax = TimeSpan.FromSeconds(2),
+                    HeartbeatInterval = TimeSpan.FromMilliseconds(100),
+                    LeaseDuration = TimeSpan.FromMilliseconds(500),
+                },
+                OwnSession = Swarm.ClientSession(100),
+                Memory = new MemoryBudget(BudgetBytes) { DataBytes = BudgetBytes },
+                ForwardTimeout = TimeSpan.FromSeconds(2),
+                Snapshots = new SnapshotPolicy { EntriesMax = random.Between(20, 50), RetainedEntries = random.Between(0, 10) },
+            },
+            Workload = plain.Workload with
+            {
+                ClientCount = 2,
+                OperationsMax = 10,
+                KeyCount = (int)random.Between(100, 160),
+                ValueLengthMax = (int)random.Between(200, 1000),
+                LongValues = 0,
+            },
+            Network = plain.Network with { DelayMax = TimeSpan.FromMilliseconds(random.Between(1, 10)), KeepsOrder = true, HeartbeatsOvertake = true },
+            Disk = plain.Disk with
+            {
+                LatencyMax = TimeSpan.FromMilliseconds(random.Between(1, 5)),
+                ReadLatency = TimeSpan.FromMicroseconds(random.Between(0, 1000)),
+                SegmentBytes = SegmentBytes,
+            },
+            Pages = new PagePlan(PageBytes: 1024 << (int)random.Next(3), CacheBytes: random.Chance(0.5) ? 0 : 4096, InMemory: 0),
+        };
+    }
+
+    /// <summary>Reading every value takes several election timeouts.</summary>
+    private static RunPlan WithSlowReads(RunPlan plan, ref DeterministicRandom random) => plan with
+    {
+        Hardship = Hardship.LostDisk,
+        Disk = plan.Disk with { ReadLatency = TimeSpan.FromMilliseconds(random.Between(20, 60)) },
+        Workload = plan.Workload with { KeyCount = (int)random.Between(200, 300) },
+        Pages = plan.Pages with { PageBytes = 512 },
+    };
+
+    /// <summary>One chunk of a snapshot takes from half of the leader's patience to four times that.</summary>
+    private static RunPlan WithThinLinks(RunPlan plan, ref DeterministicRandom random)
+    {
+        int width = (int)random.Between(2000, 4000), chunk = width * (int)random.Between(1, 8) / 2;
+        return plan with
+        {
+            Hardship = Hardship.LostDisk,
+            Network = plan.Network with { BytesPerSecond = width },
+            Node = plan.Node with { Snapshots = plan.Node.Snapshots with { ChunkBytes = chunk, WindowBytes = 4 * chunk } },
+            Workload = plan.Workload with { ValueLengthMax = 1000 },
+        };
+    }
+
+    /// <summary>Margin, reserve and portion are as many segments as on a real disk, or more.</summary>
+    private static RunPlan WithSmallDisks(RunPlan plan, ref DeterministicRandom random)
+    {
+        const long Margin = 12 << 10, Reserve = SegmentBytes, Portion = 4 << 10;
+        int nodes = random.Chance(0.3) ? 1 : plan.NodeCount;
+        return plan with
+        {
+            Hardship = Hardship.FullDisks,
+            NodeCount = nodes,
+            Aftermath = new Aftermath[nodes],
+            Disk = plan.Disk with { CapacityBytes = random.Between(250, 400) << 10, MarginBytes = Margin, ReserveBytes = Reserve, PortionBytes = Portion },
+            Node = plan.Node with { Snapshots = plan.Node.Snapshots with { ReserveBytes = Reserve + Portion } },
+            Workload = plan.Workload with { KeyCount = 1000, ValueLengthMax = (int)random.Between(2000, 4000) },
+        };
+    }
+}
