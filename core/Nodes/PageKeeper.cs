@@ -163,14 +163,16 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts por
 /// <summary>What an operator does about a damaged page.</summary>
 internal static class PageAdvice
 {
+    public const string ToGiveUpValue = "put or delete the key, then run 'dengine compact' with that write's revision, and 'dengine defrag'";
+
     public const string ForLoneNode =
         "No other voter has the data. Put a sound copy of the file back, or restore the newest backup with 'dengine snapshot restore'. Without either, "
         + $"{NodeRecovery.SalvageAdvice} See docs/recovery.md.";
 
-    public const string ForPeers = "The node takes the value from another member. If none has it, put or delete the key, and compact.";
+    public const string ForPeers = $"The node takes the value from another member. If none has it, {ToGiveUpValue}.";
 
     public const string ForRunningLoneNode =
-        "No other voter has the data. Put a sound copy of the file back; or put or delete the key, and compact; or restore the newest backup with 'dengine snapshot restore'.";
+        $"No other voter has the data. Put a sound copy of the file back; or {ToGiveUpValue}; or restore the newest backup with 'dengine snapshot restore'.";
 
     public const string BelowThirdLevel = "Nothing is lost: start the node again, and it writes its pages anew from its snapshot and its log. Check the disk.";
 }

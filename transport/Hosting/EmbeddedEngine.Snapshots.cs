@@ -21,7 +21,7 @@ public sealed partial class EmbeddedEngine
     private const int BackupsMax = 2;
 
     private const string DamagedBackupAdvice =
-        "If no other node has the data, put a sound copy of the file back; or put or delete the key that the node's log names, and compact; or restore the "
+        $"The node's log names the key. If no other node has the data, put a sound copy of the file back; or {Core.Nodes.PageAdvice.ToGiveUpValue}; or restore the "
         + "newest backup with 'dengine snapshot restore'.";
 
     private static readonly TimeSpan BackupPatience = TimeSpan.FromSeconds(30);

@@ -17,7 +17,16 @@ internal static class Defragmentation
         EngineStatus status = await engine.GetStatusAsync(cancellationToken).ConfigureAwait(false);
         long compacted = status.Store.CompactRevision, oldestChange = status.Numbers[NodeNumber.StoreOldestChange.Position];
         if (oldestChange == 0 || oldestChange > compacted) return compacted;
-        if (status.Store.Revision == compacted) _ = await engine.Client.CommitAsync(RevisionMarker.Transaction, cancellationToken).ConfigureAwait(false);
+        try
+        {
+            if (status.Store.Revision == compacted) _ = await engine.Client.CommitAsync(RevisionMarker.Transaction, cancellationToken).ConfigureAwait(false);
+        }
+        catch (StorageFullException)
+        {
+            // The quota or the memory budget has no room for the marker. History counts against neither, so dropping it would not help.
+            return compacted;
+        }
+
         return await engine.Client.CompactAsync(compacted + 1, cancellationToken).ConfigureAwait(false);
     }
 }
