@@ -4,7 +4,6 @@ using DEngine.Core.Recovery;
 using DEngine.Core.Scrub;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
-using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Sessions;
 using DEngine.Protocol.Identity;

@@ -3,7 +3,6 @@ using DEngine.Core.Scrub;
 using DEngine.Protocol.Log;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Snapshots;
-using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Snapshots.Files;
 
