@@ -28,7 +28,8 @@ public sealed class ConnectionCostTests
 
             for (int call = 0; call < calls; call++) await WatchAsync(new Watch.WatchClient(channel).Watch(headers));
 
-            await GrpcNode.RefusedAsync(StatusCode.ResourceExhausted, "etcdserver: too many requests", () => new KV.KVClient(channel).RangeAsync(GrpcNode.Prefix("k")).ResponseAsync);
+            await GrpcNode.RefusedAsync(
+                StatusCode.ResourceExhausted, "etcdserver: too many requests", () => new KV.KVClient(channel).RangeAsync(GrpcNode.Prefix("k")).ResponseAsync);
         });
 
     [Theory]
@@ -104,8 +105,8 @@ public sealed class ConnectionCostTests
             await closed;
         });
 
-    private static GrpcChannel ChannelTo(FaceCluster cluster) =>
-        GrpcChannel.ForAddress($"http://{cluster.Nodes.Endpoints[0]}", new GrpcChannelOptions { HttpHandler = new SocketsHttpHandler { UseProxy = false }, DisposeHttpClient = true });
+    private static GrpcChannel ChannelTo(FaceCluster cluster) => GrpcChannel.ForAddress(
+        $"http://{cluster.Nodes.Endpoints[0]}", new GrpcChannelOptions { HttpHandler = new SocketsHttpHandler { UseProxy = false }, DisposeHttpClient = true });
 
     /// <summary>The stream stays open until its channel is disposed of.</summary>
     private static async Task WatchAsync(AsyncDuplexStreamingCall<WatchRequest, WatchResponse> stream)
