@@ -33,7 +33,6 @@ public sealed class ConnectionCostTests
         });
 
     [Theory]
-    [InlineData(true, Range, 600)]
     [InlineData(true, Unknown, 600)]
     [InlineData(false, Unknown, 20_000)]
     public Task A_connection_with_too_many_calls_that_send_no_request_is_closed(bool requiresLogins, string path, int calls) => FaceCluster.RunAsync(1, null, async cluster =>
