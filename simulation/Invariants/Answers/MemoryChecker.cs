@@ -13,7 +13,7 @@ internal static class MemoryChecker
     {
         if (budget is null) return;
         long bytes = (256L * state.Leases.Count)
-            + state.Records.Values.Sum(record => 176L + record.Key.Length + record.Value.Length + (record.Lease == 0 ? 0 : 80 + record.Key.Length));
+            + state.Records.Values.Sum(record => 176L + record.Key.Length + record.Value.Length + (record.Lease == 0 ? 0 : 240 + (2 * record.Key.Length)));
         if (bytes > budget.DataBytes) throw new ViolationException($"HEAP at index {state.Index} the store takes {bytes} bytes, and has {budget.DataBytes}");
     }
 
