@@ -80,8 +80,18 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts por
         ValueFetch fetch = _fetch = store.BeginFetch(entries);
         _hasMendedDuringFetch = false;
         raft.OnReadBegun(now);
-        if (!mayBlock) ports.Snapshots.Submit(new SnapshotRequest.ForStore(fetch));
-        else if (!fetch.Step()) OnFetched(fetch, now);
+        if (!mayBlock)
+        {
+            ports.Snapshots.Submit(new SnapshotRequest.ForStore(fetch));
+            return;
+        }
+
+        while (fetch.Step())
+        {
+            // A node that is starting has nothing else to do between the steps.
+        }
+
+        OnFetched(fetch, now);
     }
 
     /// <exception cref="StorageDamagedException">The entry needs a value that no peer can give back.</exception>

@@ -14,7 +14,7 @@ namespace DEngine.Core.Nodes;
 /// <param name="store">Takes the values.</param>
 /// <param name="raft">Knows the members.</param>
 /// <param name="sender">For the requests.</param>
-/// <param name="patience">How long a window waits. A member that lacks a version says nothing.</param>
+/// <param name="patience">How long a window waits for its next answer. A member that lacks a version says nothing.</param>
 internal sealed class ValueRepair(IPagedStore store, RaftNode raft, MessageSender sender, TimeSpan patience)
 {
     public const int WindowValuesMax = 64, WindowBytes = 4 << 20;
@@ -23,10 +23,13 @@ internal sealed class ValueRepair(IPagedStore store, RaftNode raft, MessageSende
     private readonly Queue<KeyValueRecord> _round = [];
     private readonly Dictionary<ulong, KeyValueRecord> _window = [];
     private TimeSpan _windowEndsAt;
+    private bool _hasHeardAnswer;
 
     /// <summary>At the end of a pass of a node that has lost a value.</summary>
     public void Ask(TimeSpan now)
     {
+        // On a thin link the other answers are still on their way, and asking again would only add copies.
+        if (_hasHeardAnswer) (_windowEndsAt, _hasHeardAnswer) = (now + patience, false);
         if (_window.Count > 0 && now < _windowEndsAt) return;
         _window.Clear();
         if (!store.HasRoomToMend) return;
@@ -48,9 +51,12 @@ internal sealed class ValueRepair(IPagedStore store, RaftNode raft, MessageSende
     }
 
     /// <returns>Whether a value that was lost can be read again.</returns>
-    public bool OnAnswer(in ValueAnswer answer, ReadOnlySpan<byte> value) =>
-        _window.TryGetValue(answer.Digest, out KeyValueRecord? lost) && lost.Facts.Digest(lost.KeyBytes, value) == answer.Digest
-        && _window.Remove(answer.Digest) && store.TryMend(lost, value);
+    public bool OnAnswer(in ValueAnswer answer, ReadOnlySpan<byte> value)
+    {
+        _hasHeardAnswer = true;
+        return _window.TryGetValue(answer.Digest, out KeyValueRecord? lost) && lost.Facts.Digest(lost.KeyBytes, value) == answer.Digest
+            && _window.Remove(answer.Digest) && store.TryMend(lost, value);
+    }
 
     /// <summary>Forgets what was asked.</summary>
     public void End()

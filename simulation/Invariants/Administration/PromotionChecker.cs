@@ -74,7 +74,7 @@ internal sealed class PromotionChecker(RaftNode raft, RaftOptions options)
     private void Watch(Learner learner, TimeSpan now)
     {
         PeerProgress peer = learner.Peer;
-        long received = peer.Transfer?.Confirmed ?? 0;
+        long received = peer.TransferProgress;
         if (received > learner.Received || peer.CountedMatch > learner.MatchMax) learner.GotOnAt = now;
         if (received != learner.Received || peer.CountedMatch != learner.Match
             || (IsAnswering(peer, now) && !ChangeChecker.IsFarBehind(raft, options, peer.Id)))
@@ -115,7 +115,7 @@ internal sealed class PromotionChecker(RaftNode raft, RaftOptions options)
 
         public long Received { get; set; }
 
-        /// <summary>When it last held more than ever, or took in a part of a snapshot.</summary>
+        /// <summary>When it last held more than ever, or its transfer made progress.</summary>
         public TimeSpan GotOnAt { get; set; }
 
         /// <summary>When anything last moved, or it answered and was close.</summary>

@@ -43,7 +43,8 @@ internal sealed class EngineStorage : IDisposable
     {
         _disk = disk;
         var memory = new MemoryPlan(options, services.OwnsProcess);
-        _pages = new PageFiles(disk, disk is RealDisk real ? new SharedPageReads(real) : new DiskPageReads(disk), new PageOptions { CacheBytes = memory.Budget.CacheBytes });
+        IPageReads reads = disk is RealDisk real ? new SharedPageReads(real, PageDescriptors.Of(options)) : new DiskPageReads(disk);
+        _pages = new PageFiles(disk, reads, new PageOptions { CacheBytes = memory.Budget.CacheBytes });
         IStateMachine? store = MakeStore(options, memory, _pages);
         Life = life;
         Log = log;

@@ -1,6 +1,5 @@
 using DEngine.Core.Persistence;
 using DEngine.Core.Snapshots;
-using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
 
 namespace DEngine.Core.StateMachine.KeyValue;
@@ -11,6 +10,8 @@ namespace DEngine.Core.StateMachine.KeyValue;
 /// <param name="pin">Keeps the state's pages; released at the end.</param>
 internal sealed class ValueFetch(PublishedRoot root, Entry[] entries, IDisposable pin) : StoreJob
 {
+    private readonly ValuePrefetch _prefetch = new(root, entries);
+
     public HeldValues Values { get; } = new(root.Values);
 
     /// <summary>The state that the values are of.</summary>
@@ -24,22 +25,21 @@ internal sealed class ValueFetch(PublishedRoot root, Entry[] entries, IDisposabl
 
     public override bool Step()
     {
+        if (_prefetch.Step(Readers)) return true;
         using (pin)
         {
-            StorageDamagedException? failure = Gather(Values, entries[0]);
+            StorageDamagedException? failure = Gather();
             (Damage, IsReadFailure) = (failure?.Message, failure is { IsReadFailure: true });
-            var ahead = new HeldValues(root.Values);
-            for (int i = 1; i < entries.Length && Damage is null && ahead.Bytes < StoreLimits.PageBytesMax; i++) _ = Gather(ahead, entries[i]);
         }
 
         return false;
     }
 
-    private StorageDamagedException? Gather(HeldValues values, in Entry entry)
+    private StorageDamagedException? Gather()
     {
         try
         {
-            _ = values.TryGather(entry, () => root.Tree, root.Values.Load);
+            _ = Values.TryGather(entries[0], () => root.Tree, _prefetch.Load);
             return null;
         }
         catch (StorageDamagedException damaged)

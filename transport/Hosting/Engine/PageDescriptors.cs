@@ -1,0 +1,19 @@
+using DEngine.Configuration;
+using DEngine.Network.Limits;
+using DEngine.Storage.Pages;
+
+namespace DEngine.Engine;
+
+/// <summary>How many files of pages a node keeps open.</summary>
+internal static class PageDescriptors
+{
+    private const int OpenFilesMax = 4096;
+
+    /// <summary>A quarter of the descriptors that its connections can never need. The rest stays for an application in the same process.</summary>
+    public static int Of(DEngineOptions options)
+    {
+        if (DescriptorLimit.Read() is not { } limit) return SharedPageReads.OpenFilesMin;
+        int unneeded = DescriptorLimit.Connections(int.MaxValue, limit) - MemoryPlan.ConnectionsOf(options);
+        return Math.Clamp(unneeded / 4, SharedPageReads.OpenFilesMin, OpenFilesMax);
+    }
+}
