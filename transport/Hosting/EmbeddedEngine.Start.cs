@@ -277,6 +277,7 @@ public sealed partial class EmbeddedEngine
     {
         Metrics.OnScrubbed(step);
         if (step.Repaired.Length > 0) EngineLog.ScrubRepaired(_log, NodeId, step.Repaired);
+        if (step.ReadFailure is { } failure) ReadFailureLog.InScrub(_log, NodeId, failure);
         if (step.Damage.Length == 0) return;
         if (step.DropThrough > 0) EngineLog.ScrubFoundLog(_log, NodeId, step.Damage, step.DropThrough);
         else EngineLog.ScrubFound(_log, NodeId, step.Damage);
