@@ -12,6 +12,9 @@ internal readonly partial record struct FileOwner(uint User, uint Group)
     /// <summary>In units of 4 bytes. The layout of struct statx is the same on every processor.</summary>
     private const int StatusWords = 64, UserWord = 5, GroupWord = 6;
 
+    /// <summary>The user and group of this process; null: not on Linux.</summary>
+    public static FileOwner? OfProcess => OperatingSystem.IsLinux() ? new FileOwner(GetUser(), GetGroup()) : null;
+
     /// <summary>Null: there is no such file, or the system does not say.</summary>
     public static FileOwner? Of(string path)
     {
@@ -39,6 +42,12 @@ internal readonly partial record struct FileOwner(uint User, uint Group)
 
     [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Status(int directory, string path, int flags, uint mask, ref uint status);
+
+    [LibraryImport("libc", EntryPoint = "geteuid")]
+    private static partial uint GetUser();
+
+    [LibraryImport("libc", EntryPoint = "getegid")]
+    private static partial uint GetGroup();
 
     [LibraryImport("libc", EntryPoint = "fchown")]
     private static partial int ChangeOwner(SafeFileHandle file, uint user, uint group);

@@ -57,8 +57,7 @@ internal static class StartChecks
     /// <returns>Null: owners do not explain the refusal.</returns>
     public static UnusableDirectoryException? ExplainRefusal(string directory, UnauthorizedAccessException refusal)
     {
-        // The process's own entry in /proc belongs to its user.
-        if (FileOwner.Of("/proc/self") is not { } process) return null;
+        if (FileOwner.OfProcess is not { } process) return null;
         string[] paths = [directory];
         Cleanup.Try(() => paths = [directory, .. Directory.GetFileSystemEntries(directory).Where(path => refusal.Message.Contains(path, StringComparison.Ordinal))]);
         return paths.LastOrDefault(path => FileOwner.Of(path) is { } owner && owner.User != process.User) is not { } foreign ? null : new(
