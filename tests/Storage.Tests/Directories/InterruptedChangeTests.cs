@@ -149,7 +149,7 @@ public sealed class InterruptedChangeTests : SnapshotDirectory
         return fault.HasStruck;
     }
 
-    private void Run(ChangeKind change, IDisk disk)
+    private void Run(ChangeKind change, SimulatedDisk disk)
     {
         using var source = new MemoryStream(_backup);
         if (change == ChangeKind.Restore) BackupRestore.Restore(source, _id, disk, "db", new PieceCounter());
