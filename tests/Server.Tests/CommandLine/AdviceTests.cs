@@ -93,7 +93,7 @@ public sealed class AdviceTests
 
     private static async Task<RealCluster> StartAsync()
     {
-        RealCluster cluster = await RealCluster.StartAsync(nodes: 3);
+        RealCluster cluster = await RealCluster.StartAsync(nodes: 3, RealCluster.DefaultTimeouts);
         await cluster.Run("transfer", "1");
         return cluster;
     }

@@ -32,7 +32,7 @@ public sealed class FullDiskTests : IDisposable
         await cluster.LeaderAsync();
         List<int> acknowledged = [];
         for (int i = 0; i < 120; i++) Assert.Equal(HttpStatusCode.OK, (await PutAsync(cluster, i, acknowledged)).Status);
-        await UntilAsync(async () => await NumberAsync(cluster, 1, "snapshot_index") > 0);
+        await Waiting.UntilAsync(async () => await NumberAsync(cluster, 1, "snapshot_index") > 0);
 
         disk.Fill(cluster[1], leftBytes: 1 << 20);
         (HttpStatusCode Status, string Body) refused = await PutUntilAsync(cluster, acknowledged, HttpStatusCode.InsufficientStorage);
@@ -56,7 +56,7 @@ public sealed class FullDiskTests : IDisposable
         await PutUntilAsync(cluster, acknowledged, HttpStatusCode.OK);
         long before = await NumberAsync(cluster, 1, "snapshot_index");
         for (int i = 0; i < 60; i++) Assert.Equal(HttpStatusCode.OK, (await PutAsync(cluster, i, acknowledged)).Status);
-        await UntilAsync(async () => await NumberAsync(cluster, 1, "snapshot_index") > before);
+        await Waiting.UntilAsync(async () => await NumberAsync(cluster, 1, "snapshot_index") > before);
         foreach (int key in acknowledged) Assert.Equal(HttpStatusCode.OK, await StatusAsync(cluster, $"get?key=k{key}"));
         await cluster.UntilLoggedAsync(1, "There is room for the log again");
     }
@@ -75,7 +75,7 @@ public sealed class FullDiskTests : IDisposable
         await PutUntilAsync(cluster, acknowledged, HttpStatusCode.InsufficientStorage);
 
         await cluster[1].SignalChildAsync("KILL");
-        await UntilAsync(async () => await StatusAsync(cluster, "get?consistency=eventual&key=k7") == HttpStatusCode.OK);
+        await Waiting.UntilAsync(async () => await StatusAsync(cluster, "get?consistency=eventual&key=k7") == HttpStatusCode.OK);
         Assert.Equal(HttpStatusCode.OK, await StatusAsync(cluster, "healthz"));
 
         disk.MakeRoom(cluster[1]);
@@ -112,7 +112,7 @@ public sealed class FullDiskTests : IDisposable
     [Trait("Size", "Long")]
     public async Task A_follower_without_room_for_the_leaders_snapshot_says_so_and_takes_it_when_there_is()
     {
-        using RealCluster cluster = new(Snapshots);
+        using RealCluster cluster = new(RealCluster.DefaultTimeouts + Snapshots);
         SmallDisk disk = new(cluster.MakeDataOf(3), megabytes: 64);
         cluster.Start(1);
         cluster.Start(2);
@@ -129,16 +129,23 @@ public sealed class FullDiskTests : IDisposable
         long dropped = Math.Min(await NumberAsync(cluster, 1, "first_index"), await NumberAsync(cluster, 2, "first_index")) - 1;
         disk.Fill(cluster[3], leftBytes: ReserveBytes + (1 << 20));
         await cluster[3].SignalChildAsync("KILL");
-        await UntilAsync(() => Task.FromResult(cluster.HasLogged(3, "No room for the leader's snapshot")));
+        await Waiting.UntilAsync(() => Task.FromResult(cluster.HasLogged(3, "No room for the leader's snapshot")));
 
         // It may have written a small one of its own, which is how a full disk gets room again.
         Assert.InRange(await NumberAsync(cluster, 3, "snapshot_index"), 0, dropped - 1);
-        await RealCluster.UntilAsync(async () => await _http.GetAsync(new Uri($"http://{cluster.Addresses[2]}/readyz")) is { StatusCode: HttpStatusCode.ServiceUnavailable } readiness
-            && (await readiness.Content.ReadAsStringAsync()).Contains("Make room", StringComparison.Ordinal));
+        string said = "";
+        await Waiting.UntilAsync(
+            async () =>
+            {
+                using HttpResponseMessage readiness = await _http.GetAsync(new Uri($"http://{cluster.Addresses[2]}/readyz"));
+                said = await readiness.Content.ReadAsStringAsync();
+                return readiness.StatusCode == HttpStatusCode.ServiceUnavailable && said.Contains("Make room", StringComparison.Ordinal);
+            },
+            () => said);
         Assert.Equal(HttpStatusCode.OK, (await PutAsync(cluster, 1, acknowledged)).Status);
 
         disk.MakeRoom(cluster[3]);
-        await UntilAsync(async () => await NumberAsync(cluster, 3, "snapshot_index") >= dropped);
+        await Waiting.UntilAsync(async () => await NumberAsync(cluster, 3, "snapshot_index") >= dropped);
         foreach (int key in acknowledged.Distinct())
         {
             Uri get = new($"http://{cluster.Addresses[2]}/get?consistency=linearizable&key=k{key}");
@@ -187,15 +194,5 @@ public sealed class FullDiskTests : IDisposable
     {
         using JsonDocument answer = JsonDocument.Parse(await _http.GetStringAsync(new Uri($"http://{cluster.Addresses[node - 1]}/cluster")));
         return answer.RootElement.GetProperty(name).GetInt64();
-    }
-
-    private static async Task UntilAsync(Func<Task<bool>> isSo)
-    {
-        DateTime deadline = DateTime.UtcNow + RealCluster.Patience;
-        while (!await isSo())
-        {
-            if (DateTime.UtcNow > deadline) throw new TimeoutException("it did not come to that");
-            await Task.Delay(50);
-        }
     }
 }
