@@ -111,7 +111,7 @@ internal sealed class NodeCondition(
         "A majority of the voters lacks part of what it has acknowledged, and no node can lead yet. Start every node that is down: each gives the others what it can read. "
         + "If a node's log names missing or damaged files, put sound copies back and restart it. "
         + "If one cannot come back, or if all run and it stays like this, `dengine accept-loss --endpoints HOST:PORT --yes`, said to a majority one by one, has them go on with "
-        + "what there is; acknowledged writes may be lost then, so copy the data directories first." + Missing;
+        + "what there is; acknowledged writes may be lost then, so ask with `--dry-run` and copy the data directories first." + Missing;
 
     private DiskPressure Pressure => (DiskPressure)counters[NodeNumber.DiskPressure];
 
