@@ -18,6 +18,9 @@ internal sealed class FullDisks(RaftNode raft, INetwork network, MessageSender s
     private readonly List<(NodeId Peer, TimeSpan Until)> _full = [];
     private TimeSpan _nextNoticeAt;
 
+    /// <summary>When this node's disk stopped taking any write; null: it takes some.</summary>
+    private TimeSpan? _unwritableSince;
+
     /// <summary>At a leader, the voters in reach that have room are no majority. At a follower, its leader refuses new data.</summary>
     public bool BlockGrowth => _full.Count > 0 && (raft.IsLeader ? LacksQuorumWithRoom() : IsFull(raft.Leader));
 
@@ -34,15 +37,19 @@ internal sealed class FullDisks(RaftNode raft, INetwork network, MessageSender s
 
     /// <summary>At the end of a pass.</summary>
     /// <param name="isFull">This node's own disk takes no new data.</param>
-    /// <param name="budgetBytes">This node's memory budget, which the notice has to carry.</param>
+    /// <param name="isUnwritable">It takes no deletions either.</param>
+    /// <param name="budgetBytes">This node's memory budget, which the notice has to carry; 0: it has none.</param>
     /// <param name="now">The instant of the pass.</param>
-    public void Tick(bool isFull, long budgetBytes, TimeSpan now)
+    public void Tick(bool isFull, bool isUnwritable, long budgetBytes, TimeSpan now)
     {
         for (int i = _full.Count - 1; i >= 0; i--)
         {
             if (now >= _full[i].Until) _full.RemoveAt(i);
         }
 
+        // The leader first waits for the notices of followers that are as full.
+        _unwritableSince = isUnwritable ? _unwritableSince ?? now : null;
+        raft.HaveOthersRoom = raft.IsLeader && now - _unwritableSince >= electionTimeout && HasQuorumWithoutLeader();
         if (!(isFull || (raft.IsLeader && BlockGrowth)) || now < _nextNoticeAt || raft.Membership.Level < FeatureLevel.Third || !raft.IsMember) return;
         _nextNoticeAt = now + (electionTimeout / 2);
         var notice = MemoryNotice.OfFullDisk(raft.Term, budgetBytes);
@@ -54,7 +61,12 @@ internal sealed class FullDisks(RaftNode raft, INetwork network, MessageSender s
 
     private bool IsFull(NodeId peer) => _full.Exists(full => full.Peer == peer);
 
-    private bool LacksQuorumWithRoom() => raft.Membership.IsQuorum(IsInReach) && !raft.Membership.IsQuorum(node => IsInReach(node) && !IsFull(node));
+    /// <summary>Below feature level 0.3 followers send no notices, so their silence says nothing.</summary>
+    private bool HasQuorumWithoutLeader() => raft.Membership.Level >= FeatureLevel.Third && raft.Membership.IsQuorum(node => node != raft.Id && HasRoom(node));
+
+    private bool LacksQuorumWithRoom() => raft.Membership.IsQuorum(IsInReach) && !raft.Membership.IsQuorum(HasRoom);
+
+    private bool HasRoom(NodeId node) => IsInReach(node) && !IsFull(node);
 
     private bool IsInReach(NodeId node) => node == raft.Id || network.IsConnected(node);
 }

@@ -39,7 +39,9 @@ public sealed partial class Node
     private long _damagedThrough = -1;
     private long _freeBytes = long.MaxValue;
     private TimeSpan _nextForRoomAt;
-    private bool _isIncomingRefused;
+
+    /// <summary>The part of a leader's snapshot that found no room. The leader's questions in between change nothing about that.</summary>
+    private SnapshotResult.Stored? _refusedPart;
 
     /// <summary>False for a moment after a state machine has halted, until it has read its last good state.</summary>
     internal bool CanCapture => Machines?.Set.CanCapture ?? true;
@@ -57,8 +59,8 @@ public sealed partial class Node
     /// <summary>Null: the disk has not said.</summary>
     internal long? DiskFreeBytes => _freeBytes == long.MaxValue ? null : _freeBytes;
 
-    internal DiskPressure DiskPressure => IsStorageFull && IsReserveUsedUp(0) ? DiskPressure.Full
-        : _isIncomingRefused ? DiskPressure.NoRoomForState
+    internal DiskPressure DiskPressure => IsUnwritable ? DiskPressure.Full
+        : IsIncomingRefused ? DiskPressure.NoRoomForState
         : IsGrowthBlocked(0) ? DiskPressure.RefusesGrowth : DiskPressure.None;
 
     /// <summary>Begins an empty state to build a snapshot's in. Any thread.</summary>
@@ -103,15 +105,16 @@ public sealed partial class Node
                 if (!scrubbed.Step.DamagedSnapshot.IsNone) OnSnapshotDamaged(scrubbed.Step.DamagedSnapshot);
                 break;
             case SnapshotResult.Stored stored:
-                _isIncomingRefused = stored.IsFull;
+                if (stored.IsFull) _refusedPart = stored;
+                else if (stored.NextOffset > _refusedPart?.NextOffset) _refusedPart = null;
                 _raft.OnSnapshotStored(stored.Snapshot, stored.NextOffset, now);
                 break;
             case SnapshotResult.NotAgreed refused:
-                _isIncomingRefused = false;
+                _refusedPart = null;
                 _raft.OnSnapshotNotAgreed(refused.Snapshot, now);
                 break;
             case SnapshotResult.Received received:
-                _isIncomingRefused = false;
+                _refusedPart = null;
                 Install(received, now);
 
                 // One that is refused replaces nothing (Y4).
@@ -260,7 +263,9 @@ public sealed partial class Node
     }
 
     /// <summary>There is none for the log, or for a snapshot that a leader sends: nothing but a snapshot of its own makes any.</summary>
-    private bool IsOutOfRoom => IsStorageFull || _isIncomingRefused;
+    private bool IsOutOfRoom => IsStorageFull || IsIncomingRefused;
+
+    private bool IsIncomingRefused => AppliedIndex <= _refusedPart?.Snapshot.Last.Index;
 
     /// <summary>Where there is none, any snapshot will do; but what it can make room of has to gather again.</summary>
     private void MakeRoom()
@@ -285,6 +290,8 @@ public sealed partial class Node
     /// <summary>A command is read only when room is short, which keeps the usual put cheap.</summary>
     private bool HasNoRoomFor(EntryKind kind, ReadOnlySpan<byte> payload) => IsGrowthBlocked(PendingWriteBytes + payload.Length)
         && (IsReserveUsedUp(PendingWriteBytes + payload.Length) || _storeKeeper is null || DiskGrowth.IsCausedBy(kind, payload));
+
+    private bool IsUnwritable => IsStorageFull && IsReserveUsedUp(0);
 
     private bool IsGrowthBlocked(long bytes) => IsOwnDiskFull(bytes) || _fullDisks.BlockGrowth;
 

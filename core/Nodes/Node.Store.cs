@@ -66,8 +66,8 @@ public sealed partial class Node
     private void MaintainStore(TimeSpan now)
     {
         bool mayPropose = !_stopping && !IsInDoubt && !_applier.LacksData;
-        Logins.Tick(mayPropose && !(IsStorageFull && IsReserveUsedUp(0)), now);
-        if (Memory.Budget is { } budget) _fullDisks.Tick(IsOwnDiskFull(0), budget.Bytes, now);
+        Logins.Tick(mayPropose && !IsUnwritable, now);
+        _fullDisks.Tick(IsOwnDiskFull(0), IsUnwritable, Memory.Budget?.Bytes ?? 0, now);
         SharedLogins.Tick(now);
         Memory.Tick(IsOutgrown, now);
         _pages?.Tick(WritesCheckpoints, now);

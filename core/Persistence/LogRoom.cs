@@ -5,7 +5,7 @@ namespace DEngine.Core.Persistence;
 
 /// <summary>
 /// The room that the log may take. The next snapshot needs its own, and nothing but a snapshot makes any: a log that took the last of it would stay full for
-/// good. So new data that would leave less has to wait (D7). Deletions, and what a cluster needs to get on by itself, are written as long as there is any room.
+/// good. So new data that would leave less has to wait (D7). Deletions may use that room, and so may what a cluster needs to get on by itself.
 /// </summary>
 internal sealed class LogRoom(ILogStorage storage, LogWorkOptions options)
 {
@@ -38,9 +38,9 @@ internal sealed class LogRoom(ILogStorage storage, LogWorkOptions options)
         (_leavesFree, _fullBelow, _isBesideSnapshot, _isOfStore) = (batch.LeavesFree, batch.FullBelow, batch.IsBesideSnapshot, batch.IsOfStore);
     }
 
-    /// <summary>Whether a write may be tried: half of the margin is for what a log takes ahead of use.</summary>
+    /// <summary>Whether a write may be tried. Half of the margin is for what a log takes ahead of use; deletions leave only a sixteenth of it.</summary>
     public bool Admits(PersistBatch part, long bytes) =>
-        !part.HasCommands || Leaves(_leavesFree, bytes + (options.RoomMarginBytes / 2)) || (_isOfStore && !AddsData(part));
+        !part.HasCommands || Leaves(_leavesFree, bytes + (options.RoomMarginBytes / 2)) || (_isOfStore && Leaves(1, bytes + (options.RoomMarginBytes / 16)) && !AddsData(part));
 
     public void OnWritten(long bytes) => _written += bytes + Entry.HeaderSize;
 

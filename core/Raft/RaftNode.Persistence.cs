@@ -25,6 +25,9 @@ public sealed partial class RaftNode
         }
     }
 
+    /// <summary>This leader's disk takes no write at all, and the voters that have reported no full disk are a majority without it.</summary>
+    internal bool HaveOthersRoom { get; set; }
+
     /// <summary>Room is short: nothing of the log is kept that the newest snapshot covers.</summary>
     public bool IsRoomShort { get; set; }
 

@@ -128,13 +128,13 @@ public sealed partial class RaftNode
     }
 
     /// <summary>
-    /// A leader whose disk is full refuses writes. If the others have committed what its disk has no room for, they have room, and one of them takes over. If
+    /// A leader whose disk is full refuses writes. Another node takes over if the others have room, as their commits or their notices show. If
     /// not, writes would be refused there as well, and leadership stays. Between two attempts there is time for a change of the members, which a transfer
     /// holds up.
     /// </summary>
     private void HandOverIfOthersHaveRoom()
     {
-        if (!IsStorageFull || CommitIndex <= DurableIndex || _now < _nextHandOverForRoomAt) return;
+        if (!IsStorageFull || (CommitIndex <= DurableIndex && !HaveOthersRoom) || _now < _nextHandOverForRoomAt) return;
         if (_tickets.PendingSince is { } since && _now - since < _options.ElectionTimeoutMax) return;
         if (TryHandOver(LeaderTrouble.DiskFull)) _nextHandOverForRoomAt = _now + (_options.ElectionTimeoutMax * 10);
     }
