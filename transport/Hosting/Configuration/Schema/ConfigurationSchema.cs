@@ -139,7 +139,7 @@ internal static class ConfigurationSchema
             o => o.Snapshot.RetainedLogEntries, (o, v) => o.Snapshot.RetainedLogEntries = v,
             "Entries kept before the snapshot, for slow followers."),
         Integer("raft.snapshot.chunk_size", 1_024, 16 << 20, "bytes",
-            o => o.Snapshot.ChunkSizeBytes, (o, v) => o.Snapshot.ChunkSizeBytes = v, "Snapshot bytes in one message."),
+            o => o.Snapshot.ChunkSizeBytes, (o, v) => o.Snapshot.ChunkSizeBytes = v, "The most snapshot bytes in one message. A slow link gets shorter messages."),
         Integer("raft.snapshot.cleanup_retain_count", 1, 100, "snapshots",
             o => o.Snapshot.CleanupRetainCount, (o, v) => o.Snapshot.CleanupRetainCount = v, "Snapshots kept on disk."),
         Integer("raft.snapshot.max_bandwidth_mbps", 0, 1_000_000, "Mbit/s",
