@@ -40,6 +40,9 @@ public sealed partial class Node
     private long _freeBytes = long.MaxValue;
     private TimeSpan _nextForRoomAt;
 
+    /// <summary>The free space when the last save began. It counts while that save takes its room, and until the log has looked again after it.</summary>
+    private (long Bytes, TimeSpan Until) _freeBeforeSave;
+
     /// <summary>The part of a leader's snapshot that found no room. The leader's questions in between change nothing about that.</summary>
     private SnapshotResult.Stored? _refusedPart;
 
@@ -76,6 +79,7 @@ public sealed partial class Node
                 _isSaving = false;
                 _ = Machines?.OnSaveEnded(isSaved: true);
                 _bytesInSnapshot = _bytesInCapture;
+                _freeBeforeSave.Until = now + _options.Raft.ElectionTimeoutMin;
                 if (saved.Snapshot.Last.Index >= _damagedThrough) _damagedThrough = -1;
                 _raft.OnSnapshotSaved(saved.Snapshot, now);
                 if (_raft.Snapshot == saved.Snapshot) _raft.HasCheckpoint = saved.IsCheckpoint;
@@ -85,6 +89,7 @@ public sealed partial class Node
                 break;
             case SnapshotResult.NotSaved:
                 _isSaving = false;
+                _freeBeforeSave = default;
                 _nextSaveAt = Machines?.OnSaveEnded(isSaved: false) == true ? now : now + _snapshotPolicy.RetryInterval;
                 break;
             case SnapshotResult.ForMachine done:
@@ -164,6 +169,7 @@ public sealed partial class Node
         using MachineTimer.Scope timed = _timer.Time(nameof(IStateMachine.Capture), AppliedIndex);
         (_isSaving, _isHurried) = (true, false);
         _bytesInCapture = _appliedBytes;
+        _freeBeforeSave = (FreeBytesBesideSave, TimeSpan.MaxValue);
         Machines?.OnSaving();
         SnapshotRequest.Save save = _pages is null || _applier.LacksData ? new(CaptureWithMembers()) : _pages.Store.BeginSave(WritesCheckpoints, CaptureWithMembers, CheckpointBytes);
         _ports.Snapshots.Submit(save with { MayUseReserve = IsRoomShort, Ages = save.IsCheckpoint ? _storeKeeper!.Ages.ToBytes() : default });
@@ -278,8 +284,11 @@ public sealed partial class Node
     private long NextSnapshotBytes => _raft.Snapshot.Bytes + (_pages?.Store.UnwrittenBytes is not { } unwritten ? _raft.Log.Bytes
         : WritesCheckpoints ? Math.Max(unwritten, _raft.Log.Bytes) : unwritten + _raft.Log.Bytes);
 
-    /// <summary>What new data leaves free, so that a full store can be emptied: room for the next snapshot, and for one step of cleaning (D7).</summary>
-    private long KeptFreeBytes => NextSnapshotBytes + (WritesCheckpoints ? _pages!.Store.CleaningBytes : 0);
+    /// <summary>
+    /// What new data leaves free, so that a full store can be emptied: room for the next snapshot, and for one step of cleaning (D7). A store that writes whole
+    /// snapshots cleans nothing, and keeps a reserve for the puts that are on their way and for the deletions behind them.
+    /// </summary>
+    private long KeptFreeBytes => NextSnapshotBytes + (WritesCheckpoints ? _pages!.Store.CleaningBytes : _storeKeeper is null ? 0 : _snapshotPolicy.ReserveBytes);
 
     /// <summary>
     /// There is room for two snapshots at most. The log leaves that of one alone (<see cref="PersistBatch.FullBelow"/>): what is between the two is the time
@@ -303,7 +312,9 @@ public sealed partial class Node
     /// snapshots or a known free space there is no reserve.
     /// </summary>
     private bool IsReserveUsedUp(long bytes) => _storeKeeper is null || !_snapshotPolicy.IsEnabled || DiskFreeBytes is null ? IsOwnDiskFull(bytes)
-        : _freeBytes - bytes < _raft.Snapshot.Bytes + _raft.Log.Bytes + (_snapshotPolicy.ReserveBytes / LastReserveShare);
+        : FreeBytesBesideSave - bytes < _raft.Snapshot.Bytes + _raft.Log.Bytes + (_snapshotPolicy.ReserveBytes / LastReserveShare);
+
+    private long FreeBytesBesideSave => _now < _freeBeforeSave.Until ? Math.Max(_freeBytes, Math.Min(_freeBeforeSave.Bytes, _freeBytes + _raft.Snapshot.Bytes)) : _freeBytes;
 
     /// <summary>Says what the log has to leave alone, as things are now (D7).</summary>
     private void KeepRoomForSnapshot(PersistBatch batch)
@@ -311,7 +322,9 @@ public sealed partial class Node
         if (!_snapshotPolicy.IsEnabled) return;
         batch.FullBelow = KeptFreeBytes;
         batch.IsOfStore = _storeKeeper is not null;
-        if (AppliedIndex > _raft.Snapshot.Last.Index) batch.LeavesFree = KeptFreeBytes;
+
+        // Half of the reserve is for puts that a leader has admitted, whose disk may be a little less full than this one.
+        if (AppliedIndex > _raft.Snapshot.Last.Index) batch.LeavesFree = (NextSnapshotBytes + KeptFreeBytes) / 2;
         else batch.LeavesFree = _raft.Snapshot.IsNone ? NextSnapshotBytes / 2 : _raft.Snapshot.Bytes;
         batch.IsBesideSnapshot = _isSaving;
     }
