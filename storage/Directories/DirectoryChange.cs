@@ -24,7 +24,8 @@ internal sealed class DirectoryChange : IDisposable
     {
         foreach (ChangeKind kind in (ReadOnlySpan<ChangeKind>)[ChangeKind.Reset, ChangeKind.Recover, ChangeKind.Restore])
         {
-            if (disk.Exists(MarkOf(kind))) return kind;
+            // Release 0.3.0 knows no marks. If it has run here since, the directory holds a node's data, which another restore must not delete.
+            if (disk.Exists(MarkOf(kind)) && !(kind == ChangeKind.Restore && disk.Exists("identity"))) return kind;
         }
 
         string[] files = FilesOfNode(disk);

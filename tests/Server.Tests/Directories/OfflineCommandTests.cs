@@ -101,6 +101,19 @@ public sealed class OfflineCommandTests : IAsyncLifetime, IDisposable
         async Task<string> NotOfServiceAsync() => (await RunAsync("find", Root, "!", "-uid", Service, "-o", "!", "-gid", Service)).Said;
     }
 
+    [RootFact]
+    public async Task Root_follows_no_link_that_the_service_user_has_made()
+    {
+        string other = Root + ".file-of-root";
+        await File.WriteAllTextAsync(other, "kept");
+        _ = await RunAsync("sh", "-c", $"ln -sf \"$1\" \"$0/1/LOCK\" && chown -hR {Service}:{Service} \"$0\"", Root, other);
+
+        Session reset = await Session.Run("reset", "--config", Config, "--yes");
+
+        Assert.Contains("Run the command as that user", reset.Error, StringComparison.Ordinal);
+        Assert.Equal("kept", await File.ReadAllTextAsync(other));
+    }
+
     [Fact]
     public async Task A_link_stays_a_link_and_the_operators_files_stay()
     {

@@ -107,6 +107,17 @@ public sealed class InterruptedChangeTests : SnapshotDirectory
         Assert.Equal(_backup, disk.Peek(Assert.Single(disk.List())));
     }
 
+    [Fact]
+    public void A_restore_spares_a_node_that_an_earlier_release_has_run_beside_the_mark()
+    {
+        string[] files = ["identity", "unfinished-restore", "wal-0000000000000001.log"];
+        SimulatedDisk disk = DiskWith(files);
+
+        Assert.Null(DirectoryChange.FindUnfinished(disk));
+        Assert.Throws<IOException>(() => Run(ChangeKind.Restore, disk));
+        Assert.Equal(files, disk.List().Order(StringComparer.Ordinal));
+    }
+
     private static TheoryData<string, DiskFaultKind> AllCases()
     {
         TheoryData<string, DiskFaultKind> cases = [];

@@ -25,6 +25,7 @@ internal sealed class OfflineDirectory : IDisposable
     {
         FullPath = Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
         MakeForOwnerOfParent(FullPath);
+        RefuseLinksOfOtherUser(FullPath);
         Disk = new RealDisk(FullPath);
         DeleteLeftovers(Disk);
     }
@@ -119,6 +120,13 @@ internal sealed class OfflineDirectory : IDisposable
     {
         _scratch?.Dispose();
         Disk.Dispose();
+    }
+
+    /// <summary>Root would follow a link that the directory's user has made, and overwrite or move files that this user cannot reach.</summary>
+    private static void RefuseLinksOfOtherUser(string directory)
+    {
+        if (FileOwner.ToKeep(directory) is null || new DirectoryInfo(directory).EnumerateFileSystemInfos().FirstOrDefault(static entry => entry.LinkTarget is not null) is null) return;
+        throw new IOException($"{directory} belongs to another user and holds a symbolic link, which root does not follow there. Nothing was done. Run the command as that user.");
     }
 
     private static string ScratchStem(string directory) => Path.Combine(directory, "temporary");
