@@ -19,9 +19,7 @@ internal sealed class CommandKeys
     /// <returns>Null: the entry is neither a transaction nor a compare-and-swap.</returns>
     public static CommandKeys? Of(in Entry entry)
     {
-        if (entry.Kind != EntryKind.Command || entry.Payload.Length <= SessionEnvelope.HeaderSize) return null;
-        ReadOnlySpan<byte> command = entry.Payload.Span[SessionEnvelope.HeaderSize..];
-        _ = CallerMark.Take(ref command);
+        ReadOnlySpan<byte> command = CommandIn(entry);
         var keys = new CommandKeys(command.Length);
         if (KeyValueCommand.TryRead(command, out KeyValueCommand simple) && simple.Operation == KeyValueOperation.CompareAndSwap)
         {
@@ -35,8 +33,17 @@ internal sealed class CommandKeys
         return keys;
     }
 
+    public static bool EndsLeases(in Entry entry) => StoreCommand.TryRead(CommandIn(entry)) is StoreCommand.Revoke or StoreCommand.Maintain;
+
     /// <summary>The same entry with a command that changes nothing. Its session still counts it, so the client's later commands are applied.</summary>
     public Entry WithoutEffect(in Entry entry) => entry with { Payload = (byte[])[.. entry.Payload.Span[..^_commandLength], .. new StoreCommand.Renew([]).Encode().Span] };
+
+    private static ReadOnlySpan<byte> CommandIn(Entry entry)
+    {
+        ReadOnlySpan<byte> command = entry.Kind == EntryKind.Command && entry.Payload.Length > SessionEnvelope.HeaderSize ? entry.Payload.Span[SessionEnvelope.HeaderSize..] : default;
+        _ = CallerMark.Take(ref command);
+        return command;
+    }
 
     private void Add(TxnOperation operation)
     {

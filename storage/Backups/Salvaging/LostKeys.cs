@@ -51,7 +51,7 @@ internal sealed class LostKeys
         bool isInDoubt = read.Length > 0 || (UnnamedVersions > 0 && command?.Read.Exists(keys => !keys.IsSingleKey || store.Keys.Live.Find(keys.Start.Span) is null) == true);
         byte[][] inDoubt = isInDoubt ? [.. command!.Written.SelectMany(keys => KeysIn(keys, store))] : [];
         _ = applier.Apply(read.Contains(KeyLoss.Lost) ? command!.WithoutEffect(entry) : entry, out _);
-        if (_keys.Count > 0) ForgetChanged(store.Keys.Changes, entry.Index);
+        if (_keys.Count > 0) ForgetChanged(store.Keys.Changes, entry);
         foreach (byte[] key in inDoubt)
         {
             if (store.Keys.Live.Find(key) is not null) _keys[key] = KeyLoss.MayBeOld;
@@ -66,8 +66,14 @@ internal sealed class LostKeys
         ? _keys.TryGetValue(keys.Start.ToArray(), out KeyLoss loss) ? [loss] : []
         : _keys.Where(pair => keys.Contains(pair.Key)).Select(static pair => pair.Value).Distinct();
 
-    private void ForgetChanged(ChangeList changes, long revision)
+    /// <summary>The end of a lease makes no key certain, because the write that is missing may have given the key another lease.</summary>
+    private void ForgetChanged(ChangeList changes, Entry entry)
     {
-        for (int at = changes.Count - 1; at >= 0 && changes[at].Revision == revision; at--) _keys.Remove(changes[at].Record.Key.ToArray());
+        for (int at = changes.Count - 1; at >= 0 && changes[at].Revision == entry.Index; at--)
+        {
+            byte[] key = changes[at].Record.Key.ToArray();
+            if (_keys.ContainsKey(key) && CommandKeys.EndsLeases(entry)) _keys[key] = KeyLoss.MayBeLost;
+            else _keys.Remove(key);
+        }
     }
 }

@@ -110,7 +110,8 @@ internal sealed class Salvage
 
     private void CopyFile(IDisk source, string name, IDisk copy)
     {
-        using IDiskFile from = source.Open(name);
+        using IDiskFile? from = TryOpen(source, name);
+        if (from is null) return;
         using IDiskFile to = copy.Create(name);
         long length = from.Length;
         byte[] buffer = new byte[Math.Min(CopyBytes, length)];
@@ -124,6 +125,20 @@ internal sealed class Salvage
             }
 
             to.Write(offset, bytes);
+        }
+    }
+
+    /// <summary>A file that the disk cannot open counts as missing. A lack of permission is still thrown, because the operator can mend that.</summary>
+    private IDiskFile? TryOpen(IDisk source, string name)
+    {
+        try
+        {
+            return source.Open(name);
+        }
+        catch (IOException error) when (!DiskErrors.LacksDescriptor(error))
+        {
+            _unreadable.Add(name);
+            return null;
         }
     }
 

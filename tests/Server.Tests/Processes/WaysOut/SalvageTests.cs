@@ -60,6 +60,27 @@ public sealed class SalvageTests : IDisposable
         Assert.Null(await ValueAsync(restored, "leased"));
     }
 
+    [Fact]
+    public async Task A_key_is_listed_if_a_write_that_is_left_out_would_have_saved_it_from_its_lease()
+    {
+        long lease = 0;
+        await FillAsync(_damaged, async client =>
+        {
+            lease = (await client.GrantLeaseAsync(TimeSpan.FromHours(1))).Id;
+            await client.PutAsync("detached", "old", new PutOptions { Lease = lease });
+        });
+        await using (DEngineClient client = ClientOf(_damaged))
+        {
+            await client.CommitAsync(Txn.If(Txn.Value(KeyOf(0)).Is(ValueOf(0))).Then(Txn.Put("detached", "new")));
+            await client.RevokeLeaseAsync(lease);
+        }
+
+        await KillAllAsync(_damaged);
+        Spoil(_damaged, 1, ValueOf(0));
+
+        Assert.Contains("may be lost: detached", (await SaveAsync("--salvage")).Out, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
