@@ -80,6 +80,9 @@ public sealed partial class Node
                 _ = Machines?.OnSaveEnded(isSaved: true);
                 _bytesInSnapshot = _bytesInCapture;
                 _freeBeforeSave.Until = now + _options.Raft.ElectionTimeoutMin;
+
+                // On a full disk the older snapshot goes at once, for it takes the room that is kept for deletions.
+                _nextForRoomAt = now;
                 if (saved.Snapshot.Last.Index >= _damagedThrough) _damagedThrough = -1;
                 _raft.OnSnapshotSaved(saved.Snapshot, now);
                 if (_raft.Snapshot == saved.Snapshot) _raft.HasCheckpoint = saved.IsCheckpoint;
@@ -187,6 +190,7 @@ public sealed partial class Node
         if (job is not StateOffer offer) return;
         _raft.OnReadEnded(now);
         _raft.Offers.OnMeasured(offer);
+        _pages!.OnOfferMeasured(offer);
         if (offer.Id.IsNone) _nextOfferAt = now + _snapshotPolicy.Patience;
     }
 

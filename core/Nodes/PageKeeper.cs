@@ -22,7 +22,11 @@ internal sealed record PagesDamaged(string? Damage, bool HasPeers) : NodeEvent
 
 /// <summary>The system has refused to read a value that the next entry needs. The node applies nothing, and tries again until the read succeeds.</summary>
 /// <param name="Failure">Names the file and the error.</param>
-internal sealed record PageUnreadable(string Failure) : NodeEvent;
+internal sealed record PageUnreadable(string Failure) : NodeEvent
+{
+    /// <summary>No entry needs the value, but a peer that is to get the whole state.</summary>
+    public bool IsForPeer { get; init; }
+}
 
 /// <summary>Stands between the loop and a paged store: it has values read before they are needed, and gets what is damaged from its peers (K6).</summary>
 internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts ports, MessageSender sender, RaftOptions options)
@@ -46,6 +50,7 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts por
     /// <summary>The system has refused a read for the next entry, and the node waits until then; null: it does not wait.</summary>
     private TimeSpan? _fetchAgainAt;
     private int _failedFetches;
+    private int _failedOffers;
     private bool _isDamageTold;
     private bool _hasMendedDuringFetch;
     private TimeSpan _damageEndedAt = TimeSpan.MinValue;
@@ -142,11 +147,19 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts por
         if (!raft.IsLeader) AskLeader(now);
     }
 
+    /// <summary>A peer waits for this state. If it stays unreadable here, another member has to lead and send its own.</summary>
+    public void OnOfferMeasured(StateOffer offer)
+    {
+        _failedOffers = offer.ReadFailure is null ? 0 : _failedOffers + 1;
+        if (_failedOffers == 1) ports.Observer.OnEvent(new PageUnreadable(offer.ReadFailure!) { IsForPeer = true });
+    }
+
     /// <summary>Before the messages of a pass leave, and with them the lease.</summary>
     public void HandOverIfDamaged(TimeSpan now)
     {
+        if (!raft.IsLeader) _failedOffers = 0;
         if (!raft.IsLeader || now < _nextHandOverAt) return;
-        bool staysUnreadable = _fetchAgainAt is not null && _failedFetches > RepairTimeouts;
+        bool staysUnreadable = (_fetchAgainAt is not null && _failedFetches > RepairTimeouts) || _failedOffers > RepairTimeouts;
         if (!staysUnreadable && (!raft.IsStateDamaged || store.Damage is null)) return;
         if (raft.TryHandOver(LeaderTrouble.StateDamaged, now)) _nextHandOverAt = now + (options.ElectionTimeoutMax * HandOverInterval);
     }

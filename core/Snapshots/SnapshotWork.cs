@@ -202,15 +202,13 @@ public sealed class SnapshotWork(
 
             SnapshotId saved = storage.FinishWrite();
             _lastSaved = saved.Last;
-            bool isCheckpoint = _saving.IsCheckpoint, isRoomShort = _saving.MayUseReserve;
+            bool isCheckpoint = _saving.IsCheckpoint;
 
             // The file that was received may be gone now, and a damaged state may need the same one again.
             if (isCheckpoint && saved.Last.Index >= _lastReceived.Last.Index && _undecided.Count == 0) _lastReceived = default;
             EndSave();
             Retain();
-
-            // On a short disk an older snapshot would take the room that is kept for deletions and compaction (D7).
-            if (_undecided.Count == 0 && (isRoomShort || storage.AreOlderCostly)) storage.Retain(1);
+            if (_undecided.Count == 0 && storage.AreOlderCostly) storage.Retain(1);
             if (_finishing is null) DropReceivedBefore(saved.Last.Index);
             return new SnapshotResult.Saved(saved) { IsCheckpoint = isCheckpoint };
         }

@@ -25,6 +25,9 @@ internal abstract class StateOffer(LogPosition last) : StoreJob
     /// <summary>None: the first pass is under way, or has failed.</summary>
     public SnapshotId Id { get; protected set; }
 
+    /// <summary>The read that the system has refused in the first pass; null: none.</summary>
+    public string? ReadFailure { get; protected set; }
+
     /// <summary>As <see cref="ISnapshotStorage.Read"/>, with a place of its own for each peer. It gives 0 if a value cannot be read.</summary>
     public abstract int Read(NodeId peer, long offset, Span<byte> bytes);
 

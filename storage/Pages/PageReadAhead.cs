@@ -101,7 +101,7 @@ internal sealed class PageReadAhead(PageFiles files, PageVolume volume, Readers 
         {
             return files.Reads.Read(run.Page!.Number, run.Start, buffer.AsSpan(0, run.End - run.Start)) == run.End - run.Start;
         }
-        catch (IOException)
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
             return false;
         }

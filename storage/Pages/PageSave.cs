@@ -17,9 +17,12 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
 {
     /// <summary>
     /// Dead bytes may be so many sixteenths of the live ones. Under random overwrites a page is then a third alive when it is cleaned, so cleaning writes half
-    /// a byte for each byte put. A short disk is worth much more work, and there dead bytes never take more than is free.
+    /// a byte for each byte put. A short disk is worth much more work.
     /// </summary>
     private const int DeadShare = 10, DeadShareOnShortDisk = 1;
+
+    /// <summary>On a short disk dead bytes take at most this part of the free space. So nodes with equal disks become full at nearly the same write.</summary>
+    private const int FreeShare = 4;
 
     /// <summary>A save that moves more than so many times what it has written leaves the rest to the next one, for the log waits for it.</summary>
     private const int MovedShareMax = 2, MovedPagesMin = 4;
@@ -30,7 +33,13 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
     /// <summary>A node that has lost more values than this is better off with the whole state.</summary>
     private const int ListedLostMax = 1 << 14;
 
+    /// <summary>A disk that fails for so many pages is left alone until the next save.</summary>
+    private const int UnreadablePagesMax = 64;
+
     private readonly long _movedBytesMax = (MovedShareMax * (notes.KeptBytes + snapshotBytes)) + (MovedPagesMin * volume.PageBytes);
+
+    /// <summary>Pages that the system has refused to read. This save cleans others, and the next one tries them again.</summary>
+    private readonly HashSet<Page> _unreadable = [];
     private VersionNotes? _notes = notes;
     private long _movedBytes;
 
@@ -77,7 +86,7 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
 
         // The room of cleaned pages comes back only with the checkpoint. So on a short disk all cleaning of one save takes at most half of what that leaves.
         long free = files.Disk.FreeBytes, room = isRoomShort ? (free - snapshotBytes - _movedBytes) / 2 : free - files.Options.ReserveBytes;
-        List<Page> victims = volume.Pages.FirstOrDefault(page => page.IsFlawed && !volume.HasLostIn(page)) is { } flawed ? [flawed] : Victims(isRoomShort, free, room);
+        List<Page> victims = volume.Pages.FirstOrDefault(page => page.IsFlawed && CanMove(page)) is { } flawed ? [flawed] : Victims(isRoomShort, free, room);
         long bytes = victims.Sum(static page => page.LiveBytes);
         if (bytes == 0) return false;
         if (bytes > room || _movedBytes >= _movedBytesMax)
@@ -95,8 +104,12 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
         }
         catch (StorageDamagedException failure)
         {
-            // The next save tries again.
-            if (failure.IsReadFailure) return false;
+            if (failure.IsReadFailure)
+            {
+                _movedBytes -= bytes;
+                _unreadable.UnionWith(victims);
+                return _unreadable.Count < UnreadablePagesMax;
+            }
 
             // The volume knows of the damage now, and that page is left alone.
             foreach (Page page in victims.Where(volume.HasLostIn)) FindAllLostIn(page);
@@ -122,18 +135,20 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
     private List<Page> Victims(bool isRoomShort, long free, long room)
     {
         IReadOnlyList<Page> pages = volume.Pages;
-        int[] sound = [.. Enumerable.Range(0, pages.Count).Where(at => !volume.HasLostIn(pages[at]))];
+        int[] sound = [.. Enumerable.Range(0, pages.Count).Where(at => CanMove(pages[at]))];
         long live = pages.Sum(static page => page.LiveBytes), dead = sound.Sum(at => pages[at].Bytes - pages[at].LiveBytes);
-        if (dead > (isRoomShort ? Math.Min(live / 16 * DeadShareOnShortDisk, free) : Math.Max(live / 16 * DeadShare, files.Options.DeadBytesMin)))
+        if (dead > (isRoomShort ? Math.Min(live / 16 * DeadShareOnShortDisk, free / FreeShare) : Math.Max(live / 16 * DeadShare, files.Options.DeadBytesMin)))
         {
             bool IsSparse(Page page) => LiveShareOf(page) <= (double)live / (live + dead);
             int emptiest = sound.MinBy(at => (pages[at].LiveBytes > room || !IsSparse(pages[at]), LiveShareOf(pages[at])));
             return Around(emptiest, room, page => IsSmall(page) || LiveShareOf(page) < (double)live / (live + dead));
         }
 
-        int[] followers = Array.FindAll(sound, at => at > 0 && IsSmall(pages[at]) && IsSmall(pages[at - 1]) && !volume.HasLostIn(pages[at - 1]));
+        int[] followers = Array.FindAll(sound, at => at > 0 && IsSmall(pages[at]) && IsSmall(pages[at - 1]) && CanMove(pages[at - 1]));
         return followers.Length > SmallPagesMax && Around(followers[^1], room, IsSmall) is [_, _, ..] small ? small : [];
     }
+
+    private bool CanMove(Page page) => !volume.HasLostIn(page) && !_unreadable.Contains(page);
 
     private bool IsSmall(Page page) => page.LiveBytes < volume.PageBytes / SmallShare;
 
@@ -152,6 +167,6 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
         return [.. pages.Take(first..(last + 1))];
 
         bool Fits(int at) => at >= 0 && at < pages.Count && pages[at] is var page
-            && bytes + page.LiveBytes <= Math.Min(volume.PageBytes, room) && count + page.LiveCount <= Page.SlotsMax && isWorthMoving(page) && !volume.HasLostIn(page);
+            && bytes + page.LiveBytes <= Math.Min(volume.PageBytes, room) && count + page.LiveCount <= Page.SlotsMax && isWorthMoving(page) && CanMove(page);
     }
 }

@@ -46,6 +46,7 @@ internal sealed class PagedOffer(PageFiles files, SnapshotCapture capture, Publi
         catch (Exception failure) when (failure is DiskFullException or StorageDamagedException or CaptureFailedException)
         {
             // It has no name then, and the leader tries again later.
+            if (failure is StorageDamagedException { IsReadFailure: true }) ReadFailure = failure.Message;
         }
 
         _first = null;

@@ -185,7 +185,8 @@ public sealed partial class EmbeddedEngine
         }
         catch (StorageDamagedException damaged) when (_storage.Reader is PagedStore)
         {
-            throw new StorageDamagedException($"{damaged.Message}. The backup is not whole. {DamagedBackupAdvice}");
+            string advice = damaged.IsReadFailure ? "Nothing is lost: check the disk and the file's permissions, and try again or ask another node." : DamagedBackupAdvice;
+            throw new StorageDamagedException($"{damaged.Message.TrimEnd('.')}. The backup is not whole. {advice}");
         }
     }
 }

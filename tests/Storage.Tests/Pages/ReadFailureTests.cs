@@ -125,6 +125,19 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
         }
     }
 
+    [Fact]
+    public void A_state_for_a_peer_names_the_read_that_has_failed()
+    {
+        using var node = new Storages(_disk);
+        StateOffer offer = node.Store.BeginOffer(() => node.Applier.Capture(level: FeatureLevel.Third));
+        _fails = static operation => operation.File.EndsWith(".page", StringComparison.Ordinal) ? throw new UnauthorizedAccessException("denied") : false;
+
+        while (offer.Step()) { }
+
+        Assert.Contains("denied", offer.ReadFailure, StringComparison.Ordinal);
+        offer.Close();
+    }
+
     /// <summary>What a start opens.</summary>
     private sealed class Storages : IDisposable
     {

@@ -75,6 +75,9 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
             case PagesDamaged { Damage: { } damage } pages:
                 EngineLog.PagesDamaged(_engine, node, damage, ShownKey(pages.Key.Span), pages.HasPeers ? PageAdvice.ForPeers : PageAdvice.ForRunningLoneNode);
                 break;
+            case PageUnreadable { IsForPeer: true } unsent:
+                ReadFailureLog.InTransfer(_engine, node, unsent.Failure);
+                break;
             case PageUnreadable unreadable:
                 ReadFailureLog.InFetch(_engine, node, unreadable.Failure);
                 break;
