@@ -62,7 +62,9 @@ internal sealed class StartReportJudge(NodeId node, DiskTruth before, PastHarm h
         bool isWhole = report.Recovery is RecoveryReason.None or RecoveryReason.UnsyncedLost;
         if (!isWhole && report.Committed > 0) throw Wrong($"is recovering, and takes {report.Committed} entries for committed");
         if (before.Copy is not { } copy) return;
-        bool mustKnow = isWhole && harm == PastHarm.None && report.Damage.Length == 0 && found.Log.LastIndex > found.Log.Base.Index;
+
+        // A log that this start has written back was opened as a recovering one, so the copy's word was not taken.
+        bool mustKnow = isWhole && report.WholeBeforeCut == 0 && harm == PastHarm.None && report.Damage.Length == 0 && found.Log.LastIndex > found.Log.Base.Index;
         long known = Math.Min(copy.Committed, found.Log.LastIndex);
         if (report.Committed > known || (mustKnow && report.Committed < known))
             throw Wrong($"takes {report.Committed} entries for committed; its copy says {copy.Committed}, and its log ends at {found.Log.Last}");
