@@ -1,4 +1,5 @@
 using DEngine.Core.Members;
+using DEngine.Core.Memory;
 using DEngine.Core.Nodes;
 using DEngine.Core.Output;
 using DEngine.Core.Raft;
@@ -14,6 +15,8 @@ namespace DEngine.Core.DiskSpace;
 /// </summary>
 internal sealed class FullDisks(RaftNode raft, INetwork network, MessageSender sender, TimeSpan electionTimeout)
 {
+    private static readonly MemoryBudget Unlimited = new(1L << 44);
+
     /// <summary>The peers whose notices still hold, and until when.</summary>
     private readonly List<(NodeId Peer, TimeSpan Until)> _full = [];
     private TimeSpan _nextNoticeAt;
@@ -23,6 +26,9 @@ internal sealed class FullDisks(RaftNode raft, INetwork network, MessageSender s
 
     /// <summary>At a leader, the voters in reach that have room are no majority. At a follower, its leader refuses new data.</summary>
     public bool BlockGrowth => _full.Count > 0 && (raft.IsLeader ? LacksQuorumWithRoom() : IsFull(raft.Leader));
+
+    /// <summary>The same at a leader, even if every voter that is away came back with room. Only that is worth giving history up for.</summary>
+    public bool BlockGrowthForGood => _full.Count > 0 && raft.IsLeader && !raft.Membership.IsQuorum(node => !IsFull(node));
 
     public void OnNotice(NodeId from, in MemoryNotice notice, TimeSpan now)
     {
@@ -38,9 +44,9 @@ internal sealed class FullDisks(RaftNode raft, INetwork network, MessageSender s
     /// <summary>At the end of a pass.</summary>
     /// <param name="isFull">This node's own disk takes no new data.</param>
     /// <param name="isUnwritable">It takes no deletions either.</param>
-    /// <param name="budgetBytes">This node's memory budget, which the notice has to carry; 0: it has none.</param>
+    /// <param name="budget">This node's memory budget, which the notice has to carry; null: it has none.</param>
     /// <param name="now">The instant of the pass.</param>
-    public void Tick(bool isFull, bool isUnwritable, long budgetBytes, TimeSpan now)
+    public void Tick(bool isFull, bool isUnwritable, MemoryBudget? budget, TimeSpan now)
     {
         for (int i = _full.Count - 1; i >= 0; i--)
         {
@@ -52,7 +58,7 @@ internal sealed class FullDisks(RaftNode raft, INetwork network, MessageSender s
         raft.HaveOthersRoom = raft.IsLeader && now - _unwritableSince >= electionTimeout && HasQuorumWithoutLeader();
         if (!(isFull || (raft.IsLeader && BlockGrowth)) || now < _nextNoticeAt || raft.Membership.Level < FeatureLevel.Third || !raft.IsMember) return;
         _nextNoticeAt = now + (electionTimeout / 2);
-        var notice = MemoryNotice.OfFullDisk(raft.Term, budgetBytes);
+        MemoryNotice notice = (budget ?? Unlimited).ToNotice(raft.Term, isOutgrown: false).OfFullDisk();
         foreach (ref readonly Member member in raft.Membership.Members)
         {
             if (member.Id != raft.Id && (raft.IsLeader || member.Id == raft.Leader)) sender.Send(member.Id, notice);

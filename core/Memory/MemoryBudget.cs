@@ -1,3 +1,5 @@
+using DEngine.Protocol.Messages;
+
 namespace DEngine.Core.Memory;
 
 /// <summary>The memory that a node may use, and each part's share of it. The rest is left for queues and answers, which have limits of their own.</summary>
@@ -45,6 +47,9 @@ internal sealed record MemoryBudget(long Bytes)
     /// </summary>
     /// <param name="checkpointBytes">What the last checkpoint wrote beside its pages.</param>
     public long BurstBytesOfSave(long checkpointBytes) => HasPages ? Math.Min(BurstBytes, Math.Max(CheckpointBurstBytesMax, 2 * checkpointBytes)) : BurstBytes;
+
+    /// <summary>The lowest bit of the size is left to <see cref="MemoryNotice.IsOfFullDisk"/>.</summary>
+    public MemoryNotice ToNotice(long term, bool isOutgrown) => new(term, Bytes & ~1L, DataBytes, CountsValues, isOutgrown, HasPages);
 
     public long BytesOf(StoreSize size) => size.IndexBytes + (CountsValues ? size.ValueBytes : 0);
 }

@@ -152,7 +152,7 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
         if (_told.Term == raft.Term && ReferenceEquals(_told.Budget, budget) && _told.IsOutgrown == isOutgrown && now - _told.At < NoticeInterval) return;
         if (raft.Membership.Level < FeatureLevel.Third || !raft.IsMember || raft.IsWitness) return;
         _told = (raft.Term, budget, isOutgrown, now);
-        sender.Send(raft.Leader, new MemoryNotice(raft.Term, budget.Bytes, budget.DataBytes, budget.CountsValues, isOutgrown, budget.HasPages));
+        sender.Send(raft.Leader, budget.ToNotice(raft.Term, isOutgrown));
     }
 
     public void OnNotice(NodeId from, in MemoryNotice notice, TimeSpan now)

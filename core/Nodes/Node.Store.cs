@@ -47,7 +47,7 @@ public sealed partial class Node
     private bool WritesCheckpoints => _pages is not null && _applier.Level >= FeatureLevel.Third;
 
     /// <summary>Snapshots hold history too. On a short disk it gives way, or a small store could be left without room for good.</summary>
-    private long HistoryBytesOnDisk => IsGrowthBlocked(0) ? HistoryBytesMin
+    private long HistoryBytesOnDisk => IsOwnDiskFull(0) || _fullDisks.BlockGrowthForGood ? HistoryBytesMin
         : !_options.Store.YieldsToBudget ? long.MaxValue
         : _raft.IsRoomShort ? Math.Max(HistoryBytesMin, _freeBytes / HistoryShareOfDisk)
         : Math.Max(_options.Store.HistoryBytesMax, (_freeBytes / PagedHistoryShareOfDisk) + (Store?.Keys.HistoryBytes / PagedHistoryShareOfDisk ?? 0));
@@ -67,7 +67,7 @@ public sealed partial class Node
     {
         bool mayPropose = !_stopping && !IsInDoubt && !_applier.LacksData;
         Logins.Tick(mayPropose && !IsUnwritable, now);
-        _fullDisks.Tick(IsOwnDiskFull(0), IsUnwritable, Memory.Budget?.Bytes ?? 0, now);
+        _fullDisks.Tick(IsOwnDiskFull(0), IsUnwritable, Memory.Budget, now);
         SharedLogins.Tick(now);
         Memory.Tick(IsOutgrown, now);
         _pages?.Tick(WritesCheckpoints, now);

@@ -16,10 +16,13 @@ internal readonly record struct MemoryNotice(long Term, long Bytes, long DataByt
 
     public TermRule SentIn => TermRule.From(Term);
 
-    /// <summary>The sender's disk takes no new data, and the other fields say nothing. A leader of release 0.3.0 reads it as a budget without room.</summary>
-    public bool IsOfFullDisk => DataBytes == 0 && IsOutgrown;
+    /// <summary>
+    /// The sender's disk takes no new data. The format has no field for that, so it is an outrun snapshot with an odd size. A leader of release 0.3.0 sees only
+    /// the outrun snapshot, and rightly holds puts back if a commit needs this member.
+    /// </summary>
+    public bool IsOfFullDisk => IsOutgrown && (Bytes & 1) == 1;
 
-    public static MemoryNotice OfFullDisk(long term, long bytes) => new(term, bytes, DataBytes: 0, CountsValues: false, IsOutgrown: true, HasPages: true);
+    public MemoryNotice OfFullDisk() => this with { Bytes = Bytes | 1, IsOutgrown = true };
 
     public static MemoryNotice Read(ref BodyReader body) => new(body.Term(), body.Int64(min: 0), body.Int64(min: 0), body.Boolean(), body.Boolean(), body.Boolean());
 
