@@ -1,3 +1,4 @@
+using System.Text;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.KeyValue;
 
@@ -9,7 +10,9 @@ namespace DEngine.Core.DiskSpace;
 /// </summary>
 internal static class RevisionMarker
 {
-    public static readonly byte[] Key = ".dengine/revision"u8.ToArray();
+    public const string Name = ".dengine/revision";
+
+    public static readonly byte[] Key = Encoding.UTF8.GetBytes(Name);
 
     public static readonly Txn Transaction = Txn.If(Txn.Absent(Key)).Then(Txn.Put(Key, "", TimeSpan.FromMilliseconds(StoreLimits.TimeToLiveMsMin)));
 

@@ -1,3 +1,4 @@
+using DEngine.Core.DiskSpace;
 using DEngine.Core.Memory;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.KeyValue;
@@ -12,8 +13,11 @@ internal static class MemoryChecker
     public static void OnCommitted(ModelState state, MemoryBudget? budget)
     {
         if (budget is null) return;
-        long bytes = (256L * state.Leases.Count)
-            + state.Records.Values.Sum(record => 176L + record.Key.Length + record.Value.Length + (record.Lease == 0 ? 0 : 240 + (2 * record.Key.Length)));
+
+        // The leader's marker and its lease live for a moment beside the budget, which must not keep a full disk from being freed.
+        var keys = state.Records.Values.Where(static record => record.Key != RevisionMarker.Name).ToList();
+        long bytes = (256L * (state.Leases.Count - (state.Records.Count - keys.Count)))
+            + keys.Sum(record => 176L + record.Key.Length + record.Value.Length + (record.Lease == 0 ? 0 : 240 + (2 * record.Key.Length)));
         if (bytes > budget.DataBytes) throw new ViolationException($"HEAP at index {state.Index} the store takes {bytes} bytes, and has {budget.DataBytes}");
     }
 
