@@ -5,7 +5,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Recovery;
 
-/// <summary>The rules for a snapshot that an earlier start could not read, and that an operator may have put back or repaired since.</summary>
+/// <summary>The rules for a snapshot that an earlier start could not read, and that an operator may have put back or repaired since (Y4).</summary>
 internal static class ReturnedSnapshot
 {
     private const int PartBytes = 1 << 20;

@@ -4,7 +4,7 @@ using DEngine.Storage.Wal.Format;
 namespace DEngine.Storage.Wal.Recovery;
 
 /// <summary>
-/// Recognizes a log that lacked nothing when a start cut it because its snapshot was lost, and that has not changed since. Such a start writes two records in a
+/// Recognizes a log that lacked nothing when a start cut it because its snapshot was lost, and that has not changed since (Y4). Such a start writes two records in a
 /// row: that the node is recovering, and a cut of all entries. A start that finds the log itself damaged writes a record of its own before these two.
 /// </summary>
 internal sealed class WholeLogCut
