@@ -51,7 +51,10 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts por
     private TimeSpan? _fetchAgainAt;
     private int _failedFetches;
     private int _failedOffers;
-    private bool _isDamageTold;
+
+    /// <summary>The last damage that was logged; null: none, or its end was logged.</summary>
+    private string? _toldDamage;
+    private TimeSpan _nextTellAt;
     private bool _hasMendedDuringFetch;
     private TimeSpan _damageEndedAt = TimeSpan.MinValue;
     private TimeSpan _nextWantAt;
@@ -134,12 +137,22 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts por
     {
         if (now >= _fetchAgainAt) _fetchAgainAt = null;
         store.PackAtRest();
-        string? damage = store.Damage;
+        (KeyValueRecord Record, string Damage)? lost = store.FirstLost;
+        string? damage = lost?.Damage;
 
         // The state has been replaced, or the value could be read after all.
         if (damage is null || _stuckIn != store.Engine.Keys.Values) _stuckIn = null;
         raft.IsStateDamaged = damage is not null;
-        if (_isDamageTold != raft.IsStateDamaged) OnDamageChanged(damage, now);
+        bool hasChanged = _toldDamage is not null != raft.IsStateDamaged;
+        if (hasChanged) OnDamageChanged(damage, now);
+
+        // When one damaged value has gone, the log names the next, so that an operator can give them up one by one.
+        if (hasChanged || (damage != _toldDamage && now >= _nextTellAt))
+        {
+            (_toldDamage, _nextTellAt) = (damage, now + options.ElectionTimeoutMin);
+            ports.Observer.OnEvent(new PagesDamaged(damage, HasPeers) { Key = lost?.Record.Key ?? default });
+        }
+
         if (damage is null) return;
         if (!hasCheckpoints) throw new StorageDamagedException($"{damage}. {PageAdvice.BelowThirdLevel}");
         if (raft.Membership.Level < FeatureLevel.Third) return;
@@ -166,13 +179,10 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts por
 
     private void OnDamageChanged(string? damage, TimeSpan now)
     {
-        _isDamageTold = damage is not null;
-
         // Damage that returns at once has not been mended.
         if (damage is not null && now >= _damageEndedAt + (options.ElectionTimeoutMax * RepairTimeouts)) _nextWantAt = now + (options.ElectionTimeoutMax * RepairTimeouts);
         if (damage is null) _damageEndedAt = now;
         _repair.End();
-        ports.Observer.OnEvent(new PagesDamaged(damage, HasPeers) { Key = store.Lost.FirstOrDefault()?.Key ?? default });
     }
 
     private void AskLeader(TimeSpan now)

@@ -98,7 +98,7 @@ public sealed record NodeRecovery
         }
         catch (StorageDamagedException failure) when (failure.IsReadFailure)
         {
-            throw new IOException($"{failure.Message} Nothing has been given up. Check the disk and the file's permissions, and start again. {SalvageAdvice}", failure);
+            throw new IOException($"{failure.Message} Nothing has been given up. Check the disk and the file's permissions, and start again. If the disk stays faulty, {SalvageAdvice}", failure);
         }
     }
 

@@ -131,9 +131,9 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
             // Bytes of the backup cannot be taken back, so damage is looked for while the caller can still begin again.
             if (found.Restore is { IsCheckpoint: true }) Pages?.ReadAllValues();
         }
-        catch (StorageDamagedException) when (Pages?.Store is { Damage: { } damage } store)
+        catch (StorageDamagedException) when (Pages?.Store is { FirstLost: { } lost })
         {
-            throw new LostValueException(damage, store.Lost.First().Key, found.Log.LastIndex);
+            throw new LostValueException(lost.Damage, lost.Record.Key, found.Log.LastIndex);
         }
 
         if (applier.LacksData) throw new IOException(BackupRestore.OfWitness);

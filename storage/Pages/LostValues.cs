@@ -8,7 +8,8 @@ internal sealed class LostValues
 {
     private readonly Table _lost = new(), _mended = new();
 
-    public string? Damage => _lost.Count == 0 ? null : _lost.Places.Select(static lost => lost.Page.Damage).FirstOrDefault();
+    /// <summary>One value that is lost, and where it lies; null: none is.</summary>
+    public (KeyValueRecord Record, string Damage)? First => _lost.Count > 0 && _lost.Places.FirstOrDefault() is { } lost ? (lost.Record, lost.Damage) : null;
 
     /// <summary>Those that are not mended.</summary>
     public IEnumerable<KeyValueRecord> Records => _lost.Places.Select(static lost => lost.Record);
@@ -17,7 +18,7 @@ internal sealed class LostValues
 
     public long MendedBytes => _mended.Places.Sum(static mended => Page.BytesOf(mended.Record));
 
-    public void Add(KeyValueRecord record, Page page) => _lost.Add(record.Address, new Place(record, page));
+    public void Add(KeyValueRecord record, Page page, string damage) => _lost.Add(record.Address, new Place(record, page, damage));
 
     /// <summary>The version could be read after all, or has died.</summary>
     public void Remove(KeyValueRecord record) => _lost.Remove(record.Address);
@@ -55,7 +56,7 @@ internal sealed class LostValues
         }
     }
 
-    private sealed record Place(KeyValueRecord Record, Page Page);
+    private sealed record Place(KeyValueRecord Record, Page Page, string Damage);
 
     /// <summary>By address. It has a count of its own, so that an empty table costs one load, however large it has been.</summary>
     private sealed class Table

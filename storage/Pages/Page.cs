@@ -24,7 +24,7 @@ internal sealed class Page(long number, int slots)
     private KeyValueRecord?[]? _cached;
     private int _filled;
     private volatile bool _isFlawed;
-    private volatile string? _damage;
+    private volatile bool _wasDamaged;
 
     /// <summary>What a checkpoint says of the file.</summary>
     public PageHead Head { get; set; }
@@ -51,11 +51,11 @@ internal sealed class Page(long number, int slots)
         set => _isFlawed = value;
     }
 
-    /// <summary>Names the last value of it that could not be read.</summary>
-    public string? Damage
+    /// <summary>A value in it could not be read, at some time since the start.</summary>
+    public bool WasDamaged
     {
-        get => _damage;
-        set => _damage = value;
+        get => _wasDamaged;
+        set => _wasDamaged = value;
     }
 
     public static long BytesOf(KeyValueRecord record) => EntryBytes + record.KeyLength + (long)record.ValueLength;

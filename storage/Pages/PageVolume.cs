@@ -236,11 +236,12 @@ internal sealed class PageVolume : IValueStore
     private string Lose(KeyValueRecord record, Page page)
     {
         // The next checkpoint notes it; and the next read opens the file anew, which an operator may have put back.
-        if (page.Damage is null) WantsSave = true;
+        if (!page.WasDamaged) WantsSave = true;
         _files.Reads.Close(page.Number);
-        string damage = page.Damage =
+        page.WasDamaged = true;
+        string damage =
             $"{PageName.Of(page.Number)} is missing, or damaged at offset {page.OffsetOf(page.SlotOf(record.Address))}, where a value of revision {record.ModifyRevision} lies";
-        Lost.Add(record, page);
+        Lost.Add(record, page, damage);
         return damage;
     }
 }

@@ -64,7 +64,9 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
 
     public bool HasRoomToMend => _volume.Lost.MendedBytes < (long)MendedPagesMax * _files.Options.PageBytes;
 
-    public string? Damage => _volume.Lost.Damage;
+    public (KeyValueRecord Record, string Damage)? FirstLost => _volume.Lost.First;
+
+    public string? Damage => FirstLost?.Damage;
 
     public long DiskBytes => _volume.DiskBytes;
 

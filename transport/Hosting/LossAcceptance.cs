@@ -33,7 +33,7 @@ public sealed record LossAcceptance
 
     private static string BetterWays =>
         "The node's log names the damaged or missing files: put sound copies back, and restart it. Or stop it, run `dengine snapshot save FILE --data-dir DIR --salvage`, "
-        + "which saves all that can be read, and restore that file. Or restore the newest backup.";
+        + "and restore that file: it saves the keys of sound pages, but no entry behind a gap in the log. Or restore the newest backup.";
 
     private string Preview => $"Nothing was changed. With this order the cluster would go on with the log of node {LongestNodeId}, which ends at entry {LongestIndex}. {Cost}"
         + (ReadableIndex > LongestIndex ? $" The disk of node {NodeId} has entries up to {ReadableIndex} that would be given up." : "")

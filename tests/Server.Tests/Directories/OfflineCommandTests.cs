@@ -173,6 +173,14 @@ public sealed class OfflineCommandTests : IAsyncLifetime, IDisposable
     }
 
     [SmallDiskFact]
+    public async Task A_restore_warns_of_a_volume_on_which_the_node_could_take_no_write()
+    {
+        using RealNode restore = RealNode.Run([.. new SmallDisk(Data, 8).Around(), RealNode.Executable, "snapshot", "restore", Backup, "--config", Config]);
+
+        await restore.UntilSaidAsync("Enlarge the volume before you start it");
+    }
+
+    [SmallDiskFact]
     public async Task A_download_that_does_not_fit_leaves_nothing()
     {
         await AssertServesAsync(stops: false);

@@ -87,6 +87,7 @@ internal sealed class NodeCondition(
     private string? WhatIsWrong(NodeHealth health) => health.Advice switch
     {
         Advice.StartAllNodes => Doubt(counters[NodeNumber.DoubtIndex]),
+        Advice.Replace or Advice.Join when Pressure == DiskPressure.NoRoomForState => NoRoomForState,
         Advice.Replace or Advice.ResetAndReplace or Advice.Join => OfStanding(health.Standing),
         Advice.RestoreMajority => MajorityLost,
         Advice.None or Advice.AwaitLeader or Advice.MakeRoom => null,
@@ -115,8 +116,12 @@ internal sealed class NodeCondition(
 
     private DiskPressure Pressure => (DiskPressure)counters[NodeNumber.DiskPressure];
 
+    private static string NoRoomForState =>
+        "The disk of this node has no room for the leader's state, which needs twice its size while it arrives. Make room: enlarge the volume, or delete keys at the leader.";
+
     private static string DiskFull =>
-        "The disk of this node is full, and the reserve for deletions is used up. Make room on the volume of its data directory; it needs no restart.";
+        "The disk of this node is full, and the reserve for deletions is used up. Make room on the volume of its data directory; it needs no restart. "
+        + "A node that starts from a backup needs twice its size.";
 
     private string? OfMajority
     {

@@ -16,6 +16,9 @@ internal interface IPagedStore : IStore
     /// <summary>Names a value of the state that cannot be read any more; null: none is known.</summary>
     string? Damage { get; }
 
+    /// <summary>The same with the version to which the text belongs.</summary>
+    (KeyValueRecord Record, string Damage)? FirstLost { get; }
+
     /// <summary>False while the values that <see cref="TryMend"/> has taken fill their share of memory.</summary>
     bool HasRoomToMend { get; }
 

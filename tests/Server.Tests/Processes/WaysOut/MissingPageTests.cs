@@ -134,6 +134,31 @@ public sealed class MissingPageTests
         Assert.Empty(await FindMissingAsync(cluster));
     }
 
+    [Fact]
+    public async Task The_log_names_each_damaged_key_in_turn_and_the_advised_steps_remove_it()
+    {
+        using RealCluster cluster = new(Settings, nodes: 1);
+        await FillAsync(cluster);
+        await KillAllAsync(cluster);
+        List<int> damaged = [0, 1];
+        foreach (int number in damaged) Spoil(cluster, 1, ValueOf(number));
+        cluster.Start(1);
+        await cluster.LeaderAsync();
+        await using DEngineClient client = ClientOf(cluster);
+        foreach (int number in damaged) Assert.NotEqual(0, (await Session.Run("get", KeyOf(number), "--endpoints", cluster.Endpoints, "--timeout", "2")).ExitCode);
+
+        while (damaged.Count > 0)
+        {
+            await RealCluster.UntilAsync(() => Task.FromResult(damaged.Exists(number => cluster.HasLogged(1, KeyOf(number)))));
+            int named = damaged.Find(number => cluster.HasLogged(1, KeyOf(number)));
+            await client.CompactAsync(await client.PutAsync(KeyOf(named), ValueOf(named)));
+            Assert.Equal(0, (await cluster.Run("defrag")).ExitCode);
+            damaged.Remove(named);
+        }
+
+        await RealCluster.UntilAsync(async () => (await cluster.ViewOfAsync(1)).GetProperty("pages_damaged").GetInt32() == 0);
+    }
+
     private static Task<Session> AcceptLossAsync(RealCluster cluster, int node, params string[] flags) =>
         UntilHeardAsync(["accept-loss", .. flags, "--endpoints", cluster.Addresses[node - 1], "--timeout", $"{RealCluster.Patience.TotalSeconds}"]);
 

@@ -38,7 +38,7 @@ internal static class ReplacementText
         ReplacementReason.IsBusy => "another change of the members, or of the leader, is under way",
         ReplacementReason.NotCommitted => "a majority has yet to take a change of the members",
         ReplacementReason.NotHeard => "it has not answered",
-        ReplacementReason.NotCaughtUp => "it has to catch up",
+        ReplacementReason.NotCaughtUp => "it has to catch up (if it does not, its own /readyz says why)",
         ReplacementReason.WouldStop => "too few of the other voters are up",
         ReplacementReason.None or ReplacementReason.NotLeader => "the request ended before",
         ReplacementReason.WrongDirectory => "it runs on a directory that has to be emptied first",

@@ -70,7 +70,8 @@ internal sealed class RecoverCommand(Terminal terminal)
             return terminal.Fail(ExitCode.WrongUse, DirectoryChange.FindUnfinished(directory.Disk) is not null
                 ? $"the volume of {path} is full. Nothing is lost: free some room, and run recover again"
                 : $"the volume of {path} has no room for a copy of the data, and nothing was changed. Free up to three times what the directory takes. Or run "
-                    + $"'dengine snapshot save FILE --data-dir {path}' with FILE on another volume, then 'dengine reset' and 'dengine snapshot restore FILE'");
+                    + $"'dengine snapshot save FILE --data-dir {path}' with FILE on another volume, and restore it to a volume that can hold it twice. Only if this one can, "
+                    + "'dengine reset' frees it for 'dengine snapshot restore FILE'");
         }
     }
 }

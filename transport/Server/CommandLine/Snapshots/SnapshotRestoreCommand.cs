@@ -23,6 +23,9 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
         CustomParser = WholeNumber.From(0L),
     };
 
+    /// <summary>A start writes the data a second time, into pages, and then needs the reserve of a full disk.</summary>
+    private const long StartReserveBytes = 16 << 20;
+
     public Command Build()
     {
         Command command = new("restore", "Make the data directory of a node of a new cluster from a backup; for each of its nodes") { _file, _config, _directory, _bump };
@@ -59,6 +62,12 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
             terminal.Out.WriteLine(
                 $"restored everything up to entry {content.Verifier.Last.Index} of term {content.Verifier.Last.Term} to {target.FullPath}: "
                 + $"{content.Keys} keys, {content.Sessions} sessions. {next} for every node of the new cluster, then start them");
+            if (target.Disk.FreeBytes is var free && free < content.Verifier.Id.Bytes + StartReserveBytes)
+            {
+                terminal.Warn($"the volume has {free >> 20} MiB left, and the node needs {(content.Verifier.Id.Bytes + StartReserveBytes) >> 20} MiB beside the backup before it "
+                    + "takes any write, even a deletion. Enlarge the volume before you start it");
+            }
+
             return ExitCode.Done;
         }
         catch (CommandFailedException refused)
