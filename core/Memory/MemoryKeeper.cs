@@ -249,8 +249,9 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
 
     private void CountInherited(StoreEngine engine, LogPosition applied)
     {
-        if (applied.Term == raft.Term) _inherited = default;
-        if (applied.Term == raft.Term || _inherited.Term == raft.Term) return;
+        bool areAllApplied = applied.Term == raft.Term || applied.Index == raft.Log.LastIndex || raft.Log[applied.Index + 1].Position.Term == raft.Term;
+        if (areAllApplied) _inherited = default;
+        if (areAllApplied || _inherited.Term == raft.Term) return;
         _inherited = (raft.Term, default);
         for (long index = applied.Index + 1; index <= raft.Log.LastIndex && raft.Log[index].Position.Term < raft.Term; index++)
         {
