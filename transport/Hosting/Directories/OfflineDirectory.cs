@@ -17,6 +17,7 @@ internal sealed class OfflineDirectory : IDisposable
     /// <summary>The folder in which a recover keeps the old files.</summary>
     public const string KeptName = "before-recover";
 
+    private readonly bool _isNew;
     private ScratchFolder? _scratch;
 
     /// <param name="directory">Made if it is missing.</param>
@@ -24,6 +25,7 @@ internal sealed class OfflineDirectory : IDisposable
     public OfflineDirectory(string directory)
     {
         FullPath = Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
+        _isNew = !Path.Exists(FullPath);
         MakeForOwnerOfParent(FullPath);
         RefuseLinksOfOtherUser(FullPath);
         Disk = new RealDisk(FullPath);
@@ -120,6 +122,15 @@ internal sealed class OfflineDirectory : IDisposable
     {
         _scratch?.Dispose();
         Disk.Dispose();
+        if (_isNew) Cleanup.Try(DeleteIfUnused);
+    }
+
+    /// <summary>A command that was refused leaves no directory that it has made.</summary>
+    private void DeleteIfUnused()
+    {
+        if (Directory.EnumerateFileSystemEntries(FullPath).Any(static path => Path.GetFileName(path) != RealDisk.LockName)) return;
+        File.Delete(Path.Combine(FullPath, RealDisk.LockName));
+        Directory.Delete(FullPath);
     }
 
     /// <summary>Root would follow a link that the directory's user has made, and overwrite or move files that this user cannot reach.</summary>

@@ -57,6 +57,7 @@ internal sealed class BackupFile : IDisposable
         }
         catch (IOException)
         {
+            Dispose();
             ThrowIfTaken();
             throw;
         }
