@@ -292,7 +292,8 @@ public sealed partial class Node
     /// What new data leaves free, so that a full store can be emptied: room for the next snapshot, and for one step of cleaning (D7). A store that writes whole
     /// snapshots cleans nothing, and keeps a reserve for the puts that are on their way and for the deletions behind them.
     /// </summary>
-    private long KeptFreeBytes => NextSnapshotBytes + (WritesCheckpoints ? _pages!.Store.CleaningBytes : _storeKeeper is null ? 0 : _snapshotPolicy.ReserveBytes);
+    private long KeptFreeBytes => NextSnapshotBytes
+        + (WritesCheckpoints ? _pages!.Store.CleaningBytes : _storeKeeper is null ? 0 : Math.Min(_snapshotPolicy.ReserveBytes, NextSnapshotBytes / 4));
 
     /// <summary>
     /// There is room for two snapshots at most. The log leaves that of one alone (<see cref="PersistBatch.FullBelow"/>): what is between the two is the time

@@ -169,7 +169,7 @@ public sealed class NodeSavingTests
     }
 
     [Fact]
-    public void A_full_disk_calls_for_any_snapshot_and_after_a_pause_for_the_removal_of_older_ones()
+    public void A_full_disk_calls_for_any_snapshot_then_for_the_removal_of_older_ones_and_again_after_a_pause()
     {
         ScriptedNode node = BehindLargeSnapshot(Policy);
         node.Apply();
@@ -177,6 +177,9 @@ public sealed class NodeSavingTests
         node.Pump();
         Assert.True(Assert.IsType<SnapshotRequest.Save>(Assert.Single(node.Requests)).MayUseReserve);
         node.FinishSave(4_000);
+        node.Pump();
+        Assert.IsType<SnapshotRequest.MakeRoom>(Assert.Single(node.Requests));
+        node.Requests.Clear();
         node.Now += Policy.RetryInterval - Instant;
         node.Pump();
         Assert.Empty(node.Requests);

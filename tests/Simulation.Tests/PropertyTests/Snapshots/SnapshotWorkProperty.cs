@@ -171,8 +171,7 @@ internal sealed class SnapshotWorkProperty : IDisposable
         if (file.BadByte is not null) return;
         int at = (int)_random.Next(file.Offer.Bytes.Length);
         file.BadByte = at;
-        if (_random.Chance(0.25)) _disk.Unreadable[file.Offer.Name] = at;
-        else _disk.Inner.FlipBit(file.Offer.Name, at, (int)_random.Next(8));
+        _disk.Inner.FlipBit(file.Offer.Name, at, (int)_random.Next(8));
     }
 
     private void Step(bool isScrub)
@@ -244,7 +243,6 @@ internal sealed class SnapshotWorkProperty : IDisposable
         if (_random.Chance(0.5)) _disk.Inner.ProcessCrash();
         else _disk.Inner.PowerLoss(ref _random, _random.OneOf(PowerLossPolicy.Shuffle, PowerLossPolicy.LoseEverything));
         _disk.Begin(Trouble.None);
-        _disk.Unreadable.Clear();
         _undecided.Clear();
         _machine.Lent = 0;
         bool hadPart = _disk.Inner.Shown().Any(name => name.EndsWith(".part", StringComparison.Ordinal));

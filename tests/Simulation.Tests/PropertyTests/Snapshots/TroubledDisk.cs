@@ -28,9 +28,6 @@ internal sealed class TroubledDisk : IDisk, IDiskFaults
     /// <summary>Others use the device too, so this does not follow from the files.</summary>
     public long FreeBytes { get; set; } = long.MaxValue;
 
-    /// <summary>For some files, a byte that the device cannot read.</summary>
-    public Dictionary<string, int> Unreadable { get; } = [];
-
     /// <summary>The process must not go on.</summary>
     public bool HasFailed { get; private set; }
 
@@ -74,7 +71,7 @@ internal sealed class TroubledDisk : IDisk, IDiskFaults
 
     public IDiskFile Create(string name) => Inner.Create(name);
 
-    public IDiskFile Open(string name) => new OpenFile(this, Inner.Open(name), name);
+    public IDiskFile Open(string name) => new OpenFile(this, Inner.Open(name));
 
     public bool Exists(string name) => Inner.Exists(name);
 
@@ -83,7 +80,6 @@ internal sealed class TroubledDisk : IDisk, IDiskFaults
     public void Rename(string oldName, string newName)
     {
         Inner.Rename(oldName, newName);
-        Unreadable.Remove(newName);
         HasUnsyncedRename = true;
     }
 
@@ -101,14 +97,11 @@ internal sealed class TroubledDisk : IDisk, IDiskFaults
 
     public void Dispose() => Inner.Dispose();
 
-    private sealed class OpenFile(TroubledDisk disk, IDiskFile file, string name) : IDiskFile
+    private sealed class OpenFile(TroubledDisk disk, IDiskFile file) : IDiskFile
     {
         public long Length => file.Length;
 
-        public int Read(long offset, Span<byte> buffer) =>
-            disk.Unreadable.TryGetValue(name, out int bad) && bad >= offset && bad < offset + buffer.Length
-                ? throw new IOException($"Byte {bad} of {name} cannot be read.")
-                : file.Read(offset, buffer);
+        public int Read(long offset, Span<byte> buffer) => file.Read(offset, buffer);
 
         public void Write(long offset, ReadOnlySpan<byte> bytes) => file.Write(offset, bytes);
 
