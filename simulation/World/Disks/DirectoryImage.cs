@@ -10,7 +10,11 @@ namespace DEngine.Simulation.World.Disks;
 /// <param name="Operations">Of the disk that it was taken from, until then.</param>
 /// <param name="Shadow">What it must hold.</param>
 /// <param name="Truth">Whose it is, and which.</param>
-internal sealed record DirectoryImage(SimulatedDisk Disk, long Operations, DurableShadow Shadow, DirectoryTruth Truth);
+internal sealed record DirectoryImage(SimulatedDisk Disk, long Operations, DurableShadow Shadow, DirectoryTruth Truth)
+{
+    /// <summary>The pages that had been damaged by then. They are damaged again wherever the image is put back.</summary>
+    public IReadOnlyList<long> HitPages { get; init; } = [];
+}
 
 /// <summary>What is true of a data directory, whichever node runs on it and whatever that node believes.</summary>
 internal sealed record DirectoryTruth

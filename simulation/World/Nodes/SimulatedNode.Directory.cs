@@ -77,7 +77,7 @@ internal sealed partial class SimulatedNode
     public void TakeImage() => _image = Copy();
 
     /// <summary>A copy of the directory as it is now.</summary>
-    public DirectoryImage Copy() => new(Disk.Copy(), Disk.OperationCount, _misplaced ?? Durable.Copy(), _truth);
+    public DirectoryImage Copy() => new(Disk.Copy(), Disk.OperationCount, _misplaced ?? Durable.Copy(), _truth) { HitPages = [.. _hitPages] };
 
     /// <summary>The image that was taken of the directory is there again, if one was. The process is down.</summary>
     /// <param name="isPartial">All but the file that says which directory it is, in which life.</param>
@@ -110,6 +110,7 @@ internal sealed partial class SimulatedNode
         _left[Identity] = Disk.OperationCount;
         Disk.Become(directory.Disk);
         _truth = directory.Truth;
+        _hitPages.UnionWith(directory.HitPages);
         _misplaced = _truth.Owner == Position ? null : directory.Shadow;
 
         // The log may have been in use in another run of the machine.
