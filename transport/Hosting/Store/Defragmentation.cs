@@ -19,7 +19,7 @@ internal static class Defragmentation
         if (oldestChange == 0 || oldestChange > compacted) return compacted;
         try
         {
-            if (status.Store.Revision == compacted) _ = await engine.Client.CommitAsync(RevisionMarker.Transaction, cancellationToken).ConfigureAwait(false);
+            if (status.Store.Revision == compacted) await WriteRevisionAsync(engine.Client, cancellationToken).ConfigureAwait(false);
         }
         catch (StorageFullException)
         {
@@ -28,5 +28,13 @@ internal static class Defragmentation
         }
 
         return await engine.Client.CompactAsync(compacted + 1, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>If an earlier marker has not expired yet, deleting it makes the revision.</summary>
+    private static async Task WriteRevisionAsync(IKeyValueClient client, CancellationToken cancellationToken)
+    {
+        if ((await client.CommitAsync(RevisionMarker.Transaction, cancellationToken).ConfigureAwait(false)).Succeeded) return;
+        Txn removal = Txn.If(Txn.Value(RevisionMarker.Name).Is("")).Then(Txn.Delete(RevisionMarker.Name));
+        _ = await client.CommitAsync(removal, cancellationToken).ConfigureAwait(false);
     }
 }
