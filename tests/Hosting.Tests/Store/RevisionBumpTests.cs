@@ -127,7 +127,7 @@ public sealed class RevisionBumpTests
         await using var cluster = new EngineCluster(1);
         var refusal = await Assert.ThrowsAsync<InvalidDataException>(() => RestoreAsync(snapshot, cluster, 1, Bump));
         Assert.Contains("a node's own snapshot", refusal.Message, StringComparison.Ordinal);
-        Assert.Empty(Directory.GetFiles(cluster.DirectoryOf(1), "snapshot-*"));
+        Assert.Empty(Directory.GetFiles(cluster.OptionsOf(1).Cluster.DbRootDir, "snapshot-*", SearchOption.AllDirectories));
     }
 
     private static async Task<MemoryStream> BackupAsync()

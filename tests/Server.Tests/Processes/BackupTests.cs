@@ -127,7 +127,7 @@ public sealed class BackupTests : IDisposable
         Session restored = await Session.Run("snapshot", "restore", File, "--data-dir", data);
         Assert.Equal(1, restored.ExitCode);
         Assert.Contains("nothing was restored", restored.Error, StringComparison.Ordinal);
-        Assert.Equal([Path.Combine(data, "LOCK")], Directory.GetFileSystemEntries(data));
+        Assert.False(Directory.Exists(data));
     }
 
     [Theory]

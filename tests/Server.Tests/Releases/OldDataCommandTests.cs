@@ -44,7 +44,7 @@ public sealed class OldDataCommandTests : IDisposable
     {
         Session restored = await Session.Run("snapshot", "restore", Directory.GetFiles(At("cluster/1"), "*.snap")[0], "--data-dir", At("new/1"));
         Assert.Contains("a node's own snapshot", restored.Error, StringComparison.Ordinal);
-        Assert.Empty(Directory.GetFiles(At("new/1"), "snapshot-*"));
+        Assert.False(Directory.Exists(At("new/1")));
     }
 
     [Fact]
