@@ -24,7 +24,6 @@ internal sealed class Page(long number, int slots)
     private KeyValueRecord?[]? _cached;
     private int _filled;
     private volatile bool _isFlawed;
-    private volatile bool _wasDamaged;
 
     /// <summary>What a checkpoint says of the file.</summary>
     public PageHead Head { get; set; }
@@ -49,13 +48,6 @@ internal sealed class Page(long number, int slots)
     {
         get => _isFlawed;
         set => _isFlawed = value;
-    }
-
-    /// <summary>A value in it could not be read, at some time since the start.</summary>
-    public bool WasDamaged
-    {
-        get => _wasDamaged;
-        set => _wasDamaged = value;
     }
 
     public static long BytesOf(KeyValueRecord record) => EntryBytes + record.KeyLength + (long)record.ValueLength;

@@ -235,13 +235,15 @@ internal sealed class PageVolume : IValueStore
 
     private string Lose(KeyValueRecord record, Page page)
     {
-        // The next checkpoint notes it; and the next read opens the file anew, which an operator may have put back.
-        if (!page.WasDamaged) WantsSave = true;
+        // The next checkpoint notes the damage. It also forgets a version that has died meanwhile, which a reader of an older state may report here.
+        bool isNews = !HasLostIn(page);
+
+        // The next read opens the file anew, which an operator may have put back.
         _files.Reads.Close(page.Number);
-        page.WasDamaged = true;
         string damage =
             $"{PageName.Of(page.Number)} is missing, or damaged at offset {page.OffsetOf(page.SlotOf(record.Address))}, where a value of revision {record.ModifyRevision} lies";
         Lost.Add(record, page, damage);
+        if (isNews) WantsSave = true;
         return damage;
     }
 }
