@@ -107,20 +107,20 @@ done
 program testing storage/Testing/README.md Microsoft.NET.Sdk "DEngine.Testing=$version"
 says testing '[1-9][0-9]* promises kept'
 
-program store docs/store.md Microsoft.NET.Sdk "DEngine=$version"
+program store docs/guides/store.md Microsoft.NET.Sdk "DEngine=$version"
 says store 'offer: Delete'
 
-program machine docs/state-machines.md Microsoft.NET.Sdk "DEngine=$version" "Microsoft.Extensions.Hosting=$newest_hosting"
+program machine docs/guides/state-machines.md Microsoft.NET.Sdk "DEngine=$version" "Microsoft.Extensions.Hosting=$newest_hosting"
 says machine 'bob: False, seat 7: ada'
 
 # The page's second program tests the state machine of the first. Two seeds show that the package works.
 mkdir "$work/simulated"
 sed -n '/^using \(System\|DEngine.Core\)/p; /^record Book/,$p' "$work/machine/Program.cs" >"$work/simulated/Seats.cs"
-block=2 edit='s/seeds: 20/seeds: 2/; s/20 seeds/2 seeds/' program simulated docs/state-machines.md Microsoft.NET.Sdk "DEngine.Simulation=$version"
+block=2 edit='s/seeds: 20/seeds: 2/; s/20 seeds/2 seeds/' program simulated docs/guides/state-machines.md Microsoft.NET.Sdk "DEngine.Simulation=$version"
 says simulated '2 seeds passed'
 echo "packages: a state machine of one's own: ok"
 
-program web docs/embedding.md Microsoft.NET.Sdk.Web "DEngine.AspNetCore=$version" "DEngine.Etcd=$version"
+program web docs/guides/embedding.md Microsoft.NET.Sdk.Web "DEngine.AspNetCore=$version" "DEngine.Etcd=$version"
 
 "$root/.ci/test-tutorial.sh" "$work/packages"
 

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Follows docs/tutorial.md outside of this tree, from the packages alone. It runs the page's commands, and saves its other blocks where the sentence before them says.
+# Follows docs/start/tutorial.md outside of this tree, from the packages alone. It runs the page's commands, and saves its other blocks where the sentence before them says.
 # A command with a comment is repeated until it prints that comment, as a reader would while an application starts.
 #     .ci/test-tutorial.sh PACKAGES
 set -euo pipefail
-page=$(cd "$(dirname "$0")/.." && pwd)/docs/tutorial.md
+page=$(cd "$(dirname "$0")/.." && pwd)/docs/start/tutorial.md
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 work=$(mktemp -d)
 trap '{ kill -9 $(jobs -p) || true; wait; } 2>/dev/null; rm -rf "$work"' EXIT

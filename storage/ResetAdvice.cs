@@ -8,5 +8,5 @@ internal static class ResetAdvice
         + "configuration), see that its cluster.initial_cluster lists the other voters, start it, and say 'dengine replace N', N being its number. "
         + "If they have none, or there is no other member, empty nothing: "
         + "save the data with 'dengine snapshot save FILE --data-dir DIRECTORY'. If that is refused, add --salvage, which leaves out what is lost. See "
-        + "\"If a node refuses to start\" in docs/recovery.md.";
+        + "\"If a node refuses to start\" in docs/operating/recovery.md.";
 }

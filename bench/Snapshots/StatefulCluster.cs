@@ -51,7 +51,7 @@ internal sealed class StatefulCluster : IAsyncDisposable
     /// <summary>The two that are up all the time.</summary>
     public IEnumerable<string> ServingEndpoints => _endpoints.Where((_, i) => i != Late);
 
-    /// <summary>Whether the leader is writing a snapshot just now (docs/snapshot-format.md).</summary>
+    /// <summary>Whether the leader is writing a snapshot just now (docs/internals/snapshot-format.md).</summary>
     public bool IsLeaderSaving => File.Exists(Path.Combine(DataOf(_leader), "snapshot-new"));
 
     /// <summary>The log's files of the follower that is stopped and started.</summary>

@@ -30,7 +30,7 @@ public sealed class LogAssembly(LogPosition snapshot, bool isIncomplete = false)
                     $"Entries {snapshot.Index + 1} to {entry.Index - 1} are missing: the log begins with entry {entry.Index}, and the newest whole snapshot ends with entry "
                     + $"{snapshot.Index}. A newer snapshot was here once. The log has not been changed; this node must not vote on what is left. "
                     + "Keep a copy of the directory. Only if the other members have a leader: empty it ('dengine reset'), start the node, and say "
-                    + "'dengine replace N', N being its number. If not, see docs/recovery.md.");
+                    + "'dengine replace N', N being its number. If not, see docs/operating/recovery.md.");
             }
 
             // What precedes a first entry that the snapshot has too is not known any more; the entry itself serves as the place to begin at.

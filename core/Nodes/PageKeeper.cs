@@ -200,7 +200,7 @@ internal static class PageAdvice
 
     public const string ForLoneNode =
         "No other voter has the data. Put a sound copy of the file back, or restore the newest backup with 'dengine snapshot restore'. Without either, "
-        + $"{NodeRecovery.SalvageAdvice} See docs/recovery.md.";
+        + $"{NodeRecovery.SalvageAdvice} See docs/operating/recovery.md.";
 
     public const string ForPeers = $"The node takes the value from another member. If none has it, {ToGiveUpValue}.";
 

@@ -178,7 +178,7 @@ public sealed partial class RaftNode
     /// <summary>For people: the node, its role and term, and how far its log goes.</summary>
     public override string ToString() => $"{Id}, {Role} in term {Term}, log up to {Log.Last}, committed up to {CommitIndex}";
 
-    /// <summary>How log, snapshot and commit index are ordered at all times; docs/invariants.md has the chain.</summary>
+    /// <summary>How log, snapshot and commit index are ordered at all times; docs/internals/invariants.md has the chain.</summary>
     private void CheckInvariants()
     {
         Invariant.Holds(Log.Base.Index <= Snapshot.Last.Index, "the log begins where the snapshot ends, or before", Log.Base, Snapshot);

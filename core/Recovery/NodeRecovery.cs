@@ -216,7 +216,7 @@ public sealed record NodeRecovery
         return new StorageDamagedException(
             $"{damage}. This node is the only voter, and its log is of no use without that snapshot. No entry has been changed: put a sound copy of the file "
             + "snapshot-*.snap back, or of the page that is named, and start again. If its cluster has grown since, list the other voters in cluster.initial_cluster instead: it gets the "
-            + $"data from them. If there is no copy, {SalvageAdvice} See \"If a node refuses to start\" in docs/recovery.md.");
+            + $"data from them. If there is no copy, {SalvageAdvice} See \"If a node refuses to start\" in docs/operating/recovery.md.");
     }
 
     /// <summary>

@@ -8,7 +8,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Snapshots;
 
 /// <summary>
-/// Writes a snapshot as it is in a file (docs/snapshot-format.md), for wherever else it is to go: a backup, a connection. One after the other:
+/// Writes a snapshot as it is in a file (docs/internals/snapshot-format.md), for wherever else it is to go: a backup, a connection. One after the other:
 /// <see cref="Begin"/>, any number of <see cref="Write"/>, <see cref="End"/>. One thread at a time.
 /// </summary>
 /// <param name="last">Position of the last entry whose effect is in it.</param>

@@ -6,7 +6,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Snapshots;
 
 /// <summary>
-/// The bytes of a snapshot file (docs/snapshot-format.md): a header, then chunks, each with a checksum that runs on from the one before, so that a chunk in the
+/// The bytes of a snapshot file (docs/internals/snapshot-format.md): a header, then chunks, each with a checksum that runs on from the one before, so that a chunk in the
 /// wrong place or of another snapshot is not believed.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -18,7 +18,7 @@ public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan T
 
     /// <summary>
     /// The version of this state machine under which the entry was written; 0: none was declared yet. Code that changes what a command does keeps the old way
-    /// for older versions. See docs/releases.md.
+    /// for older versions. See docs/guides/releases.md.
     /// </summary>
     public int Version { get; init; }
 

@@ -2,7 +2,7 @@ namespace DEngine.Core.StateMachine;
 
 /// <summary>
 /// A state machine whose code changes from release to release. The cluster's version stands in the log, and <see cref="ApplyContext.Version"/> gives it. It
-/// rises only on request, once every member runs the newer code. See docs/releases.md.
+/// rises only on request, once every member runs the newer code. See docs/guides/releases.md.
 /// </summary>
 public interface IVersionedStateMachine : IStateMachine
 {

@@ -10,7 +10,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine;
 
 /// <summary>
-/// A state machine that is one function over an immutable state. Commands, replies and snapshots are JSON. See docs/state-machines.md.
+/// A state machine that is one function over an immutable state. Commands, replies and snapshots are JSON. See docs/guides/state-machines.md.
 /// </summary>
 /// <typeparam name="TState">Records, immutable collections and plain values, all the way down.</typeparam>
 /// <typeparam name="TCommand">Every later version must be able to read it: it stays in the log.</typeparam>
@@ -36,7 +36,7 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
     }
 
     /// <param name="initial">The state before the first command; the same on every node.</param>
-    /// <param name="version">Of this code, from 1; 0: none is declared. See docs/releases.md.</param>
+    /// <param name="version">Of this code, from 1; 0: none is declared. See docs/guides/releases.md.</param>
     /// <param name="json">How the three types are written, such as the options of a source-generated context; null: by reflection.</param>
     /// <exception cref="NotSupportedException">A part of the state can be changed in place, or would be missing from a snapshot.</exception>
     protected JsonStateMachine(TState initial, int version, JsonSerializerOptions? json = null)

@@ -106,7 +106,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} lacks data that it has acknowledged."
-          description: "It waits for a leader. See docs/recovery.md."
+          description: "It waits for a leader. See docs/operating/recovery.md."
 
       - alert: DEngineDamageFound
         expr: increase(dengine_scrub_damage_total[1h]) > 0 or increase(dengine_scrub_repairs_total[1h]) > 0
@@ -135,14 +135,14 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has gone on although acknowledged writes may be lost."
-          description: "Read its log, and docs/recovery.md."
+          description: "Read its log, and docs/operating/recovery.md."
 
       - alert: DEngineStateMachineHalted
         expr: dengine_halted_state_machines > 0
         labels: { severity: critical }
         annotations:
           summary: "A state machine has halted at {{ $labels.instance }}."
-          description: "GET /machines names it and the cause. See docs/releases.md."
+          description: "GET /machines names it and the cause. See docs/guides/releases.md."
 
       # A certificate that lives for a day is renewed when a third of it is left. Nodes of 0.2.0 report no lifetime, and go by the two weeks.
       - alert: DEngineCertificateExpires

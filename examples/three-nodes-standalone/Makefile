@@ -3,7 +3,7 @@
 DENGINE := ../../dist/dengine
 ROOT := $(MAKE) --no-print-directory -C ../..
 
-# STORAGE=faster: log and state on FASTER (docs/storage.md); without it as the files in config/ say. Data of the two are not mixed: make clean-log-db between.
+# STORAGE=faster: log and state on FASTER (docs/operating/storage.md); without it as the files in config/ say. Data of the two are not mixed: make clean-log-db between.
 # A log on FASTER knows no MemFirst, which the files ask for.
 STORAGE_SETTINGS := $(if $(STORAGE),DENGINE__STORAGE__LOG=$(STORAGE) DENGINE__STORAGE__STATE_MACHINE=$(patsubst wal,memory,$(STORAGE)))
 STORAGE_SETTINGS += $(if $(filter faster,$(STORAGE)),DENGINE__RAFT__PERSISTENCE__STRATEGY=DiskFirst)

@@ -19,7 +19,7 @@ namespace DEngine.Simulation.Invariants;
 /// </summary>
 internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, CommandBooks commands, ExcuseBook excuses, Membership? formed)
 {
-    /// <summary>By a cluster's log, as docs/recovery.md says.</summary>
+    /// <summary>By a cluster's log, as docs/operating/recovery.md says.</summary>
     private const int LossesRemembered = 16;
 
     private readonly Dictionary<long, NodeId> _leaders = [];

@@ -9,7 +9,7 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Machines;
 
 /// <summary>
-/// Does what docs/releases.md tells an operator: raises the version, skips a command that fails everywhere, and adopts a state. It adopts one only where no
+/// Does what docs/guides/releases.md tells an operator: raises the version, skips a command that fails everywhere, and adopts a state. It adopts one only where no
 /// member could help, so a replica that fails to recover by itself is noticed.
 /// </summary>
 internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, MachineBooks books)

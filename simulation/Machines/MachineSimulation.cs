@@ -9,7 +9,7 @@ using DEngine.Simulation.Shrinking;
 
 namespace DEngine.Simulation.Machines;
 
-/// <summary>Runs an application's state machine in simulated clusters, under the faults that the engine is tested with. See docs/state-machines.md.</summary>
+/// <summary>Runs an application's state machine in simulated clusters, under the faults that the engine is tested with. See docs/guides/state-machines.md.</summary>
 public sealed class MachineSimulation
 {
     private readonly OwnMachine _own;
@@ -54,7 +54,7 @@ public sealed class MachineSimulation
 
     /// <summary>
     /// The same simulation as a release. Nodes begin with the code before, and each restart may update one or put it back; an operator raises the version when all
-    /// have the new code. Both must give the same replies and snapshots until then. Commands that some member could not apply are refused. See docs/releases.md.
+    /// have the new code. Both must give the same replies and snapshots until then. Commands that some member could not apply are refused. See docs/guides/releases.md.
     /// </summary>
     /// <param name="createOld">Makes an empty state machine of the release before.</param>
     public MachineSimulation UpdatedFrom(Func<IStateMachine> createOld)

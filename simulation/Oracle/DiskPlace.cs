@@ -2,7 +2,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Oracle;
 
-/// <summary>What a part of a file is for. Those of the log's records have the numbers of docs/wal-format.md.</summary>
+/// <summary>What a part of a file is for. Those of the log's records have the numbers of docs/internals/wal-format.md.</summary>
 internal enum PlaceRole : byte
 {
     Header,

@@ -6,7 +6,7 @@ namespace DEngine.Simulation.Oracle;
 
 /// <summary>
 /// What was written to a directory, and what damage has made of it. The disk knows every bit that has turned over, so this reads the files without them, by
-/// docs/wal-format.md and docs/snapshot-format.md. It asks nothing of the storage that is judged by it.
+/// docs/internals/wal-format.md and docs/internals/snapshot-format.md. It asks nothing of the storage that is judged by it.
 /// </summary>
 internal sealed class DiskTruth
 {

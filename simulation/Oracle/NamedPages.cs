@@ -4,7 +4,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Oracle;
 
-/// <summary>The pages that a directory's checkpoints name, read by docs/snapshot-format.md and without the bits that have turned over.</summary>
+/// <summary>The pages that a directory's checkpoints name, read by docs/internals/snapshot-format.md and without the bits that have turned over.</summary>
 internal sealed class NamedPages
 {
     private const int HeaderBytes = 36, ChunkHeaderBytes = 12, PagesSection = 8;

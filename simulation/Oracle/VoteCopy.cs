@@ -4,7 +4,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Oracle;
 
-/// <summary>What the copy of term and vote says, read by docs/wal-format.md.</summary>
+/// <summary>What the copy of term and vote says, read by docs/internals/wal-format.md.</summary>
 /// <param name="Vote">Term and vote.</param>
 /// <param name="Standing">What the log lacks, by the numbers on disk.</param>
 /// <param name="Reach">The address before which the log is durable.</param>

@@ -21,7 +21,7 @@ public static class ScenarioRunner
 {
     /// <summary>Reads a scenario and carries it out.</summary>
     /// <param name="name">What it is called in messages: the file's name.</param>
-    /// <param name="text">The scenario; docs/scenarios.md says how it is written.</param>
+    /// <param name="text">The scenario; docs/internals/scenarios.md says how it is written.</param>
     /// <param name="trace">Where everything that happens is written, a line each; null: nowhere.</param>
     /// <exception cref="FormatException">The text is not a scenario, or needs an application's state machine; the message names file and line.</exception>
     public static ScenarioResult Run(string name, string text, TextWriter? trace = null)

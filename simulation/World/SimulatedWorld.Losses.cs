@@ -30,7 +30,7 @@ internal sealed partial class SimulatedWorld
         }
     }
 
-    /// <summary>An operator empties the directories of nodes that hold what was given up, as docs/recovery.md says.</summary>
+    /// <summary>An operator empties the directories of nodes that hold what was given up, as docs/operating/recovery.md says.</summary>
     public void EmptyAbandoned()
     {
         foreach (SimulatedNode node in _nodes)

@@ -54,7 +54,7 @@ internal sealed partial class SimulatedWorld
     /// <summary>
     /// Whether disks may be wiped: without them, and all that have been wiped before, there is a quorum in whatever configuration may yet be in effect. As long
     /// as there is none at all, most nodes still have the first disk. And one of the nodes that formed the cluster always has it: if all of them were wiped and
-    /// told the same again, they would form another one (docs/recovery.md; seed 13554).
+    /// told the same again, they would form another one (docs/operating/recovery.md; seed 13554).
     /// </summary>
     public bool MayWipe(params ReadOnlySpan<int> positions)
     {

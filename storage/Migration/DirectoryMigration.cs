@@ -13,7 +13,7 @@ using DEngine.Storage.Wal.Format;
 namespace DEngine.Storage.Migration;
 
 /// <summary>
-/// Rewrites a data directory of release 0.1.0-preview in today's formats (docs/wal-format.md): its newest snapshot, the entries behind that, term, vote and identity.
+/// Rewrites a data directory of release 0.1.0-preview in today's formats (docs/internals/wal-format.md): its newest snapshot, the entries behind that, term, vote and identity.
 /// The old files stay untouched until the new ones are durable, and a crash at any step leaves a directory on which the next run succeeds.
 /// </summary>
 internal static class DirectoryMigration

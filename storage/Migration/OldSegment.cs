@@ -10,7 +10,7 @@ using DEngine.Storage.Wal.Recovery;
 
 namespace DEngine.Storage.Migration;
 
-/// <summary>A record of log format 1. Index and term mean what they mean today (docs/wal-format.md).</summary>
+/// <summary>A record of log format 1. Index and term mean what they mean today (docs/internals/wal-format.md).</summary>
 internal readonly record struct OldRecord(long Address, RecordKind Kind, EntryKind EntryKind, long Index, long Term, byte[] Payload);
 
 /// <summary>Reads a segment of log format 1: today's header without owner, and today's records without stamp.</summary>

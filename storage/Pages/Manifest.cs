@@ -3,7 +3,7 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Storage.Pages;
 
-/// <summary>What a checkpoint says of its pages (docs/snapshot-format.md): one piece for itself, then one for each page.</summary>
+/// <summary>What a checkpoint says of its pages (docs/internals/snapshot-format.md): one piece for itself, then one for each page.</summary>
 internal sealed class Manifest
 {
     private bool _hasBegun;

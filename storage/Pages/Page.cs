@@ -4,7 +4,7 @@ using DEngine.Core.StateMachine.KeyValue;
 namespace DEngine.Storage.Pages;
 
 /// <summary>
-/// A file of versions that never changes (docs/snapshot-format.md): their values, then a summary of all else, in order of address. Memory has where each value
+/// A file of versions that never changes (docs/internals/snapshot-format.md): their values, then a summary of all else, in order of address. Memory has where each value
 /// begins, and which versions are alive. The snapshots' thread; once it is filled, any thread may look a value up, cache it, or note damage.
 /// </summary>
 /// <param name="number">In the file's name.</param>

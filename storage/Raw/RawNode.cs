@@ -20,7 +20,7 @@ using DEngine.Storage.Wal;
 namespace DEngine;
 
 /// <summary>
-/// One node without threads, sockets or a clock: the host carries its messages, gives it a disk and tells it the time (docs/own-io.md). Hand in any number of
+/// One node without threads, sockets or a clock: the host carries its messages, gives it a disk and tells it the time (docs/guides/own-io.md). Hand in any number of
 /// messages and requests, then call <see cref="Step"/>. One thread at a time. Every <c>now</c> is read from one monotonic clock, after the input has arrived.
 /// </summary>
 public sealed class RawNode : IDisposable

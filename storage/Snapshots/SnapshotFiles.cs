@@ -11,7 +11,7 @@ using DEngine.Storage.Wal.Recovery;
 namespace DEngine.Storage.Snapshots;
 
 /// <summary>
-/// Snapshots as files on an <see cref="IDisk"/> (docs/snapshot-format.md), beside the log's. A name that ends in .snap is given to what is complete and synced
+/// Snapshots as files on an <see cref="IDisk"/> (docs/internals/snapshot-format.md), beside the log's. A name that ends in .snap is given to what is complete and synced
 /// only (K5). One thread at a time; on a <see cref="RealDisk"/> another thread may keep the log there meanwhile.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -113,7 +113,7 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
         return new SnapshotId(reader.Last, reader.Sound, reader.Checksum);
     }
 
-    /// <summary>A state in which a long chunk has been put right must come to its digest; one whose machine has none is damaged (docs/recovery.md).</summary>
+    /// <summary>A state in which a long chunk has been put right must come to its digest; one whose machine has none is damaged (docs/operating/recovery.md).</summary>
     private static void Read(SnapshotReader reader, SnapshotSection section, ReadOnlySpan<byte> piece, SnapshotRestore restore, LogPosition last)
     {
         bool isProof = reader.NeedsDigest && section == SnapshotSection.Digest;

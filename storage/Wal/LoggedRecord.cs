@@ -7,7 +7,7 @@ using DEngine.Storage.Wal.Format;
 
 namespace DEngine.Storage.Wal;
 
-/// <summary>What one record of a log's files says, for human eyes: see docs/wal-format.md.</summary>
+/// <summary>What one record of a log's files says, for human eyes: see docs/internals/wal-format.md.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly ref struct LoggedRecord
 {

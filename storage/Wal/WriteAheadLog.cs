@@ -10,7 +10,7 @@ using DEngine.Storage.Wal.Recovery;
 namespace DEngine.Storage.Wal;
 
 /// <summary>
-/// The log as segment files on an <see cref="IDisk"/> (docs/wal-format.md). <see cref="Write"/> hands one batch to the operating system by
+/// The log as segment files on an <see cref="IDisk"/> (docs/internals/wal-format.md). <see cref="Write"/> hands one batch to the operating system by
 /// one write, so that it outlives the process at once; <see cref="Sync"/> makes everything so far durable: group commit is several writes
 /// before a sync. Neither allocates in the steady state. One thread at a time, which may hand a sync to another; any I/O error
 /// but "full" ends its usefulness (D6).

@@ -28,7 +28,7 @@ internal static class ResultPage
 
             ## Add one
 
-            Write a file `ID-short-name.mutant`. An id is only a name: mutant D2 has nothing to do with [invariant](../../docs/invariants.md) D2.
+            Write a file `ID-short-name.mutant`. An id is only a name: mutant D2 has nothing to do with [invariant](../../docs/internals/invariants.md) D2.
 
             | line | meaning |
             |---|---|
@@ -44,7 +44,7 @@ internal static class ResultPage
             and stops at the first failure; the median is seed {needed.ElementAtOrDefault(needed.Length / 2)}, the highest seed {needed.LastOrDefault()}. The unchanged code must pass the same seed or test.
             The checkers were written with these bugs in view, so this guards against regressions and says little about unknown bugs.
 
-            Capitals are the tags of the simulator's [checkers](../../docs/checkers.md). Only the first that fails is listed, so those that back up others are missing.
+            Capitals are the tags of the simulator's [checkers](../../docs/internals/checkers.md). Only the first that fails is listed, so those that back up others are missing.
 
             | found by | mutants |
             |---|---|

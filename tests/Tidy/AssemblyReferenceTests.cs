@@ -2,7 +2,7 @@ using DEngine.Tidy.Assemblies;
 
 namespace DEngine.Tidy;
 
-/// <summary>Which room may know which (docs/architecture.md): read from the compiled assemblies, so that no detour through a project file helps.</summary>
+/// <summary>Which room may know which (docs/internals/architecture.md): read from the compiled assemblies, so that no detour through a project file helps.</summary>
 public sealed class AssemblyReferenceTests
 {
     /// <summary>Every assembly of the house and all of the house that it may refer to.</summary>

@@ -6,11 +6,11 @@ namespace DEngine.Tidy;
 /// <summary>What the pages say of the code, and the code of the pages, as far as a machine can tell.</summary>
 public sealed partial class DocumentationTests
 {
-    private const string InvariantsPage = "docs/invariants.md";
-    private const string BugsPage = "docs/known-bugs.md";
+    private const string InvariantsPage = "docs/internals/invariants.md";
+    private const string BugsPage = "docs/internals/known-bugs.md";
 
     /// <summary>Its files are the reader's.</summary>
-    private const string TutorialPage = "docs/tutorial.md";
+    private const string TutorialPage = "docs/start/tutorial.md";
 
     [Fact]
     public void Every_invariant_cited_in_code_is_on_the_page()

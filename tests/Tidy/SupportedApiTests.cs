@@ -5,10 +5,10 @@ using DEngine.Tidy.Assemblies;
 
 namespace DEngine.Tidy;
 
-/// <summary>IntelliSense offers an application the types that docs/api.md names, and no others.</summary>
+/// <summary>IntelliSense offers an application the types that docs/reference/api.md names, and no others.</summary>
 public sealed partial class SupportedApiTests
 {
-    private const string Page = "docs/api.md";
+    private const string Page = "docs/reference/api.md";
     private const string All = "all";
 
     private static readonly Type[] Types = [.. PublicApiTests.Names.SelectMany(name => ApiText.TypesOf(Assembly.Load(name)))];

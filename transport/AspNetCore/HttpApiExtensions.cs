@@ -6,7 +6,7 @@ using Microsoft.Extensions.Hosting;
 namespace DEngine;
 
 /// <summary>
-/// Gives an embedded node the HTTP API of the server (docs/http.md), so that the <c>dengine</c> command line and Prometheus reach it. The API is served on the
+/// Gives an embedded node the HTTP API of the server (docs/reference/http.md), so that the <c>dengine</c> command line and Prometheus reach it. The API is served on the
 /// node's own port, and health and metrics also on <c>monitoring.prometheus_port</c> if that is enabled. It checks logins as the port itself does.
 /// </summary>
 public static class HttpApiExtensions

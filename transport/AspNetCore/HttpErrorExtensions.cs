@@ -9,7 +9,7 @@ namespace DEngine;
 public static class HttpErrorExtensions
 {
     /// <summary>
-    /// The server's status for an error (docs/http.md): 400 or 413 for a wrong request, 429 when overloaded, 503 when no node could take it, 507 for a full disk,
+    /// The server's status for an error (docs/reference/http.md): 400 or 413 for a wrong request, 429 when overloaded, 503 when no node could take it, 507 for a full disk,
     /// and 504 for an unknown outcome. A write that got 504 may have happened, so a load balancer must not repeat it. 401 and 403 are about the client's login,
     /// which is mostly not the visitor's.
     /// </summary>

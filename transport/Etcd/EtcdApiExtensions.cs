@@ -7,7 +7,7 @@ using Microsoft.Extensions.Hosting;
 namespace DEngine;
 
 /// <summary>
-/// Gives an embedded node etcd's v3 API (docs/etcd.md), by gRPC and as JSON on the node's own port. The HTTP API of <see cref="HttpApiExtensions"/> comes with it.
+/// Gives an embedded node etcd's v3 API (docs/guides/etcd.md), by gRPC and as JSON on the node's own port. The HTTP API of <see cref="HttpApiExtensions"/> comes with it.
 /// </summary>
 public static class EtcdApiExtensions
 {

@@ -56,6 +56,6 @@ public sealed partial class EmbeddedEngine
         return _auditing;
     }
 
-    [LoggerMessage(462, LogLevel.Warning, "Node {Node} requires logins but accepts clear text: passwords can be read on the network, and any process can pose as a member. See docs/security.md for [tls].")]
+    [LoggerMessage(462, LogLevel.Warning, "Node {Node} requires logins but accepts clear text: passwords can be read on the network, and any process can pose as a member. See docs/operating/security.md for [tls].")]
     private static partial void LoginsInClearText(ILogger logger, uint node);
 }

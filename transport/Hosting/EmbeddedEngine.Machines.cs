@@ -11,7 +11,7 @@ using DEngine.StateMachines;
 
 namespace DEngine;
 
-/// <content>What an operator can see of the application's state machines, and do about them: see docs/releases.md.</content>
+/// <content>What an operator can see of the application's state machines, and do about them: see docs/guides/releases.md.</content>
 public sealed partial class EmbeddedEngine
 {
     private static readonly TimeSpan MachinePause = TimeSpan.FromMilliseconds(20);

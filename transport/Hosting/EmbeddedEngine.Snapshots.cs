@@ -30,7 +30,7 @@ public sealed partial class EmbeddedEngine
 
     /// <summary>
     /// Writes everything replicated, sessions included, as of one entry: a backup. It has every write that was acknowledged, at any node, before this was
-    /// called, unless less is asked for. The node goes on meanwhile. The format is that of docs/snapshot-format.md; <c>dengine snapshot restore</c> reads it.
+    /// called, unless less is asked for. The node goes on meanwhile. The format is that of docs/internals/snapshot-format.md; <c>dengine snapshot restore</c> reads it.
     /// </summary>
     /// <param name="destination">Stays the caller's. What has come there is whole only when this has returned.</param>
     /// <param name="consistency">What it may rely on. <see cref="ReadConsistency.Eventual"/>: what this node has applied, also where no leader can be elected

@@ -13,13 +13,13 @@ public sealed record EngineServices
 {
     /// <summary>
     /// The application's state machines by name: 1 to 64 letters, digits, '_', '-' and '.'. The names are in the log, so they are the same on every node, and
-    /// for good. Each function makes a new, empty one, which the engine disposes of. See docs/state-machines.md.
+    /// for good. Each function makes a new, empty one, which the engine disposes of. See docs/guides/state-machines.md.
     /// </summary>
     public IDictionary<string, Func<IStateMachine>> StateMachines { get; init; } = new Dictionary<string, Func<IStateMachine>>();
 
     /// <summary>
     /// Makes the storage of the log, term and vote at each start, not opened yet; the engine disposes of it. Identity and snapshots stay in the data directory.
-    /// Null: the one that <c>storage.log</c> names. See docs/testing.md.
+    /// Null: the one that <c>storage.log</c> names. See docs/guides/testing.md.
     /// </summary>
     public Func<LogStorageContext, ILogStorage>? LogStorage { get; init; }
 

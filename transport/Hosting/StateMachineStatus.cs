@@ -1,6 +1,6 @@
 namespace DEngine;
 
-/// <summary>One of the application's state machines, as a node sees it. See docs/releases.md.</summary>
+/// <summary>One of the application's state machines, as a node sees it. See docs/guides/releases.md.</summary>
 public sealed record StateMachineStatus
 {
     /// <summary>As it is in the log.</summary>

@@ -13,7 +13,7 @@ internal static class PlainHttp
 
     public static readonly ReadOnlyMemory<byte> NoApi = Answer("400 Bad Request", ErrorCodes.InvalidRequest,
         "This node runs inside an application and has no HTTP API. Nothing was done. Turn it on there with AddDEngineHttpApi() or WithHttpApi() of the package "
-        + "DEngine.AspNetCore, or call the method of EmbeddedEngine, such as GetStatusAsync or ReplaceMemberAsync (docs/embedding.md).");
+        + "DEngine.AspNetCore, or call the method of EmbeddedEngine, such as GetStatusAsync or ReplaceMemberAsync (docs/guides/embedding.md).");
 
     public static readonly ReadOnlyMemory<byte> NoPlace = Answer("429 Too Many Requests\r\nRetry-After: 1", ErrorCodes.Overloaded,
         "This node has as many connections as it may (raft.limits.max_connections, the memory budget, ulimit -n). Nothing was done. Ask again, or another node.");

@@ -11,7 +11,7 @@ namespace DEngine.Protocol.Primitives;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class InvariantViolationException(string message, Exception? inner = null) : Exception(message, inner);
 
-/// <summary>Checks that stay on in Release. Each message names the invariant's number in docs/invariants.md where it has one.</summary>
+/// <summary>Checks that stay on in Release. Each message names the invariant's number in docs/internals/invariants.md where it has one.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class Invariant
 {

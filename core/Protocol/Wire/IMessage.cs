@@ -22,7 +22,7 @@ public interface IMessage<TSelf>
     void Write(ref BodyWriter body);
 }
 
-/// <summary>A message between nodes. Its file has all that is particular to it; how to add one is in docs/contributing.md.</summary>
+/// <summary>A message between nodes. Its file has all that is particular to it; how to add one is in docs/internals/contributing.md.</summary>
 /// <typeparam name="TSelf">The message.</typeparam>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IPeerMessage<TSelf> : IMessage<TSelf>

@@ -8,7 +8,7 @@ using DEngine.Protocol.Wire.Frames;
 namespace DEngine.Protocol.Wire;
 
 /// <summary>
-/// Writes messages, each as one frame behind those already in the buffer. Allocates nothing once the buffer has grown. See docs/wire-format.md for the bytes.
+/// Writes messages, each as one frame behind those already in the buffer. Allocates nothing once the buffer has grown. See docs/internals/wire-format.md for the bytes.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class MessageEncoder

@@ -2,7 +2,7 @@ using DEngine.Core.StateMachine.Named;
 
 namespace DEngine.Core.StateMachine.Control;
 
-/// <summary>The encoding of control commands and of the snapshot pieces that go with them: see docs/snapshot-format.md.</summary>
+/// <summary>The encoding of control commands and of the snapshot pieces that go with them: see docs/internals/snapshot-format.md.</summary>
 internal static class Fields
 {
     public static byte[] Write(ReadOnlySpan<byte> prefix, Action<BinaryWriter> write)

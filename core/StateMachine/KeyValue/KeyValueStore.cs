@@ -68,7 +68,7 @@ public sealed class KeyValueStore : IStateMachine, IKeyValueReader, IStore, ISto
 
     /// <inheritdoc/>
     /// <remarks>
-    /// Answers a <see cref="KeyValueCommand"/> with a <see cref="KeyValueReply"/>; docs/wal-format.md has the commands of feature level 0.2. Size limits
+    /// Answers a <see cref="KeyValueCommand"/> with a <see cref="KeyValueReply"/>; docs/internals/wal-format.md has the commands of feature level 0.2. Size limits
     /// (<see cref="KeyValueLimits"/>) are not looked at: they guard the log, may differ between versions, and must not decide what a committed entry does.
     /// </remarks>
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply) => _engine.Apply(context, command, reply);

@@ -37,7 +37,7 @@ internal sealed record MachineImage(ImageHeader Header, List<byte[]> Pieces)
     public static MachineImage Initial(long index) => new(new ImageHeader(index, IsInitial: true), []);
 }
 
-/// <summary>The pieces of a <see cref="Named.StateMachineSet"/> in a snapshot, from feature level 0.2 on: see docs/snapshot-format.md.</summary>
+/// <summary>The pieces of a <see cref="Named.StateMachineSet"/> in a snapshot, from feature level 0.2 on: see docs/internals/snapshot-format.md.</summary>
 internal static class SetPieces
 {
     /// <summary>Precedes the <see cref="MachineRegistry"/>, and so all named state machines.</summary>

@@ -13,7 +13,7 @@ internal enum PieceForm
     Unusual,
 }
 
-/// <summary>Reads a piece of records, or the first piece of sessions, as docs/snapshot-format.md describes it. It uses no code of the engine.</summary>
+/// <summary>Reads a piece of records, or the first piece of sessions, as docs/internals/snapshot-format.md describes it. It uses no code of the engine.</summary>
 internal sealed class PieceModel(byte[] piece)
 {
     private int _at;

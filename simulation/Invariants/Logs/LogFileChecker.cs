@@ -18,7 +18,7 @@ namespace DEngine.Simulation.Invariants.Logs;
 /// <param name="copy">Null: what the copy said at the start is not known.</param>
 internal sealed class LogFileChecker(NodeId node, SimulatedDisk disk, DiskPlan plan, VoteCopyChecker? copy)
 {
-    /// <summary>Of a record without a payload, by docs/wal-format.md.</summary>
+    /// <summary>Of a record without a payload, by docs/internals/wal-format.md.</summary>
     private const int RecordBytes = 48;
 
     private VoteCopyChecker? _copy = copy;

@@ -70,7 +70,7 @@ internal sealed class LineParser(Scenario scenario)
             _ when ScenarioParser.Presets.ContainsKey(verb) =>
                 throw words.Wrong($"'{verb}' comes after the settings, before the first line that does something"),
             _ when PlanSetting.Find(verb) is not null => throw words.Wrong($"'{verb}' is a setting; settings come before everything else"),
-            _ => throw words.Wrong($"'{verb}' begins no line; a line begins with {Beginnings}, see docs/scenarios.md"),
+            _ => throw words.Wrong($"'{verb}' begins no line; a line begins with {Beginnings}, see docs/internals/scenarios.md"),
         });
         words.End();
     }

@@ -24,7 +24,7 @@ internal enum DirectoryPart : byte
 
 /// <summary>
 /// The process ends, part of its directory is lost, and it starts again after a while. Of the log only what the copy of term and vote says was durable: the
-/// rest nothing promises to miss (docs/wal-format.md).
+/// rest nothing promises to miss (docs/internals/wal-format.md).
 /// </summary>
 /// <param name="Node">Whose directory.</param>
 /// <param name="Part">What is lost, or made garbage.</param>

@@ -8,7 +8,7 @@ namespace DEngine.Simulation.World.Disks;
 /// <summary>Finds and damages the place that a <see cref="DamageStep"/> means.</summary>
 internal static class AimedDamage
 {
-    /// <summary>A record only if a durable one behind it says that it was synced: else damage looks like a torn write (docs/wal-format.md).</summary>
+    /// <summary>A record only if a durable one behind it says that it was synced: else damage looks like a torn write (docs/internals/wal-format.md).</summary>
     public static DiskPlace? Find(SimulatedDisk disk, DamageStep step, int mendBytesMax)
     {
         DiskTruth durable = ReadDurable(disk, mendBytesMax);

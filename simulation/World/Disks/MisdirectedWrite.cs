@@ -5,7 +5,7 @@ namespace DEngine.Simulation.World.Disks;
 
 /// <summary>
 /// A write of records that the device puts in another place of the file: what was there before stays, and older records are overwritten. The cache hides that
-/// until a later record says that the write was synced. Before that it would look like a torn write, for which nothing is promised (docs/wal-format.md).
+/// until a later record says that the write was synced. Before that it would look like a torn write, for which nothing is promised (docs/internals/wal-format.md).
 /// </summary>
 internal sealed class MisdirectedWrite(SimulatedDisk disk, MisdirectStep step, int mendBytesMax)
 {

@@ -6,7 +6,7 @@ namespace DEngine.Simulation.World.Disks;
 
 /// <summary>
 /// Follows what one process asks of its disk, and holds it against the rules of syncing. A missing sync does harm only if the power goes within a few
-/// operations; here it shows in every run. It knows files by the names of docs/wal-format.md and docs/snapshot-format.md.
+/// operations; here it shows in every run. It knows files by the names of docs/internals/wal-format.md and docs/internals/snapshot-format.md.
 /// </summary>
 /// <param name="node">For messages.</param>
 /// <param name="portionBytes">Of a snapshot so much is written at most before it is synced, and one write more.</param>

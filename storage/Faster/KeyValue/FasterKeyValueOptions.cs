@@ -8,7 +8,7 @@ public sealed record FasterKeyValueOptions
 {
     /// <summary>
     /// Memory for values, in bytes: a power of two, 4 pages to 1 TiB; while a snapshot is taken in, as much again. Beside it the order of keys is in memory
-    /// (docs/storage.md has the bytes per key). Default 256 MiB.
+    /// (docs/operating/storage.md has the bytes per key). Default 256 MiB.
     /// </summary>
     public long MemoryBytes { get; init; } = 256L << 20;
 
@@ -22,7 +22,7 @@ public sealed record FasterKeyValueOptions
     public long IndexBytes { get; init; } = 64L << 20;
 
     /// <summary>
-    /// The files are compacted when they exceed twice the values by so many bytes (docs/storage.md has their bound). 1 and up; default 64 MiB.
+    /// The files are compacted when they exceed twice the values by so many bytes (docs/operating/storage.md has their bound). 1 and up; default 64 MiB.
     /// </summary>
     public long GarbageBytes { get; init; } = 64L << 20;
 

@@ -12,7 +12,7 @@ using FASTER.core;
 namespace DEngine.Storage.Faster.Log;
 
 /// <summary>
-/// A log on FasterLog, over an <see cref="IDisk"/> (docs/storage.md). FasterLog cannot cut a suffix, so nothing is ever cut: a record that says otherwise
+/// A log on FasterLog, over an <see cref="IDisk"/> (docs/operating/storage.md). FasterLog cannot cut a suffix, so nothing is ever cut: a record that says otherwise
 /// supersedes what came before it. <see cref="Write"/> puts records into FasterLog's memory, where they end with the process; when <see cref="Sync"/> has
 /// returned, the records are on the device, and so is the commit that says up to where. One thread at a time; any I/O error but "full" ends its
 /// usefulness (D6).

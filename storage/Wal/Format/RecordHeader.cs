@@ -5,7 +5,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Storage.Wal.Format;
 
 /// <summary>
-/// A record as it is on disk (docs/wal-format.md). The checksum covers all of the record but itself, its padding included, and starts from
+/// A record as it is on disk (docs/internals/wal-format.md). The checksum covers all of the record but itself, its padding included, and starts from
 /// the record's address: a record is believed only where it was meant to be.
 /// </summary>
 internal readonly record struct RecordHeader(

@@ -9,7 +9,7 @@ using DEngine.Storage.Disk;
 namespace DEngine.Storage.Wal.Format;
 
 /// <summary>
-/// The first block of a segment (docs/wal-format.md): where the log stood when the segment was made. What came before was durable by then.
+/// The first block of a segment (docs/internals/wal-format.md): where the log stood when the segment was made. What came before was durable by then.
 /// </summary>
 /// <param name="Sequence">Number of the segment, from 1.</param>
 /// <param name="NextIndex">Index that the next appended entry would have had.</param>

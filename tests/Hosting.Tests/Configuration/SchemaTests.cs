@@ -50,7 +50,7 @@ public sealed class SchemaTests
     [Fact]
     public void The_reference_page_is_what_the_table_says()
     {
-        string page = Path.Combine(Repository(), "docs", "configuration.md");
+        string page = Path.Combine(Repository(), "docs", "reference", "configuration.md");
         if (Environment.GetEnvironmentVariable("DENGINE_REWRITE") == "1")
         {
             _ = Directory.CreateDirectory(Path.GetDirectoryName(page)!);

@@ -2,7 +2,7 @@ using DEngine.Configuration;
 
 namespace DEngine.Hosting.Tests.Engine;
 
-/// <summary>On real files: what outlives a process, what a power loss takes, and what becomes of damage (docs/recovery.md).</summary>
+/// <summary>On real files: what outlives a process, what a power loss takes, and what becomes of damage (docs/operating/recovery.md).</summary>
 public sealed class RecoveryTests
 {
     private const int Keys = 200;

@@ -3,7 +3,7 @@ using DEngine.Core.StateMachine;
 
 namespace DEngine.Tests.Releases;
 
-// The two releases that docs/releases.md shows.
+// The two releases that docs/guides/releases.md shows.
 
 [JsonDerivedType(typeof(Refund), "refund")]
 internal abstract record FirstCommand

@@ -5,7 +5,7 @@ namespace DEngine.Server.Tests.Processes;
 
 /// <summary>
 /// A node comes back on a directory that is not the member's: of another node, of another history, an older image of its own. It harms no other node, says what
-/// is wrong and what to type; and what is typed puts it right (docs/recovery.md).
+/// is wrong and what to type; and what is typed puts it right (docs/operating/recovery.md).
 /// </summary>
 [Trait("Size", "Long")]
 public sealed class ForeignDirectoryTests : IDisposable

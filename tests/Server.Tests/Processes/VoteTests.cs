@@ -11,13 +11,13 @@ public sealed partial class VoteTests : IDisposable
     /// <summary>"/wal-", as every string is printed here.</summary>
     private const string LogName = @"\x2f\x77\x61\x6c\x2d";
 
-    /// <summary>Kinds of messages, docs/wire-format.md.</summary>
+    /// <summary>Kinds of messages, docs/internals/wire-format.md.</summary>
     private const int VoteRequest = 3, VoteResponse = 4;
 
     /// <summary>Where a frame's body begins, behind lengths, checksums and kind; a vote's body is the term and whether it is granted.</summary>
     private const int Kind = 12, Body = 20, Granted = Body + 8;
 
-    /// <summary>Of the log's records, docs/wal-format.md.</summary>
+    /// <summary>Of the log's records, docs/internals/wal-format.md.</summary>
     private const int RecordHeader = 48, RecordAlignment = 8, HardStateRecord = 2, FirstSegmentMark = 0x57A1 ^ 1;
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-strace-");
@@ -61,7 +61,7 @@ public sealed partial class VoteTests : IDisposable
         Assert.True(written >= 0 && synced > written && synced < vote, $"vote of term {term} in call {vote}, written {written}, synced {synced}:\n{story}");
     }
 
-    /// <summary>Whether what is written has a record of a vote in a term (docs/wal-format.md).</summary>
+    /// <summary>Whether what is written has a record of a vote in a term (docs/internals/wal-format.md).</summary>
     private static bool HoldsVote(string call, long term)
     {
         byte[] bytes = [.. Hexadecimal().Matches(call[call.IndexOf(',', StringComparison.Ordinal)..]).SelectMany(text => BytesOf(text))];

@@ -5,7 +5,7 @@ using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Releases;
 
-/// <summary>The steps of docs/upgrading.md, with the processes of a release beside today's.</summary>
+/// <summary>The steps of docs/operating/upgrading.md, with the processes of a release beside today's.</summary>
 [Trait("Size", "Long")]
 public sealed class RollingUpdateTests
 {

@@ -13,7 +13,7 @@ public sealed partial class LanguageTests
 {
     private static readonly string[] Statements = ReadExamples("statements.txt");
     private static readonly string[] Settings = ReadExamples("settings.txt");
-    private static readonly string Page = ScenarioFiles.Read("../../docs/scenarios.md");
+    private static readonly string Page = ScenarioFiles.Read("../../docs/internals/scenarios.md");
 
     public static TheoryData<string> Examples => [.. Statements, .. Settings];
 

@@ -142,7 +142,7 @@ public sealed class SegmentTests
         Assert.Equal(0x8A9136AAu, Crc32C.Compute(new byte[32]));
     }
 
-    /// <summary>The bytes of docs/wal-format.md: a change here is a change of the format and needs a new version.</summary>
+    /// <summary>The bytes of docs/internals/wal-format.md: a change here is a change of the format and needs a new version.</summary>
     [Fact]
     public void The_format_on_disk_is_the_documented_one()
     {

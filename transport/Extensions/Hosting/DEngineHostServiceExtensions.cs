@@ -45,7 +45,7 @@ public static class DEngineHostServiceExtensions
     /// <summary>
     /// Runs a service on one instance of the application: the one whose embedded node leads, or else the winner of an election. Its token is cancelled before
     /// another instance starts it, unless the process stands still: see <see cref="Leadership"/>. Each run has a new instance and a scope of its own. One that
-    /// throws is logged and started again. The clients that it injects write only while this instance leads; see docs/leader-services.md.
+    /// throws is logged and started again. The clients that it injects write only while this instance leads; see docs/guides/leader-services.md.
     /// </summary>
     public static IServiceCollection AddLeaderHostedService<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TService>(
         this IServiceCollection services)

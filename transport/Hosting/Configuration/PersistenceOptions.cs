@@ -5,7 +5,7 @@ public sealed class PersistenceOptions
 {
     /// <summary>
     /// Default: <see cref="PersistenceStrategy.DiskFirst"/>. With <see cref="PersistenceStrategy.MemFirst"/> any minority may lose power and nothing
-    /// acknowledged is lost; when a majority does at once, the cluster says so (docs/recovery.md).
+    /// acknowledged is lost; when a majority does at once, the cluster says so (docs/operating/recovery.md).
     /// </summary>
     public PersistenceStrategy Strategy { get; set; } = PersistenceStrategy.DiskFirst;
 

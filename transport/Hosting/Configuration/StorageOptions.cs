@@ -16,12 +16,12 @@ public sealed class StorageOptions
     public long FasterIndexBytes { get; set; } = 64L << 20;
 
     /// <summary>
-    /// The files of the state on FASTER are compacted when they exceed twice the values by so many bytes (docs/storage.md). Default: 64 MiB. 4 MiB to 1 TiB.
+    /// The files of the state on FASTER are compacted when they exceed twice the values by so many bytes (docs/operating/storage.md). Default: 64 MiB. 4 MiB to 1 TiB.
     /// </summary>
     public long FasterGarbageBytes { get; set; } = 64L << 20;
 
     /// <summary>
-    /// How fast log and snapshots are read again while the node runs, to find what the disk no longer gives back as it was written (docs/recovery.md): in MB
+    /// How fast log and snapshots are read again while the node runs, to find what the disk no longer gives back as it was written (docs/operating/recovery.md): in MB
     /// (1,000,000 bytes) a second, for the log and for the snapshots each; 0: not at all. Default: 4. 0 to 10,000.
     /// </summary>
     public int ScrubMbPerSecond { get; set; } = 4;

@@ -1,6 +1,6 @@
 namespace DEngine.Configuration;
 
-/// <summary>Encryption between nodes and towards clients (<c>[tls]</c>). Files are read again when they change. See docs/security.md.</summary>
+/// <summary>Encryption between nodes and towards clients (<c>[tls]</c>). Files are read again when they change. See docs/operating/security.md.</summary>
 public sealed class TlsOptions
 {
     /// <summary>Whether the node's port speaks TLS, and peers prove who they are. Default false.</summary>

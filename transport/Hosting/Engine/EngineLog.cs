@@ -96,7 +96,7 @@ internal static partial class EngineLog
 
     [LoggerMessage(48, LogLevel.Error, "[Node {Node}] This node's data directory is an older image of itself: there has been a later life of it, whose votes and acknowledgements are "
         + "not in it. It does not vote and does not count. Put the newest directory back; if it is gone, stop the node, say `dengine reset`, start it, and say `dengine replace {Node}`. "
-        + "Where no leader can be elected, reset nothing and see docs/recovery.md")]
+        + "Where no leader can be elected, reset nothing and see docs/operating/recovery.md")]
     public static partial void OlderImage(ILogger logger, uint node);
 
     [LoggerMessage(70, LogLevel.Error, "[Node {Node}] This node has formed a cluster by itself, and nodes that take it for their peer belong to another one. "
@@ -221,7 +221,7 @@ internal static partial class EngineLog
     public static partial void Unreadable(ILogger logger, uint node, string reason, int more);
 
     [LoggerMessage(104, LogLevel.Warning, "[Node {Node}] A long answer of revision {Revision} was broken off: a compaction has taken more of it than the node could keep. "
-        + "Compact an older revision, or give the node more memory: see docs/limits.md ({More} more since this was last said; at most once a minute)")]
+        + "Compact an older revision, or give the node more memory: see docs/reference/limits.md ({More} more since this was last said; at most once a minute)")]
     public static partial void AnswerOvertaken(ILogger logger, uint node, long revision, int more);
 
     [LoggerMessage(102, LogLevel.Debug, "[Node {Node}] {Explanation}")]

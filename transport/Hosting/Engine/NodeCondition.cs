@@ -26,7 +26,7 @@ internal sealed class NodeCondition(
     public Func<string, string> Advise { get; init; } = static text => text;
 
     private string ToReplace =>
-        $"stop the node, say `dengine reset` with its configuration, start it, and say `dengine replace {node}`. Where no leader can be elected, reset nothing and see docs/recovery.md";
+        $"stop the node, say `dengine reset` with its configuration, start it, and say `dengine replace {node}`. Where no leader can be elected, reset nothing and see docs/operating/recovery.md";
 
     /// <summary>Why all but eventual reads is refused at once: waiting here does not help, and another node may serve. Null: requests are taken.</summary>
     public string? WhyRefused => Advised(WhatIsWrong(Health) ?? OfWitness);
@@ -59,7 +59,7 @@ internal sealed class NodeCondition(
         ? $"Nothing was given up: node {holder} has not been heard from since this node started, and may have a longer log. If it is down, start it; if it runs, try again in "
             + $"a moment. Only if its log is gone for good, as when it runs on an empty directory, add `--give-up {holder}` to the order."
         : $"Nothing was given up: node {holder} has the longest log that is known, which ends at entry {last}, and this order would give it up. If it is a voter with data, start it; a witness has none to give. "
-        + $"If it is a learner, save its data first (docs/recovery.md). Only if that log is gone for good, or not wanted, add `--give-up {holder}` to the order.";
+        + $"If it is a learner, save its data first (docs/operating/recovery.md). Only if that log is gone for good, or not wanted, add `--give-up {holder}` to the order.";
 
     /// <summary>Names the voters that are connected and yet of no help, each sentence with a space in front. Empty: there are none.</summary>
     public string DescribeVoters(EngineStatus status, TimeSpan patience)
@@ -68,7 +68,7 @@ internal sealed class NodeCondition(
         EngineMember[] replaced = [.. voters.Where(voter => voter.Problem == EngineMember.Replaced)];
         EngineMember[] silent = [.. voters.Except(replaced).Where(voter => voter.Problem == EngineMember.Unreachable || voter.LastHeard >= patience)];
         return (silent.Length == 0 ? "" : $" This node gets no answer from node {Ids(silent)}: frozen, overloaded or cut off.")
-            + (replaced.Length == 0 ? "" : $" The data directory of node {Ids(replaced)} is not the one that the members know: see docs/recovery.md.");
+            + (replaced.Length == 0 ? "" : $" The data directory of node {Ids(replaced)} is not the one that the members know: see docs/operating/recovery.md.");
 
         static string Ids(EngineMember[] members) => string.Join(", ", members.Select(member => member.Id));
     }

@@ -184,7 +184,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
         if (OpenSsl.IsMissing) throw new NotReadyException($"Ask another node: on this one, {OpenSsl.Needed("checking a login")}.");
         Account? user = state.FindUser(name);
         if (user?.Password is null && RootAccount.IsPresumed(state))
-            throw new NotReadyException("This node lacks the entries about users, so it cannot check that login. Ask another node. If none has them, see docs/recovery.md.");
+            throw new NotReadyException("This node lacks the entries about users, so it cannot check that login. Ask another node. If none has them, see docs/operating/recovery.md.");
         try
         {
             if (!await _logins.VerifyAsync(user, name, password, origin, cancellationToken).ConfigureAwait(false))

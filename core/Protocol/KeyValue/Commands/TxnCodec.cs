@@ -1,6 +1,6 @@
 namespace DEngine.Protocol.KeyValue;
 
-/// <summary>A transaction in the log and on the wire: its conditions, then both branches, each a count and the items. See docs/wal-format.md.</summary>
+/// <summary>A transaction in the log and on the wire: its conditions, then both branches, each a count and the items. See docs/internals/wal-format.md.</summary>
 internal static class TxnCodec
 {
     private const byte Put = 0, Delete = 1, Get = 2, Nested = 3;

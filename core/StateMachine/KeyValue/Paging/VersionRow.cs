@@ -3,7 +3,7 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>A version as bytes, with its digest in place of a long value: in a page's summary (docs/snapshot-format.md), and in a packed leaf.</summary>
+/// <summary>A version as bytes, with its digest in place of a long value: in a page's summary (docs/internals/snapshot-format.md), and in a packed leaf.</summary>
 internal static class VersionRow
 {
     /// <param name="fields">Gets the row.</param>

@@ -3,7 +3,7 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>What follows in a piece of feature level 0.2. In snapshots: never renumber. See docs/snapshot-format.md.</summary>
+/// <summary>What follows in a piece of feature level 0.2. In snapshots: never renumber. See docs/internals/snapshot-format.md.</summary>
 internal enum StoreItem : byte
 {
     Header = 0,

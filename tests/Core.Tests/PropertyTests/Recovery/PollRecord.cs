@@ -4,7 +4,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.PropertyTests.Recovery;
 
-/// <summary>All that a recovering node has been told since it last had a leader, and what follows from it by docs/recovery.md (Y3).</summary>
+/// <summary>All that a recovering node has been told since it last had a leader, and what follows from it by docs/operating/recovery.md (Y3).</summary>
 /// <param name="members">By the node's log.</param>
 /// <param name="own">What is true of the node itself now.</param>
 internal sealed class PollRecord(Member[] members, Func<RecoveryNotice> own)

@@ -18,7 +18,7 @@ namespace DEngine.Core.Tests.PropertyTests.StateMachines;
 
 /// <summary>
 /// Any entries, also malformed ones, are applied to a store that is now and then replaced by its snapshot. Replies, scans and pieces are the model's. Digests
-/// and the identities of sessions are computed as docs/snapshot-format.md says, since nodes of different versions must agree on them.
+/// and the identities of sessions are computed as docs/internals/snapshot-format.md says, since nodes of different versions must agree on them.
 /// </summary>
 internal sealed class ApplierProperty
 {

@@ -6,7 +6,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Raft.Recovery;
 
-/// <summary>A node that comes back with what an accepted loss has given up (invariant Y6; docs/recovery.md).</summary>
+/// <summary>A node that comes back with what an accepted loss has given up (invariant Y6; docs/operating/recovery.md).</summary>
 public sealed class AbandonedTests
 {
     private static readonly LogPosition Committed = new(1, 10);

@@ -7,7 +7,7 @@ namespace DEngine.Core.Tests.Raft.Recovery;
 
 /// <summary>
 /// A node that was away while a loss was accepted keeps what may be the only copy of committed entries, although it does not know that they were committed
-/// (invariant Y7; docs/recovery.md).
+/// (invariant Y7; docs/operating/recovery.md).
 /// </summary>
 public sealed class GivenUpTests
 {

@@ -6,7 +6,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Raft.Recovery;
 
-/// <summary>A node that lacks what it has acknowledged (invariants Y1 to Y3; docs/recovery.md).</summary>
+/// <summary>A node that lacks what it has acknowledged (invariants Y1 to Y3; docs/operating/recovery.md).</summary>
 public sealed class RecoveryTests
 {
     [Fact]

@@ -3,7 +3,7 @@ using DEngine.Storage.Wal;
 
 namespace DEngine.Server.Tests.Processes.WaysOut;
 
-/// <summary>The steps of docs/recovery.md for a majority that has lost data, for an old directory, and for root's password.</summary>
+/// <summary>The steps of docs/operating/recovery.md for a majority that has lost data, for an old directory, and for root's password.</summary>
 [Trait("Size", "Long")]
 public sealed class LastCopyTests
 {

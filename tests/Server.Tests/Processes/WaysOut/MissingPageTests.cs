@@ -3,7 +3,7 @@ using static DEngine.Server.Tests.Processes.WaysOut.PagedCluster;
 
 namespace DEngine.Server.Tests.Processes.WaysOut;
 
-/// <summary>The steps of docs/recovery.md for a page that is missing, damaged, or cannot be read.</summary>
+/// <summary>The steps of docs/operating/recovery.md for a page that is missing, damaged, or cannot be read.</summary>
 public sealed class MissingPageTests
 {
     [Fact]

@@ -20,7 +20,7 @@ internal sealed class KeptFile(Offer offer)
     public int Checked { get; set; }
 }
 
-/// <summary>Which snapshots one life of a node must have in its directory (docs/snapshot-format.md; K2, Y4, S3).</summary>
+/// <summary>Which snapshots one life of a node must have in its directory (docs/internals/snapshot-format.md; K2, Y4, S3).</summary>
 internal sealed class DirectoryModel(TroubledDisk disk, int retainCount)
 {
     /// <summary>By index.</summary>

@@ -11,7 +11,7 @@ namespace DEngine.Simulation.Tests.PropertyTests.Snapshots;
 
 /// <summary>
 /// A file with long and short chunks, which a faulty or a later program may have written, and which has bits flipped, is cut or is made longer. A start
-/// repairs, refuses or calls it damaged as docs/recovery.md says, the scrub finds any flaw, and the verifier says what <see cref="VerifierModel"/> says.
+/// repairs, refuses or calls it damaged as docs/operating/recovery.md says, the scrub finds any flaw, and the verifier says what <see cref="VerifierModel"/> says.
 /// </summary>
 internal sealed class SnapshotFileProperty
 {
@@ -123,7 +123,7 @@ internal sealed class SnapshotFileProperty
                 ? _random.Between(32, (8 * length) - 2)
                 : _random.OneOf(0, 64, 96, _random.Next(96), _random.Next(8 * length)) % (8 * length);
 
-            // A wrong length that fits into the file looks like another flipped bit by a small chance (docs/recovery.md), which no model foresees.
+            // A wrong length that fits into the file looks like another flipped bit by a small chance (docs/operating/recovery.md), which no model foresees.
             if (i > 0 && bit < 16) bit += 16;
             for (long at = bit; at < bit + _parts[i].Flips; at++) bytes[start + (at / 8)] ^= (byte)(1 << (int)(at % 8));
         }

@@ -4,7 +4,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Tests.PropertyTests.Snapshots;
 
-/// <summary>The bytes of a snapshot as docs/snapshot-format.md has them, by no code of the engine but the checksum.</summary>
+/// <summary>The bytes of a snapshot as docs/internals/snapshot-format.md has them, by no code of the engine but the checksum.</summary>
 internal sealed class SnapshotImage
 {
     public const int HeaderBytes = 36;

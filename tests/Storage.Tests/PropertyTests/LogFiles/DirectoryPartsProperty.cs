@@ -20,7 +20,7 @@ namespace DEngine.Storage.Tests.PropertyTests.LogFiles;
 
 /// <summary>
 /// A directory with a short log, of which drawn parts are gone, spoilt or of another time. It is opened by its owner, by another, by none, only to be read, or
-/// for a backup. Each is refused just where docs/wal-format.md says, and a refusal changes nothing.
+/// for a backup. Each is refused just where docs/internals/wal-format.md says, and a refusal changes nothing.
 /// </summary>
 internal sealed class DirectoryPartsProperty : IDisposable
 {

@@ -12,7 +12,7 @@ using Xunit.Sdk;
 namespace DEngine.Storage.Tests.PropertyTests.LogFiles;
 
 /// <summary>
-/// The copy of term and vote alone. It reads files whose four halves are drawn one by one, by docs/wal-format.md, each whole or with one flaw. Then it is
+/// The copy of term and vote alone. It reads files whose four halves are drawn one by one, by docs/internals/wal-format.md, each whole or with one flaw. Then it is
 /// written on a disk that refuses, and mended after damage.
 /// </summary>
 internal sealed class VoteCopyProperty : IDisposable

@@ -4,7 +4,7 @@ using DEngine.Storage.Disk;
 
 namespace DEngine.Storage.Tests.PropertyTests.LogWriting;
 
-/// <summary>The kinds of records, by their numbers in docs/wal-format.md; and the header of a segment.</summary>
+/// <summary>The kinds of records, by their numbers in docs/internals/wal-format.md; and the header of a segment.</summary>
 internal enum JournalRole : byte
 {
     Header = 0,

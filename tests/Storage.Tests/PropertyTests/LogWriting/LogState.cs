@@ -5,7 +5,7 @@ using Xunit.Sdk;
 
 namespace DEngine.Storage.Tests.PropertyTests.LogWriting;
 
-/// <summary>What a log holds after a record, by docs/wal-format.md. It follows from all that was ever written, whichever segments are left.</summary>
+/// <summary>What a log holds after a record, by docs/internals/wal-format.md. It follows from all that was ever written, whichever segments are left.</summary>
 internal sealed record LogState
 {
     public HardState Vote { get; init; }

@@ -9,7 +9,7 @@ using Xunit.Sdk;
 namespace DEngine.Storage.Tests.PropertyTests.LogWriting;
 
 /// <summary>
-/// The disk of one process with a log. Enters what is written into the journal, and holds each operation against the order that docs/wal-format.md promises:
+/// The disk of one process with a log. Enters what is written into the journal, and holds each operation against the order that docs/internals/wal-format.md promises:
 /// a wrong order does harm only if the power goes at that very place.
 /// </summary>
 internal sealed class WatchedLogDisk(SimulatedDisk disk, LogJournal journal, WriteAheadLogOptions options) : IDisk

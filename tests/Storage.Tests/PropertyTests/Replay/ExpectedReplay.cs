@@ -8,7 +8,7 @@ using DEngine.Storage.Wal.Recovery;
 namespace DEngine.Storage.Tests.PropertyTests.Replay;
 
 /// <summary>
-/// What a start must make of each header and record of a drawn log, by the table "Recovery" of docs/wal-format.md. It computes no checksum and searches no
+/// What a start must make of each header and record of a drawn log, by the table "Recovery" of docs/internals/wal-format.md. It computes no checksum and searches no
 /// file: it knows where the parts are, and how many bits of each are wrong.
 /// </summary>
 internal sealed class ExpectedReplay

@@ -14,7 +14,7 @@ using Xunit.Sdk;
 
 namespace DEngine.Storage.Tests.PropertyTests.Replay;
 
-/// <summary>The encoders and readers of the log's files, with drawn values, against docs/wal-format.md.</summary>
+/// <summary>The encoders and readers of the log's files, with drawn values, against docs/internals/wal-format.md.</summary>
 internal static class FormatProperty
 {
     public static void Run(DeterministicRandom random)

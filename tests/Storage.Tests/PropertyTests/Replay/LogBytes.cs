@@ -4,7 +4,7 @@ using DEngine.Storage.Wal.Format;
 
 namespace DEngine.Storage.Tests.PropertyTests.Replay;
 
-/// <summary>Headers and records as docs/wal-format.md describes them, made without the engine's encoders.</summary>
+/// <summary>Headers and records as docs/internals/wal-format.md describes them, made without the engine's encoders.</summary>
 internal static class LogBytes
 {
     public const int SectorBytes = 512, RecordBytes = 48;

@@ -7,7 +7,7 @@ namespace DEngine.Configuration.Loading;
 /// <summary>What <c>[tls]</c> needs. A node never starts with less protection than it is asked for.</summary>
 internal static class TlsChecks
 {
-    public const string UsableFiles = "a certificate with its key (PEM or PFX) and its authority (PEM); see docs/security.md";
+    public const string UsableFiles = "a certificate with its key (PEM or PFX) and its authority (PEM); see docs/operating/security.md";
 
     /// <returns>What the files hold; null if none are used, or they cannot be.</returns>
     public static CertificateSet? Run(TlsOptions tls, ConfigurationLedger ledger)
@@ -48,7 +48,7 @@ internal static class TlsChecks
         {
             string found = $"the certificate in {certificates.CertificateFile} {fault}";
             if (cluster.InitialCluster.Count > 1 || fault == faults.Time)
-                ledger.ReportAcross(FieldPaths.Certificate, $"that {found}", "a member's certificate (docs/security.md)");
+                ledger.ReportAcross(FieldPaths.Certificate, $"that {found}", "a member's certificate (docs/operating/security.md)");
             else
                 ledger.Notice($"{FieldPaths.Certificate}: no other node can join this one, because {found}");
         }

@@ -28,7 +28,7 @@ internal sealed class ShowClusterCommand(Terminal terminal) : ClusterCommand(ter
         if (answer.Recovering is { } reason)
             Terminal.Out.WriteLine($"it is recovering ({reason}): it lacks what it has acknowledged, and neither votes nor counts until it is up to date");
         if (answer.Standing is { } standing && standing != EngineStatus.MemberStanding)
-            Terminal.Out.WriteLine($"IT DOES NOT COUNT ({standing}): it neither votes nor serves requests, and may know nothing of the cluster; ask another node with --endpoints, and see docs/recovery.md");
+            Terminal.Out.WriteLine($"IT DOES NOT COUNT ({standing}): it neither votes nor serves requests, and may know nothing of the cluster; ask another node with --endpoints, and see docs/operating/recovery.md");
         Terminal.Out.WriteLine($"its state has digest {answer.Digest ?? "-"}; a majority has confirmed its state up to entry {answer.ConfirmedDigestIndex}");
         if (answer.DoubtIndex > 0)
             Terminal.Out.WriteLine($"IT DIFFERS from another node at entry {answer.DoubtIndex}, and serves nothing until a majority has decided which is right");
