@@ -58,7 +58,8 @@ internal sealed class FencedClient(DEngineClient client, KeyLeadership? election
         ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte>? after = null, int limit = 1000, ReadConsistency? consistency = null, CancellationToken cancellationToken = default) =>
         client.ScanAsync(prefix, after, limit, consistency, cancellationToken);
 
-    private static NoLeaderException Deposed() => new("Nothing was written: this client belongs to a leader service whose instance has lost its election.");
+    private static NoLeaderException Deposed() => new(
+        "Nothing was written: this client belongs to a leader service, or to a task that the service started, and its instance has lost that election.");
 
     private async Call<TxnResult> WriteAsync(Txn transaction, CancellationToken cancellationToken)
     {

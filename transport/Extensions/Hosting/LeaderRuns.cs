@@ -70,7 +70,7 @@ internal sealed partial class LeaderRuns(Type type, Func<IServiceProvider, Backg
 
     private async Task RunOnceAsync(Fence fence, CancellationToken tenure)
     {
-        using IDisposable fenced = root.GetRequiredService<ServiceFences>().Enter(fence);
+        root.GetRequiredService<ServiceFences>().Enter(fence);
         AsyncServiceScope scope = root.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
         {

@@ -8,45 +8,32 @@ namespace DEngine.DependencyInjection;
 internal sealed record Fence(long Number, KeyLeadership? Election = null);
 
 /// <summary>
-/// Decides which injected clients are fenced: those that a leader's service resolves while it runs, in its own scope or in one that it creates. A singleton
-/// outlives the term, so it gets no fence, whoever asks for it first.
+/// Decides which injected clients are fenced: those that a leader's service resolves, in its own scope or in one that it creates. A singleton outlives the
+/// term, so it gets no fence, whoever asks for it first.
 /// </summary>
 /// <param name="root">The provider that singletons are given.</param>
 internal sealed class ServiceFences(IServiceProvider root)
 {
-    private readonly AsyncLocal<Run?> _current = new();
+    private readonly AsyncLocal<Func<Fence>?> _current = new();
 
-    /// <summary>The calling flow is a leader's service, until the result is disposed of.</summary>
-    public IDisposable Enter(Fence fence) => _current.Value = new Run(fence);
+    /// <summary>The calling flow is a leader's service. Tasks and timers that it starts keep the fence after it has ended, which is when they need it most.</summary>
+    public void Enter(Fence fence) => _current.Value = () => fence;
 
     /// <summary>The fence for a client that <paramref name="provider"/> resolves now; null: none.</summary>
-    public Fence? For(IServiceProvider provider) => provider != root && _current.Value is { HasEnded: false } run ? run.Use() : null;
+    public Fence? For(IServiceProvider provider) => provider != root ? _current.Value?.Invoke() : null;
 
     /// <summary>Whether the application's client gets a fence, also from behind a decorator.</summary>
     public bool Reaches(Fence fence)
     {
-        using var probe = new Run(fence);
-        _current.Value = probe;
+        bool isAskedFor = false;
+        _current.Value = () =>
+        {
+            isAskedFor = true;
+            return fence;
+        };
         using IServiceScope scope = root.CreateScope();
         _ = scope.ServiceProvider.GetService<IKeyValueClient>();
-        return probe.IsUsed;
-    }
-
-    /// <summary>A timer or task that the service happened to start carries its flow for good, so a run has to be ended for all of them.</summary>
-    private sealed class Run(Fence fence) : IDisposable
-    {
-        private volatile bool _hasEnded;
-
-        public bool HasEnded => _hasEnded;
-
-        public bool IsUsed { get; private set; }
-
-        public Fence Use()
-        {
-            IsUsed = true;
-            return fence;
-        }
-
-        public void Dispose() => _hasEnded = true;
+        _current.Value = null;
+        return isAskedFor;
     }
 }
