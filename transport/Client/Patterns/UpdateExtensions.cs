@@ -10,7 +10,10 @@ namespace DEngine;
 /// Changes one value by a function of it, without a lock. If another writer comes first, the function is called again with the newer value, so it should do
 /// nothing else. It may throw, and then nothing is written. Without options the key keeps its lease or time to live.
 /// </summary>
-/// <remarks>A change is never applied twice. After an <see cref="UnknownOutcomeException"/> it may have been applied once.</remarks>
+/// <remarks>
+/// A change is never applied twice. After an <see cref="UnknownOutcomeException"/> it may have been applied once. The callers of one client take turns for a key.
+/// Other clients can still come first any number of times, so only the token bounds the tries.
+/// </remarks>
 public static class UpdateExtensions
 {
     private const int PauseMsMax = 128;
@@ -25,14 +28,25 @@ public static class UpdateExtensions
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(update);
+        using var turn = new UpdateTurn(client, key.Memory.Span);
         for (int pauseMs = 1; ; pauseMs = Math.Min(2 * pauseMs, PauseMsMax))
         {
-            KeyValueEntry? present = await client.GetAsync(key.Memory, ReadConsistency.Linearizable, cancellationToken).ConfigureAwait(false);
+            bool isInTurn = await turn.WaitAsync(cancellationToken).ConfigureAwait(false);
+            try
+            {
+                KeyValueEntry? present = await client.GetAsync(key.Memory, ReadConsistency.Linearizable, cancellationToken).ConfigureAwait(false);
 
-            // By value, for a restored cluster may give the same revision to another write.
-            ConditionalResult swap = await client.CompareAndSwapAsync(
-                key, present?.Value, update(present), options ?? (present is null ? PutOptions.Default : KeepingLease), cancellationToken).ConfigureAwait(false);
-            if (swap.Succeeded) return swap.Revision;
+                // By value, for a restored cluster may give the same revision to another write.
+                ConditionalResult swap = await client.CompareAndSwapAsync(
+                    key, present?.Value, update(present), options ?? (present is null ? PutOptions.Default : KeepingLease), cancellationToken).ConfigureAwait(false);
+                if (swap.Succeeded) return swap.Revision;
+            }
+            catch (DEngineException error) when (isInTurn && LockContender.MayPass(error))
+            {
+                turn.LetOthersTry();
+                throw;
+            }
+
             await Task.Delay(Random.Shared.Next(pauseMs), cancellationToken).ConfigureAwait(false);
         }
     }

@@ -1,0 +1,63 @@
+using System.Runtime.CompilerServices;
+using System.Text;
+using DEngine.Store;
+
+namespace DEngine;
+
+/// <summary>A caller's place among those that update one key through one client. If they all tried at once, only one try could win, and each would cost a log entry.</summary>
+internal sealed class UpdateTurn : IDisposable
+{
+    private static readonly ConditionalWeakTable<object, Dictionary<string, LinkedList<UpdateTurn>>> LinesByClient = [];
+
+    /// <summary>The client's lines, by key. It is also the lock of all their places.</summary>
+    private readonly Dictionary<string, LinkedList<UpdateTurn>> _lines;
+    private readonly LinkedList<UpdateTurn> _line;
+    private readonly LinkedListNode<UpdateTurn> _place;
+    private readonly string _key;
+    private TaskCompletionSource<bool>? _waiting;
+
+    /// <summary>Joins the end of the line.</summary>
+    public UpdateTurn(IKeyValueClient client, ReadOnlySpan<byte> key)
+    {
+        // A host injects a new wrapper each time, and all of them share the channel.
+        _lines = LinesByClient.GetOrCreateValue(StoreCalls.ChannelOf(client) ?? (object)client);
+        _key = Encoding.Latin1.GetString(key);
+        lock (_lines)
+        {
+            _line = _lines.GetValueOrDefault(_key) ?? (_lines[_key] = []);
+            _place = _line.AddLast(this);
+        }
+    }
+
+    /// <summary>Waits until the caller may try once.</summary>
+    /// <returns>True: it is the caller's turn. False: see <see cref="LetOthersTry"/>.</returns>
+    public ValueTask<bool> WaitAsync(CancellationToken cancellationToken)
+    {
+        lock (_lines)
+        {
+            if (_line.First == _place) return new(true);
+            _waiting = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            return new(_waiting.Task.WaitAsync(cancellationToken));
+        }
+    }
+
+    /// <summary>Gives each waiting caller one try out of turn. In an outage they then fail together, and not after one timeout for each caller ahead.</summary>
+    public void LetOthersTry()
+    {
+        lock (_lines)
+        {
+            foreach (UpdateTurn other in _line) other._waiting?.TrySetResult(false);
+        }
+    }
+
+    /// <summary>Leaves the line.</summary>
+    public void Dispose()
+    {
+        lock (_lines)
+        {
+            _line.Remove(_place);
+            if (_line.First is { } next) next.Value._waiting?.TrySetResult(true);
+            else _lines.Remove(_key);
+        }
+    }
+}
