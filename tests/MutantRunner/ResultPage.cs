@@ -40,7 +40,9 @@ internal static class ResultPage
 
             ## Results
 
-            **{found} of {results.Count} are found**: {needed.Length} by the cluster simulation and {found - needed.Length} by a named test. The simulation runs seeds 1 to {seeds}
+            These results are those of the last full run. Mutants that were added since are not listed, and the code may have changed.
+
+            That run had {results.Count} mutants, and found {found}: {needed.Length} by the cluster simulation and {found - needed.Length} by a named test. The simulation runs seeds 1 to {seeds}
             and stops at the first failure; the median is seed {needed.ElementAtOrDefault(needed.Length / 2)}, the highest seed {needed.LastOrDefault()}. The unchanged code must pass the same seed or test.
             The checkers were written with these bugs in view, so this guards against regressions and says little about unknown bugs.
 
