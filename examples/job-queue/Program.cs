@@ -1,5 +1,4 @@
 using DEngine;
-using DEngine.Protocol.Messages;
 using Jobs;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -18,5 +17,5 @@ if (await queue.ProposeAsync(new Claim("ada", TimeSpan.FromSeconds(30))) is { } 
     await queue.ProposeAsync(new Finish("ada", job.Id));
 }
 
-Console.WriteLine($"waiting: {await queue.ReadAsync(ReadConsistency.Linearizable, local => local.State.Jobs.Count)}");
+Console.WriteLine($"waiting: {await queue.ReadAsync(Consistency.Linearizable, local => local.State.Jobs.Count)}");
 await host.StopAsync();

@@ -7,7 +7,7 @@ using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Storage.Identity;
 
-/// <summary>One copy of what the file <see cref="DirectoryIdentity.FileName"/> says. Little-endian, with a checksum over all of it (docs/operating/storage.md).</summary>
+/// <summary>One copy of what the file <see cref="DirectoryIdentity.FileName"/> says. Little-endian, with a checksum over all of it (docs/internals/wal-format.md).</summary>
 /// <param name="Owner">The node that the directory belongs to.</param>
 /// <param name="Identity">Which directory it is.</param>
 /// <param name="Incarnation">Its newest life.</param>

@@ -21,7 +21,7 @@ internal enum FasterRecordKind : byte
 }
 
 /// <summary>
-/// The first bytes of a record (docs/operating/storage.md): CRC-32C over all of it, running on from the record before, so that a record in the wrong place or of another
+/// The first bytes of a record (docs/internals/wal-format.md): CRC-32C over all of it, running on from the record before, so that a record in the wrong place or of another
 /// time is not believed. Little-endian.
 /// </summary>
 /// <param name="Kind">What it says.</param>

@@ -12,7 +12,7 @@ namespace DEngine.Storage.Tests.PropertyTests.LogFiles;
 
 /// <summary>
 /// Starts of one directory's identity, with faults at any operation, with and without a log, and with copies that are damaged or forged. The file is read
-/// and written here by docs/operating/storage.md.
+/// and written here by docs/internals/wal-format.md.
 /// </summary>
 internal sealed class IdentityProperty : IDisposable
 {
