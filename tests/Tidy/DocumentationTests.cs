@@ -6,11 +6,15 @@ namespace DEngine.Tidy;
 /// <summary>What the pages say of the code, and the code of the pages, as far as a machine can tell.</summary>
 public sealed partial class DocumentationTests
 {
+    private const string IndexPage = "docs/README.md";
     private const string InvariantsPage = "docs/internals/invariants.md";
     private const string BugsPage = "docs/internals/known-bugs.md";
 
     /// <summary>Its files are the reader's.</summary>
     private const string TutorialPage = "docs/start/tutorial.md";
+
+    private static readonly string[] FilesThatNamePages =
+        ["*.cs", "*.js", "*.sh", "*.toml", "*.yml", "*.yaml", "*.props", "*.targets", "*.scenario", "Makefile"];
 
     [Fact]
     public void Every_invariant_cited_in_code_is_on_the_page()
@@ -76,13 +80,46 @@ public sealed partial class DocumentationTests
     {
         Findings.MustBeExcepted(
             from page in Repository.Files("*.md")
-            from match in Link().Matches(Repository.Read(page))
-            let target = match.Groups["target"].Value
-            where !target.Contains("://", StringComparison.Ordinal)
-            let path = Path.GetRelativePath(Repository.Root, Path.GetFullPath(Path.Combine(Repository.Root, Path.GetDirectoryName(page)!, target)))
-            where !Repository.Exists(path)
-            select new Finding(page, $"leads to {target}, which does not exist"),
+            from link in Markdown.LinksOf(page)
+            where !Repository.Exists(link.Path)
+            select new Finding(page, $"leads to {link.Path}, which does not exist"),
             "No link is dead.");
+    }
+
+    [Fact]
+    public void Every_link_to_a_section_finds_its_heading()
+    {
+        Findings.MustBeExcepted(
+            from page in Repository.Files("*.md")
+            from link in Markdown.LinksOf(page)
+            where link.Anchor.Length > 0 && link.Path.EndsWith(".md", StringComparison.Ordinal) && Repository.Exists(link.Path)
+            where !Markdown.AnchorsOf(link.Path).Contains(link.Anchor)
+            select new Finding(page, $"leads to #{link.Anchor} in {link.Path}, which has no such heading"),
+            "A link to a section opens at that section.");
+    }
+
+    [Theory]
+    [InlineData("README.md")]
+    [InlineData(IndexPage)]
+    public void Every_page_of_the_manual_is_listed(string list)
+    {
+        HashSet<string> listed = [.. Markdown.LinksOf(list).Select(link => link.Path)];
+        Findings.MustBeExcepted(
+            from page in Repository.Files("*.md")
+            where page.StartsWith("docs/", StringComparison.Ordinal) && page != list && !listed.Contains(page)
+            select new Finding(page, $"has no link in {list}"),
+            "A reader can find every page.");
+    }
+
+    [Fact]
+    public void Every_page_named_by_code_or_configuration_exists()
+    {
+        Findings.MustBeExcepted(
+            from file in FilesThatNamePages.SelectMany(Repository.Files)
+            from match in NamedPage().Matches(Repository.Read(file))
+            where !Repository.Exists(match.Value)
+            select new Finding(file, $"names {match.Value}, which does not exist"),
+            "A message or a comment that names a page leads to it.");
     }
 
     [Fact]
@@ -140,6 +177,6 @@ public sealed partial class DocumentationTests
     [GeneratedRegex(@"(?<=^\s*|[`$;&]\s*|\w=\w+ )make(?: (?<target>[a-z][a-z0-9-]*))+", RegexOptions.Multiline)]
     private static partial Regex MakeCommand();
 
-    [GeneratedRegex(@"\]\((?<target>[^)#\s]+)(?:#[^)]*)?\)")]
-    private static partial Regex Link();
+    [GeneratedRegex(@"\bdocs/[\w/-]+\.md\b")]
+    private static partial Regex NamedPage();
 }
