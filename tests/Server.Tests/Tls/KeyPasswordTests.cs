@@ -49,6 +49,20 @@ public sealed class KeyPasswordTests : IDisposable
         -----END EC PRIVATE KEY-----
         """;
 
+    /// <summary>Another self-signed certificate with its key, from "openssl pkcs12 -export -macalg sha224 -passout pass:secret".</summary>
+    private const string PfxWithSha224 = """
+        MIIECAIBAzCCA8IGCSqGSIb3DQEHAaCCA7MEggOvMIIDqzCCAmIGCSqGSIb3DQEHBqCCAlMwggJPAgEAMIICSAYJKoZIhvcNAQcBMFcGCSqGSIb3DQEFDTBKMCkGCSqGSIb3DQEFDDAc
+        BAgqWFy51jHLPAICCAAwDAYIKoZIhvcNAgkFADAdBglghkgBZQMEASoEEG5eMZl5OE9DA7VEE7JisQuAggHg2vik+Vhv/7FHnD/7m8aSAb0NF01DNfwIjfGwOui05oUMV6OpKL7DtZKS
+        CvFSfCct/JPCZdMM76dH1VyGVHgzMaY83zP+yzomOZJVnm21rzpVX3Nw0QjtvmFzWASrTUZwayEMDV4oco+arBmhPlriwlszX6BEQz7gh+ACyQqxdMfA0MPTRE9jXpAzxG3kW6Z2d7tt
+        wiaVSiZkmgcauiN5qP1Vb63KzuAmEiBjN/jR0/v+xybHURRbdvAFvdhhV0GaJLMHhAq8D90+f4ZKFK37/18IdewXEWG7l1mIa0Yq7lz0Ckuwjjs4JbNjiPh6YI6o0PzQuYfomBAxGP8b
+        g5Vdlwj6FZ9es5IdgPAauMf0a7uQuFtPGitWf0YUda4ptI2aBPTPdktcYWYnXxrcsVtjScXXN1KgoMJ1UeeH5s85axxt31G/5mSFk/LfqxfH62365aU0Cp6QQ3z3ZtDoFKmQ/eJuWEDX
+        665jYUyj2CxnTfMdgS5L9/+IFxmLt4Km4Wer66fW8fhCf4CipKhMbsfm7R4jvaqYtaMULgb0wdaas29GkUbH76pbuWgVi83/mFG5hTmnVgNbV/p6BQBTYW9cz4gfV+MMhXe43H7PiV1O
+        dApd2nev4vLbQj5Z5GAc7q2hMIIBQQYJKoZIhvcNAQcBoIIBMgSCAS4wggEqMIIBJgYLKoZIhvcNAQwKAQKgge8wgewwVwYJKoZIhvcNAQUNMEowKQYJKoZIhvcNAQUMMBwECAQheGG5
+        vMP2AgIIADAMBggqhkiG9w0CCQUAMB0GCWCGSAFlAwQBKgQQTrOjqV7SxALheCgYBf2lfASBkKFPf4qn5tEFq0O9fAEUR0VW7TpL2ywLrRqeaXFCgqigaMkz38D/wCPgIA8tpuK1+1UI
+        cVM5mFA/4C1sAbfkhlSBHKkR3Zm9ZiWDd+RbHDN8zzraU+u01Kg1SBuZEnN6w8zw/jpMaAfPdIfsK8tTCX4fgl7+KPkFmsLtRXN6qeLZAh5TPWHGvulB6u0QxU/CsDElMCMGCSqGSIb3
+        DQEJFTEWBBR6wMentIkvFFzbde1iuqOkU/HIQjA9MC0wDQYJYIZIAWUDBAIEBQAEHM6BUD0jF1Fd6n76BDCebTSZ3rYaTrE1JC4ZLI8ECNqgwz9nM5L/AgIIAA==
+        """;
+
     private readonly ScratchDirectory _directory = new();
     private readonly TestCertificate _root = TestCertificate.Root("root");
 
@@ -105,6 +119,17 @@ public sealed class KeyPasswordTests : IDisposable
             Assert.StartsWith($"{PathOf("own")} does not open with the password in DENGINE_KEY_PASSWORD", wrong.Message, StringComparison.Ordinal);
             Assert.DoesNotContain("guess", wrong.ToString(), StringComparison.Ordinal);
         }
+    }
+
+    [Fact]
+    public void A_PFX_file_with_an_algorithm_that_cannot_be_read_is_refused_with_that_cause_and_its_remedy()
+    {
+        File.WriteAllBytes(PathOf("own"), Convert.FromBase64String(PfxWithSha224));
+
+        string message = Assert.Throws<IOException>(() => Load(passwordFile: null, variable: "secret")).Message;
+
+        Assert.Contains("SHA-224", message, StringComparison.Ordinal);
+        Assert.Contains("export it again", message, StringComparison.Ordinal);
     }
 
     [Fact]

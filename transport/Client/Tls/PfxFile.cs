@@ -9,6 +9,10 @@ internal static class PfxFile
     /// <summary>.NET's own limits are for strangers' files, and refuse the 600,000 iterations that hardened exports have.</summary>
     private const int IterationsMax = 10_000_000;
 
+    /// <summary>.NET reports an algorithm that it lacks as it does a wrong password.</summary>
+    private const string OtherCauses = "the file is damaged, or it uses an algorithm that .NET cannot read, such as a MAC by PBMAC1 or SHA-224. "
+        + "If the password is right, export it again with AES-256 and a MAC by SHA-256, as \"openssl pkcs12 -export\" does by default";
+
     /// <summary>By the content, whatever the name: a SEQUENCE that begins with the version, INTEGER 3 (RFC 7292, section 4).</summary>
     public static bool Is(PemFile file) =>
         file.Bytes is [0x30, var length, .. var rest] && rest.AsSpan(Math.Min(rest.Length, length > 0x80 ? length - 0x80 : 0)) is [2, 1, 3, ..];
@@ -18,7 +22,7 @@ internal static class PfxFile
     {
         // The variable may be set for another file, and this one have no password.
         X509Certificate2Collection all = TryLoad(file, password.Text) ?? (password.Text is null ? null : TryLoad(file, password: null))
-            ?? throw password.DoesNotOpen(file.Path, "the file is damaged");
+            ?? throw password.DoesNotOpen(file.Path, OtherCauses);
         X509Certificate2[] withKey = [.. all.Where(certificate => certificate.HasPrivateKey)];
         return withKey is [var own]
             ? (PemFile.Decoded(own), [.. all.Where(certificate => !certificate.HasPrivateKey).Select(PemFile.Decoded)])
