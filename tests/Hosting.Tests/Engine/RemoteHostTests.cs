@@ -143,6 +143,31 @@ public sealed class RemoteHostTests : IDisposable
         }
     }
 
+    [Fact]
+    public async Task Metrics_of_the_connection_have_the_attributes_that_OpenTelemetry_requires()
+    {
+        await using EngineCluster cluster = await SecuredCluster.StartAsync(1);
+        await using DEngineClient client = cluster.Connect("app");
+        Dictionary<string, Dictionary<string, object?>> seen = [];
+        using var listener = new MeterListener();
+        listener.SetMeasurementEventCallback<int>((instrument, _, tags, _) =>
+        {
+            Dictionary<string, object?> named = tags.ToArray().ToDictionary();
+            if (Equals(named["dengine.cluster"], cluster.EndpointOf(1))) seen[instrument.Name] = named;
+        });
+        listener.InstrumentPublished = (instrument, own) =>
+        {
+            if (instrument is { Meter.Name: "DEngine.Client", IsObservable: true }) own.EnableMeasurementEvents(instrument);
+        };
+        listener.Start();
+
+        listener.RecordObservableInstruments();
+
+        Assert.Equal("used", seen["db.client.connection.count"]["db.client.connection.state"]);
+        Assert.Equal(cluster.EndpointOf(1), seen["db.client.connection.count"]["db.client.connection.pool.name"]);
+        Assert.Equal(cluster.EndpointOf(1), seen["db.client.connection.pending_requests"]["db.client.connection.pool.name"]);
+    }
+
     private static string Login(EngineCluster cluster, string user) => $"{cluster.EndpointOf(1)},requestTimeout=60s,user={user},password={SecuredCluster.PasswordOf(user)}";
 
     private static void Reload(IHost host, string connectionString)

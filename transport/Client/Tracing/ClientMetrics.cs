@@ -22,8 +22,14 @@ internal sealed class ClientMetrics : IDisposable
     {
         _cluster = new("dengine.cluster", cluster);
         _duration = _meter.CreateHistogram("db.client.operation.duration", "s", "Time of a request, with its retries.", tags: null, Seconds);
-        _meter.CreateObservableUpDownCounter("db.client.connection.count", () => new Measurement<int>(isConnected() ? 1 : 0, _cluster), "{connection}", "1 while the client has a node.");
-        _meter.CreateObservableUpDownCounter("db.client.connection.pending_requests", () => new Measurement<int>(waiting(), _cluster), "{request}", "Requests that wait for an answer.");
+
+        // OpenTelemetry's conventions require a pool and a state. A client is a pool of one connection that all its requests share, so it is never idle.
+        KeyValuePair<string, object?> pool = new("db.client.connection.pool.name", cluster);
+        KeyValuePair<string, object?> used = new("db.client.connection.state", "used");
+        _meter.CreateObservableUpDownCounter(
+            "db.client.connection.count", () => new Measurement<int>(isConnected() ? 1 : 0, _cluster, pool, used), "{connection}", "1 while the client has a node.");
+        _meter.CreateObservableUpDownCounter(
+            "db.client.connection.pending_requests", () => new Measurement<int>(waiting(), _cluster, pool), "{request}", "Requests that wait for an answer.");
     }
 
     public bool IsEnabled => _duration.Enabled;
