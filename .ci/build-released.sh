@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Builds releases from this repository's history, each once, and prints the folder that holds them: artifacts/released.
+# A release never changes, so that folder links to a cache that all clones share: ~/.cache/dengine.
 #     .ci/build-released.sh                  the server of every release that runs beside today's: VERSION/dengine
 #     .ci/build-released.sh VERSION ...      of those only
 #     .ci/build-released.sh --bench VERSION  for measurements: VERSION-bench/dist/dengine as `make build` makes it, and VERSION-bench/bench/DEngine.Bench
@@ -7,6 +8,9 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 folder=$PWD/artifacts/released
+cache=${XDG_CACHE_HOME:-${HOME:-$PWD/artifacts}/.cache}/dengine/sdk-$(dotnet --version | tr -d '\r')
+mkdir -p "$folder"
+mkdir -p "$cache" 2>/dev/null || cache=$PWD/artifacts/cache
 
 # Version, commit, and the project of the server.
 releases='0.1.0 dd92420 server
@@ -30,10 +34,18 @@ build() {
   local target=$folder/$1${2:-} commit server
   read -r _ commit server < <(awk -v version="$1" '$1 == version' <<<"$releases") || fail "There is no release $1. The releases are" $(cut -d' ' -f1 <<<"$releases")
   [ ! -d "$target" ] || return 0
+  local cached=$cache/$commit${2:-}
+  [ -d "$cached" ] || compile "$1" "${2:-}" "$commit" "$server" "$cached"
+  ln -sfn "$cached" "$target"
+}
+
+# compile VERSION KIND COMMIT PROJECT DIRECTORY
+compile() {
+  local commit=$3 server=$4 target=$5
   git cat-file -e "$commit^{commit}" 2>/dev/null || fail "This clone lacks release $1 (commit $commit). Run: git fetch --unshallow"
   echo "Building release $1 ..." >&2
   rm -rf "$work/sources"
-  mkdir -p "$work/sources" "$folder"
+  mkdir -p "$work/sources" "$cache"
   git archive "$commit" | tar -x -C "$work/sources"
   if [ -n "${2:-}" ]; then
     [ -d "$work/sources/bench/Etcd" ] || fail "Release $1 has no bench that can run beside today's."
@@ -43,9 +55,9 @@ build() {
     publish "$server" .
   fi
   # In two steps, as the first may copy: an interrupted build must leave no folder of that name.
-  rm -rf "$target.new"
-  mv "$work/out" "$target.new"
-  mv "$target.new" "$target"
+  mv "$work/out" "$target.$$"
+  # Another clone may have been quicker.
+  if [ -d "$target" ]; then rm -rf "$target.$$"; else mv "$target.$$" "$target"; fi
 }
 
 if [ "${1:-}" = --bench ]; then

@@ -3,7 +3,7 @@
 # and the C and TLS libraries. Needs Linux and bubblewrap.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-make --no-print-directory build NATIVE=yes
+make --no-print-directory server NATIVE=yes
 work=$(mktemp -d)
 trap '{ kill $(jobs -p) || true; wait; } 2>/dev/null; rm -rf "$work"' EXIT
 

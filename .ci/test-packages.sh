@@ -3,7 +3,7 @@
 #     .ci/test-packages.sh [VERSION ...]     versions of Microsoft.Extensions.Hosting to be had beside DEngine
 #     NATIVE=no .ci/test-packages.sh         leaves out the application that is published with Native AOT, which needs a C toolchain
 #     TRIMMED=1 .ci/test-packages.sh         also publishes and runs a trimmed application, which is too slow for CI
-#     PACK_BUILT=1 .ci/test-packages.sh      packs what is compiled already, paths of this machine included
+#     SOLUTION_BUILT=1 .ci/test-packages.sh  packs what is compiled already, paths of this machine included
 set -euo pipefail
 cd "$(dirname "$0")/.."
 root=$PWD
@@ -17,8 +17,15 @@ libraries=(DEngine DEngine.AspNetCore DEngine.Client DEngine.Core DEngine.Etcd D
 # test-extensions.sh uses these.
 extensions=(DEngine.Extensions.{Caching,Configuration,DataProtection,DistributedLock,Orleans} DEngine.Aspire.{Client,Hosting})
 work=$(mktemp -d)
-server=""
-trap 'if [ -n "$server" ]; then kill "$server" 2>/dev/null || true; wait "$server" 2>/dev/null || true; fi; rm -rf "$work"' EXIT
+server="" publisher=""
+
+clean_up() {
+  if [ -n "$server" ]; then kill "$server" 2>/dev/null || true; fi
+  if [ -n "$publisher" ]; then kill -- "-$publisher" 2>/dev/null || true; fi
+  [ -z "$server$publisher" ] || wait $server $publisher 2>/dev/null || true
+  rm -rf "$work"
+}
+trap clean_up EXIT
 
 fail() { printf 'packages: %s\n' "$*" >&2; exit 1; }
 
@@ -26,8 +33,7 @@ port=19081
 is_taken() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
 while is_taken "$port" || is_taken $((port + 1)); do port=$((port + 2)); done
 
-if [ -n "${PACK_BUILT:-}" ]; then
-  dotnet restore DEngine.sln -v quiet
+if [ -n "${SOLUTION_BUILT:-}" ]; then
   dotnet pack DEngine.sln -c Release --no-build -o "$work/packages" --nologo -v quiet
 else
   make --no-print-directory packages PACKAGES="$work/packages"
@@ -46,10 +52,12 @@ for package in "${libraries[@]}" "${extensions[@]}"; do
   [[ $package = DEngine.Protocol || $package = DEngine.Aspire.Hosting ]] || grep -q 'id="DEngine' <<<"$dependencies" || fail "$package depends on none of our packages"
   ! grep 'id="DEngine' <<<"$dependencies" | grep -vF "version=\"[$version]\"" || fail "$package does not pin our packages to $version"
   ! grep -v 'id="DEngine' <<<"$dependencies" | grep -E 'version="[[(]' || fail "$package shuts applications out of later versions"
+  ! grep 'id="DEngine' <<<"$dependencies" | grep -E 'exclude="[^"]*Analyzers' || fail "$package hides the client's analyzers from applications"
 done
 
 # Beside the registry that is configured; and nothing that an earlier run has left is used.
 printf '<configuration><packageSources><add key="packed" value="packages" /></packageSources></configuration>\n' >"$work/nuget.config"
+usual_cache=$(dotnet nuget locals global-packages --list | sed 's/^global-packages: //')
 export NUGET_PACKAGES=$work/cache
 
 # The first program of a page, into a project of its own that refers to the packages named: program NAME PAGE SDK PACKAGE=VERSION ...
@@ -98,6 +106,52 @@ diff <(awk '$NF ~ /^DENGINE/ { print NR, $NF }' "$root/.ci/misread-calls.cs") <(
   || fail "misread-calls.cs gets other warnings than it names"
 echo "packages: the client in a host, and its warnings: ok"
 
+# From here on, the packages of others need not be fetched and unpacked again. Ours must be: the usual cache may hold another build of this version.
+mkdir "$work/others"
+for package in "${usual_cache%/}"/*/; do
+  name=$(basename "$package")
+  [[ $name = dengine* || ! -d $package ]] || ln -s "${package%/}" "$work/others/$name"
+done
+export NUGET_FALLBACK_PACKAGES=$work/others
+
+# publish NAME PROPERTY PROGRAM PACKAGE
+publish() {
+  local name=$1 directory=$work/$1
+  mkdir "$directory"
+  cp "$root/.ci/$3" "$directory/Program.cs"
+  cat >"$directory/$name.csproj" <<XML
+<Project Sdk="Microsoft.NET.Sdk">
+  <PropertyGroup>
+    <OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><Nullable>enable</Nullable><ImplicitUsings>enable</ImplicitUsings>
+    <NuGetAudit>false</NuGetAudit><$2>true</$2><TrimmerSingleWarn>false</TrimmerSingleWarn>
+    <DebugType>none</DebugType>
+  </PropertyGroup>
+  <ItemGroup>
+    <PackageReference Include="$4" Version="$version" />
+    <PackageReference Include="Microsoft.Extensions.Hosting" Version="10.0.0" />
+  </ItemGroup>
+</Project>
+XML
+  cat >"$directory/appsettings.json" <<JSON
+{
+  "ConnectionStrings": { "Store": "127.0.0.1:$port,requestTimeout=30s", "dengine": "127.0.0.1:$port,requestTimeout=30s" },
+  "DEngine": { "Cluster": { "ListenAddress": "127.0.0.1:$port", "InitialCluster": [{ "Id": 1, "Address": "127.0.0.1:$port", "Role": 1 }] } }
+}
+JSON
+  nice -n 5 dotnet publish "$directory" --use-current-runtime --nologo -v quiet -o "$directory/out" >"$directory/built" 2>&1 \
+    || { cat "$directory/built"; fail "the $name application cannot be published"; }
+}
+
+# These take minutes, so they are compiled while the other programs are built and run. With job control they get a process group, which a failure can end.
+set -m
+(
+  [ "${NATIVE:-}" = no ] || publish native PublishAot trimmed-program.cs DEngine
+  [ "${NATIVE:-}" = no ] || publish remote PublishAot client-program.cs DEngine.Extensions.Hosting
+  [ -z "${TRIMMED:-}" ] || publish trimmed PublishTrimmed trimmed-program.cs DEngine
+) </dev/null >"$work/publisher.out" 2>&1 &
+publisher=$!
+set +m
+
 for hosting in "${hostings[@]}"; do
   # C# 12 ignores OverloadResolutionPriority, as F# does: no call may depend on it.
   language=12 program "beside-$hosting" README.md Microsoft.NET.Sdk "DEngine=$version" "Microsoft.Extensions.Hosting=$hosting"
@@ -131,37 +185,12 @@ for library in "${libraries[@]}"; do
   done
 done
 
-# publish NAME PROPERTY PROGRAM PACKAGE
-publish() {
-  local name=$1 directory=$work/$1
-  mkdir "$directory"
-  cp "$root/.ci/$3" "$directory/Program.cs"
-  cat >"$directory/$name.csproj" <<XML
-<Project Sdk="Microsoft.NET.Sdk">
-  <PropertyGroup>
-    <OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><Nullable>enable</Nullable><ImplicitUsings>enable</ImplicitUsings>
-    <NuGetAudit>false</NuGetAudit><$2>true</$2><TrimmerSingleWarn>false</TrimmerSingleWarn>
-  </PropertyGroup>
-  <ItemGroup>
-    <PackageReference Include="$4" Version="$version" />
-    <PackageReference Include="Microsoft.Extensions.Hosting" Version="10.0.0" />
-  </ItemGroup>
-</Project>
-XML
-  cat >"$directory/appsettings.json" <<JSON
-{
-  "ConnectionStrings": { "Store": "127.0.0.1:$port,requestTimeout=30s", "dengine": "127.0.0.1:$port,requestTimeout=30s" },
-  "DEngine": { "Cluster": { "ListenAddress": "127.0.0.1:$port", "InitialCluster": [{ "Id": 1, "Address": "127.0.0.1:$port", "Role": 1 }] } }
-}
-JSON
-  dotnet publish "$directory" --use-current-runtime --nologo -v quiet -o "$directory/out" >"$directory/built" 2>&1 \
-    || { cat "$directory/built"; fail "the $name application cannot be published"; }
-}
+wait "$publisher" || { cat "$work/publisher.out"; exit 1; }
+publisher=""
 
-# Publishes an application that embeds a node, and runs it on both kinds of storage: published NAME PROPERTY
-published() {
+# Runs a published application that embeds a node, on both kinds of storage: run_published NAME
+run_published() {
   local name=$1 directory=$work/$1 storage
-  publish "$1" "$2" trimmed-program.cs DEngine
   # FASTER and its XML serializer have warnings of their own.
   ! grep 'warning IL' "$directory/built" | grep -Ev 'IL[0-9]+: (FASTER|System\.Runtime\.Serialization)\.' || fail "the $name application has warnings beyond FASTER's"
   for storage in "" "DENGINE__STORAGE__LOG=faster DENGINE__STORAGE__STATE_MACHINE=faster"; do
@@ -170,8 +199,8 @@ published() {
   done
   echo "packages: $name: ok"
 }
-[ "${NATIVE:-}" = no ] || published native PublishAot
-[ -z "${TRIMMED:-}" ] || published trimmed PublishTrimmed
+[ "${NATIVE:-}" = no ] || run_published native
+[ -z "${TRIMMED:-}" ] || run_published trimmed
 
 cat >"$work/n1.toml" <<TOML
 [cluster]
@@ -197,11 +226,30 @@ stop_node() {
   server=""
 }
 
-dotnet tool install DEngine.Server --version "$version" --tool-path "$work/tools" --configfile "$work/nuget.config" >/dev/null
+# The manual's own command. It must ask no configured registry, where the name may be a stranger's: taking this one's later version would fail.
+install=$(grep -oE -m 1 'dotnet tool install --global [^`]*' "$root/docs/start/installing.md") || fail "installing.md does not say how to install the tool"
+mkdir -p "$work/checkout"/{artifacts,stranger}
+echo "no package" >"$work/checkout/stranger/DEngine.Server.99.0.0.nupkg"
+cp -R "$work/packages" "$work/checkout/artifacts/packages"
+printf '<configuration><packageSources><clear /><add key="stranger" value="stranger" /></packageSources></configuration>\n' >"$work/checkout/nuget.config"
+(cd "$work/checkout" && ${install/--global/--tool-path ../tools}) >"$work/installed" 2>&1 || { cat "$work/installed"; fail "this has failed: $install"; }
+
+# Both packages with a server must run where only a later .NET is installed. Today's runtime plays that one, under another number.
+dotnet_program=$(readlink -f "$(command -v dotnet)")
+mkdir "$work/later"
+cp -R "$dotnet_program" "$(dirname "$dotnet_program")/host" "$work/later"
+while read -r framework number folder; do
+  mkdir -p "$work/later/shared/$framework"
+  ln -sfn "$folder/$number" "$work/later/shared/$framework/99.0.0"
+done < <(dotnet --list-runtimes | grep -F ' 10.' | tr -d '[]')
+for package in DEngine.Server DEngine.Aspire.Hosting; do
+  unzip -q "$work/packages/$package.$version.nupkg" 'tools/*' -d "$work/$package"
+  env -u DOTNET_ROLL_FORWARD "$work/later/dotnet" "$(find "$work/$package" -name dengine.dll)" --version >/dev/null || fail "the server in $package does not run on a later .NET"
+done
+
 node tool "$work/tools/dengine" start --config "$work/n1.toml"
 [ "$("$work/tools/dengine" get greeting --endpoints "127.0.0.1:$port")" = hello ] || fail "dengine get does not find what the client has put"
 if [ "${NATIVE:-}" != no ]; then
-  publish remote PublishAot client-program.cs DEngine.Extensions.Hosting
   ! grep warning "$work/remote/built" || fail "the native client has warnings"
   (cd "$work/remote" && timeout 60 out/remote) >"$work/remote/said" 2>&1 && grep -qx 'Ada: 37, Healthy' "$work/remote/said" || { cat "$work/remote/said"; fail "the native client failed"; }
   echo "packages: a native client: ok"

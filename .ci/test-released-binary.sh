@@ -5,8 +5,8 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 releases=$(.ci/build-released.sh)
-make --no-print-directory build
-dotnet build transport/Server -c Release --nologo -v quiet -p:RunAnalyzers="${ANALYZERS:-false}" >/dev/null
+make --no-print-directory server
+[ -n "${SOLUTION_BUILT:-}" ] || dotnet build transport/Server -c Release --nologo -v quiet -p:RunAnalyzers="${ANALYZERS:-false}" >/dev/null
 today=$(sed -n 's|.*<Version>\(.*\)</Version>|\1|p' Directory.Build.props)
 work=$(mktemp -d)
 trap '{ kill $(jobs -p) || true; wait; } 2>/dev/null; rm -rf "$work"' EXIT

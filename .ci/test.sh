@@ -4,6 +4,7 @@
 # which counts what ran. Exit code 0: at least one test ran, none failed, and every project could be built and ran to its end.
 # Output of a project is shown when it fails; otherwise one line for each project. With COVERAGE=DIRECTORY, coverlet writes its results there.
 # Tests with the trait Size=Long are left to `make release-check`, which sets FILTER, and NO_SKIPS=1: then a skipped test fails the run too.
+# SOLUTION_BUILT=1 says that the solution has just been built.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 exec </dev/null
@@ -25,20 +26,21 @@ build() {
 options=(--filter "${FILTER:-Size!=Long}")
 [ -z "${COVERAGE:-}" ] || options+=(--settings tests/coverage.runsettings --results-directory "$COVERAGE")
 
+tests_dist=""
 if [ $# -gt 0 ]; then
   projects=("$@")
   for project in "$@"; do build dotnet build "$project" -c Release --nologo -v quiet -p:RunAnalyzers="${ANALYZERS:-true}"; done
 else
-  echo "Building ..."
-  # The analyzers would double the time. `dotnet build` and CI run them.
-  build dotnet build DEngine.sln -c Release --nologo -v quiet -p:RunAnalyzers="${ANALYZERS:-false}"
+  if [ -z "${SOLUTION_BUILT:-}" ]; then
+    echo "Building ..."
+    # The analyzers would double the time. `dotnet build` and CI run them.
+    build dotnet build DEngine.sln -c Release --nologo -v quiet -p:RunAnalyzers="${ANALYZERS:-false}"
+  fi
   projects=(tests/*.Tests/*.csproj)
   # Tidy and the published server would see, or lack, coverlet's instrumentation.
   if [ -z "${COVERAGE:-}" ]; then
     projects+=(tests/Tidy/*.csproj)
-    # Always: make does not see a source that was deleted or moved.
-    build make --no-print-directory --always-make build
-    export DENGINE_PROGRAM=$PWD/dist/dengine
+    tests_dist=yes
   fi
 fi
 
@@ -70,7 +72,25 @@ run() {
   done
 }
 
-# Tests on real clocks wait much of the time. The others only compute, and get the CPU that those leave.
+# Tests on real clocks wait much of the time, and should get the CPU when they wake. So what only computes has a lower priority: it gets about a
+# third of a normal share. At a much lower one it would starve beside any other busy program.
+computing_niceness=5
+
+# Only these tests need dist/dengine, so the others run while it is compiled. If that fails, their project is missing from the counts, which is a failure.
+run_processes() {
+  if [ -n "$tests_dist" ]; then
+    if ! nice -n "$computing_niceness" .ci/build.sh server </dev/null >"$work/server" 2>&1 3>&-; then
+      cat "$work/server"
+      echo "The build of dist/dengine failed, so the tests of real processes did not run." | tee -a "$work/failures"
+      return
+    fi
+    # The tests tell a server on the runtime by the files beside it.
+    export DENGINE_PROGRAM=$PWD/dist/dengine
+    [ ! -L dist/dengine ] || DENGINE_PROGRAM=$PWD/dist/$(readlink dist/dengine)
+  fi
+  run 0 "$@"
+}
+
 processes=() on_clocks=() computing=()
 for project in "${projects[@]}"; do
   case "$project" in
@@ -81,7 +101,7 @@ for project in "${projects[@]}"; do
 done
 # A pipeline, not a job in the background: Ctrl+C must reach all three.
 exec 3>&1
-run 15 ${computing[@]+"${computing[@]}"} >&3 | run 0 ${on_clocks[@]+"${on_clocks[@]}"} >&3 | run 0 ${processes[@]+"${processes[@]}"}
+run "$computing_niceness" ${computing[@]+"${computing[@]}"} >&3 | run 0 ${on_clocks[@]+"${on_clocks[@]}"} >&3 | run_processes ${processes[@]+"${processes[@]}"}
 
 # Once more, because the end of the output is what one reads first.
 cat "$work/failures"

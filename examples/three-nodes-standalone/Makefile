@@ -25,9 +25,8 @@ endif
 .PHONY: build start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean clean-log-db help
 .PHONY: perf-cluster console-cluster tokio-console-cluster
 
-build: ## builds what is missing
-	@test -x $(DENGINE) || echo "building dist/dengine; the first time takes two or three minutes"
-	@$(ROOT) -s build
+build: ## builds the server if it is missing or out of date; NATIVE=yes waits for the native file
+	@$(ROOT) server NATIVE=$(or $(NATIVE),any)
 	@$(MAKE_CERTIFICATES)
 
 start-cluster: build ## three nodes in the foreground; Ctrl+C stops all three; TLS=1
