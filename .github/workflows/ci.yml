@@ -17,40 +17,45 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           # The releases are built from the history.
           fetch-depth: 0
-      - uses: actions/setup-dotnet@v4
+      - uses: actions/setup-dotnet@v5
+        id: sdk
         with:
           global-json-file: global.json
       # A release never changes, so it is built only when the list of releases or the SDK does.
-      - uses: actions/cache@v4
+      - uses: actions/cache@v5
         with:
-          path: artifacts/released
-          key: released-${{ runner.os }}-${{ hashFiles('.ci/build-released.sh', 'global.json') }}
+          path: ~/.cache/dengine
+          key: released-${{ runner.os }}-${{ steps.sdk.outputs.dotnet-version }}-${{ hashFiles('.ci/build-released.sh') }}
       - run: .ci/run
 
   platforms:
     strategy:
       fail-fast: false
       matrix:
-        # A native file needs the C library that it was linked with, or a later one.
-        os: [ubuntu-22.04, ubuntu-22.04-arm, windows-latest, macos-latest]
+        # A native file needs the C library that it was linked with, or a later one. So Linux builds in a container of Ubuntu 22.04.
+        include:
+          - { os: ubuntu-24.04, container: "buildpack-deps:jammy" }
+          - { os: ubuntu-24.04-arm, container: "buildpack-deps:jammy" }
+          - { os: windows-latest }
+          - { os: macos-latest }
     runs-on: ${{ matrix.os }}
+    container: ${{ matrix.container }}
     timeout-minutes: 60
     steps:
       - run: git config --global core.autocrlf false
-      - uses: actions/checkout@v4
-      - uses: actions/setup-dotnet@v4
+      - uses: actions/checkout@v6
+      - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
       - name: The tests that need no program of Linux
         run: .ci/test.sh tests/{Core,Storage,Simulation}.Tests/*.csproj
-      - run: .ci/dist.sh
-      - name: Storage and a cluster on this platform
+      - name: The archive for this platform, and storage and a cluster on it
         run: .ci/test-platforms.sh here
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with:
           name: dengine-${{ matrix.os }}
           path: artifacts/dist
