@@ -84,6 +84,23 @@ public sealed class KeyRingTests(SharedNode node) : StoreTest(node)
 
     private static IDeletableKeyManager KeysOf(IHost host) => (IDeletableKeyManager)host.Services.GetRequiredService<IKeyManager>();
 
+    [Fact]
+    [Trait("Size", "Long")]
+    public async Task An_outage_is_logged()
+    {
+        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(nodes: 1);
+        await using var client = DEngineClient.Connect($"{cluster.Endpoints[0]},requestTimeout=30s");
+        IHost issuer = Instance(cluster[1].Client), running = Instance(client);
+        string token = issuer.Services.GetDataProtector("login").Protect("ada");
+        await running.StartAsync();
+        KeysOf(issuer).RevokeKey(KeysOf(issuer).GetAllKeys().Single().KeyId);
+        await UntilAsync(() => Record.Exception(() => running.Services.GetDataProtector("login").Unprotect(token)) is CryptographicException);
+
+        await cluster[1].StopAsync();
+
+        await UntilAsync(() => _log.Has("The key ring in DEngine cannot be"));
+    }
+
     private IHost Instance(IKeyValueClient store) =>
         Application(store, app => app.Logging.AddProvider(_log).Services.AddDataProtection().PersistKeysToDEngine(Prefix));
 

@@ -86,6 +86,26 @@ public sealed class SettingsTests(SharedNode node) : StoreTest(node)
     }
 
     [Fact]
+    [Trait("Size", "Long")]
+    public async Task An_outage_after_the_start_is_reported_and_the_last_values_stay()
+    {
+        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(nodes: 1);
+        await using var client = DEngineClient.Connect($"{cluster.Endpoints[0]},requestTimeout=30s");
+        Exception? reported = null;
+        using ConfigurationRoot settings = Settings(client, new() { OnError = error => reported = error });
+        foreach (string value in new[] { "first", "by the watch" })
+        {
+            await client.PutAsync(Prefix + "a", value);
+            await UntilAsync(() => settings["a"] == value);
+        }
+
+        await cluster[1].StopAsync();
+
+        await UntilAsync(() => reported is NoLeaderException or NotReadyException);
+        Assert.Equal("by the watch", settings["a"]);
+    }
+
+    [Fact]
     public async Task A_refusal_is_not_waited_out()
     {
         IHost host = Application(Remote, app => app.AddDEngineConfiguration("forbidden", new() { StartTimeout = Timeout.InfiniteTimeSpan }));

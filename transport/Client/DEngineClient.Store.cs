@@ -30,7 +30,11 @@ public sealed partial class DEngineClient : IStoreClient, IStoreChannel
     public ValueTask<long> CompactAsync(long revision, CancellationToken cancellationToken = default) => _calls.CompactAsync(revision, cancellationToken);
 
     /// <inheritdoc/>
-    /// <remarks>While no node can be reached, the watch waits for one. A restore or recovery of the cluster ends it with <see cref="ErrorCodes.HistoryChanged"/>.</remarks>
+    /// <remarks>
+    /// While no node can be reached, the watch waits for one, unless it has <see cref="KeyWatchOptions.EndWhenStale"/>. If its node has no room for it, the client
+    /// tries the others, and after 5 s without room the watch ends with <see cref="OverloadedException"/>. A restore or recovery of the cluster ends it with
+    /// <see cref="ErrorCodes.HistoryChanged"/>.
+    /// </remarks>
     public IAsyncEnumerable<WatchBatch> WatchAsync(KeyRange keys, KeyWatchOptions? options = null, CancellationToken cancellationToken = default) =>
         _calls.WatchAsync(keys, options, cancellationToken);
 

@@ -26,17 +26,29 @@ public sealed partial class DEngineClient
 
     private static readonly TimeSpan ProbeIntervalMax = TimeSpan.FromSeconds(3);
 
+    /// <summary>For so long a watch may go unserved before it says so. A failover takes less.</summary>
+    private static readonly TimeSpan WatchPatience = TimeSpan.FromSeconds(5);
+
     private readonly Dictionary<ulong, WatchStream> _streams = [];
+    private readonly WatchMoves _watchMoves = new();
     private Task? _probing;
 
     private async IAsyncEnumerable<WatchBatch> FollowAsync(WatchRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        lock (_gate) ThrowIfOver();
+        lock (_gate)
+        {
+            ThrowIfOver();
+            request.Options.Handle?.OnBegin(_history, HistoryOfConnectedNode);
+        }
+
         bool mayLoginAgain = _options.User is not null;
+        TimeSpan? endsWhenStaleFrom = request.Options.EndWhenStale ? _clock.Now : null, refusedSince = null;
         for (var position = new WatchPosition(request); ;)
         {
-            WatchStream stream = OpenStream(position.Next);
+            TimeSpan openedAt = _clock.Now;
+            WatchStream stream = OpenStream(position.Next, endsWhenStaleFrom);
+            request.Options.Handle?.RequestProgress = stream.RequestProgress;
             try
             {
                 // A cancellation frees the node's watch also while the reader is elsewhere.
@@ -48,6 +60,7 @@ public sealed partial class DEngineClient
                     if (batch is null) continue;
                     stream.OnTaken(batch);
                     mayLoginAgain = _options.User is not null;
+                    if (batch.Events.Count > 0) refusedSince = null;
                     if (position.Advance(batch)) yield return batch;
                 }
             }
@@ -63,23 +76,40 @@ public sealed partial class DEngineClient
                 continue;
             }
 
-            // After a failover the watches of a whole node arrive at the others, and one that has begun waits for a place.
-            if (stream.Error is { } error && !(error is OverloadedException && position.HasBegun)) throw error;
+            if (stream.Error is { } error and not OverloadedException) throw error;
+            if (_clock.Now - openedAt >= WatchPatience) refusedSince = null;
+            if (!stream.WasRefused) continue;
 
-            // It waits as well for a login that has met a limit, and has to repeat that.
+            // A new watch fails as soon as no node is left to try. One that has begun has patience, because after a failover all watches arrive at once.
+            if (stream.Error is not null && !position.HasBegun && !stream.GoesToAnotherNode) throw stream.Error;
+            refusedSince ??= _clock.Now;
+            if (_clock.Now - refusedSince >= WatchPatience && (stream.FoundNoRoom || request.Options.EndWhenStale))
+                throw stream.Error ?? new NotReadyException(StaleWatchText("no node has been fit to serve it"));
+
+            // A login that has met a limit has to be repeated.
             if (stream.Error is OverloadedException) mayLoginAgain = _options.User is not null;
-            if (stream.WasRefused) await Task.Delay(WatchRetryInterval, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(WatchRetryInterval, cancellationToken).ConfigureAwait(false);
         }
     }
 
-    private WatchStream OpenStream(WatchRequest request)
+    private HistoryId HistoryOfConnectedNode()
+    {
+        lock (_gate) return _router.Connection == 0 ? HistoryId.None : _history;
+    }
+
+    private string StaleWatchText(string cause)
+    {
+        lock (_gate) return $"The watch may be missing changes: {cause} for {WatchPatience.TotalSeconds} s. Check the cluster with 'dengine status', and watch again. {LastWords}.";
+    }
+
+    private WatchStream OpenStream(WatchRequest request, TimeSpan? endsWhenStaleFrom)
     {
         ReadOnlyMemory<byte> bytes = StoreCodec.Encode(request);
         lock (_gate)
         {
             if (_isDisposed) throw Disposed();
             ThrowIfOver();
-            var stream = new WatchStream(++_nextId, bytes);
+            var stream = new WatchStream(++_nextId, bytes) { EndsWhenStaleFrom = endsWhenStaleFrom };
             _streams.Add(stream.Id, stream);
             _probing ??= VitalTask.RunAsync(ProbeAsync, Fail);
             if (_wires.GetValueOrDefault(_router.Connection)?.Connection is { } connection) stream.SendOver(connection);
@@ -124,22 +154,49 @@ public sealed partial class DEngineClient
 
     /// <summary>
     /// An idle watch looks like a dead connection. So a client with watches reads nothing now and then, and the router leaves a node that does not answer that
-    /// read or finds no leader for it.
+    /// read or finds no leader for it. While no node answers it, the watches are stale.
     /// </summary>
     private async Task ProbeAsync()
     {
         TimeSpan silence = Timeouts.Finite(_options.SilenceTimeout);
         ReadOnlyMemory<byte> nothing = StoreCodec.Encode(new StoreQuery.Ranges([]));
+        (Task<bool> probe, TimeSpan unansweredSince) = (Task.FromResult(true), _clock.Now);
         while (!_disposing.IsCancellationRequested)
         {
             await Task.Delay(silence < ProbeIntervalMax ? silence : ProbeIntervalMax, _disposing.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            bool isOver = probe.IsCompleted;
+            if (isOver && await probe.ConfigureAwait(false)) unansweredSince = _clock.Now;
             lock (_gate)
             {
-                if (_streams.Count == 0) continue;
+                if (_streams.Count == 0)
+                {
+                    unansweredSince = _clock.Now;
+                    continue;
+                }
+
+                EndStaleStreams(unansweredSince);
             }
 
-            Task probe = ReadUntracedAsync(new RemoteRead { Query = nothing, Consistency = ReadConsistency.Lease }, 2 * silence, CancellationToken.None).AsTask();
-            await probe.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (isOver) probe = IsAnsweredAsync();
+        }
+
+        async Task<bool> IsAnsweredAsync()
+        {
+            var read = new RemoteRead { Query = nothing, Consistency = ReadConsistency.Lease };
+            Task reading = ReadUntracedAsync(read, (2 * silence) + WatchPatience, CancellationToken.None).AsTask();
+            await reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return reading.IsCompletedSuccessfully;
+        }
+    }
+
+    /// <summary>Under the gate. A watch that began during the outage has its own patience.</summary>
+    private void EndStaleStreams(TimeSpan unansweredSince)
+    {
+        TimeSpan limit = _clock.Now - WatchPatience;
+        if (unansweredSince > limit) return;
+        foreach (WatchStream stream in _streams.Values)
+        {
+            if (stream.EndsWhenStaleFrom <= limit) stream.End(new NoLeaderException(StaleWatchText("no leader has answered this client")));
         }
     }
 
@@ -163,6 +220,15 @@ public sealed partial class DEngineClient
 
         public bool WasRefused { get; private set; }
 
+        /// <summary>The node has had no free watch or no memory for it. Set before its end.</summary>
+        public bool FoundNoRoom { get; set; }
+
+        /// <summary>The client has left the node that had no room. Set before its end.</summary>
+        public bool GoesToAnotherNode { get; set; }
+
+        /// <summary>When its watch began, if that has <see cref="KeyWatchOptions.EndWhenStale"/>.</summary>
+        public TimeSpan? EndsWhenStaleFrom { get; init; }
+
         /// <summary>Under the gate.</summary>
         public void SendOver(NativeConnection connection)
         {
@@ -185,6 +251,8 @@ public sealed partial class DEngineClient
             (_isOver, Error, WasRefused) = (true, error, wasRefused);
             Items.Writer.Complete();
         }
+
+        public void RequestProgress() => Connection?.Send(new ClientWatchCredit(id, WatchWindow.ProgressRequest));
 
         /// <summary>The reader. Credit goes back at half a window, so the node never waits for a reader that keeps up.</summary>
         public void OnTaken(WatchBatch batch)
@@ -213,7 +281,8 @@ public sealed partial class DEngineClient
             if (StreamOf(message.Id) is not { } stream) return;
             DEngineException? error = message.Reason switch
             {
-                WatchEnd.Again or WatchEnd.Elsewhere => null,
+                WatchEnd.Elsewhere => null,
+                WatchEnd.Again => new OverloadedException("The node has no memory for the watch's next events. Watch again from the last revision, or give the node more memory."),
                 WatchEnd.Compacted => new RevisionCompactedException(message.CompactRevision),
                 WatchEnd.Overloaded => new OverloadedException(Encoding.UTF8.GetString(text)),
                 WatchEnd.UpgradeRequired => StoreErrors.UpgradeRequired(),
@@ -227,8 +296,10 @@ public sealed partial class DEngineClient
             lock (client._gate)
             {
                 if (!client._streams.Remove(message.Id)) return;
+                stream.FoundNoRoom = message.Reason is WatchEnd.Overloaded or WatchEnd.Again;
+                stream.GoesToAnotherNode = stream.FoundNoRoom && (!client._router.Uses(Id) || client._watchMoves.OnRefused(client._endpoints.Count, client._clock.Now));
                 stream.End(error, wasRefused: true);
-                if (message.Reason == WatchEnd.Elsewhere) client._router.OnUnfit(Id, client._clock.Now);
+                if (message.Reason == WatchEnd.Elsewhere || stream.GoesToAnotherNode) client._router.OnUnfit(Id, client._clock.Now);
             }
         }
 

@@ -230,11 +230,14 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
 
     private IEnumerable<string> Addresses => Enumerable.Range(0, _endpoints.Count).Select(place => _endpoints[place].Address);
 
+    /// <summary>Under the gate. What came of the last connection to each endpoint, for the text of an error.</summary>
+    private string LastWords => string.Join("; ", Addresses.Select(address => $"{address}: {_lastWords.GetValueOrDefault(address, "no answer")}"));
+
     private DEngineException NotServed()
     {
         lock (_gate)
         {
-            string reasons = string.Join("; ", Addresses.Select(address => $"{address}: {_lastWords.GetValueOrDefault(address, "no answer")}"));
+            string reasons = LastWords;
             if (_isRefusedByTls) return new UnauthenticatedException($"Nothing was done: TLS lets this client reach no node. Check its authority, certificate and key. {reasons}.");
             TimeSpan began = _clock.Now - _options.RequestTimeout;
             string cause = _leaderlessAt > began ? "No leader was found" : _router.Connection == 0 ? "No node could be reached" : "No answer came";

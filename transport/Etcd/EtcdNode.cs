@@ -17,7 +17,7 @@ internal sealed class EtcdNode(NodeHandle handle, RequestLimits limits, ILoggerF
     /// <summary>The newest revision with which this node has answered a write.</summary>
     public long AnsweredRevision => Volatile.Read(ref _answeredRevision);
 
-    /// <summary>For what needs no caller, such as health. Calls use <see cref="Enter(HttpContext, bool)"/>.</summary>
+    /// <summary>For what needs no caller, such as health. Calls use <see cref="Enter(HttpContext, bool, bool)"/>.</summary>
     public NodeHandle Handle => handle;
 
     /// <summary>Shared with the node's HTTP API.</summary>
@@ -37,18 +37,19 @@ internal sealed class EtcdNode(NodeHandle handle, RequestLimits limits, ILoggerF
         for (long known = AnsweredRevision; known < revision; known = AnsweredRevision) Interlocked.CompareExchange(ref _answeredRevision, revision, known);
     }
 
-    /// <inheritdoc cref="Enter(HttpContext, bool)"/>
-    public EtcdCall Enter(ServerCallContext context, bool insistsOnConsistency = true) => Enter(context.GetHttpContext(), insistsOnConsistency);
+    /// <inheritdoc cref="Enter(HttpContext, bool, bool)"/>
+    public EtcdCall Enter(ServerCallContext context, bool insistsOnConsistency = true, bool mayWatch = false) => Enter(context.GetHttpContext(), insistsOnConsistency, mayWatch);
 
     /// <summary>Gives a call its engine and its store. Every call, by gRPC or as JSON, begins here.</summary>
     /// <remarks>A node that is stopping still serves what has reached it, for etcd's clients never repeat a write that was refused.</remarks>
     /// <param name="context">Of the call.</param>
     /// <param name="insistsOnConsistency">False for d-engine's service, whose reads obey raft.read_consistency.allow_client_override.</param>
+    /// <param name="mayWatch">The call opens watches, which count as its connection's.</param>
     /// <exception cref="RpcException">The node is starting, or knows no leader and the client demands one.</exception>
-    public EtcdCall Enter(HttpContext context, bool insistsOnConsistency = true)
+    public EtcdCall Enter(HttpContext context, bool insistsOnConsistency = true, bool mayWatch = false)
     {
         EmbeddedEngine engine = handle.Engine ?? throw EtcdErrors.Own(StatusCode.Unavailable, "this node is still starting; try again in a moment");
         if (engine.Leader is null && RequiresLeader(context)) throw EtcdErrors.NoLeader();
-        return new EtcdCall(engine, engine.ClientFor(Callers.OfEtcd(context, engine), insistsOnConsistency), this);
+        return new EtcdCall(engine, engine.ClientFor(Callers.OfEtcd(context, engine), insistsOnConsistency, mayWatch ? context.Connection.Id : null), this);
     }
 }

@@ -22,12 +22,17 @@ public sealed partial class EmbeddedEngine
     internal TokenUses TokenUses => field ??= new TokenUses(_loop, TokenLifetime);
 
     /// <summary>A client that may do what a caller from the network may.</summary>
-    /// <remarks>While authentication is off, anonymous callers share one, so that their renewals of leases are batched.</remarks>
-    internal IKeyValueClient ClientFor(Caller caller, bool insistsOnConsistency = false)
+    /// <remarks>
+    /// While authentication is off, anonymous callers share one, so that their renewals of leases are batched. A request that may watch names its
+    /// <see cref="RequestContext.Connection"/>, and gets a client of its own.
+    /// </remarks>
+    internal IKeyValueClient ClientFor(Caller caller, bool insistsOnConsistency = false, string? connection = null)
     {
-        return caller.IsAnonymous && !Access.IsEnabled ? _anonymous[insistsOnConsistency ? 1 : 0] ??= Create(Caller.From(origin: "")) : Create(caller);
+        if (!caller.IsAnonymous || Access.IsEnabled) return Create(caller);
+        return connection is null ? _anonymous[insistsOnConsistency ? 1 : 0] ??= Create(Caller.From(origin: "")) : Create(Caller.From(origin: ""));
 
-        EngineClient Create(Caller asking) => new(Service, new RequestContext(asking) { IsRemote = true, InsistsOnConsistency = insistsOnConsistency });
+        EngineClient Create(Caller asking) =>
+            new(Service, new RequestContext(asking) { IsRemote = true, InsistsOnConsistency = insistsOnConsistency, Connection = connection });
     }
 
     /// <inheritdoc cref="AccessGate.IssueTokenAsync"/>

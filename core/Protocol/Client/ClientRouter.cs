@@ -149,7 +149,7 @@ public sealed partial class ClientRouter
         return false;
     }
 
-    /// <summary>A node has ended a watch because it stops or is cut off. It is left, unless it is the only endpoint.</summary>
+    /// <summary>A node has ended a watch because it stops, is cut off or has no room for it. It is left, unless it is the only endpoint.</summary>
     internal void OnUnfit(long connection, TimeSpan now)
     {
         if (connection == _connection && _endpoints > 1) Leave(now);

@@ -24,19 +24,21 @@ internal sealed class RouteTable(NodeHandle node)
     public void ForRescuer(string path, HttpRoute route) => Add(path, route, context => Callers.DemandRescuerAsync(context, node.Require(), path));
 
     /// <summary>The handler gets the store as the caller, which checks each call against the caller's permissions.</summary>
-    public void ForStore(string path, string method, Func<HttpContext, IKeyValueClient, Task> handler)
+    public void ForStore(string path, string method, Func<HttpContext, IKeyValueClient, Task> handler, bool mayWatch = false)
     {
         _routes.Add(path, new HttpRoute(method, context =>
         {
             (EmbeddedEngine engine, Caller caller) = (node.Require(), Callers.Of(context));
-            return engine.Access.IsEnabled ? CheckedAsync(context, engine, caller) : handler(context, engine.ClientFor(caller));
+            return engine.Access.IsEnabled ? CheckedAsync(context, engine, caller) : handler(context, ClientOf(context, engine, caller));
         }));
 
         async Task CheckedAsync(HttpContext context, EmbeddedEngine engine, Caller caller)
         {
             await engine.Access.DemandLoginAsync(caller, path, context.RequestAborted).ConfigureAwait(false);
-            await handler(context, engine.ClientFor(caller)).ConfigureAwait(false);
+            await handler(context, ClientOf(context, engine, caller)).ConfigureAwait(false);
         }
+
+        IKeyValueClient ClientOf(HttpContext context, EmbeddedEngine engine, Caller caller) => engine.ClientFor(caller, connection: mayWatch ? context.Connection.Id : null);
     }
 
     private void Add(string path, HttpRoute route, Func<HttpContext, Task> check) => _routes.Add(path, new HttpRoute(route.Method, async context =>

@@ -26,7 +26,7 @@ internal static class Routes
         routes.ForStore("/scan", HttpMethods.Get, keys.ScanAsync);
         routes.ForStore("/txn", HttpMethods.Post, keys.TransactAsync);
         routes.ForStore("/compact", HttpMethods.Post, keys.CompactAsync);
-        routes.ForStore("/watch", HttpMethods.Get, new WatchApi(node, limits).WatchAsync);
+        routes.ForStore("/watch", HttpMethods.Get, new WatchApi(node, limits).WatchAsync, mayWatch: true);
         routes.ForStore("/lease", HttpMethods.Get, leases.ShowAsync);
         routes.ForStore("/leases", HttpMethods.Get, leases.ListAsync);
         routes.ForStore("/lease/grant", HttpMethods.Post, leases.GrantAsync);

@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using DEngine.Protocol.Identity;
+using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 using DEngine.Store;
 using static DEngine.JsonTypes;
@@ -43,15 +43,18 @@ public static class KeyViewExtensions
 
 /// <summary>
 /// A copy of the keys under a prefix that follows the store. Each state is one that the store has had, so a transaction shows whole or not at all. It goes on
-/// across failovers, and reads everything again after a compaction or a restore. During an outage it keeps the last state. Any thread.
+/// across failovers, and reads everything again after a compaction or a restore. During an outage it keeps the last state, and sets <see cref="Error"/>.
+/// Any thread.
 /// </summary>
 public sealed class KeyView<T> : IAsyncDisposable, IDisposable
 {
     /// <summary>The event of a write under the prefix has mostly come by then.</summary>
     private static readonly TimeSpan EventPatience = TimeSpan.FromMilliseconds(50);
 
-    private static readonly TimeSpan AskingInterval = TimeSpan.FromSeconds(1);
+    /// <summary>A watch that has not answered a request for progress by then is taken to be at a node that does not know the request.</summary>
+    private static readonly TimeSpan ProgressPatience = TimeSpan.FromSeconds(1);
 
+    private readonly Lock _gate = new();
     private readonly IKeyValueClient _client;
     private readonly KeyRange _keys;
     private readonly Func<KeyValueEntry, T> _read;
@@ -59,8 +62,11 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
     private readonly Background _following = new();
 
     /// <summary>Null: nothing has been read yet.</summary>
-    private volatile KeyViewState<T>? _current;
+    private volatile Published? _published;
     private volatile Exception? _error;
+
+    /// <summary>The request for progress that all waiting callers share. Under the gate.</summary>
+    private Task<Published?>? _asking;
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     internal KeyView(IKeyValueClient client, string prefix, Func<KeyValueEntry, T> read, Action<Exception>? onError)
@@ -72,11 +78,11 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
 
     /// <summary>The newest state. Keep it in a variable to read several keys of one revision.</summary>
     /// <exception cref="NotReadyException">The view is a host's, and the host has not started it yet.</exception>
-    public KeyViewState<T> Current => _current ?? throw new NotReadyException("The view has not been read yet: that happens when the application's host starts.");
+    public KeyViewState<T> Current => _published?.State ?? throw new NotReadyException("The view has not been read yet: that happens when the application's host starts.");
 
     /// <summary>
-    /// Why the view has stopped following, such as a role that was taken away; null once it follows again. It keeps trying. A client that only waits for a node
-    /// has no error.
+    /// Why <see cref="Current"/> may be stale, such as an outage, a cluster with no free watch, or a role that was taken away. It is set within about 10 s. The
+    /// view keeps trying, and this is null again once it is current.
     /// </summary>
     public Exception? Error => _error;
 
@@ -87,33 +93,39 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
         {
             cancellationToken.ThrowIfCancellationRequested();
             Task changed = Volatile.Read(ref _changed).Task;
-            if (_current is { } state && (seen is null || !state.HasContentOf(seen))) yield return seen = state;
+            if (_published?.State is { } state && (seen is null || !state.HasContentOf(seen))) yield return seen = state;
             else if (!await _following.UntilAsync(changed, cancellationToken).ConfigureAwait(false)) yield break;
         }
     }
 
     /// <summary>Waits until the view has a write, so that its caller reads what it has written.</summary>
+    /// <remarks>While the client has no node it waits even for an old revision, because the cluster may come back restored from a backup.</remarks>
     /// <param name="revision">What a write has returned.</param>
     /// <param name="cancellationToken">Stops the waiting, which has no other limit.</param>
+    /// <exception cref="InvalidRequestException"><see cref="ErrorCodes.HistoryChanged"/>: the cluster was restored during the wait, so the write may be gone.</exception>
     /// <exception cref="ObjectDisposedException">The view or its client has been disposed of.</exception>
     public async ValueTask<KeyViewState<T>> WaitForAsync(long revision, CancellationToken cancellationToken = default)
     {
-        Task? patience = null;
+        WatchHandle? watchAtCall = _published?.Watch is { IsOfPresentHistory: true } present ? present : null;
+        (Task? patience, Task<Published?>? asking) = (null, null);
         while (true)
         {
             Task changed = Volatile.Read(ref _changed).Task;
-            KeyViewState<T>? state = _current;
-            if (state?.Revision >= revision) return state;
-
-            // A write that changed nothing here has no event, and progress comes only now and then.
-            if (patience is { IsCompleted: true })
+            Published? newest = _published;
+            if (asking is { IsCompleted: true })
             {
-                if (state is not null && await IsUnchangedAtAsync(state, revision, cancellationToken).ConfigureAwait(false)) return Apply(state, [], revision);
-                patience = Task.Delay(AskingInterval, CancellationToken.None);
+                if (await asking.ConfigureAwait(false) is { } confirmed && confirmed.State.Revision >= revision) newest = confirmed;
+                (patience, asking) = (null, null);
             }
 
+            bool isReached = newest?.State.Revision >= revision && newest.Watch.IsOfPresentHistory;
+            if (watchAtCall is { HasHistoryChanged: true }) throw RestoredDuringWait(revision);
+            if (isReached) return newest!.State;
+
+            // A write that changed nothing here has no event, and progress comes unasked only now and then.
             patience ??= Task.Delay(EventPatience, CancellationToken.None);
-            ObjectDisposedException.ThrowIf(!await _following.UntilAsync(Task.WhenAny(changed, patience), cancellationToken).ConfigureAwait(false), this);
+            if (patience.IsCompleted) asking ??= JoinAsking();
+            ObjectDisposedException.ThrowIf(!await _following.UntilAsync(Task.WhenAny(changed, asking ?? patience), cancellationToken).ConfigureAwait(false), this);
         }
     }
 
@@ -126,52 +138,72 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
     /// <inheritdoc cref="Background.StartAsync"/>
     internal Task StartAsync(bool isPatient, CancellationToken cancellationToken) => _following.StartAsync(_client, FollowAsync, OnFailed, isPatient, cancellationToken);
 
+    private static InvalidRequestException RestoredDuringWait(long revision) => new(
+        $"The cluster was restored or has accepted a loss while the view waited for revision {revision}, so that write may be gone. Read the keys again.",
+        ErrorCodes.HistoryChanged);
+
     private async Task FollowAsync(CancellationToken cancellationToken)
     {
-        // A read fails in an outage, where a remote watch would wait without limit.
+        // The read fails within the client's own timeout, and tells the client its history before the watch begins.
         await _client.GetRangeAsync(_keys, new RangeOptions { Limit = 1, KeysOnly = true }, cancellationToken).ConfigureAwait(false);
-        HistoryId? history = History;
 
         // The watch comes first: it ends at any restore that follows its beginning, and would know nothing of one before it.
-        KeyWatch watch = await _client.OpenWatchAsync(_keys, new KeyWatchOptions { WithProgress = true }, cancellationToken).ConfigureAwait(false);
+        var handle = new WatchHandle();
+        var options = new KeyWatchOptions { WithProgress = true, EndWhenStale = true, Handle = handle };
+        KeyWatch watch = await _client.OpenWatchAsync(_keys, options, cancellationToken).ConfigureAwait(false);
         await using ConfiguredAsyncDisposable closing = ((IAsyncDisposable)watch).ConfigureAwait(false);
         KeyViewState<T> state = Apply(KeyViewState<T>.Empty, [], watch.StartRevision);
         var atStart = new RangeOptions { Revision = watch.StartRevision, Consistency = ReadConsistency.Eventual };
         await foreach (KeyValueEntry[] page in _client.ScanAllAsync(_keys, atStart, cancellationToken).Chunk(atStart.Limit).ConfigureAwait(false))
             state = Apply(state, page.Select(static entry => new KeyEvent(KeyEventType.Put, entry)), watch.StartRevision);
-        if (History != history) throw StoreErrors.HistoryChanged();
 
-        Publish(state);
+        Publish(state, handle);
         _following.OnStarted();
         await foreach (WatchBatch batch in watch.WithCancellation(cancellationToken).ConfigureAwait(false))
         {
             state = Apply(state, batch.Events, Math.Max(state.Revision, batch.Revision));
-            if (!batch.More) Publish(state);
+            if (!batch.More) Publish(state, handle);
         }
     }
 
-    /// <summary>No key is newer than the state, and none has gone. False also if the store cannot say.</summary>
-    private async Task<bool> IsUnchangedAtAsync(KeyViewState<T> state, long revision, CancellationToken cancellationToken)
+    private Task<Published?> JoinAsking()
     {
-        var newer = new RangeOptions { Revision = revision, MinRevision = state.Revision + 1, Limit = 1, KeysOnly = true, WithCount = true };
+        lock (_gate) return _asking is { IsCompleted: false } ? _asking : _asking = Task.Run(AskAsync);
+    }
+
+    /// <summary>Asks the watch for progress, which it publishes like any batch.</summary>
+    /// <returns>If the watch does not answer, the state at a later revision if a read has confirmed that; otherwise null.</returns>
+    private async Task<Published?> AskAsync()
+    {
+        Task changed = Volatile.Read(ref _changed).Task;
+        _published?.Watch.RequestProgress?.Invoke();
+        await changed.WaitAsync(ProgressPatience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return changed.IsCompleted || _error is not null || _published is not { Watch.IsOfPresentHistory: true } last ? null : await ConfirmByScanAsync(last).ConfigureAwait(false);
+    }
+
+    /// <summary>For nodes of 0.3 and older. The state still holds if no key is newer than it, and none has gone. The node walks the whole prefix to find that out.</summary>
+    private async Task<Published?> ConfirmByScanAsync(Published last)
+    {
+        KeyViewState<T> state = last.State;
+        var newer = new RangeOptions { MinRevision = state.Revision + 1, Limit = 1, KeysOnly = true, WithCount = true };
         try
         {
-            RangeResult page = await _client.GetRangeAsync(_keys, newer, cancellationToken).ConfigureAwait(false);
-            return page.Entries.Count == 0 && page.Count == state.Count + state.Unreadable.Count && _error is null;
+            RangeResult page = await _client.GetRangeAsync(_keys, newer, CancellationToken.None).ConfigureAwait(false);
+            bool isUnchanged = page.Revision > state.Revision && page.Entries.Count == 0 && page.Count == state.Count + state.Unreadable.Count;
+            return isUnchanged ? last with { State = Apply(state, [], page.Revision) } : null;
         }
-        catch (DEngineException)
+        catch (Exception error) when (error is DEngineException or ObjectDisposedException)
         {
-            return false;
+            return null;
         }
     }
-
-    private HistoryId? History => StoreCalls.ChannelOf(_client)?.History;
 
     private KeyViewState<T> Apply(KeyViewState<T> state, IEnumerable<KeyEvent> changes, long revision) => state.With(changes, revision, _keys.Start.Length, _read, _onError);
 
-    private void Publish(KeyViewState<T> state)
+    private void Publish(KeyViewState<T> state, WatchHandle watch)
     {
-        (_current, _error) = (state, null);
+        if (watch.HasHistoryChanged) throw StoreErrors.HistoryChanged();
+        (_published, _error) = (new Published(state, watch), null);
         Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
     }
 
@@ -180,4 +212,7 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
         if (error is not RevisionCompactedException && error.GetType() != _error?.GetType()) _onError?.Invoke(error);
         _error = error;
     }
+
+    /// <summary>A state, and the watch that knows which history its revision belongs to.</summary>
+    private sealed record Published(KeyViewState<T> State, WatchHandle Watch);
 }

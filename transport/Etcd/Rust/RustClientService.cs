@@ -33,7 +33,7 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
 
     public override async Task Watch(WatchRequest request, IServerStreamWriter<WatchResponse> responseStream, ServerCallContext context)
     {
-        EtcdCall call = node.Enter(context);
+        EtcdCall call = node.Enter(context, mayWatch: true);
         using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, node.Stopping);
         KeyRange keys = request.Prefix ? KeyRange.Prefix(request.Key.Memory) : KeyRange.Key(request.Key.Memory);
         KeyWatchOptions options = new() { WithPrevious = request.PrevKv, WithProgress = true, LeavesLongUnread = true };

@@ -12,7 +12,7 @@ internal sealed class ElectionService(EtcdNode node) : Election.ElectionBase
 {
     public override async Task<CampaignResponse> Campaign(CampaignRequest request, ServerCallContext context)
     {
-        EtcdCall call = node.Enter(context);
+        EtcdCall call = node.Enter(context, mayWatch: true);
         QueuedKey leader = await QueuedKey.AcquireAsync(node, call, new LockQueue(request.Name.Span), request.Lease, request.Value.Memory, context.CancellationToken)
             .ConfigureAwait(false);
         return new CampaignResponse
@@ -48,7 +48,7 @@ internal sealed class ElectionService(EtcdNode node) : Election.ElectionBase
     /// <summary>Says nothing while there is no leader.</summary>
     public override async Task Observe(LeaderRequest request, IServerStreamWriter<LeaderResponse> responseStream, ServerCallContext context)
     {
-        EtcdCall call = node.Enter(context);
+        EtcdCall call = node.Enter(context, mayWatch: true);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, node.Stopping);
         using MemoryShare memory = new(node.Limits.GatheredMemory, context.GetHttpContext());
         await foreach (KeyValueEntry? seen in ObserverOf(call, request).ObserveAsync(ending.Token).ConfigureAwait(false))

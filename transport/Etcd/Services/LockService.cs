@@ -11,7 +11,7 @@ internal sealed class LockService(EtcdNode node) : Rpc.Locks.Lock.LockBase
 {
     public override async Task<LockResponse> Lock(LockRequest request, ServerCallContext context)
     {
-        EtcdCall call = node.Enter(context);
+        EtcdCall call = node.Enter(context, mayWatch: true);
         QueuedKey owner = await QueuedKey.AcquireAsync(node, call, new LockQueue(request.Name.Span), request.Lease, default, context.CancellationToken).ConfigureAwait(false);
         return new LockResponse { Header = call.Header(), Key = ByteString.CopyFrom(owner.Key) };
     }

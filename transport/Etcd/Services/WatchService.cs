@@ -11,7 +11,7 @@ internal sealed class WatchService(EtcdNode node) : Watch.WatchBase
     {
         if (node.Handle.Engine is { Leader: null } engine && EtcdNode.RequiresLeader(context.GetHttpContext()))
             await OutlastElectionAsync(engine, context.CancellationToken).ConfigureAwait(false);
-        EtcdCall call = node.Enter(context);
+        EtcdCall call = node.Enter(context, mayWatch: true);
         try
         {
             using WatchSession session = new(node, call, responseStream, context);

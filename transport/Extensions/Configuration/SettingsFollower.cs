@@ -69,16 +69,16 @@ internal sealed class SettingsFollower(IKeyValueClient store, string folder, DEn
     private async Task FollowAsync(CancellationToken stoppingToken)
     {
         (_, long revision) = await ReadAsync(revision: 0, blocks: false, stoppingToken).ConfigureAwait(false);
-        var following = new KeyWatchOptions { FromRevision = revision + 1, WithProgress = true };
+        var following = new KeyWatchOptions { FromRevision = revision + 1, EndWhenStale = true };
         KeyWatch watch = await store.OpenWatchAsync(_keys, following, stoppingToken).ConfigureAwait(false);
         await using ConfiguredAsyncDisposable closing = ((IAsyncDisposable)watch).ConfigureAwait(false);
 
         // A watch ends at a restore that follows its beginning, and knows nothing of one before it.
         (SortedDictionary<string, string> stored, _) = await ReadAsync(revision, blocks: false, stoppingToken).ConfigureAwait(false);
+        _outage = null;
         bool isChanged = false;
         await foreach (WatchBatch batch in watch.WithCancellation(stoppingToken).ConfigureAwait(false))
         {
-            _outage = null;
             foreach (KeyEvent change in batch.Events)
             {
                 if (change.Type == KeyEventType.Delete) stored.Remove(NameOf(change.Entry));

@@ -37,7 +37,7 @@ internal sealed class KeyRingRepository(IKeyValueClient store, string folder) : 
 
     /// <summary>Yields when the watch has begun, for what was missed before, and then for each change.</summary>
     public IAsyncEnumerable<WatchBatch> WatchAsync(CancellationToken cancellationToken) => store
-        .WatchAsync(KeyRange.Prefix(folder), new KeyWatchOptions { WithProgress = true }, cancellationToken)
+        .WatchAsync(KeyRange.Prefix(folder), new KeyWatchOptions { WithProgress = true, EndWhenStale = true }, cancellationToken)
         .Where((batch, index) => index == 0 || batch.Events.Count > 0);
 
     private static StoredElement Parse(KeyValueEntry entry)

@@ -38,24 +38,28 @@ internal sealed class KeyRingWatcher(KeyRingRepository repository, IKeyManager k
     /// <summary>The call that starts a load is still served from the old ring, so it should not be a user's. An earlier load may have to end first.</summary>
     private async Task ReloadAsync(ExpiringKeyManager manager, CancellationToken stoppingToken)
     {
-        while (!await Task.Run(() => TryExpire(manager), stoppingToken).ConfigureAwait(false))
+        for (bool isFirst = true; await Task.Run(() => TryExpire(manager), stoppingToken).ConfigureAwait(false) is { } failure; isFirst = false)
+        {
+            if (isFirst) log.LogWarning("The key ring in DEngine cannot be read, and is tried again: {Reason}", failure.Message);
             await Task.Delay(ReadRetry.Pause, stoppingToken).ConfigureAwait(false);
+        }
+
         for (; manager.AwaitsLoad; await Task.Delay(ReadRetry.Pause, stoppingToken).ConfigureAwait(false))
             await Task.Run(() => protection.CreateProtector(nameof(KeyRingWatcher)).Protect([]), stoppingToken).ConfigureAwait(false);
     }
 
-    /// <returns>False: the store does not answer at the moment.</returns>
-    private bool TryExpire(ExpiringKeyManager manager)
+    /// <returns>Why the store does not answer at the moment; null: it has answered.</returns>
+    private DEngineException? TryExpire(ExpiringKeyManager manager)
     {
         try
         {
             if (manager.KeepsMakingKeys) ExpireIfRevoked(manager);
             else manager.Expire();
-            return true;
+            return null;
         }
         catch (DEngineException error) when (ReadRetry.MayHelp(error))
         {
-            return false;
+            return error;
         }
     }
 

@@ -22,7 +22,7 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
 
     public StoreCalls Calls => field ??= new StoreCalls(this, service.Limits.Rules);
 
-    HistoryId IStoreChannel.History => service.Loop.Counters.Members.History;
+    public HistoryId History => service.Loop.Counters.Members.History;
 
     bool IStoreChannel.HasStopped => service.Loop.IsClosed;
 
@@ -114,7 +114,11 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
         ? Call.Failed<StoreAnswer>(RequestErrors.NoStore())
         : service.QueryAsync(_context, StoreRequest.Of(query), consistency, static read => read.Answer!, cancellationToken);
 
-    IAsyncEnumerable<WatchBatch> IStoreChannel.WatchAsync(WatchRequest request, CancellationToken cancellationToken) => service.WatchAsync(_context, request, cancellationToken);
+    IAsyncEnumerable<WatchBatch> IStoreChannel.WatchAsync(WatchRequest request, CancellationToken cancellationToken)
+    {
+        request.Options.Handle?.OnBegin(History, () => History);
+        return service.WatchAsync(_context, request, cancellationToken);
+    }
 
     private static KeyValueReply Simple(ReadOnlySpan<byte> reply) => KeyValueReply.TryRead(reply, out KeyValueReply read) ? read : default;
 

@@ -63,9 +63,10 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
         if (StoreCodec.TryReadWatch(request.ToArray()) is not { } asked) return false;
         RequestMistake? mistake = _service.Limits.Rules.MistakeOf(asked.Keys);
         _answers.OnRequest();
-        var context = new RequestContext(Caller) { IsRemote = true };
-        asked = asked with { Options = asked.Options with { LeavesLongUnread = true } };
-        return Watches.TryBegin(message.Id, stopping => mistake is null ? _service.WatchAsync(context, asked, stopping) : throw mistake.ToException());
+        var context = new RequestContext(Caller) { IsRemote = true, Connection = this };
+        var handle = new WatchHandle();
+        asked = asked with { Options = asked.Options with { LeavesLongUnread = true, Handle = handle } };
+        return Watches.TryBegin(message.Id, handle, stopping => mistake is null ? _service.WatchAsync(context, asked, stopping) : throw mistake.ToException());
     }
 
     void IStoreRequestHandler.OnWatchCredit(in ClientWatchCredit message) => _watches?.Credit(message.Id, message.Weight);

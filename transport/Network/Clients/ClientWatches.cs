@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Runtime.ExceptionServices;
 using System.Text;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Frames;
@@ -40,9 +41,9 @@ internal sealed class ClientWatches(Func<HistoryId> history, int frameBytesMax, 
     public bool HasOutput => !_queue.IsEmpty || history() != _toldHistory;
 
     /// <summary>The reading task. The watch's first message counts as the request's answer. False: the id is in use.</summary>
-    public bool TryBegin(ulong id, Func<CancellationToken, IAsyncEnumerable<WatchBatch>> batches)
+    public bool TryBegin(ulong id, WatchHandle handle, Func<CancellationToken, IAsyncEnumerable<WatchBatch>> batches)
     {
-        var watch = new Watch(id);
+        var watch = new Watch(id) { Handle = handle };
         if (!_watches.TryAdd(id, watch)) return false;
         Enqueue(new Output(watch));
         watch.Running = Task.Run(() => RunAsync(watch, batches));
@@ -61,6 +62,12 @@ internal sealed class ClientWatches(Func<HistoryId> history, int frameBytesMax, 
     public void Credit(ulong id, int weight)
     {
         if (!_watches.TryGetValue(id, out Watch? watch)) return;
+        if (weight == WatchWindow.ProgressRequest)
+        {
+            watch.Handle?.RequestProgress?.Invoke();
+            return;
+        }
+
         Interlocked.Add(ref watch.SentWeight, -Math.Min(weight, Interlocked.Read(ref watch.SentWeight)));
         watch.Signal.Set();
     }
@@ -210,6 +217,8 @@ internal sealed class ClientWatches(Func<HistoryId> history, int frameBytesMax, 
         public long SentWeight;
 
         public ulong Id => id;
+
+        public WatchHandle? Handle { get; init; }
 
         public Task Running { get; set; } = Task.CompletedTask;
 

@@ -15,6 +15,9 @@ internal readonly record struct RequestContext(Caller Caller)
     /// <summary>The caller can go to another node, so its watches end when this one falls behind.</summary>
     public bool IsRemote { get; init; }
 
+    /// <summary>Equal for the requests of one connection, whose watches count together when the node's watches run out. Null: the embedding application.</summary>
+    public object? Connection { get; init; }
+
     /// <summary>Reads get the consistency that they ask for, whatever <c>allow_client_override</c> says.</summary>
     public bool InsistsOnConsistency { get; init; }
 }

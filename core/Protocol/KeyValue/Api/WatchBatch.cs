@@ -21,6 +21,15 @@ public sealed record KeyWatchOptions
     /// <summary>Deliver a batch without events when the watch is established, and now and then while nothing matches.</summary>
     public bool WithProgress { get; init; }
 
+    /// <summary>
+    /// End with <c>NoLeaderException</c> or <c>NotReadyException</c> after some seconds in which the watch may have missed changes, because no node answers or
+    /// its node has lost touch with the leader. Without it, a watch waits through an outage in silence.
+    /// </summary>
+    public bool EndWhenStale { get; init; }
+
+    /// <summary>Not on the wire.</summary>
+    internal WatchHandle? Handle { get; init; }
+
     /// <summary>Not on the wire.</summary>
     internal IWatchProbe? Probe { get; init; }
 

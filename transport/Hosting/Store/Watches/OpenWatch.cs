@@ -7,6 +7,9 @@ namespace DEngine.Store;
 /// <summary>What the dispatcher and the reader of one watch share. It holds revisions and no event, so its size does not depend on the reader's speed.</summary>
 internal sealed class OpenWatch(WatchRequest request, bool isRemote, TimeSpan openedAt)
 {
+    /// <summary>The application that embeds the node counts as one connection.</summary>
+    public static readonly object EmbeddedConnection = new();
+
     private readonly Lock _gate = new();
     private readonly AsyncSignal<RealThreads> _signal = new();
 
@@ -15,12 +18,27 @@ internal sealed class OpenWatch(WatchRequest request, bool isRemote, TimeSpan op
     private long _nextRevision = request.Options.FromRevision;
     private long _progressAtTicks = long.MaxValue;
     private long _toldRevision = long.MaxValue;
+    private bool _isProgressRequested;
+    private volatile bool _isEvicted;
 
     public WatchRequest Request => request;
 
     public bool IsRemote => isRemote;
 
     public TimeSpan OpenedAt => openedAt;
+
+    /// <summary>Equal for the watches that count as one caller's when the node's watches run out.</summary>
+    public object Connection { get; init; } = EmbeddedConnection;
+
+    /// <summary>Belongs to <see cref="WatchShares"/>.</summary>
+    public LinkedListNode<OpenWatch>? PlaceInShare { get; set; }
+
+    /// <summary>Its place has gone to another connection's watch, and it is told of no further change.</summary>
+    public bool IsEvicted
+    {
+        get => _isEvicted;
+        set => _isEvicted = value;
+    }
 
     /// <summary>The branch of history that the watch reads; 0 before its first read. The reader only.</summary>
     public ulong Branch { get; set; }
@@ -43,6 +61,16 @@ internal sealed class OpenWatch(WatchRequest request, bool isRemote, TimeSpan op
     public void Wake() => _signal.Set();
 
     public ValueTask WaitAsync() => _signal.WaitAsync();
+
+    /// <inheritdoc cref="WatchHandle.RequestProgress"/>
+    public void RequestProgress()
+    {
+        Volatile.Write(ref _isProgressRequested, true);
+        Wake();
+    }
+
+    /// <summary>Whether progress has been requested since the last call.</summary>
+    public bool TakeProgressRequest() => Interlocked.Exchange(ref _isProgressRequested, false);
 
     /// <summary>The dispatcher has found changes that match, or may match. Spans arrive in ascending order.</summary>
     public void OnFound(RevisionSpan found)

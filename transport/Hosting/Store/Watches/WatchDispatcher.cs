@@ -18,6 +18,10 @@ internal sealed class WatchDispatcher<TThreads>(IStore store, Action<bool> onUse
     private readonly Gate<TThreads> _gate = new();
     private readonly HashSet<OpenWatch> _watches = [];
     private readonly WatchIndex _index = new();
+    private readonly WatchShares _shares = new();
+
+    /// <summary>Evicted watches whose readers have not closed them yet. A reader that stalls keeps its memory, so they have a limit too.</summary>
+    private readonly HashSet<OpenWatch> _evicted = [];
     private volatile int _count;
     private volatile bool _isStopped;
 
@@ -35,15 +39,24 @@ internal sealed class WatchDispatcher<TThreads>(IStore store, Action<bool> onUse
     /// <summary>The newest state, for its numbers and the keys of its changes only: values may be read inside <see cref="IStore.Read"/> alone.</summary>
     public PublishedRoot Newest => ReadStore(0, static (root, _) => root, needsTrees: false);
 
-    /// <returns>False: so many are open already.</returns>
+    /// <returns>False: so many are open already, and none gives way.</returns>
     /// <exception cref="NotReadyException">It has been stopped.</exception>
     public bool TryOpen(OpenWatch watch, int countMax)
     {
         using Gate<TThreads>.Held held = _gate.Hold();
         if (_isStopped) throw new NotReadyException(NodeCondition.Stopped);
-        if (_count >= countMax) return false;
+        if (_count >= countMax)
+        {
+            if (_evicted.Count >= countMax || _shares.FindWatchToEvict(watch) is not { } evicted) return false;
+            evicted.IsEvicted = true;
+            _evicted.Add(evicted);
+            Remove(evicted);
+            evicted.Wake();
+        }
+
         _watches.Add(watch);
         _index.Add(watch);
+        _shares.Add(watch);
         TThreads.Step();
         _count = _watches.Count;
         if (_count == 1) Resume();
@@ -58,8 +71,9 @@ internal sealed class WatchDispatcher<TThreads>(IStore store, Action<bool> onUse
     {
         using (_gate.Hold())
         {
-            if (!_watches.Remove(watch)) return;
-            _index.Remove(watch);
+            _evicted.Remove(watch);
+            if (!_watches.Contains(watch)) return;
+            Remove(watch);
             TThreads.Step();
             _count = _watches.Count;
             if (_count == 0 && !_isStopped) onUse(false);
@@ -139,6 +153,13 @@ internal sealed class WatchDispatcher<TThreads>(IStore store, Action<bool> onUse
         }
 
         Signal.Set();
+    }
+
+    private void Remove(OpenWatch watch)
+    {
+        _watches.Remove(watch);
+        _index.Remove(watch);
+        _shares.Remove(watch);
     }
 
     private TResult ReadStore<TArgument, TResult>(TArgument argument, Func<PublishedRoot, TArgument, TResult> read, bool needsTrees)

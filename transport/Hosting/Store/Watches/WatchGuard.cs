@@ -60,8 +60,8 @@ internal sealed class WatchGuard(NodeLoop loop, NodeCondition condition, Monoton
             $"This node has not caught up with a leader for {_lag.Patience.TotalSeconds:0.#} s, and may miss changes. Resume the watch at another node. {why}");
     }
 
-    /// <summary>Whether a watch has waited long enough at a node that is behind, and its caller can go elsewhere.</summary>
-    public bool IsOutdated(OpenWatch watch) => watch.IsRemote && _lag.HasBeenBehindSince(watch.OpenedAt);
+    /// <summary>Whether a watch has waited long enough at a node that is behind, and its caller can go elsewhere or has asked to be told.</summary>
+    public bool IsOutdated(OpenWatch watch) => (watch.IsRemote || watch.Request.Options.EndWhenStale) && _lag.HasBeenBehindSince(watch.OpenedAt);
 
     /// <summary>At each tick of the hub.</summary>
     public void Probe()

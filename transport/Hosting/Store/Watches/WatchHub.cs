@@ -1,5 +1,6 @@
 using DEngine.Configuration;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Network.Service;
 using DEngine.Protocol.KeyValue;
 using DEngine.Threads;
 
@@ -43,11 +44,11 @@ internal sealed class WatchHub : IDisposable
     /// <inheritdoc cref="WatchDispatcher{TThreads}.Newest"/>
     public PublishedRoot Newest => _dispatcher.Newest;
 
-    /// <exception cref="OverloadedException">The node has as many watches as it may.</exception>
-    public OpenWatch Open(WatchRequest request, bool isRemote)
+    /// <exception cref="OverloadedException">The node has as many watches as it may, and no other connection has clearly more than the caller's.</exception>
+    public OpenWatch Open(WatchRequest request, in RequestContext context)
     {
         Guard.ThrowIfRefused();
-        var watch = new OpenWatch(request, isRemote, Guard.Now);
+        var watch = new OpenWatch(request, context.IsRemote, Guard.Now) { Connection = context.Connection ?? OpenWatch.EmbeddedConnection };
         return _dispatcher.TryOpen(watch, _countMax) ? watch : throw new OverloadedException(
             $"This node has {_countMax} open watches, which is its limit. End some, watch at another node, or raise raft.watch.max_watcher_count.");
     }
@@ -59,7 +60,12 @@ internal sealed class WatchHub : IDisposable
     public bool Read(OpenWatch watch, WatchCursor cursor, List<WatchBatch> output)
     {
         Guard.ThrowIfEnded(watch);
-        return _dispatcher.Read(watch, cursor, output);
+        bool isBehind = _dispatcher.Read(watch, cursor, output);
+
+        // After the read, because a read beside the eviction may have skipped changes.
+        return !watch.IsEvicted ? isBehind : throw new OverloadedException(
+            $"This watch has been ended to make room for another client's: the node has {_countMax} open watches, which is its limit, and this connection has most "
+            + "of them. Watch again from the last revision at another node, use fewer watches, or raise raft.watch.max_watcher_count.");
     }
 
     /// <summary>Ends every watch, and the dispatcher. The store must still be open.</summary>

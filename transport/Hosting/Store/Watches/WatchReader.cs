@@ -15,7 +15,8 @@ internal sealed class WatchReader(WatchHub? watches, ByteBudget memory)
 {
     /// <summary>
     /// A refusal comes from the first <c>MoveNextAsync</c>. With progress, that call gives the position before the first event at once, also for a revision that
-    /// the store has not reached. A remote caller can go to another node, so its watch ends when this one falls behind; any other waits however long it takes.
+    /// the store has not reached. A remote caller can go to another node, so its watch ends when this one falls behind. Any other watch waits however long it takes,
+    /// unless it has <see cref="KeyWatchOptions.EndWhenStale"/>.
     /// </summary>
     public async IAsyncEnumerable<WatchBatch> WatchAsync(
         StoreService service, RequestContext context, WatchRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -23,7 +24,7 @@ internal sealed class WatchReader(WatchHub? watches, ByteBudget memory)
         WatchHub hub = watches ?? throw RequestErrors.NoStore();
         StoreRequest shown = StoreRequest.Showing(request.Keys, "watch");
         _ = await service.Access.DemandAsync(context.Caller, shown, cancellationToken).ConfigureAwait(false);
-        OpenWatch watch = hub.Open(request, context.IsRemote);
+        OpenWatch watch = hub.Open(request, context);
         ReadAhead? ahead = null;
         try
         {
@@ -31,12 +32,14 @@ internal sealed class WatchReader(WatchHub? watches, ByteBudget memory)
             using CancellationTokenRegistration closing = cancellationToken.UnsafeRegister(_ => hub.Close(watch), null);
             request = await BeginAsync(service, hub, watch, cancellationToken).ConfigureAwait(false);
             request.Options.Probe?.OnOpened(watch.Wake);
+            request.Options.Handle?.RequestProgress = watch.RequestProgress;
             var cursor = new WatchCursor(request);
             List<WatchBatch> batches = request.Options.WithProgress ? [cursor.Progress()] : [];
             if (request.Options.LeavesLongUnread) ahead = new ReadAhead(request, memory);
             while (true)
             {
                 cancellationToken.ThrowIfCancellationRequested();
+                bool isProgressRequested = watch.TakeProgressRequest();
                 bool isBehind = hub.Read(watch, cursor, batches);
                 if (ahead?.Bound(batches) is { IsEmpty: false } removed)
                 {
@@ -45,7 +48,7 @@ internal sealed class WatchReader(WatchHub? watches, ByteBudget memory)
                 }
 
                 _ = service.Access.Demand(context.Caller, shown);
-                if (batches.Count == 0 && hub.Guard.Now >= watch.ProgressAt) batches.Add(cursor.Progress());
+                if (batches.Count == 0 && (isProgressRequested || hub.Guard.Now >= watch.ProgressAt)) batches.Add(cursor.Progress());
                 foreach (WatchBatch batch in batches)
                 {
                     cancellationToken.ThrowIfCancellationRequested();

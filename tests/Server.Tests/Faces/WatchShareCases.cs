@@ -1,0 +1,32 @@
+using static DEngine.Server.Tests.Faces.Cases;
+
+namespace DEngine.Server.Tests.Faces;
+
+/// <summary>When a node's watches run out, the connection that has most gives way.</summary>
+public sealed class WatchShareCases
+{
+    /// <summary>Each watch of HTTP/1.1 has a connection of its own, so those faces are only newcomers here.</summary>
+    [Theory]
+    [InlineData(Face.Embedded, Face.Native)]
+    [InlineData(Face.Embedded, Face.Http)]
+    [InlineData(Face.Embedded, Face.Gateway)]
+    [InlineData(Face.Grpc, Face.Grpc)]
+    [InlineData(Face.Grpc, Face.Embedded)]
+    [InlineData(Face.Native, Face.Native)]
+    public Task A_newcomer_gets_the_newest_watch_of_the_connection_that_has_most_and_keeps_it(Face greedyFace, Face newFace) =>
+        FaceCluster.RunAsync(1, options => options.Watch.MaxWatcherCount = 3, async small =>
+        {
+            (IKeyValueClient greedy, IKeyValueClient newcomer) = (small.Connect(greedyFace), small.Connect(newFace));
+            await using Watching first = await Watching.BeginAsync(greedy, "key"), second = await Watching.BeginAsync(greedy, "key");
+            await using Watching newest = await Watching.BeginAsync(greedy, "key");
+            Assert.Equal(ErrorCodes.Overloaded, await Watching.TryAsync(greedy, "key").OutcomeAsync());
+
+            await using Watching admitted = await Watching.BeginAsync(newcomer, "key");
+
+            Assert.Equal(ErrorCodes.Overloaded, await newest.NextAsync().OutcomeAsync());
+            Assert.Equal(ErrorCodes.Overloaded, await Watching.TryAsync(greedy, "key").OutcomeAsync());
+            if (newFace is not (Face.Http or Face.Gateway)) Assert.Equal(ErrorCodes.Overloaded, await Watching.TryAsync(newcomer, "key").OutcomeAsync());
+            long written = await greedy.PutAsync("key", "v");
+            foreach (Watching watch in new[] { first, second, admitted }) Assert.Equal((written, "Put key=v"), await watch.NextAsync());
+        });
+}
