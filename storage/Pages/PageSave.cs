@@ -96,10 +96,11 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
             return false;
         }
 
+        Page reading = victims[0];
         try
         {
             _movedBytes += bytes;
-            volume.Merge(victims, victims.SelectMany(page => PageContents.Of(files.Reads, page, () => state)));
+            volume.Merge(victims, victims.SelectMany(page => PageContents.Of(files.Reads, reading = page, () => state)));
             return true;
         }
         catch (StorageDamagedException failure)
@@ -107,7 +108,7 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
             if (failure.IsReadFailure)
             {
                 _movedBytes -= bytes;
-                _unreadable.UnionWith(victims);
+                _unreadable.Add(reading);
                 return _unreadable.Count < UnreadablePagesMax;
             }
 

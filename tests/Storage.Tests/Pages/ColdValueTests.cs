@@ -1,4 +1,5 @@
 using System.Buffers;
+using DEngine.Core.Persistence;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
@@ -23,6 +24,7 @@ public sealed class ColdValueTests : IDisposable, IPageReads
     private readonly KeyValueStore _memory = new();
     private PagedStore _paged = null!;
     private long _index = 1;
+    private long _unreadablePage = -1;
     private int _reads;
 
     public void Dispose() => _disk.Dispose();
@@ -89,10 +91,47 @@ public sealed class ColdValueTests : IDisposable, IPageReads
         Assert.Equal(0, _reads);
     }
 
+    [Fact]
+    public void A_page_that_cannot_be_read_keeps_no_other_from_being_cleaned()
+    {
+        Fill(4 << 20);
+        long before = _paged.Volume.DiskBytes;
+        _unreadablePage = _paged.Volume.Pages[0].Number;
+
+        // The first page becomes the emptiest, so that cleaning begins with it.
+        for (int i = 1; i < Keys; i++)
+        {
+            if (i < Keys / 6 || i % 10 != 0) Apply(new StoreCommand.Transact(Txn.Do(Txn.Delete(KeyOf(i)))));
+        }
+
+        CompactAndSave();
+
+        Assert.InRange(_paged.Volume.DiskBytes, 1, before / 2);
+        Assert.Null(_paged.Damage);
+    }
+
+    [Fact]
+    public void A_damaged_value_that_was_compacted_during_a_backup_is_forgotten_without_another_write()
+    {
+        Fill(4 << 20);
+        using (var file = _disk.Open(PageName.Of(_paged.Volume.Pages[0].Number))) file.Write(5000, new byte[64]);
+        using SnapshotCapture first = CaptureOf(_paged), second = CaptureOf(_paged);
+        Assert.Throws<StorageDamagedException>(() => Encode(first));
+        for (int i = 0; i < 10; i++) Apply(new StoreCommand.Transact(Txn.Do(Txn.Put(KeyOf(i), "anew"))));
+        Apply(new StoreCommand.Transact(Txn.Do(Txn.Put("last", ""))));
+        CompactAndSave();
+        Assert.Null(_paged.Damage);
+
+        Assert.Throws<StorageDamagedException>(() => Encode(second));
+        if (_paged.WantsSave(snapshotBytes: 0)) Save();
+
+        Assert.Null(_paged.Damage);
+    }
+
     int IPageReads.Read(long page, long offset, Span<byte> bytes)
     {
         _reads++;
-        return new DiskPageReads(_disk).Read(page, offset, bytes);
+        return page == _unreadablePage ? throw new IOException("Input/output error") : new DiskPageReads(_disk).Read(page, offset, bytes);
     }
 
     /// <returns>The reads of all steps.</returns>
@@ -123,6 +162,11 @@ public sealed class ColdValueTests : IDisposable, IPageReads
     private byte[] WholeSnapshot()
     {
         using SnapshotCapture capture = CaptureOf(_memory);
+        return Encode(capture);
+    }
+
+    private static byte[] Encode(SnapshotCapture capture)
+    {
         var encoder = new SnapshotEncoder(capture.Last, capture.Level);
         ArrayBufferWriter<byte> output = new(), piece = new();
         encoder.Begin(output);
@@ -133,17 +177,33 @@ public sealed class ColdValueTests : IDisposable, IPageReads
 
     private void Fill(int portionBytes)
     {
-        _paged = new PagedStore(new PageFiles(_disk, this, new PageOptions { PageBytes = 512 << 10, CacheBytes = 0, ReserveBytes = 0, PortionBytes = portionBytes }));
+        var options = new PageOptions { PageBytes = 512 << 10, CacheBytes = 0, ReserveBytes = 0, DeadBytesMin = 0, PortionBytes = portionBytes };
+        _paged = new PagedStore(new PageFiles(_disk, this, options));
         for (int i = 0; i < Keys; i++)
         {
-            Apply(new StoreCommand.Transact(Txn.Do(Txn.Put($"k{i * 1237 % Keys:0000}", $"v{i}".PadRight(1000, '-')))));
+            Apply(new StoreCommand.Transact(Txn.Do(Txn.Put(KeyOf(i), $"v{i}".PadRight(1000, '-')))));
 
             // The older versions are sent in order of key, and the newer ones as history.
             if (i == Keys * 2 / 3) Apply(new StoreCommand.Compact(_index));
         }
 
+        Save();
+        Assert.Null(_paged.Damage);
+    }
+
+    private static string KeyOf(int written) => $"k{written * 1237 % Keys:0000}";
+
+    private void CompactAndSave()
+    {
+        do Apply(new StoreCommand.Compact(_index));
+        while (((IStore)_paged).Engine.HasChangesToDrop && _index < 3 * Keys);
+        Save();
+    }
+
+    private void Save()
+    {
         using IPageWriting save = _paged.BeginSave(isCheckpoint: true, () => null!, snapshotBytes: 0).Pages!;
-        while (save.Step(isRoomShort: false)) Assert.Null(_paged.Damage);
+        while (save.Step(isRoomShort: false)) { }
     }
 
     private void Apply(StoreCommand command)
