@@ -5,7 +5,7 @@ using DEngine.Core.StateMachine;
 namespace Jobs;
 
 /// <summary>A job is lent to one worker at a time. If the worker does not finish in time, the next one gets it.</summary>
-public class JobQueue() : JsonStateMachine<Backlog, JobCommand, Job?>(new Backlog(LastId: 0, []))
+public class JobQueue() : JsonStateMachine<Backlog, JobCommand, Job?>(new Backlog(LastId: 0, []), version: 1)
 {
     protected override (Backlog, Job?) Apply(Backlog state, JobCommand command, ApplyContext context)
     {
