@@ -114,15 +114,18 @@ public sealed class ColdValueTests : IDisposable, IPageReads
     public void A_damaged_value_that_was_compacted_during_a_backup_is_forgotten_without_another_write()
     {
         Fill(4 << 20);
-        using (var file = _disk.Open(PageName.Of(_paged.Volume.Pages[0].Number))) file.Write(5000, new byte[64]);
-        using SnapshotCapture first = CaptureOf(_paged), second = CaptureOf(_paged);
-        Assert.Throws<StorageDamagedException>(() => Encode(first));
+        using (var file = _disk.Open(PageName.Of(_paged.Volume.Pages[0].Number))) file.Write(500, new byte[64]);
+        using SnapshotCapture backup = CaptureOf(_paged);
+        Assert.Throws<StorageDamagedException>(() => Encode(backup));
+        KeyValueRecord damaged = _paged.FirstLost!.Value.Record;
         for (int i = 0; i < 10; i++) Apply(new StoreCommand.Transact(Txn.Do(Txn.Put(KeyOf(i), "anew"))));
         Apply(new StoreCommand.Transact(Txn.Do(Txn.Put("last", ""))));
         CompactAndSave();
+        while (_paged.WantsSave(snapshotBytes: 0)) Save();
         Assert.Null(_paged.Damage);
 
-        Assert.Throws<StorageDamagedException>(() => Encode(second));
+        // The backup still holds the older state.
+        Assert.Throws<StorageDamagedException>(() => _paged.Volume.LoadOnce(damaged));
         if (_paged.WantsSave(snapshotBytes: 0)) Save();
 
         Assert.Null(_paged.Damage);

@@ -1,0 +1,38 @@
+using DEngine.Simulation.Tests.Invariants;
+using static DEngine.Simulation.Tests.Invariants.Stage;
+
+namespace DEngine.Simulation.Tests.Runs;
+
+/// <summary>One node's disk is in trouble, and the others must not pay for it.</summary>
+public sealed class OneBadDiskTests
+{
+    private const string Paged = "clients 1, pages 512, page-cache 0, addresses yes", Upgrade = "upgrade n1; wait 100ms;";
+
+    private static readonly string Puts = string.Concat(Enumerable.Range(1, 12).Select(n => $"c0 put k{n % 6} {n} length 300 via n1; until c0 ok; "));
+
+    [Fact]
+    public void A_node_that_needs_the_whole_state_gets_it_although_the_leader_cannot_read_its_pages()
+    {
+        // The restarts drop the entries that were kept for n3.
+        var stage = new Stage(
+            $"{Upgrade} crash n3 for 5s; {Puts} wait 50ms; snapshot n1; snapshot n2; wait 200ms; crash n1 for 10ms; crash n2 for 10ms; wait 20ms; elect n1; wait 200ms",
+            $"{Paged}, retained-entries 0, segment 4096");
+        long written = stage.Node(1).AppliedIndex;
+        stage[1].Faults.FailReads(0, ".page", down: Ms(100));
+        bool hasArrived = stage.World.RunUntil(stage.World.Queue.Now + Ms(60_000), () => stage[3].Node?.AppliedIndex >= written);
+
+        long failedReads = stage[1].Faults.FailedReads;
+        Assert.True(hasArrived && failedReads > 0, $"arrived: {hasArrived}; failed reads: {failedReads}; n1 leads: {stage.Raft(1).IsLeader}");
+    }
+
+    [Fact]
+    public void History_stays_while_one_follower_is_full_and_the_other_restarts()
+    {
+        var stage = new Stage(
+            $"{Upgrade} {Puts} disk n2 full but 2500; c0 put a 13 via n1; wait 2s; crash n3 for 3s; wait 1s; c0 put b 14 via n1; until c0 failed within 100ms; wait 4s",
+            $"{Paged}, log-margin 4096, log-reserve 2048, snapshot-portion 1024");
+
+        // Revision 2 is the upgrade, where history begins.
+        Assert.Equal(2, stage.Node(1).Store!.Header.CompactRevision);
+    }
+}
