@@ -83,6 +83,9 @@ internal sealed class LeaseKeeper
     /// <summary>Before a request that has failed is repeated.</summary>
     public TimeSpan RetryPause => Min(Interval / 8, RetryPauseMax);
 
+    /// <summary>When the lease is lost unless another renewal succeeds.</summary>
+    public TimeSpan TrustedUntil => _renewed.SentAt + TrustedTime;
+
     /// <summary>When <see cref="Tick"/> next has something to do; null: not before an input.</summary>
     public TimeSpan? NextDeadline => IsLost ? _revokeAt : Min(_renewAt, _renewed.SentAt + TrustedTime);
 

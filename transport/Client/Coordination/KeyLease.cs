@@ -54,6 +54,18 @@ public sealed class KeyLease : IAsyncDisposable
 
     internal Loss Loss { get; } = new();
 
+    /// <summary>Raised when a renewal has ended, which may have raised <see cref="TrustLeft"/>. A handler must not block.</summary>
+    internal event Action? Renewed;
+
+    /// <summary>The time until <see cref="Lost"/> unless another renewal succeeds.</summary>
+    internal TimeSpan TrustLeft
+    {
+        get
+        {
+            lock (_gate) return _keeper.TrustedUntil - Time.GetElapsedTime(_start);
+        }
+    }
+
     internal TimeProvider Time { get; }
 
     internal LockTurns Turns { get; } = new();
@@ -161,6 +173,7 @@ public sealed class KeyLease : IAsyncDisposable
         }
 
         Step(outcome);
+        Renewed?.Invoke();
         return true;
     }
 
