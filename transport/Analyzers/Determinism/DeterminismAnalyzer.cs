@@ -1,0 +1,61 @@
+using System.Collections.Immutable;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.Diagnostics;
+
+namespace DEngine.Analyzers.Determinism;
+
+/// <summary>Warns of code that a state machine runs for a command, and that can give each node another result. See docs/guides/determinism.md.</summary>
+[DiagnosticAnalyzer(LanguageNames.CSharp)]
+public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
+{
+    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics =>
+        ImmutableArray.Create(Rules.Clock, Rules.Random, Rules.HashOrder, Rules.Culture, Rules.Outside, Rules.ChangingField, Rules.Doubt);
+
+    public override void Initialize(AnalysisContext context)
+    {
+        context.ConfigureGeneratedCodeAnalysis(GeneratedCodeAnalysisFlags.None);
+        context.EnableConcurrentExecution();
+        context.RegisterCompilationAction(Analyze);
+    }
+
+    private static void Analyze(CompilationAnalysisContext context)
+    {
+        var project = new ProjectIndex(context.Compilation, context.CancellationToken);
+        IEnumerable<Diagnostic> diagnostics = EntryPoints.In(project)
+            .GroupBy(static entryPoint => entryPoint.Kind, static entryPoint => entryPoint.Method)
+            .SelectMany(entryPoints => Check(project, entryPoints.Key, entryPoints, HasCultures(context.Options)));
+
+        // One mistake often takes several operations, as in TimeProvider.System.GetUtcNow(). A line gets each warning once.
+        HashSet<(string Id, SyntaxTree? File, int Line)> reported = [];
+        foreach (Diagnostic found in diagnostics)
+        {
+            if (reported.Add((found.Id, found.Location.SourceTree, found.Location.GetLineSpan().StartLinePosition.Line))) context.ReportDiagnostic(found);
+        }
+    }
+
+    private static IEnumerable<Diagnostic> Check(ProjectIndex project, MachineKind kind, IEnumerable<IMethodSymbol> entryPoints, bool hasCultures)
+    {
+        var fields = new SharedFields(project, kind);
+        var logging = new Logging(project, fields);
+        var hashes = new HashUse(project, logging, kind);
+        CultureUse? culture = hasCultures ? new CultureUse(project, kind) : null;
+
+        // The whole graph comes first, because the checks ask which fields the state machine reads.
+        foreach ((IOperation operation, CallPath path) in new CallGraph(project, fields, logging).Visit(entryPoints).ToList())
+        {
+            Finding?[] findings =
+                [NodeLocalCalls.Check(operation, project.Compilation), fields.Check(operation), hashes.Check(operation), culture?.Check(operation)];
+            foreach (Finding finding in findings.OfType<Finding>().Where(finding => finding.Hazard == Hazard.InputOutput || !logging.IsOnlyObserved(operation)))
+            {
+                DiagnosticDescriptor rule = finding.Risk == Risk.Likely ? finding.Hazard.Rule : Rules.Doubt;
+                yield return Diagnostic.Create(
+                    rule, operation.Syntax.GetLocation(), finding.Subject, finding.Hazard.Problem, path.ToString(), finding.Hazard.Advice);
+            }
+        }
+    }
+
+    /// <summary>A program that is built with InvariantGlobalization has one culture, which compares ordinally.</summary>
+    private static bool HasCultures(AnalyzerOptions options) =>
+        !options.AnalyzerConfigOptionsProvider.GlobalOptions.TryGetValue("build_property.InvariantGlobalization", out string? value)
+        || !string.Equals(value, "true", StringComparison.OrdinalIgnoreCase);
+}

@@ -1,0 +1,66 @@
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.Operations;
+
+namespace DEngine.Analyzers.Determinism;
+
+/// <summary>Finds hash codes that differ between processes, and collections whose order differs between nodes.</summary>
+internal sealed class HashUse(ProjectIndex project, Logging logging, MachineKind kind)
+{
+    private readonly OrderFlow _flow = new(project, logging);
+    private readonly Dictionary<ISymbol, bool> _losesItems = new(SymbolEqualityComparer.Default);
+
+    public Finding? Check(IOperation operation)
+    {
+        if (operation.Member() is IMethodSymbol method && IsUnstableHash(operation, method)) return Finding.Of(Hazard.HashCode, method.ShortName());
+        if (operation is IConversionOperation || operation.Type is not { } type || !(HasHashOrder(type) || HasOrderOfRemovals(operation, type))) return null;
+        return Finding.Of(Hazard.HashOrder, $"This {type.WithoutBuilder().Name}", _flow.RiskOf(operation, isSet: true));
+    }
+
+    private static bool HasStableHash(ITypeSymbol? type) => type.WithoutNullable() switch
+    {
+        null or { TypeKind: TypeKind.Enum or TypeKind.TypeParameter or TypeKind.Error } => true,
+        { SpecialType: >= SpecialType.System_Boolean and <= SpecialType.System_Double } => true,
+        { Name: "Guid" or "DateTime" or "DateTimeOffset" or "DateOnly" or "TimeOnly" or "TimeSpan" } => true,
+
+        // The hash code of a record class includes that of its Type object. That of a record struct is made of its fields' alone.
+        { IsRecord: true, IsValueType: true } record =>
+            record.GetMembers().OfType<IFieldSymbol>().All(static field => field.IsStatic || HasStableHash(field.Type)),
+        _ => false,
+    };
+
+    private bool IsUnstableHash(IOperation call, IMethodSymbol method)
+    {
+        if (method.ContainingType.IsNamed("System.HashCode")) return method.Name is "Combine" or "ToHashCode";
+        if (method.Name != "GetHashCode") return false;
+        ITypeSymbol? hashed = (call.PassedArguments().FirstOrDefault()?.Value ?? call.Receiver())?.WithoutConversions().Type;
+
+        // A method that the project wrote is visited like any other.
+        return !HasStableHash(hashed) && !IsWritten(method) && hashed?.GetMembers(method.Name).Any(IsWritten) != true;
+
+        bool IsWritten(ISymbol member) => member.IsInSource(project.Compilation) && !member.IsImplicitlyDeclared;
+    }
+
+    public static bool HasHashOrder(ITypeSymbol type) => (type = type.WithoutBuilder()).Name switch
+    {
+        "ImmutableHashSet" or "ImmutableDictionary" => !HasStableHash(type.FirstTypeArgument()),
+
+        // Frozen collections hash strings without a random seed.
+        "FrozenSet" or "FrozenDictionary" => !HasStableHash(type.FirstTypeArgument()) && !type.FirstTypeArgument().IsString(),
+        "ConcurrentDictionary" or "Hashtable" => true,
+        _ => false,
+    } && type.IsIn("System.Collections");
+
+    /// <summary>
+    /// Dictionary and HashSet list their items as they were added, whatever the hash codes. But a new item takes the place of a removed one, and a node that
+    /// has restored a snapshot lacks those gaps. So only such a collection in the state, from which items are removed, differs between nodes.
+    /// </summary>
+    private bool HasOrderOfRemovals(IOperation operation, ITypeSymbol type)
+    {
+        if (kind != MachineKind.Custom || type.Name is not ("Dictionary" or "HashSet")) return false;
+        if (operation is not IMemberReferenceOperation { Member: { IsStatic: false } member } || !member.IsInSource(project.Compilation)) return false;
+        if (_losesItems.TryGetValue(member, out bool known)) return known;
+        return _losesItems[member] = project.UsesOf(member)
+            .Any(static use => use.Consumer() is { } call && call.Receiver() == use
+                && call.Member()?.Name is "Remove" or "RemoveWhere" or "ExceptWith" or "IntersectWith");
+    }
+}

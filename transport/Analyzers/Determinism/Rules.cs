@@ -1,0 +1,20 @@
+using Microsoft.CodeAnalysis;
+
+namespace DEngine.Analyzers.Determinism;
+
+/// <summary>The diagnostics of docs/guides/determinism.md.</summary>
+internal static class Rules
+{
+    public static readonly DiagnosticDescriptor Clock = Create("DENGINE004", "A state machine reads a clock");
+    public static readonly DiagnosticDescriptor Random = Create("DENGINE005", "A state machine draws a random number or id");
+    public static readonly DiagnosticDescriptor HashOrder = Create("DENGINE006", "A state machine depends on hash codes");
+    public static readonly DiagnosticDescriptor Culture = Create("DENGINE007", "A state machine depends on the culture");
+    public static readonly DiagnosticDescriptor Outside = Create("DENGINE008", "A state machine does I/O or reads its environment");
+    public static readonly DiagnosticDescriptor ChangingField = Create("DENGINE009", "A state machine reads a changing field outside of its state");
+
+    /// <summary>Takes the place of any other rule where the code is often right. A suggestion fails no build.</summary>
+    public static readonly DiagnosticDescriptor Doubt = Create("DENGINE010", "A state machine may not be deterministic", DiagnosticSeverity.Info);
+
+    private static DiagnosticDescriptor Create(string id, string title, DiagnosticSeverity severity = DiagnosticSeverity.Warning) =>
+        new(id, title, "{0} {1}. {2}. {3}.", "Reliability", severity, isEnabledByDefault: true, customTags: WellKnownDiagnosticTags.CompilationEnd);
+}
