@@ -52,7 +52,7 @@ for package in "${libraries[@]}" "${extensions[@]}"; do
   [[ $package = DEngine.Protocol || $package = DEngine.Aspire.Hosting ]] || grep -q 'id="DEngine' <<<"$dependencies" || fail "$package depends on none of our packages"
   ! grep 'id="DEngine' <<<"$dependencies" | grep -vF "version=\"[$version]\"" || fail "$package does not pin our packages to $version"
   ! grep -v 'id="DEngine' <<<"$dependencies" | grep -E 'version="[[(]' || fail "$package shuts applications out of later versions"
-  ! grep 'id="DEngine' <<<"$dependencies" | grep -E 'exclude="[^"]*Analyzers' || fail "$package hides the client's analyzers from applications"
+  ! grep 'id="DEngine' <<<"$dependencies" | grep -E 'exclude="[^"]*Analyzers' || fail "$package hides our analyzers from applications"
 done
 
 # Beside the registry that is configured; and nothing that an earlier run has left is used.
@@ -172,6 +172,11 @@ mkdir "$work/simulated"
 sed -n '/^using \(System\|DEngine.Core\)/p; /^record Book/,$p' "$work/machine/Program.cs" >"$work/simulated/Seats.cs"
 block=2 edit='s/seeds: 20/seeds: 2/; s/20 seeds/2 seeds/' program simulated docs/guides/state-machines.md Microsoft.NET.Sdk "DEngine.Simulation=$version"
 says simulated '2 seeds passed'
+
+# The warnings about state machines also reach a project that has no client.
+sed -i 's/book\.Guest/System.Guid.NewGuid().ToString()/' "$work/simulated/Seats.cs"
+dotnet build "$work/simulated" --no-restore --nologo -v quiet >"$work/warned" 2>&1 || true
+grep -q 'Seats\.cs.*DENGINE005' "$work/warned" || { cat "$work/warned"; fail "a random id in Apply gets no warning"; }
 echo "packages: a state machine of one's own: ok"
 
 program web docs/guides/embedding.md Microsoft.NET.Sdk.Web "DEngine.AspNetCore=$version" "DEngine.Etcd=$version"
