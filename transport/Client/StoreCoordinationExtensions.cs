@@ -23,7 +23,7 @@ public static class StoreCoordinationExtensions
     /// Waits for a lock. Callers get it in the order in which they asked, and a wait that is cancelled or fails leaves the queue. It is not reentrant: a second
     /// call waits for the first, also in the same process.
     /// </summary>
-    /// <exception cref="KeyLockLostException">The waiter's own lease or key has ended.</exception>
+    /// <exception cref="KeyLockLostException">The waiter's own lease or key has ended, or the key could not be read for a whole time to live.</exception>
     /// <exception cref="DEngineException">The lock is not held; asking again is always safe.</exception>
     public static ValueTask<KeyLock> LockAsync(this IKeyValueClient client, string name, CancellationToken cancellationToken = default) =>
         client.LockAsync(name, Defaults, cancellationToken);
@@ -43,7 +43,7 @@ public static class StoreCoordinationExtensions
         Call.Map(LockContender.AcquireAsync(client, name, default, options, TimeSpan.Zero, cancellationToken), static owner => owner is null ? null : new KeyLock(owner));
 
     /// <summary>Waits to lead an election, with a value for others to read, such as an address. Candidates lead in the order in which they asked.</summary>
-    /// <exception cref="KeyLockLostException">The candidate's own lease or key has ended.</exception>
+    /// <exception cref="KeyLockLostException">The candidate's own lease or key has ended, or the key could not be read for a whole time to live.</exception>
     /// <exception cref="DEngineException">The caller does not lead; asking again is always safe.</exception>
     public static ValueTask<KeyLeadership> CampaignAsync(this IKeyValueClient client, string name, StoreBytes value, CancellationToken cancellationToken = default) =>
         client.CampaignAsync(name, value, Defaults, cancellationToken);
@@ -64,9 +64,9 @@ public static class StoreCoordinationExtensions
 
     /// <summary>
     /// The leader of an election now, then each new leader and each proclaimed value; null while there is no candidate. A reader that has fallen behind a
-    /// compaction goes on with the present leader.
+    /// compaction goes on with the present leader. So does one whose node has no free watch, every few seconds.
     /// </summary>
-    /// <exception cref="DEngineException">It cannot go on; the message says why.</exception>
+    /// <exception cref="DEngineException">It cannot go on, or could read nothing for 30 s; the message says why.</exception>
     public static IAsyncEnumerable<KeyValueEntry?> ObserveElectionAsync(this IKeyValueClient client, string name, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);

@@ -77,6 +77,9 @@ internal sealed class LeaseKeeper
     /// <summary>For how long after it was sent a renewal keeps the lease.</summary>
     public TimeSpan TrustedTime => _counted * TrustedShare;
 
+    /// <summary>How long before the store ends the lease its holder is told.</summary>
+    public TimeSpan Margin => _counted - TrustedTime;
+
     /// <summary>How long a renewal may take before the next one is sent beside it: either may save the lease.</summary>
     public TimeSpan Patience => Interval / 2;
 

@@ -254,7 +254,8 @@ public sealed class KeyLockTests(CoordinationNode node) : IClassFixture<Coordina
         var client = new MeddlingClient(_store) { Watch = (keys, options, token) => LateAsync(_store.WatchAsync(keys, options, token)) };
         await using KeyLock held = await LockAsync(client, "compacted");
         Task<KeyLock> waiter = LockAsync(client, "compacted");
-        await EngineCluster.UntilAsync(() => Volatile.Read(ref watches) == 2);
+        await node.UntilQueuedAsync("compacted", 2);
+        await EngineCluster.UntilAsync(() => Volatile.Read(ref watches) > 0);
 
         await _store.DeleteAsync(held.Key);
         await node.CompactAsync();

@@ -1,4 +1,6 @@
+using System.Diagnostics;
 using System.Runtime.CompilerServices;
+using DEngine.Protocol.Client;
 using DEngine.Protocol.Messages;
 using DEngine.Store;
 using DEngine.Threads;
@@ -8,7 +10,10 @@ namespace DEngine;
 /// <summary>Reads and follows the owner of a <see cref="LockQueue"/>.</summary>
 internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
 {
-    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(250), RefusedWatchPause = TimeSpan.FromSeconds(1);
+
+    /// <summary>An observer that can read nothing for so long throws, for its leader may have changed.</summary>
+    public TimeSpan OutageMax { get; init; } = TimeSpan.FromSeconds(30);
 
     public async Call<KeyValueEntry?> GetLeaderAsync(CancellationToken cancellationToken) => (await ReadAsync(0, cancellationToken)).Leader;
 
@@ -18,27 +23,67 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
         yield return seen.Leader;
         while (true)
         {
-            IAsyncEnumerator<Sighting> sightings = FollowAsync(seen, cancellationToken).GetAsyncEnumerator(cancellationToken);
-            await using (sightings.ConfigureAwait(false))
+            using var closing = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            IAsyncEnumerator<Sighting> sightings = FollowAsync(seen, closing.Token).GetAsyncEnumerator(closing.Token);
+            Task<bool> next = Task.FromResult(true);
+            try
             {
                 for (bool isFollowing = true; isFollowing;)
                 {
                     KeyValueEntry? before = seen.Leader;
-                    try
-                    {
-                        isFollowing = await sightings.MoveNextAsync().ConfigureAwait(false);
-                        if (isFollowing) seen = sightings.Current;
-                    }
-                    catch (RevisionCompactedException)
-                    {
-                        isFollowing = false;
-                        seen = await ReadPatientlyAsync(0, cancellationToken).ConfigureAwait(false);
-                    }
-
+                    next = sightings.MoveNextAsync().AsTask();
+                    Sighting? polled = await PollUnlessWatchedAsync(next, seen, cancellationToken).ConfigureAwait(false);
+                    (seen, isFollowing) = (polled ?? sightings.Current, polled is null);
                     if (seen.Leader?.Revision != before?.Revision) yield return seen.Leader;
                 }
             }
+            finally
+            {
+                await closing.CancelAsync().ConfigureAwait(false);
+                await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await sightings.DisposeAsync().ConfigureAwait(false);
+            }
         }
+    }
+
+    /// <summary>Reads the leader now and then while the watch is silent, because a watch that a node does not serve looks like one without news.</summary>
+    /// <returns>Null: the watch has brought the next sighting. Otherwise the watch has failed or is late, and this is the present leader.</returns>
+    private async Task<Sighting?> PollUnlessWatchedAsync(Task<bool> watched, Sighting seen, CancellationToken cancellationToken)
+    {
+        // The watch gets one more interval for a change that a read has found, because it also has the leaders in between.
+        for (bool hasChanged = false; ;)
+        {
+            await ((Task)watched).WaitAsync(KeyPoller.IntervalMax, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellationToken.ThrowIfCancellationRequested();
+            if (watched.IsCompleted) break;
+            Sighting present = await ReadAfterAsync(seen, cancellationToken).ConfigureAwait(false);
+            if (hasChanged && !watched.IsCompleted) return present;
+            hasChanged = present.Leader?.Revision != seen.Leader?.Revision;
+        }
+
+        try
+        {
+            if (await watched.ConfigureAwait(false)) return null;
+        }
+        catch (RevisionCompactedException)
+        {
+            // The next watch begins at the present.
+        }
+        catch (DEngineException error) when (error is NoLeaderException or OverloadedException or NotReadyException)
+        {
+            // The read throws if this is more than a lack of watches.
+            await Task.Delay(RefusedWatchPause, cancellationToken).ConfigureAwait(false);
+        }
+
+        return await ReadAfterAsync(seen, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>The present leader. An older answer is from a restored cluster, or from one that is configured to ignore the consistency.</summary>
+    private async Task<Sighting> ReadAfterAsync(Sighting seen, CancellationToken cancellationToken)
+    {
+        Sighting present = await ReadPatientlyAsync(0, cancellationToken).ConfigureAwait(false);
+        if (present.Revision >= seen.Revision) return present;
+        return await IsOfThisHistoryAsync(seen, cancellationToken).ConfigureAwait(false) ? seen : throw StoreErrors.HistoryChanged();
     }
 
     private async IAsyncEnumerable<Sighting> FollowAsync(Sighting seen, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -71,13 +116,13 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
     /// <summary>Outlasts a failover, as the watch does.</summary>
     private async Task<Sighting> ReadPatientlyAsync(long revision, CancellationToken cancellationToken)
     {
-        while (true)
+        for (long start = Stopwatch.GetTimestamp(); ;)
         {
             try
             {
                 return await ReadAsync(revision, cancellationToken).ConfigureAwait(false);
             }
-            catch (DEngineException error) when (error is NoLeaderException or OverloadedException)
+            catch (DEngineException error) when (error is NoLeaderException or OverloadedException && Stopwatch.GetElapsedTime(start) < OutageMax)
             {
                 await Task.Delay(RetryPause, cancellationToken).ConfigureAwait(false);
             }

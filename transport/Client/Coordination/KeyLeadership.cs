@@ -16,7 +16,7 @@ public sealed class KeyLeadership : IAsyncDisposable
     /// <inheritdoc cref="KeyLock.LeaseId"/>
     public long LeaseId => _owner.LeaseId;
 
-    /// <summary>Cancelled when the lease is lost, the key is deleted, or the leader resigns.</summary>
+    /// <summary>Cancelled when the lease is lost, the key is deleted or could not be read for a whole time to live, or the leader resigns.</summary>
     public CancellationToken Lost => _owner.Loss.Token;
 
     /// <summary>For <see cref="Txn.If"/>: holds only while this leadership lasts.</summary>

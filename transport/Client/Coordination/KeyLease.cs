@@ -26,6 +26,9 @@ public sealed class KeyLease : IAsyncDisposable
     private readonly TaskCompletionSource _revoked = new();
     private readonly Lazy<Task> _disposal;
 
+    /// <summary>What the keeper was last told.</summary>
+    private HistoryId _history;
+
     private KeyLease(StoreCaller store, LeaseInfo granted, long sentAt, TimeProvider time)
     {
         (_store, _channel, _start, Id, TimeToLive, Time) = (store, granted.Origin.Channel as IStoreChannel, sentAt, granted.Id, granted.TimeToLive, time);
@@ -47,8 +50,8 @@ public sealed class KeyLease : IAsyncDisposable
 
     /// <summary>
     /// Cancelled when the lease can no longer be relied on: no renewal sent within the last nine tenths of its time to live has succeeded, a renewal has found
-    /// it gone, the cluster has been restored or has accepted a loss, or it has been disposed of. It is not renewed from then on. Callbacks run on a thread that
-    /// is started for them, so they do not wait for the pool.
+    /// it gone, the cluster has been restored or has accepted a loss, or it has been disposed of. It is not renewed from then on. Callbacks run on a few threads
+    /// of the client's own, so they do not wait for the pool unless many of them block. A callback that blocks delays no other token.
     /// </summary>
     public CancellationToken Lost => Loss.Token;
 
@@ -132,6 +135,21 @@ public sealed class KeyLease : IAsyncDisposable
     /// <summary>The pause before a request that depends on this lease is repeated.</summary>
     internal Call<bool> PauseAsync(CancellationToken cancellationToken) => Call.PauseAsync(_keeper.RetryPause, Time, cancellationToken);
 
+    /// <summary>The time that the holder of a lost lease has before the store frees its locks.</summary>
+    internal Call<bool> PauseForHolderAsync() => Call.PauseAsync(_keeper.Margin, Time, Loss.Ending);
+
+    /// <summary>Loses the lease now if its cluster has been restored, and not only at the next renewal.</summary>
+    internal void CheckHistory()
+    {
+        HistoryId history = _channel?.History ?? default;
+        lock (_gate)
+        {
+            if (history == _history) return;
+        }
+
+        Step();
+    }
+
     /// <summary>Gives the keeper an input and the time, and does what it wants.</summary>
     private void Step(Action<TimeSpan>? input = null)
     {
@@ -141,14 +159,15 @@ public sealed class KeyLease : IAsyncDisposable
         lock (_gate)
         {
             now = Time.GetElapsedTime(_start);
-            _keeper.OnHistory(history);
+            _keeper.OnHistory(_history = history);
             input?.Invoke(now);
             steps = _keeper.Tick(now);
             _timer.Change(_keeper.NextDeadline - now ?? Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         }
 
-        // Also before a revocation: another thread may still be telling the holder.
-        if ((steps & (LeaseSteps.Lose | LeaseSteps.Revoke)) != 0) Loss.Announce();
+        // The holder is told before a revocation frees its locks.
+        if (steps.HasFlag(LeaseSteps.Revoke)) Loss.AnnounceAndWait();
+        else if (steps.HasFlag(LeaseSteps.Lose)) Loss.Announce();
         if (steps.HasFlag(LeaseSteps.LeaveNode)) _channel?.LeaveSilentNode(_keeper.Patience);
         if (steps.HasFlag(LeaseSteps.Renew)) _ = RenewAsync(now);
         if (steps.HasFlag(LeaseSteps.Revoke)) _ = RevokeAsync();
@@ -158,21 +177,23 @@ public sealed class KeyLease : IAsyncDisposable
     {
         // Renewals are no part of the trace of the request that happened to ask for the lease.
         Activity.Current = null;
-        Action<TimeSpan> outcome;
+        bool? exists;
         try
         {
-            using var outdated = new CancellationTokenSource(_keeper.TrustedTime, Time);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(outdated.Token, Loss.Ending);
-            LeaseInfo? renewed = await _store.CallAsync((calls, token) => calls.RenewLeaseAsync(Id, token), either.Token);
-            outcome = renewed is null ? _ => _keeper.OnGone() : now => _keeper.OnRenewed(sentAt, now);
+            exists = await _store.TryRenewLeaseAsync(Id, Loss.Ending);
         }
         catch (Exception)
         {
             // Whatever the client or its decorator throws.
-            outcome = now => _keeper.OnRenewalFailed(sentAt, now);
+            exists = null;
         }
 
-        Step(outcome);
+        Step(exists switch
+        {
+            true => now => _keeper.OnRenewed(sentAt, now),
+            false => _ => _keeper.OnGone(),
+            null => now => _keeper.OnRenewalFailed(sentAt, now),
+        });
         Renewed?.Invoke();
         return true;
     }
@@ -186,7 +207,9 @@ public sealed class KeyLease : IAsyncDisposable
         }
         catch (Exception error)
         {
-            if (LockContender.MayPass(error) || error is OperationCanceledException or StorageFullException) Step(_keeper.OnRevocationFailed);
+            // A node that has stopped does not come back, and the timer of a repetition would keep it in memory.
+            bool mayPass = LockContender.MayPass(error) || error is OperationCanceledException or StorageFullException;
+            if (mayPass && !HasNodeStopped) Step(_keeper.OnRevocationFailed);
         }
 
         return _revoked.TrySetResult();

@@ -23,7 +23,10 @@ public sealed class KeyLock : IAsyncDisposable
     /// <summary>The lease of <see cref="Key"/>.</summary>
     public long LeaseId => _owner.LeaseId;
 
-    /// <summary>Cancelled when the lease is lost, the key is deleted, or the lock is disposed of. Callbacks run as those of <see cref="KeyLease.Lost"/>.</summary>
+    /// <summary>
+    /// Cancelled when the lease is lost, the key is deleted or could not be read for a whole time to live, or the lock is disposed of. Callbacks run as those of
+    /// <see cref="KeyLease.Lost"/>.
+    /// </summary>
     public CancellationToken Lost => _owner.Loss.Token;
 
     /// <summary>For <see cref="Txn.If"/>: holds only while this holder has the lock.</summary>

@@ -1,3 +1,4 @@
+using System.Text;
 using DEngine.Protocol.Messages;
 using DEngine.Threads;
 
@@ -9,6 +10,7 @@ internal sealed class LockContender : IAsyncDisposable
     private static readonly TimeSpan TimeToLiveDefault = TimeSpan.FromSeconds(10);
 
     private readonly StoreCaller _store;
+    private readonly KeyMonitor _monitor;
     private readonly LockQueue _queue;
     private readonly KeyLease _lease;
     private readonly bool _ownsLease;
@@ -19,10 +21,13 @@ internal sealed class LockContender : IAsyncDisposable
     /// <summary>Null: no put has been sent.</summary>
     private Task<bool>? _put;
 
+    /// <summary>Null: the lease has ended, or nothing has.</summary>
+    private volatile string? _lossReason;
+
     private LockContender(IKeyValueClient client, LockQueue queue, KeyLease lease, bool ownsLease)
     {
         (_store, _queue, _lease, Key, Loss) = (new StoreCaller(client), queue, lease, queue.KeyOf(lease), new Loss(lease.Loss));
-        _ownsLease = ownsLease;
+        (_monitor, _ownsLease) = (KeyMonitor.Of(client), ownsLease);
         _turn = lease.Turns.Take(queue.Name, out _endTurn);
         _leaving = new Lazy<Task>(() => ownsLease ? lease.DisposeAsync().AsTask() : Call.After(DeleteKeyAsync().AsTask(), KeyLease.DisposalTimeMax, lease.Time).AsTask());
     }
@@ -37,6 +42,8 @@ internal sealed class LockContender : IAsyncDisposable
     public Loss Loss { get; }
 
     public TxnCondition HasKey => Txn.CreateRevision(Key).Is(CreateRevision);
+
+    private string KeyHasGone => $"its key {Key} has been deleted, or its lease has ended";
 
     /// <returns>The owner; null: another one still is when the caller's patience has ended.</returns>
     public static async Call<LockContender?> AcquireAsync(
@@ -62,7 +69,7 @@ internal sealed class LockContender : IAsyncDisposable
         catch (Exception error) when (error is OperationCanceledException or LeaseNotFoundException)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            throw contender.LostWhileWaiting($"its lease {lease.Id} has ended, or could not be renewed in time");
+            throw contender.LostWhileWaiting(contender._lossReason ?? $"its lease {lease.Id} has ended, or could not be renewed in time");
         }
         finally
         {
@@ -73,15 +80,24 @@ internal sealed class LockContender : IAsyncDisposable
     /// <summary>Changes the key's value, and keeps its place.</summary>
     public async Call<bool> SetValueAsync(StoreBytes value, CancellationToken cancellationToken)
     {
-        if (!Loss.Ending.IsCancellationRequested && (await _store.CommitAsync(Txn.If(HasKey).Then(Put(value)), null, cancellationToken)).Succeeded) return true;
-        Loss.Announce();
+        if (!Loss.Ending.IsCancellationRequested)
+        {
+            if ((await _store.CommitAsync(Txn.If(HasKey).Then(Put(value)), null, cancellationToken)).Succeeded) return true;
+            OnKeyEnded(error: null);
+        }
+
+        Loss.AnnounceAndWait();
         throw new KeyLockLostException($"Nothing was proclaimed: the leadership of \"{_queue.Name}\" has been lost or resigned. Campaign again.");
     }
+
+    /// <summary>Waits until one of the keys that this contender has read at a revision has gone.</summary>
+    public Call<bool> UntilOneLeavesAsync(IEnumerable<KeyValueEntry> ahead, long seenAt, CancellationToken cancellationToken) =>
+        _monitor.UntilGoneAsync(ahead.Select(static entry => (entry.Key, entry.CreateRevision)), seenAt, _lease, isWatched: true, cancellationToken);
 
     public ValueTask DisposeAsync()
     {
         // The holder is told before its successor can begin.
-        Loss.Announce();
+        Loss.AnnounceAndWait();
         return new ValueTask(_leaving.Value);
     }
 
@@ -98,21 +114,26 @@ internal sealed class LockContender : IAsyncDisposable
         if (!_turn.IsCompleted && !await WaitAsync(token => Call.WaitAsync(_turn, token))) return false;
         _put = PutAsync(value).AsTask();
         await Call.WaitAsync(_put, either.Token);
+
+        // A waiter that can read nothing would keep its place, and hold up all behind it.
+        FollowedKey place = FollowOwnKey(CreateRevision, isWatched: false);
         while (true)
         {
             try
             {
                 TxnResult seen = await ReadAsync([Txn.Get(_queue.Keys, LockQueue.PredecessorOf(CreateRevision))], either.Token);
-                if (!seen.Succeeded) throw LostWhileWaiting($"its key {Key} has been deleted, or its lease has ended");
+                if (!seen.Succeeded) throw LostWhileWaiting(KeyHasGone);
                 if (seen.Responses[0].Entry is not { } predecessor)
                 {
+                    _lease.CheckHistory();
+                    _monitor.Remove(place);
                     Loss.Ending.ThrowIfCancellationRequested();
-                    _ = WatchOwnKeyAsync(seen.Revision);
+                    FollowOwnKey(seen.Revision, isWatched: true);
                     return true;
                 }
 
                 _queue.ThrowUnlessContender(predecessor);
-                if (!await WaitAsync(token => _store.UntilDeletedAsync(predecessor.Key, predecessor.CreateRevision, seen.Revision, token))) return false;
+                if (!await WaitAsync(token => UntilOneLeavesAsync([predecessor], seen.Revision, token))) return false;
             }
             catch (DEngineException error) when (IsWorthRepeating(error) || error is RevisionCompactedException)
             {
@@ -175,32 +196,33 @@ internal sealed class LockContender : IAsyncDisposable
         }
     }
 
-    private async Call<bool> WatchOwnKeyAsync(long seenAt)
+    /// <summary>Until the loss, which the key's end brings about.</summary>
+    private FollowedKey FollowOwnKey(long seenAt, bool isWatched)
     {
-        for (bool isFirst = true; !Loss.Ending.IsCancellationRequested; isFirst = false)
+        var key = new FollowedKey(Encoding.UTF8.GetBytes(Key), _monitor.NewPoller(_lease.TimeToLive, CreateRevision, seenAt), _lease, OnKeyEnded)
         {
-            try
-            {
-                TxnResult? seen = isFirst ? null : await ReadAsync([], Loss.Ending);
-                if (seen is not { Succeeded: false }) await _store.UntilDeletedAsync(Key, CreateRevision, seen?.Revision ?? seenAt, Loss.Ending);
-                Loss.Announce();
-            }
-            catch (DEngineException error) when (error.Code == ErrorCodes.HistoryChanged)
-            {
-                // The cluster may have lost the key, and may give its revision to another.
-                Loss.Announce();
-            }
-            catch (Exception)
-            {
-                // A watch that has ended says nothing about the key. If the cluster stays away, the lease is lost.
-                await Call.After(_lease.PauseAsync(Loss.Ending).AsTask());
-            }
-        }
+            IsWatched = isWatched,
+            OutlastsRefusals = true,
+        };
+        _monitor.Add(key);
+        Loss.Ending.UnsafeRegister(_ => _monitor.Remove(key), null);
+        return key;
+    }
+
+    /// <param name="error">Null: the key has gone. Otherwise it may still be there.</param>
+    private void OnKeyEnded(Exception? error)
+    {
+        _lossReason = error is null ? KeyHasGone : $"its place in the queue is in doubt ({error.Message.TrimEnd('.')})";
+        Loss.Announce();
+        if (error is null) Loss.Detach();
 
         // A holder that has been told need not dispose before it asks again with the same lease.
-        if (!_ownsLease) _ = _leaving.Value;
-        return true;
+        if (error is not null) _ = ReleaseLaterAsync();
+        else if (!_ownsLease) _ = _leaving.Value;
     }
+
+    /// <summary>The lease would keep a key that no caller relies on. The holder gets as long to stop as when its lease is lost.</summary>
+    private async Call<bool> ReleaseLaterAsync() => await Call.After(_lease.PauseForHolderAsync().AsTask()) && await Call.After(DisposeAsync().AsTask());
 
     private KeyLockLostException LostWhileWaiting(string reason) => new($"The wait for \"{_queue.Name}\" has failed: {reason}. Ask again to get a new place in the queue.");
 
@@ -214,7 +236,7 @@ internal sealed class LockContender : IAsyncDisposable
 
             // With the condition, a deletion that arrives late spares the key of the next turn.
             Txn delete = (CreateRevision == 0 ? Txn.If() : Txn.If(HasKey)).Then(Txn.Delete(Key));
-            while (!_lease.Loss.Ending.IsCancellationRequested)
+            while (!_lease.Loss.Ending.IsCancellationRequested && !_lease.HasNodeStopped)
             {
                 try
                 {

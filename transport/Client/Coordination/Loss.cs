@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using DEngine.Threads;
 
 namespace DEngine;
 
@@ -26,25 +25,41 @@ internal sealed class Loss
         }
     }
 
-    /// <summary>For the application. Its callbacks and linked tokens run on a thread that is started for them, so they wait for no other, and hold up none.</summary>
+    /// <summary>For the application. <see cref="LostTokens"/> runs its callbacks and linked tokens.</summary>
     public CancellationToken Token
     {
         get
         {
-            lock (_gate) return _hasHappened && _token is null ? new CancellationToken(canceled: true) : (_token ??= new CancellationTokenSource()).Token;
+            CancellationTokenSource? token;
+            lock (_gate)
+            {
+                if (!_hasHappened) return (_token ??= new CancellationTokenSource()).Token;
+                token = _token;
+            }
+
+            if (token is null) return new CancellationToken(canceled: true);
+            LostTokens.WaitFor(token);
+            return token.Token;
         }
     }
 
-    /// <summary>Cancelled just after <see cref="Token"/>, on the thread that announces. Its callbacks must not block.</summary>
+    /// <summary>Cancelled on the thread that announces. Its callbacks must not block.</summary>
     public CancellationToken Ending => _ending.Token;
 
-    /// <summary>When it returns, the tokens of this loss and of its dependents are cancelled, also if another thread came first.</summary>
+    /// <summary>Waits for no other thread, so one thread can announce thousands in time. The application's tokens are cancelled a moment later.</summary>
     public void Announce()
     {
         List<Loss> announced = [];
         Tell(announced);
-        Detach();
         foreach (Loss loss in announced) loss._ending.Cancel();
+    }
+
+    /// <summary>Before a release. When it returns, the tokens of this loss and of its dependents are cancelled, also if another thread came first.</summary>
+    public void AnnounceAndWait()
+    {
+        Announce();
+        WaitForTokens();
+        Detach();
     }
 
     /// <summary>From now on its cause does not bring it about.</summary>
@@ -54,16 +69,12 @@ internal sealed class Loss
         lock (_cause._gate) _cause._dependents.Remove(this);
     }
 
-    private static void Cancel(CancellationTokenSource token)
+    private void WaitForTokens()
     {
-        try
-        {
-            token.Cancel();
-        }
-        catch (AggregateException)
-        {
-            // A callback of the application has thrown. All others have run.
-        }
+        Loss[] dependents;
+        lock (_gate) dependents = [.. _dependents];
+        if (_token is { } token) LostTokens.WaitFor(token);
+        foreach (Loss dependent in dependents) dependent.WaitForTokens();
     }
 
     private void Tell(List<Loss> announced)
@@ -73,15 +84,8 @@ internal sealed class Loss
             if (_hasHappened) return;
             _hasHappened = true;
             announced.Add(this);
-            if (_token is { } token)
-            {
-                // A source says that it is cancelled before it runs its first callback.
-                OwnThread.Start("dengine-lost", () => Cancel(token));
-                SpinWait.SpinUntil(() => token.IsCancellationRequested);
-            }
-
+            if (_token is { } token) LostTokens.Cancel(token);
             foreach (Loss dependent in _dependents) dependent.Tell(announced);
-            _dependents.Clear();
         }
     }
 }

@@ -19,9 +19,10 @@ internal sealed class RenewalBatcher(Func<long[], CancellationToken, Call<long[]
     private Task _previous = Task.CompletedTask;
 
     /// <returns>The lease's time to live in milliseconds; 0: it does not exist.</returns>
-    public async Call<long> RenewAsync(long id, CancellationToken cancellationToken)
+    /// <remarks>Not an async method, which would throw each caller's failure once more.</remarks>
+    public Call<long> RenewAsync(long id, CancellationToken cancellationToken)
     {
-        cancellationToken.ThrowIfCancellationRequested();
+        if (cancellationToken.IsCancellationRequested) return Call.Failed<long>(new OperationCanceledException(cancellationToken));
         var renewal = new Renewal(id);
         Batch batch;
         Task? previous = null;
@@ -37,9 +38,15 @@ internal sealed class RenewalBatcher(Func<long[], CancellationToken, Call<long[]
             batch.Waiting.Add(renewal);
         }
 
-        using CancellationTokenRegistration leaving = cancellationToken.UnsafeRegister(_ => Leave(batch, renewal, cancellationToken), null);
+        if (cancellationToken.CanBeCanceled) _ = LeaveWhenCancelledAsync(batch, renewal, cancellationToken);
         if (previous is not null) _ = SendAsync(batch, previous);
-        return await renewal.Call;
+        return renewal.Call;
+    }
+
+    private async Call<bool> LeaveWhenCancelledAsync(Batch batch, Renewal renewal, CancellationToken cancellationToken)
+    {
+        using CancellationTokenRegistration leaving = cancellationToken.UnsafeRegister(_ => Leave(batch, renewal, cancellationToken), null);
+        return await Call.After(renewal.Task);
     }
 
     private void Leave(Batch batch, Renewal renewal, CancellationToken cancellationToken)

@@ -23,11 +23,19 @@ internal sealed partial class StoreCalls
         return Fresh(reply.Detail, timeToLiveMs) with { KeyCount = 0, Origin = new(channel) };
     }
 
-    public async Call<LeaseInfo?> RenewLeaseAsync(long id, CancellationToken cancellationToken)
+    public async Call<LeaseInfo?> RenewLeaseAsync(long id, CancellationToken cancellationToken) =>
+        await FinishRenewalAsync(id, await Renewals.RenewAsync(id, cancellationToken), cancellationToken);
+
+    /// <summary>
+    /// A renewal whose batch fails throws nothing here. In an outage thousands fail at once on the timers' thread, and their exceptions would make it late for
+    /// the losses and redials that are due.
+    /// </summary>
+    /// <returns>Whether the lease exists; null: the store has not said.</returns>
+    public async Call<bool?> TryRenewLeaseAsync(long id, CancellationToken cancellationToken)
     {
-        long timeToLiveMs = await Renewals.RenewAsync(id, cancellationToken);
-        if (timeToLiveMs == RenewAlone) timeToLiveMs = (await ExecuteAsync(new StoreCommand.Renew([id]).Encode(), cancellationToken)).Detail;
-        return timeToLiveMs == 0 ? null : Fresh(id, timeToLiveMs);
+        Task<long> batched = Renewals.RenewAsync(id, cancellationToken).AsTask();
+        if (!await Call.After(batched)) return null;
+        return await FinishRenewalAsync(id, await Call.Of(batched), cancellationToken) is not null;
     }
 
     public async Call<bool> RevokeLeaseAsync(long id, CancellationToken cancellationToken) =>
@@ -55,6 +63,12 @@ internal sealed partial class StoreCalls
             if (!answer.More) yield break;
             fromId = answer.Leases[^1].Id + 1;
         }
+    }
+
+    private async Call<LeaseInfo?> FinishRenewalAsync(long id, long timeToLiveMs, CancellationToken cancellationToken)
+    {
+        if (timeToLiveMs == RenewAlone) timeToLiveMs = (await ExecuteAsync(new StoreCommand.Renew([id]).Encode(), cancellationToken)).Detail;
+        return timeToLiveMs == 0 ? null : Fresh(id, timeToLiveMs);
     }
 
     private async Call<long[]> SendRenewalsAsync(long[] ids, CancellationToken cancellationToken)

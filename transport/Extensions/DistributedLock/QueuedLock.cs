@@ -72,11 +72,7 @@ internal sealed class QueuedLock(IKeyValueClient store, KeyLockOptions lease, st
                 if (timeout.IsCancellationRequested) return false;
 
                 // There is no room until one of those just ahead leaves, so a release makes only the next in line read again.
-                HashSet<string> ahead = [.. older.Entries.Select(static rival => rival.KeyText)];
-                KeyRange awaited = maxCount == 1 ? older.Entries[0].Key : rivals;
-                await new StoreCaller(store).UntilDeletedAsync(awaited, revision, left => ahead.Contains(left.KeyText), HasOneLeftAsync, waiting.Token);
-
-                async Call<bool> HasOneLeftAsync() => !ahead.IsSubsetOf((await ReadOlderAsync(place, aborted)).Older.Entries.Select(static rival => rival.KeyText));
+                await place.UntilOneLeavesAsync(older.Entries, revision, waiting.Token);
             }
             catch (DEngineException error) when (ReadRetry.MayHelp(error) && !timeout.IsCancellationRequested)
             {

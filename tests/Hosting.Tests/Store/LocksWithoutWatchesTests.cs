@@ -1,0 +1,166 @@
+using System.Runtime.CompilerServices;
+using DEngine.Hosting.Tests.Access;
+using DEngine.Hosting.Tests.Engine;
+
+namespace DEngine.Hosting.Tests.Store;
+
+/// <summary>Locks, waiters and observers are current or say so, whatever becomes of their watches.</summary>
+public sealed class LocksWithoutWatchesTests(CoordinationNode node) : IClassFixture<CoordinationNode>
+{
+    /// <summary>Longer than any test waits, so no lease ends by itself.</summary>
+    private static readonly KeyLockOptions Lasting = new() { TimeToLive = TimeSpan.FromHours(1) };
+
+    private readonly IKeyValueClient _store = node.Store;
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_holder_a_waiter_and_an_observer_stay_current_when_watches_are_refused_or_silent(bool areRefused)
+    {
+        string name = $"unwatched-{areRefused}";
+        var client = new MeddlingClient(_store) { Watch = (_, _, token) => UnservedAsync(areRefused, token) };
+        using var patience = new CancellationTokenSource(EngineCluster.Patience);
+        await using KeyLeadership first = await client.CampaignAsync(name, "first", Lasting);
+        Task<KeyLeadership> second = client.CampaignAsync(name, "second", Lasting, patience.Token).AsTask();
+        await using IAsyncEnumerator<KeyValueEntry?> leaders = client.ObserveElectionAsync(name, patience.Token).GetAsyncEnumerator();
+        Assert.True(await leaders.MoveNextAsync());
+        await node.UntilQueuedAsync(name, 2);
+
+        await _store.DeleteAsync(first.Key);
+
+        Assert.True(await leaders.MoveNextAsync());
+        Assert.Equal("second", leaders.Current?.ValueText);
+        await CoordinationNode.UntilCancelledAsync(first.Lost);
+        await (await second).DisposeAsync();
+    }
+
+    [Fact]
+    public async Task A_waiter_whose_key_is_deleted_is_told_while_the_lock_is_still_held()
+    {
+        await using KeyLock held = await _store.LockAsync("queue", Lasting);
+        Task<KeyLock> waiter = _store.LockAsync("queue", Lasting).AsTask();
+        await node.UntilQueuedAsync("queue", 2);
+
+        await _store.DeleteAsync((await node.QueueOfAsync("queue"))[1]);
+
+        await Assert.ThrowsAsync<KeyLockLostException>(() => waiter.WaitAsync(EngineCluster.Patience));
+    }
+
+    [Fact]
+    public async Task A_holder_and_a_waiter_that_can_read_nothing_say_so_and_make_way_although_their_lease_lives()
+    {
+        bool isOverloaded = false;
+        var client = new MeddlingClient(_store)
+        {
+            // The client takes the lease for a short one, and the clock of its renewals stands still: so only the reads can run out of time.
+            Grant = async (timeToLive, id, token) => await _store.GrantLeaseAsync(timeToLive, id, token) with { TimeToLive = TimeSpan.FromSeconds(5) },
+            Commit = (transaction, consistency, token) => transaction.IsReadOnly && Volatile.Read(ref isOverloaded)
+                ? throw new OverloadedException("Too many reads are waiting.")
+                : _store.CommitAsync(transaction, consistency, token),
+        };
+        var time = new SteppedTime();
+        await using KeyLease lease = await KeyLease.GrantAsync(client, TimeSpan.FromHours(1), time, CancellationToken.None);
+        await using KeyLock others = await _store.LockAsync("blind-waiter", Lasting);
+        await using KeyLock held = await client.LockAsync("blind-holder", new KeyLockOptions { Lease = lease });
+        Volatile.Write(ref isOverloaded, true);
+
+        Task<KeyLock> waiter = client.LockAsync("blind-waiter", new KeyLockOptions { Lease = lease }).AsTask();
+
+        Assert.Contains("Too many reads", (await Assert.ThrowsAsync<KeyLockLostException>(() => waiter.WaitAsync(EngineCluster.Patience))).Message, StringComparison.Ordinal);
+        await CoordinationNode.UntilCancelledAsync(held.Lost);
+        Assert.Equal([held.Key], await node.QueueOfAsync("blind-holder"));
+        await time.MoveToTimerAsync(lease.TimeToLive / 10);
+        await node.UntilQueuedAsync("blind-holder", 0);
+        await node.UntilQueuedAsync("blind-waiter", 1);
+        Assert.False(lease.Lost.IsCancellationRequested);
+    }
+
+    [Fact]
+    public async Task An_observer_that_can_read_nothing_throws()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1);
+        await using var client = DEngineClient.Connect($"{cluster.EndpointOf(1)},requestTimeout=2s");
+        await EngineCluster.UntilAsync(async () => await SecuredCluster.OutcomeOfAsync(() => client.GetAsync("ready").AsTask()) == "ok");
+        var observer = new ElectionObserver(client, new LockQueue("chair")) { OutageMax = TimeSpan.FromMilliseconds(100) };
+        await using IAsyncEnumerator<KeyValueEntry?> leaders = observer.ObserveAsync().GetAsyncEnumerator();
+        Assert.True(await leaders.MoveNextAsync());
+
+        await cluster.StopNodeAsync(1);
+
+        await Assert.ThrowsAsync<NoLeaderException>(() => leaders.MoveNextAsync().AsTask().WaitAsync(EngineCluster.Patience));
+    }
+
+    [Fact]
+    public async Task Many_locks_share_few_watches_and_those_tell_of_every_deletion()
+    {
+        int open = 0;
+        var client = new MeddlingClient(_store) { Watch = CountedAsync };
+        await using KeyLease lease = await _store.LeaseAsync(TimeSpan.FromHours(1));
+        KeyLock[] locks = await Task.WhenAll(Enumerable.Range(0, 200).Select(n => client.LockAsync($"many/{n}", new KeyLockOptions { Lease = lease }).AsTask()));
+        client.Commit = (transaction, consistency, token) =>
+            transaction.IsReadOnly ? throw new OverloadedException("Only a watch can tell now.") : _store.CommitAsync(transaction, consistency, token);
+        await EngineCluster.UntilAsync(() => Volatile.Read(ref open) == DeletionWatches.SingleWatchesMax + 1);
+
+        await _store.DeleteRangeAsync(KeyRange.Prefix("many/"));
+
+        await EngineCluster.UntilAsync(() => locks.All(held => held.Lost.IsCancellationRequested) && Volatile.Read(ref open) == 0);
+
+        async IAsyncEnumerable<WatchBatch> CountedAsync(KeyRange keys, KeyWatchOptions? options, [EnumeratorCancellation] CancellationToken token)
+        {
+            Interlocked.Increment(ref open);
+            try
+            {
+                await foreach (WatchBatch batch in _store.WatchAsync(keys, options, token)) yield return batch;
+            }
+            finally
+            {
+                Interlocked.Decrement(ref open);
+            }
+        }
+    }
+
+    [Fact]
+    public async Task Locks_stay_current_when_the_user_has_no_right_to_their_common_prefix_or_to_another_key_of_the_client()
+    {
+        await using EngineCluster cluster = await SecuredCluster.StartAsync(1);
+        await cluster.Any.Client.Auth.GrantPermissionAsync("narrow", KeyRange.Prefix("second/"), KeyAccess.ReadWrite);
+        await using DEngineClient client = cluster.Connect("app");
+        await using KeyLease lease = await client.LeaseAsync(TimeSpan.FromHours(1));
+        List<KeyLock> locks = [];
+        while (locks.Count < DeletionWatches.SingleWatchesMax + 4)
+            locks.Add(await client.LockAsync($"{(locks.Count % 2 == 0 ? "own" : "second")}/{locks.Count}", new KeyLockOptions { Lease = lease }));
+        await using KeyRegistration unreadable = await client.RegisterAsync("write/a", "x", TimeSpan.FromHours(1));
+
+        await cluster.Any.Client.DeleteAsync(locks[^1].Key);
+
+        await CoordinationNode.UntilCancelledAsync(locks[^1].Lost);
+        Assert.DoesNotContain(locks[..^1], held => held.Lost.IsCancellationRequested);
+        Assert.Null(unreadable.Error);
+    }
+
+    [Fact]
+    public async Task A_lock_without_a_watch_is_lost_in_a_restored_cluster_that_has_its_key()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1);
+        await using var remote = DEngineClient.Connect($"{cluster.EndpointOf(1)},requestTimeout=60s");
+        var client = new MeddlingClient(remote) { Watch = (_, _, token) => UnservedAsync(isRefused: false, token) };
+        await using KeyLock held = await client.LockAsync("job", Lasting);
+        using var backup = new MemoryStream();
+        await cluster.Any.WriteSnapshotAsync(backup);
+
+        await cluster.StopNodeAsync(1);
+        Directory.Delete(cluster.DirectoryOf(1), recursive: true);
+        backup.Position = 0;
+        await EmbeddedEngine.RestoreSnapshotAsync(backup, cluster.OptionsOf(1).Cluster.DbRootDir, 1);
+        await cluster.StartNodeAsync(1);
+
+        await CoordinationNode.UntilCancelledAsync(held.Lost);
+    }
+
+    private static async IAsyncEnumerable<WatchBatch> UnservedAsync(bool isRefused, [EnumeratorCancellation] CancellationToken token)
+    {
+        if (isRefused) throw new OverloadedException("The node has no free watch.");
+        await Task.Delay(Timeout.Infinite, token);
+        yield break;
+    }
+}

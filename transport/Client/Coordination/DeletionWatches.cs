@@ -1,0 +1,147 @@
+using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
+using DEngine.Protocol.Client;
+
+namespace DEngine;
+
+/// <summary>
+/// The watches of a <see cref="KeyMonitor"/>. The first keys get one each, so that a release wakes only the next waiter. All further keys share one watch of
+/// their common prefix. A watch may fail, or may cover keys that the user has no right to: its keys are still read.
+/// </summary>
+/// <param name="client">The store.</param>
+/// <param name="gate">The monitor's, which <see cref="Add"/> and <see cref="Remove"/> are called under.</param>
+/// <param name="readSoon">Gets a key whose deletion the watch may have missed.</param>
+/// <param name="end">Gets a key that has gone, or whose cluster has been restored. It is called without the gate.</param>
+internal sealed class DeletionWatches(IKeyValueClient client, Lock gate, Action<FollowedKey> readSoon, Action<FollowedKey, Exception?> end)
+{
+    /// <summary>Watches of single keys. The shared watch is one more.</summary>
+    public const int SingleWatchesMax = 32;
+
+    /// <summary>Rights seldom change, and a node logs what it denies.</summary>
+    private static readonly TimeSpan PauseAfterDenial = TimeSpan.FromMinutes(1);
+
+    private readonly Dictionary<string, Watch> _singles = [];
+    private Watch? _shared;
+
+    public void Add(FollowedKey key)
+    {
+        Watch? watch = WatchOf(key);
+        bool isNew = watch is null;
+        watch ??= _singles.Count < SingleWatchesMax ? _singles[key.Name] = new Watch(KeyRange.Key(key.Key), []) : Widen(key.Key);
+        if (!watch.Callers.TryGetValue(key.Name, out HashSet<FollowedKey>? callers)) watch.Callers[key.Name] = callers = [];
+        callers.Add(key);
+        if (isNew) _ = Task.Run(() => RunAsync(watch));
+        else if (key.Poller.SeenAt < watch.Revision) readSoon(key);
+    }
+
+    public void Remove(FollowedKey key)
+    {
+        Watch watch = WatchOf(key)!;
+        HashSet<FollowedKey> callers = watch.Callers[key.Name];
+        callers.Remove(key);
+        if (callers.Count == 0) watch.Callers.Remove(key.Name);
+        if (watch.Callers.Count > 0) return;
+        if (watch == _shared) _shared = null;
+        else _singles.Remove(key.Name);
+        watch.Close();
+    }
+
+    /// <returns>Null: the key needs a new watch. A key stays with its watch, and a new one prefers a single watch to the shared one.</returns>
+    private Watch? WatchOf(FollowedKey key)
+    {
+        if (_singles.TryGetValue(key.Name, out Watch? single)) return single;
+        if (_shared is null) return null;
+        return _shared.Callers.ContainsKey(key.Name) || (_singles.Count == SingleWatchesMax && _shared.Keys.Contains(key.Key.Span)) ? _shared : null;
+    }
+
+    /// <summary>Replaces the shared watch by one that also covers this key.</summary>
+    private Watch Widen(ReadOnlyMemory<byte> key)
+    {
+        _shared?.Close();
+        ReadOnlyMemory<byte> prefix = _shared is null ? key : key[..key.Span.CommonPrefixLength(_shared.Keys.Start.Span)];
+        return _shared = new Watch(KeyRange.Prefix(prefix), _shared?.Callers ?? []);
+    }
+
+    private async Task RunAsync(Watch watch)
+    {
+        // It is no part of the trace of the request that happened to start it.
+        Activity.Current = null;
+        while (Begin(watch) is { } options)
+        {
+            TimeSpan pause = KeyPoller.IntervalMax;
+            try
+            {
+                await foreach (WatchBatch batch in client.WatchAsync(watch.Keys, options, watch.Closed).ConfigureAwait(false))
+                {
+                    foreach (FollowedKey key in DeletedBy(batch, watch)) end(key, null);
+                    if (watch.Closed.IsCancellationRequested) return;
+                }
+            }
+            catch (DEngineException error) when (error.Code == ErrorCodes.HistoryChanged)
+            {
+                // The cluster may have lost the keys, and may give their revisions to others.
+                FollowedKey[] keys;
+                lock (gate) keys = watch.Closed.IsCancellationRequested ? [] : [.. watch.AllCallers];
+                foreach (FollowedKey key in keys) end(key, error);
+            }
+            catch (Exception error)
+            {
+                // A watch that has ended says nothing about its keys. If the cause lasts and matters, the reads meet it too.
+                if (error is PermissionDeniedException) pause = PauseAfterDenial;
+            }
+
+            await Task.Delay(pause, watch.Closed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Begins behind the newest revision that a caller has seen. A read covers the gap for the other callers.</summary>
+    /// <returns>Null: the watch has been closed.</returns>
+    private KeyWatchOptions? Begin(Watch watch)
+    {
+        lock (gate)
+        {
+            if (watch.Closed.IsCancellationRequested) return null;
+            watch.Revision = watch.AllCallers.Max(static key => key.Poller.SeenAt);
+            foreach (FollowedKey key in watch.AllCallers.Where(key => key.Poller.SeenAt < watch.Revision)) readSoon(key);
+            return new KeyWatchOptions { FromRevision = watch.Revision + 1, SkipPuts = true };
+        }
+    }
+
+    private List<FollowedKey> DeletedBy(WatchBatch batch, Watch watch)
+    {
+        List<FollowedKey> deleted = [];
+        lock (gate)
+        {
+            watch.Revision = batch.Revision;
+            foreach (KeyEvent deletion in batch.Events)
+            {
+                if (!watch.Callers.TryGetValue(FollowedKey.NameOf(deletion.Entry.Key.Span), out HashSet<FollowedKey>? callers)) continue;
+                foreach (FollowedKey key in callers) key.Poller.OnDeleted(batch.Revision);
+                deleted.AddRange(callers.Where(static key => key.Poller.IsGone));
+            }
+        }
+
+        return deleted;
+    }
+
+    [SuppressMessage("Design", "CA1001", Justification = "The source has no timer, and its token outlives the watch.")]
+    private sealed class Watch(KeyRange keys, Dictionary<string, HashSet<FollowedKey>> callers)
+    {
+        private readonly CancellationTokenSource _closing = new();
+
+        public KeyRange Keys => keys;
+
+        /// <summary>By <see cref="FollowedKey.Name"/>.</summary>
+        public Dictionary<string, HashSet<FollowedKey>> Callers => callers;
+
+        public IEnumerable<FollowedKey> AllCallers => callers.Values.SelectMany(static ofKey => ofKey);
+
+        /// <summary>A caller that joins now is told of the deletions after this revision.</summary>
+        public long Revision { get; set; }
+
+        public CancellationToken Closed => _closing.Token;
+
+        /// <summary>The token's callbacks may be a decorator's, so they run in the pool.</summary>
+        public void Close() => _ = _closing.CancelAsync();
+    }
+}

@@ -1,0 +1,220 @@
+using System.Runtime.CompilerServices;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Messages;
+using DEngine.Store;
+using DEngine.Threads;
+
+namespace DEngine;
+
+/// <summary>
+/// Tells one client's locks, waiters and registrations when a key has gone. It reads all their keys every few seconds, many in one request, and that needs
+/// neither a watch nor the pool. <see cref="DeletionWatches"/> only makes it quicker. Any thread.
+/// </summary>
+internal sealed class KeyMonitor
+{
+    private const int KeysPerReadMax = 100;
+    private const int KeyBytesPerReadMax = 256 << 10;
+
+    /// <summary>Each tick goes through all keys, so ticks keep this distance.</summary>
+    private static readonly TimeSpan TickDistance = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>Bounds the reads that pile up at a client without a request timeout.</summary>
+    private static readonly TimeSpan ReadTimeMax = TimeSpan.FromSeconds(30);
+
+    private static readonly RangeOptions WithoutValue = new() { KeysOnly = true };
+    private static readonly ConditionalWeakTable<object, KeyMonitor> Monitors = [];
+
+    private readonly Lock _gate = new();
+    private readonly MonotonicClock _clock = new();
+    private readonly HashSet<FollowedKey> _keys = [];
+    private readonly StoreCaller _store;
+    private readonly DeletionWatches _watches;
+    private readonly ITimer _timer;
+    private TimeSpan _tickAt = TimeSpan.MaxValue;
+    private TimeSpan _tickedAt;
+
+    private KeyMonitor(IKeyValueClient client)
+    {
+        _store = new StoreCaller(client);
+        _watches = new DeletionWatches(client, _gate, ReadSoon, End);
+        _timer = TimerThread.Shared.CreateTimer(_ => Tick(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
+
+    /// <summary>The clients that a host injects share their channel, and so their monitor.</summary>
+    public static KeyMonitor Of(IKeyValueClient client) => Monitors.GetValue((object?)StoreCalls.ChannelOf(client) ?? client, _ => new KeyMonitor(client));
+
+    /// <inheritdoc cref="KeyPoller(TimeSpan, long, long, TimeSpan)"/>
+    public KeyPoller NewPoller(TimeSpan timeToLive, long createRevision, long seenAt) => new(timeToLive, createRevision, seenAt, _clock.Now);
+
+    public void Add(FollowedKey key)
+    {
+        lock (_gate)
+        {
+            _keys.Add(key);
+            if (key.IsWatched) _watches.Add(key);
+            TickBy(key.Poller.NextDeadline);
+        }
+    }
+
+    /// <returns>False: it has ended, or has been removed before.</returns>
+    public bool Remove(FollowedKey key)
+    {
+        lock (_gate)
+        {
+            if (!_keys.Remove(key)) return false;
+            if (key.IsWatched) _watches.Remove(key);
+            return true;
+        }
+    }
+
+    /// <summary>Waits until one of the keys has gone.</summary>
+    /// <param name="keys">Each with its create revision, or <see cref="KeyPoller.AnyCreateRevision"/>.</param>
+    /// <param name="seenAt">A revision at which they all exist.</param>
+    /// <param name="lease">The caller's.</param>
+    /// <param name="isWatched">False: a few seconds later is soon enough.</param>
+    /// <param name="cancellationToken">Stops the waiting.</param>
+    /// <exception cref="DEngineException">The store refuses the reads, or has answered none for the lease's time to live.</exception>
+    public async Call<bool> UntilGoneAsync(
+        IEnumerable<(ReadOnlyMemory<byte> Key, long CreateRevision)> keys, long seenAt, KeyLease lease, bool isWatched, CancellationToken cancellationToken)
+    {
+        var outcome = new CallSource<bool>();
+        FollowedKey[] followed =
+            [.. keys.Select(key => new FollowedKey(key.Key, NewPoller(lease.TimeToLive, key.CreateRevision, seenAt), lease, OnEnd) { IsWatched = isWatched })];
+        try
+        {
+            Array.ForEach(followed, Add);
+            using CancellationTokenRegistration leaving = cancellationToken.UnsafeRegister((_, token) => outcome.Fail(new OperationCanceledException(token)), null);
+
+            // A watch needs the pool.
+            using IDisposable? blocked = isWatched ? PoolCheck.WhenBlocked(() => Array.ForEach(followed, ReadSoon)) : null;
+            return await outcome.Call;
+        }
+        finally
+        {
+            foreach (FollowedKey key in followed) Remove(key);
+        }
+
+        void OnEnd(Exception? error)
+        {
+            if (error is null) outcome.Complete(true);
+            else outcome.Fail(error);
+        }
+    }
+
+    private static NotReadyException Unconfirmed(FollowedKey key) => new(
+        $"The key \"{new KeyValueEntry(key.Key, default, 0).KeyText}\" could not be read for {key.Lease.TimeToLive.TotalSeconds:0.###} s, so it may have been deleted. "
+        + (key.ReadError?.Message ?? "No current answer came: look at the cluster."));
+
+    /// <summary>Callers of one key share its place in a read.</summary>
+    private static IEnumerable<FollowedKey[][]> ReadsOf(List<FollowedKey> due)
+    {
+        List<FollowedKey[]> read = [];
+        int bytes = 0;
+        foreach (IGrouping<string, FollowedKey> callers in due.GroupBy(static key => key.Name))
+        {
+            read.Add([.. callers]);
+            bytes += callers.Key.Length;
+            if (read.Count < KeysPerReadMax && bytes < KeyBytesPerReadMax) continue;
+            yield return [.. read];
+            (read, bytes) = ([], 0);
+        }
+
+        if (read.Count > 0) yield return [.. read];
+    }
+
+    private void ReadSoon(FollowedKey key)
+    {
+        lock (_gate)
+        {
+            key.Poller.ReadSoon(_clock.Now);
+            TickBy(key.Poller.NextDeadline);
+        }
+    }
+
+    /// <summary>Without the gate.</summary>
+    private void End(FollowedKey key, Exception? error)
+    {
+        if (Remove(key)) key.OnEnd(error);
+    }
+
+    /// <summary>Under the gate.</summary>
+    private void TickBy(TimeSpan deadline)
+    {
+        if (deadline < _tickedAt + TickDistance) deadline = _tickedAt + TickDistance;
+        if (deadline >= _tickAt) return;
+        _tickAt = deadline;
+        _timer.Change(TimeSpan.FromMilliseconds(Timeouts.Milliseconds(deadline - _clock.Now)), Timeout.InfiniteTimeSpan);
+    }
+
+    private void Tick()
+    {
+        List<FollowedKey> due = [], unconfirmed = [];
+        TimeSpan now;
+        lock (_gate)
+        {
+            (_tickAt, _tickedAt) = (TimeSpan.MaxValue, now = _clock.Now);
+            foreach (FollowedKey key in _keys)
+            {
+                PollStep step = key.Poller.Tick(now);
+                if (step == PollStep.GiveUp) unconfirmed.Add(key);
+                else TickBy(key.Poller.NextDeadline);
+                if (step == PollStep.Read) due.Add(key);
+            }
+        }
+
+        foreach (FollowedKey key in unconfirmed) End(key, Unconfirmed(key));
+        foreach (FollowedKey[][] read in ReadsOf(due)) _ = ReadAsync(read, now);
+    }
+
+    /// <summary>Reads some keys, each of which is given as its callers.</summary>
+    private async Call<bool> ReadAsync(FollowedKey[][] keys, TimeSpan sentAt)
+    {
+        TxnResult seen;
+        try
+        {
+            using var patience = new CancellationTokenSource(ReadTimeMax, TimerThread.Shared);
+            Txn read = Txn.Do(keys.Select(static callers => Txn.Get(callers[0].Key, WithoutValue)));
+            seen = await _store.CommitAsync(read, ReadConsistency.Linearizable, patience.Token);
+        }
+        catch (PermissionDeniedException) when (keys.Length > 1)
+        {
+            // The user may read only some of them.
+            foreach (FollowedKey[] callers in keys) _ = ReadAsync([callers], sentAt);
+            return false;
+        }
+        catch (Exception error)
+        {
+            // Whatever the client or its decorator throws.
+            foreach (FollowedKey key in keys.SelectMany(static callers => callers)) OnReadFailed(key, error);
+            return false;
+        }
+
+        for (int i = 0; i < keys.Length; i++)
+        {
+            foreach (FollowedKey key in keys[i]) OnRead(key, sentAt, seen.Revision, seen.Responses[i].Entry?.CreateRevision ?? 0);
+        }
+
+        return true;
+    }
+
+    private void OnRead(FollowedKey key, TimeSpan sentAt, long revision, long createRevision)
+    {
+        // A restored cluster may have the key too.
+        key.Lease.CheckHistory();
+        lock (_gate)
+        {
+            key.ReadError = null;
+            key.Poller.OnRead(sentAt, revision, createRevision);
+            if (!key.Poller.IsGone) return;
+        }
+
+        End(key, null);
+    }
+
+    private void OnReadFailed(FollowedKey key, Exception error)
+    {
+        bool mayPass = error is OperationCanceledException || (LockContender.MayPass(error) && !key.Lease.HasNodeStopped);
+        lock (_gate) key.ReadError = error is OperationCanceledException ? null : error;
+        if (!mayPass && !key.OutlastsRefusals) End(key, error);
+    }
+}

@@ -1,0 +1,115 @@
+using System.Diagnostics;
+using DEngine.Threads;
+
+namespace DEngine;
+
+/// <summary>
+/// Cancels the application's <c>Lost</c> tokens on a few threads that the process shares, so that their callbacks need no pool. The thread that cancels a token
+/// also runs its callbacks. So another thread takes the next token, and when callbacks keep all threads busy, the callbacks of further tokens go to the pool.
+/// Any thread.
+/// </summary>
+internal static class LostTokens
+{
+    private const int ThreadsMax = 16;
+
+    /// <summary>How long a token waits for threads that are all busy.</summary>
+    private static readonly TimeSpan WaitMax = TimeSpan.FromMilliseconds(20);
+
+    private static readonly TimeSpan IdleTimeMax = TimeSpan.FromSeconds(1);
+
+    /// <summary>Its lock guards the counts too.</summary>
+    private static readonly Queue<(CancellationTokenSource Source, long Since)> Waiting = [];
+
+    private static readonly ITimer Timer = TimerThread.Shared.CreateTimer(static _ => CancelOverdue(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    private static int _threads;
+    private static int _busyThreads;
+
+    /// <summary>Returns at once. The token is cancelled a moment later.</summary>
+    public static void Cancel(CancellationTokenSource source)
+    {
+        bool needsThread;
+        lock (Waiting)
+        {
+            Waiting.Enqueue((source, Stopwatch.GetTimestamp()));
+            if (Waiting.Count == 1) Timer.Change(WaitMax, WaitMax);
+            Monitor.Pulse(Waiting);
+            needsThread = TryCountNewThread();
+        }
+
+        if (needsThread) StartThread();
+    }
+
+    /// <summary>Waits for a source that <see cref="Cancel"/> has got. A source says that it is cancelled before it runs its first callback.</summary>
+    public static void WaitFor(CancellationTokenSource source)
+    {
+        for (SpinWait spin = default; !source.IsCancellationRequested; spin.SpinOnce())
+        {
+            // This may be the timers' thread.
+            if (spin.NextSpinWillYield) CancelOverdue();
+        }
+    }
+
+    private static bool TryCountNewThread()
+    {
+        if (Waiting.Count == 0 || _busyThreads < _threads || _threads == ThreadsMax) return false;
+        _threads++;
+        return true;
+    }
+
+    private static void StartThread() => OwnThread.Start("dengine-lost", Run);
+
+    private static void Run()
+    {
+        while (Take() is { } source)
+        {
+            try
+            {
+                source.Cancel();
+            }
+            catch (AggregateException)
+            {
+                // A callback of the application has thrown. All others have run.
+            }
+
+            lock (Waiting) _busyThreads--;
+        }
+    }
+
+    /// <returns>Null: this thread is no longer needed.</returns>
+    private static CancellationTokenSource? Take()
+    {
+        CancellationTokenSource source;
+        bool needsThread;
+        lock (Waiting)
+        {
+            while (Waiting.Count == 0)
+            {
+                if (Monitor.Wait(Waiting, IdleTimeMax) || Waiting.Count > 0) continue;
+                _threads--;
+                return null;
+            }
+
+            source = Waiting.Dequeue().Source;
+            _busyThreads++;
+            Monitor.Pulse(Waiting);
+            needsThread = TryCountNewThread();
+        }
+
+        if (needsThread) StartThread();
+        return source;
+    }
+
+    private static void CancelOverdue()
+    {
+        lock (Waiting)
+        {
+            if (_busyThreads == ThreadsMax && Waiting.TryPeek(out (CancellationTokenSource Source, long Since) first) && Stopwatch.GetElapsedTime(first.Since) >= WaitMax)
+            {
+                // This cancels the token here, and runs its callbacks in the pool. What they throw is dropped.
+                while (Waiting.TryDequeue(out first)) _ = Call.After(first.Source.CancelAsync());
+            }
+
+            if (Waiting.Count == 0) Timer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        }
+    }
+}
