@@ -177,27 +177,6 @@ public sealed class PatternTests
     }
 
     [Fact]
-    public async Task A_registration_whose_watch_fails_leaves_the_key_to_a_later_one()
-    {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(1);
-        IKeyValueClient store = cluster.Any.Client;
-        (var taken, int watches) = (new TaskCompletionSource(), 0);
-        var meddled = new MeddlingClient(store);
-        meddled.Watch = (keys, options, token) => Interlocked.Increment(ref watches) > 1 ? store.WatchAsync(keys, options, token)
-            : AsyncEnumerable.Range(0, 1).Select<int, WatchBatch>(async (_, _) =>
-            {
-                await taken.Task;
-                throw new RevisionCompactedException(1);
-            });
-        await using KeyRegistration first = await meddled.RegisterAsync("own", "first", Hour);
-        await using KeyRegistration second = await store.RegisterAsync("own", "second", Hour);
-        taken.SetResult();
-
-        await EngineCluster.UntilAsync(() => watches > 1);
-        Assert.Equal("second", (await store.GetAsync("own"))?.ValueText);
-    }
-
-    [Fact]
     public async Task What_cannot_begin_says_why_and_leaves_nothing()
     {
         await using EngineCluster cluster = await SecuredCluster.StartAsync(1);

@@ -1,3 +1,5 @@
+using DEngine.Protocol.Client;
+
 namespace DEngine;
 
 /// <summary>Makes a <see cref="KeyRegistration"/>.</summary>
@@ -24,14 +26,14 @@ public static class KeyRegistrationExtensions
 }
 
 /// <summary>
-/// A key that is put again whenever it has gone: after an outage longer than its time to live, a restore, or a deletion. If another process puts the same key,
-/// that value stays until it is deleted. Any thread.
+/// A key that is put again whenever it has gone: after an outage longer than its time to live, a restore, or a deletion. It is read every 2 s or sooner, and
+/// takes no watch. If another process puts the same key, that value stays until it is deleted. Any thread.
 /// </summary>
 public sealed class KeyRegistration : IAsyncDisposable, IDisposable
 {
     internal static readonly TimeSpan TimeToLiveDefault = TimeSpan.FromSeconds(10);
 
-    private static readonly TimeSpan RefusedWatchPause = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan RefusedReadPause = TimeSpan.FromMinutes(1);
 
     private readonly IKeyValueClient _client;
     private readonly byte[] _key;
@@ -56,7 +58,7 @@ public sealed class KeyRegistration : IAsyncDisposable, IDisposable
         _disposal = new Lazy<Task>(LeaveAsync);
     }
 
-    /// <summary>Why the key could not be put again; null once it has been put. The registration keeps trying.</summary>
+    /// <summary>Why the key could not be read or put again; null once it has been put. The registration keeps trying.</summary>
     public Exception? Error => _error;
 
     /// <summary>Deletes the key, unless another process has put it. Never throws, and waits 5 s at most: during an outage the key expires instead.</summary>
@@ -66,11 +68,15 @@ public sealed class KeyRegistration : IAsyncDisposable, IDisposable
     public void Dispose() => _disposal.Value.GetAwaiter().GetResult();
 
     /// <summary>Changes the value, also for when the key is put again. A plain put of the key would take it off its lease, and it would stay for good.</summary>
+    /// <exception cref="KeyLockLostException">Another process has put the key since; nothing was written.</exception>
     /// <exception cref="DEngineException">The store may still have the old value; asking again is always safe.</exception>
     public async ValueTask SetValueAsync(StoreBytes value, CancellationToken cancellationToken = default)
     {
         ObjectDisposedException.ThrowIf(_disposal.IsValueCreated, this);
-        await PutAsync(_lease!, value.Memory.ToArray(), cancellationToken).ConfigureAwait(false);
+        if ((await PutAsync(value.Memory.ToArray(), cancellationToken).ConfigureAwait(false)).IsPut) return;
+        throw new KeyLockLostException(
+            $"Nothing was written: another put has taken the key \"{new KeyValueEntry(_key, default, 0).KeyText}\" from this registration. "
+            + "Give each process a key of its own, or register again to take the key back.");
     }
 
     /// <inheritdoc cref="Background.StartAsync"/>
@@ -94,7 +100,7 @@ public sealed class KeyRegistration : IAsyncDisposable, IDisposable
         long revision;
         try
         {
-            revision = await PutAsync(lease, newValue: null, cancellationToken).ConfigureAwait(false);
+            (revision, _) = await PutAsync(newValue: null, cancellationToken).ConfigureAwait(false);
         }
         catch (LeaseNotFoundException)
         {
@@ -105,12 +111,12 @@ public sealed class KeyRegistration : IAsyncDisposable, IDisposable
 
         _error = null;
         _keeping.OnStarted();
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lease.Lost);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lease.Loss.Ending);
         try
         {
-            await UntilDeletedAsync(revision, either.Token).ConfigureAwait(false);
+            await UntilDeletedAsync(lease, revision, either.Token).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (lease.Lost.IsCancellationRequested)
+        catch (OperationCanceledException) when (lease.Loss.Ending.IsCancellationRequested)
         {
             // The next attempt takes a new lease.
         }
@@ -118,21 +124,21 @@ public sealed class KeyRegistration : IAsyncDisposable, IDisposable
 
     private async Task<KeyLease> LeaseAsync(CancellationToken cancellationToken)
     {
-        if (_lease is { Lost.IsCancellationRequested: false } alive) return alive;
+        if (_lease is { Loss.Ending.IsCancellationRequested: false } alive) return alive;
 
         // A lost lease is revoked behind the back of the new one, which costs nothing: its key has moved by then, or is put again.
         if (_lease is { } lost) _ = lost.DisposeAsync().AsTask();
         return _lease = await _client.LeaseAsync(_timeToLive, cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task<long> PutAsync(KeyLease lease, byte[]? newValue, CancellationToken cancellationToken)
+    private async Task<(long Revision, bool IsPut)> PutAsync(byte[]? newValue, CancellationToken cancellationToken)
     {
         await _putting.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            long revision = await PutInTurnAsync(lease, newValue ?? _value, cancellationToken).ConfigureAwait(false);
-            _value = newValue ?? _value;
-            return revision;
+            (long Revision, bool IsPut) outcome = await PutInTurnAsync(_lease!, newValue ?? _value, cancellationToken).ConfigureAwait(false);
+            if (outcome.IsPut) _value = newValue ?? _value;
+            return outcome;
         }
         finally
         {
@@ -141,19 +147,21 @@ public sealed class KeyRegistration : IAsyncDisposable, IDisposable
     }
 
     /// <summary>The first put takes the key from any earlier process. A later one leaves it to another that has taken it since.</summary>
-    /// <returns>A revision at which the key exists.</returns>
-    private async Task<long> PutInTurnAsync(KeyLease lease, byte[] value, CancellationToken cancellationToken)
+    /// <returns>A revision at which the key exists, and whether this put has written it.</returns>
+    private async Task<(long Revision, bool IsPut)> PutInTurnAsync(KeyLease lease, byte[] value, CancellationToken cancellationToken)
     {
         TxnOperation put = Txn.Put(_key, value, new PutOptions { Lease = lease.Id });
         if (_putLease != 0)
         {
             try
             {
+                // The key has the present lease if a put whose outcome was unknown has been applied.
                 KeyRange key = KeyRange.Key(_key);
-                Txn again = Txn.If(Txn.Absent(key)).Then(put).Else(Txn.If(Txn.Lease(key).Is(_putLease)).Then(put));
-                TxnResult result = await _client.CommitAsync(again, cancellationToken).ConfigureAwait(false);
-                if (result.Succeeded || result.Responses[0].Nested!.Succeeded) _putLease = lease.Id;
-                return result.Revision;
+                Txn ifOwn = Txn.If(Txn.Lease(key).Is(_putLease)).Then(put).Else(Txn.If(Txn.Lease(key).Is(lease.Id)).Then(put));
+                TxnResult result = await _client.CommitAsync(Txn.If(Txn.Absent(key)).Then(put).Else(ifOwn), cancellationToken).ConfigureAwait(false);
+                bool isPut = result.Succeeded || result.Responses[0].Nested is { Succeeded: true } or { Responses: [{ Nested.Succeeded: true }] };
+                if (isPut) _putLease = lease.Id;
+                return (result.Revision, isPut);
             }
             catch (PermissionDeniedException)
             {
@@ -163,30 +171,29 @@ public sealed class KeyRegistration : IAsyncDisposable, IDisposable
 
         long revision = (await _client.CommitAsync(Txn.Do(put), cancellationToken).ConfigureAwait(false)).Revision;
         _putLease = lease.Id;
-        return revision;
+        return (revision, true);
     }
 
-    private async Task UntilDeletedAsync(long seenAt, CancellationToken cancellationToken)
+    private async Task UntilDeletedAsync(KeyLease lease, long seenAt, CancellationToken cancellationToken)
     {
         while (true)
         {
             try
             {
-                await _client.WatchAsync(KeyRange.Key(_key), new KeyWatchOptions { FromRevision = seenAt + 1, SkipPuts = true }, cancellationToken)
-                    .FirstAsync(cancellationToken).ConfigureAwait(false);
+                await KeyMonitor.Of(_client).UntilGoneAsync([(_key, KeyPoller.AnyCreateRevision)], seenAt, lease, isWatched: false, cancellationToken);
                 return;
             }
             catch (PermissionDeniedException)
             {
                 // A role that may only write learns of nothing but the end of its lease, until it may read.
-                await Task.Delay(RefusedWatchPause, cancellationToken).ConfigureAwait(false);
+                await Task.Delay(RefusedReadPause, cancellationToken).ConfigureAwait(false);
             }
         }
     }
 
     private void OnFailed(Exception error)
     {
-        if (error is not RevisionCompactedException && error.GetType() != _error?.GetType()) _onError?.Invoke(error);
+        if (error.GetType() != _error?.GetType()) _onError?.Invoke(error);
         _error = error;
     }
 
