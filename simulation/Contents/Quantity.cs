@@ -163,6 +163,9 @@ internal enum Quantity : byte
     /// <summary>Times that a holder with a lease keeper has got its lock.</summary>
     KeptLocks,
 
+    /// <summary>Times that a holder has found by a read, and not by its watch, that its key was deleted.</summary>
+    PolledDeletions,
+
     /// <summary>Times that a holder has kept its lock while its follower was frozen.</summary>
     FrozenFollowers,
 

@@ -195,6 +195,9 @@ internal enum Concern
     /// <summary>What a lock holder is like, and when it acts; by holder.</summary>
     LockHolder = 2600,
 
+    /// <summary>In which runs holders break each other's lock; and by node and life, which nodes refuse their watches.</summary>
+    BrokenLocks,
+
     /// <summary>Which followers suspect their leader after a fault, by the fault's ordinal; and in which runs crashes reset connections.</summary>
     Suspicion = 3700,
 

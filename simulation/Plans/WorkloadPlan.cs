@@ -66,6 +66,12 @@ public sealed record WorkloadPlan
     /// <summary>Processes beside the clients that compete for a lock, with the real lease keeper.</summary>
     internal int LockHolders { get; init; }
 
+    /// <summary>Share of their failed tries after which they delete the holder's key. Above 0, each follows its own key by a watch and the real poller.</summary>
+    internal double BrokenLocks { get; init; }
+
+    /// <summary>Share of the nodes' lives in which they refuse those watches.</summary>
+    internal double RefusedWatches { get; init; }
+
     internal int TotalWeight => Weights.Sum();
 
     /// <summary>How often a function comes, relative to the others.</summary>

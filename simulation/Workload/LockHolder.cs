@@ -1,12 +1,15 @@
+using System.Text;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants.Answers;
 using DEngine.Simulation.World;
 using DEngine.Simulation.World.Network;
+using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Workload;
 
@@ -18,8 +21,8 @@ namespace DEngine.Simulation.Workload;
 internal sealed record HolderPlan(int[] Nodes, ClientRouterOptions Router, TimeSpan TimeToLive, TimeSpan? HoldTimeMax);
 
 /// <summary>
-/// A process that takes one lock again and again, with the router and the lease keeper of the real client. It believes in the lock from the answer that gives it
-/// until its keeper says that the lease is lost.
+/// A process that takes one lock again and again, with the router, the lease keeper and the poller of the real client. It believes in the lock from the answer
+/// that gives it until its keeper says that the lease is lost, or its poller that the key is gone or in doubt.
 /// </summary>
 internal sealed class LockHolder : IClientPort, IWireUser
 {
@@ -31,12 +34,16 @@ internal sealed class LockHolder : IClientPort, IWireUser
     private readonly ClientRouter _router;
     private readonly Dictionary<long, SimulatedWire> _wires = [];
     private readonly Dictionary<ulong, (byte[] Command, Action<StoreReply?> OnEnd)> _asked = [];
+    private readonly Dictionary<ulong, (string Key, KeyPoller Poller, TimeSpan SentAt)> _reads = [];
 
     /// <summary>Outcomes that came in the middle of a call of the router.</summary>
     private readonly Queue<Action> _ended = new();
 
     /// <summary>The last one is in use unless it is lost; the others are owed their revocation.</summary>
     private readonly List<Lease> _leases = [];
+
+    /// <summary>Of <see cref="HeldKey"/>, in runs where locks are broken.</summary>
+    private KeyPoller? _poller;
 
     private DeterministicRandom _random;
     private (TimeSpan At, Action Do)? _next;
@@ -88,6 +95,14 @@ internal sealed class LockHolder : IClientPort, IWireUser
         Step();
     }
 
+    /// <summary>Stands for a watch at a node that serves it: the holder learns of a deletion when the node that it works with has applied it.</summary>
+    public void OnWatched(SimulatedNode node)
+    {
+        if (_poller is not { IsGone: false } poller || node.Id != Node || node.View().TryGet(Encoding.UTF8.GetBytes(HeldKey!), out _)) return;
+        poller.OnDeleted(node.View().AppliedIndex);
+        if (poller.IsGone) WakeAt(Now);
+    }
+
     public void OnConnected(SimulatedWire wire, NodeId node)
     {
         _router.OnConnected(wire.Connection, node, Now);
@@ -103,7 +118,8 @@ internal sealed class LockHolder : IClientPort, IWireUser
 
     public void OnAnswer(Request request, SimulatedWire wire, Answer answer)
     {
-        _router.OnResult(wire.Connection, request.Attempt, answer.Status, answer.Leader, answer.Reply, Now);
+        if (request.Kind == RequestKind.Command) _router.OnResult(wire.Connection, request.Attempt, answer.Status, answer.Leader, answer.Reply, Now);
+        else if (_router.OnReadResult(wire.Connection, request.Attempt, answer.ReadStatus, Now)) OnRead(request.Attempt, answer);
         Step();
     }
 
@@ -121,16 +137,13 @@ internal sealed class LockHolder : IClientPort, IWireUser
         if (_wires.Remove(connection, out SimulatedWire? wire)) SimulatedWires.HangUp(wire);
     }
 
-    bool IClientPort.TrySend(long connection, ulong attempt, EntryKind kind, ReadOnlyMemory<byte> payload)
-    {
-        if (!_wires.TryGetValue(connection, out SimulatedWire? wire)) return false;
-        _world.Wires.Send(wire, _world.Register(new Request(wire.Client, RequestKind.Command) { Attempt = attempt, EntryKind = kind, Payload = payload, Wire = wire.Number }));
-        return true;
-    }
+    bool IClientPort.TrySend(long connection, ulong attempt, EntryKind kind, ReadOnlyMemory<byte> payload) =>
+        TrySend(connection, client => new Request(client, RequestKind.Command) { Attempt = attempt, EntryKind = kind, Payload = payload });
 
-    bool IClientPort.TrySendRead(long connection, ulong read) => throw new InvalidOperationException("A holder does not read.");
+    bool IClientPort.TrySendRead(long connection, ulong read) =>
+        TrySend(connection, client => new Request(client, RequestKind.Read) { Attempt = read, Consistency = ReadConsistency.Linearizable, Key = _reads[read].Key });
 
-    void IClientPort.FailRead(ulong read, ReadStatus status) => throw new InvalidOperationException("A holder does not read.");
+    void IClientPort.FailRead(ulong read, ReadStatus status) => _reads.Remove(read);
 
     void IClientPort.Complete(ulong operation, OperationOutcome outcome, ReadOnlySpan<byte> reply)
     {
@@ -139,6 +152,13 @@ internal sealed class LockHolder : IClientPort, IWireUser
         StoreReply? read = outcome == OperationOutcome.Applied ? StoreReply.TryRead(reply.ToArray()) : null;
         if (read is not null) CommandBooks.JudgeReply(_world.Commands.OnApplied(Name, command, read.Index), Name, reply, read.Index);
         _ended.Enqueue(() => onEnd(read));
+    }
+
+    private bool TrySend(long connection, Func<int, Request> requestOf)
+    {
+        if (!_wires.TryGetValue(connection, out SimulatedWire? wire)) return false;
+        _world.Wires.Send(wire, _world.Register(requestOf(wire.Client) with { Wire = wire.Number }));
+        return true;
     }
 
     /// <summary>The outcome is null unless the store has replied.</summary>
@@ -183,20 +203,49 @@ internal sealed class LockHolder : IClientPort, IWireUser
             }
             else if (!reply.Succeeded)
             {
+                if (_world.Holders.BrokenLocks > 0 && _random.Chance(_world.Holders.BrokenLocks)) BreakLock();
                 Later(() => TryLock(lease));
             }
             else
             {
-                _world.Holders.Checker.OnBelieves(Name, HeldKey = key, _plan.TimeToLive, fencing: reply.Index);
+                _world.Holders.Checker.OnBelieves(Name, HeldKey = key, _plan.TimeToLive, fencing: reply.Index, lease.Id);
+                if (_world.Holders.BrokenLocks > 0) _poller = new KeyPoller(_plan.TimeToLive, KeyPoller.AnyCreateRevision, seenAt: reply.Index, Now);
                 if (_plan.HoldTimeMax is { } held) Later(() => lease.Keeper.Release(Now), held);
             }
         });
     }
 
+    /// <summary>As an operator may. The condition only tells two such commands apart.</summary>
+    private void BreakLock() =>
+        Ask(new StoreCommand.Transact(Txn.If(Txn.Absent($"break {_index}.{_lastId}")).Then(Txn.Delete(KeyRange.Prefix(Prefix)))), static _ => { });
+
+    private void Poll()
+    {
+        if (_poller is not { } poller) return;
+        PollStep step = poller.Tick(Now);
+        if (poller.IsGone || step == PollStep.GiveUp)
+        {
+            _leases[^1].Keeper.Release(Now);
+        }
+        else if (step == PollStep.Read)
+        {
+            _reads.Add(++_lastId, (HeldKey!, poller, Now));
+            _router.Read(_lastId, ReadConsistency.Linearizable, Now + _plan.TimeToLive, Now);
+        }
+    }
+
+    /// <summary>A key is named after its lease and is put once, so any create revision will do.</summary>
+    private void OnRead(ulong id, Answer answer)
+    {
+        if (!_reads.Remove(id, out (string Key, KeyPoller Poller, TimeSpan SentAt) read) || read.Poller != _poller || read.Poller.IsGone) return;
+        read.Poller.OnRead(read.SentAt, answer.View.AppliedIndex, createRevision: answer.Value is null ? 0 : 1);
+        if (read.Poller.IsGone) _world.Contents.Add(Quantity.PolledDeletions);
+    }
+
     private void Disbelieve()
     {
         if (HeldKey is not null) _world.Holders.Checker.OnDisbelieves(Name);
-        HeldKey = null;
+        (HeldKey, _poller) = (null, null);
     }
 
     private void Step()
@@ -204,12 +253,18 @@ internal sealed class LockHolder : IClientPort, IWireUser
         if (_isStopped) return;
         do
         {
+            Poll();
+
             // The keepers come first: an answer gives no lock whose lease is lost by now.
             foreach (Lease lease in _leases.ToArray()) Keep(lease);
         }
         while (TryAct());
 
-        TimeSpan next = _leases.Select(lease => lease.Keeper.NextDeadline).Append(_next?.At).Append(_router.NextDeadline).Min() ?? TimeSpan.MaxValue;
+        WakeAt(_leases.Select(lease => lease.Keeper.NextDeadline).Concat([_next?.At, _router.NextDeadline, _poller?.NextDeadline]).Min() ?? TimeSpan.MaxValue);
+    }
+
+    private void WakeAt(TimeSpan next)
+    {
         if (next < Now) next = Now;
         if (next == TimeSpan.MaxValue || (next >= _wakeAt && _wakeAt > Now)) return;
         _wakeAt = next;

@@ -4,6 +4,7 @@ using DEngine.Simulation.Invariants.Answers;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Plans.Drawing;
 using DEngine.Simulation.World;
+using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Workload;
 
@@ -13,6 +14,9 @@ internal sealed class LockHolders(SimulatedWorld world, RunPlan plan)
     private readonly List<LockHolder> _holders = [];
 
     public HolderChecker Checker { get; } = new(world);
+
+    /// <inheritdoc cref="WorkloadPlan.BrokenLocks"/>
+    public double BrokenLocks => plan.Workload.BrokenLocks;
 
     public LockHolder this[long index] => _holders[(int)index];
 
@@ -39,5 +43,15 @@ internal sealed class LockHolders(SimulatedWorld world, RunPlan plan)
         return _holders[^1];
     }
 
+    /// <summary>A node may have committed and applied entries.</summary>
+    public void Look(SimulatedNode node)
+    {
+        Checker.Look();
+        if (BrokenLocks == 0 || node.IsWitness || RefusesWatches(node)) return;
+        foreach (LockHolder holder in _holders) holder.OnWatched(node);
+    }
+
     public void Stop() => _holders.ForEach(holder => holder.Stop());
+
+    private bool RefusesWatches(SimulatedNode node) => new Draws(plan.Seed).Of(Concern.BrokenLocks, node.Position + 1, node.Life).Chance(plan.Workload.RefusedWatches);
 }

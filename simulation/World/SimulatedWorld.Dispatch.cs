@@ -91,7 +91,7 @@ internal sealed partial class SimulatedWorld
         if (isPass) home.Memberships.OnPass(node.Position, running);
         if (isPass && !node.IsWitness && !node.HasGoneWrong) ReadPromises.JudgeCounts(node.Branch, node.Id, running.Sessions, node.View());
         KeyLeases.Look();
-        Holders.Checker.Look();
+        Holders.Look(node);
         Orders.Look(node);
         Administrators.Look(node, isPass);
         Divergence.Look(node);

@@ -4,26 +4,28 @@ using DEngine.Simulation.World;
 namespace DEngine.Simulation.Invariants.Answers;
 
 /// <summary>
-/// Judges what holders believe. No two believe in the lock at once, its fencing numbers rise, and a holder is told before the model has lost its key. The
-/// promise ends with an accepted loss, and with clocks that run ahead by a tenth of the time to live.
+/// Judges what holders believe. No two believe in the lock at once, its fencing numbers rise, and a holder is told before the model has lost its lease. A holder
+/// whose key was deleted is told within its time to live, whatever its node does with watches. The promise ends with an accepted loss, and with clocks that
+/// run ahead by a tenth of the time to live.
 /// </summary>
 internal sealed class HolderChecker(SimulatedWorld world)
 {
-    private readonly List<(string Holder, string Key, TimeSpan TimeToLive)> _believers = [];
+    private readonly List<Believer> _believers = [];
     private long _fencing;
 
-    public void OnBelieves(string holder, string key, TimeSpan timeToLive, long fencing)
+    public void OnBelieves(string holder, string key, TimeSpan timeToLive, long fencing, long lease = 0)
     {
         world.Contents.Add(Quantity.KeptLocks);
-        if (IsPromised(timeToLive))
+        var believer = new Believer(holder, key, timeToLive, lease);
+        if (IsPromised(timeToLive) && !IsDeposed(believer))
         {
-            foreach ((string other, _, _) in _believers.Where(believer => IsPromised(believer.TimeToLive)))
-                throw new ViolationException($"LOCK {holder} and {other} believe in the lock at once");
+            foreach (Believer other in _believers.Where(other => IsPromised(other.TimeToLive) && !IsDeposed(other)))
+                throw new ViolationException($"LOCK {holder} and {other.Holder} believe in the lock at once");
             if (fencing <= _fencing) throw new ViolationException($"LOCK {holder} gets the fencing number {fencing} after {_fencing}");
             _fencing = fencing;
         }
 
-        _believers.Add((holder, key, timeToLive));
+        _believers.Add(believer);
     }
 
     public void OnDisbelieves(string holder) => _believers.RemoveAll(believer => believer.Holder == holder);
@@ -31,12 +33,22 @@ internal sealed class HolderChecker(SimulatedWorld world)
     /// <summary>Entries may have been committed.</summary>
     public void Look()
     {
-        foreach ((string holder, string key, TimeSpan timeToLive) in _believers)
+        foreach (Believer believer in _believers)
         {
-            if (!world.States.At(world.States.LastIndex).Records.ContainsKey(key) && IsPromised(timeToLive))
-                throw new ViolationException($"LOCK {holder} believes in the lock, and its key {key} is gone");
+            if (HasKey(believer) || !IsPromised(believer.TimeToLive)) continue;
+            if (!HasLease(believer)) throw new ViolationException($"LOCK {believer.Holder} believes in the lock, and its key {believer.Key} is gone");
+            believer.DeposedAt ??= world.Queue.Now;
+            if (world.Queue.Now - believer.DeposedAt > believer.TimeToLive)
+                throw new ViolationException($"LOCK {believer.Holder} believes in the lock a whole time to live after its key {believer.Key} was deleted");
         }
     }
+
+    /// <summary>Its key has been deleted while its lease lives, which no holder can know at once.</summary>
+    private bool IsDeposed(Believer believer) => !HasKey(believer) && HasLease(believer);
+
+    private bool HasKey(Believer believer) => world.States.At(world.States.LastIndex).Records.ContainsKey(believer.Key);
+
+    private bool HasLease(Believer believer) => world.States.At(world.States.LastIndex).Store.Leases.ContainsKey(believer.Lease);
 
     private bool IsPromised(TimeSpan timeToLive)
     {
@@ -44,5 +56,10 @@ internal sealed class HolderChecker(SimulatedWorld world)
         double aheadMs = (Math.Max(0, clocks.Max(clock => clock.RateMax) - 1) * timeToLive.TotalMilliseconds)
             + clocks.Sum(clock => clock.JumpedMsSince(world.Queue.Now - timeToLive));
         return !world.Branches.HasForked && aheadMs < timeToLive.TotalMilliseconds / 10;
+    }
+
+    private sealed record Believer(string Holder, string Key, TimeSpan TimeToLive, long Lease)
+    {
+        public TimeSpan? DeposedAt { get; set; }
     }
 }

@@ -25,9 +25,17 @@ internal static class StorePlanDraw
         if (random.Chance(0.25) && plan.Faults.WeightOf(FaultKind.WrongEffect) == 0) bounds = bounds with { QuotaBytes = 32 << (int)random.Next(6) };
         return WithMemory(With(plan, bounds) with
         {
-            Workload = plan.Workload with { StoreShare = random.Between(4, 9) / 10.0, LockHolders = random.Chance(0.5) ? (int)random.Between(2, 3) : 0 },
+            Workload = WithBrokenLocks(
+                plan.Workload with { StoreShare = random.Between(4, 9) / 10.0, LockHolders = random.Chance(0.5) ? (int)random.Between(2, 3) : 0 }, plan.Seed),
             Faults = plan is { IsForming: false, Faults.Updates: Updates.None } ? plan.Faults with { Updates = Updates.Upgrade } : plan.Faults,
         });
+    }
+
+    private static WorkloadPlan WithBrokenLocks(WorkloadPlan workload, ulong seed)
+    {
+        DeterministicRandom random = new Draws(seed).Of(Concern.BrokenLocks);
+        if (workload.LockHolders == 0 || !random.Chance(0.5)) return workload;
+        return workload with { BrokenLocks = random.Between(1, 4) / 10.0, RefusedWatches = random.Between(3, 9) / 10.0 };
     }
 
     /// <summary>Room for a few keys, and for a burst of a few entries.</summary>
