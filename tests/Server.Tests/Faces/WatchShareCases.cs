@@ -1,5 +1,3 @@
-using static DEngine.Server.Tests.Faces.Cases;
-
 namespace DEngine.Server.Tests.Faces;
 
 /// <summary>When a node's watches run out, the connection that has most gives way.</summary>
