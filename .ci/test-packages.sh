@@ -244,8 +244,12 @@ dotnet_program=$(readlink -f "$(command -v dotnet)")
 mkdir "$work/later"
 cp -R "$dotnet_program" "$(dirname "$dotnet_program")/host" "$work/later"
 while read -r framework number folder; do
-  mkdir -p "$work/later/shared/$framework"
-  ln -sfn "$folder/$number" "$work/later/shared/$framework/99.0.0"
+  later=$work/later/shared/$framework/99.0.0
+  mkdir -p "$later"
+  ln -sf "$folder/$number"/* "$later"
+  # ASP.NET Core names the runtime of its own version.
+  settings=$framework.runtimeconfig.json
+  if [ -e "$later/$settings" ]; then rm "$later/$settings"; sed 's/"version": *"[^"]*"/"version": "99.0.0"/' "$folder/$number/$settings" >"$later/$settings"; fi
 done < <(dotnet --list-runtimes | grep -F ' 10.' | tr -d '[]')
 for package in DEngine.Server DEngine.Aspire.Hosting; do
   unzip -q "$work/packages/$package.$version.nupkg" 'tools/*' -d "$work/$package"
