@@ -79,7 +79,7 @@ internal sealed class BackupShelf(SimulatedWorld world, RunPlan plan)
         try
         {
             warning = new DirectoryBackup(copy, node.BootId) { Sessions = plan.Node.Sessions, Log = new() { MendBytesMax = plan.Disk.MendBytesMax } }
-                .Write(WatchedMachine.Unwatched(new OnceOnlyStore(node.Id, plan.TreeFill), plan.Machine), bytes => file.Write(bytes.Span));
+                .Write(WatchedMachine.Unwatched(new OnceOnlyStore(node.Id, plan.TreeFill), world.Machine), bytes => file.Write(bytes.Span));
         }
         catch (IOException refusal)
         {

@@ -89,11 +89,11 @@ internal sealed class RestoreJudge(SimulatedWorld world, RunPlan plan)
     {
         try
         {
-            use(new RestoredCluster(plan, backup, NextStream()));
+            use(new RestoredCluster(plan, backup, NextStream(), world.Machine?.Clock));
         }
         catch (ViolationException broken) when (!broken.Message.StartsWith("BAK", StringComparison.Ordinal))
         {
-            throw new ViolationException($"BAK in a cluster that is restored from {backup}: {broken.Message}");
+            throw new ViolationException($"BAK in a cluster that is restored from {backup}: {broken.Message}", broken.InnerException);
         }
     }
 

@@ -39,7 +39,8 @@ internal sealed class RestoredCluster
     /// <param name="old">Of the cluster that the backup is of.</param>
     /// <param name="backup">What it begins with.</param>
     /// <param name="random">Its stream.</param>
-    public RestoredCluster(RunPlan old, Backup backup, DeterministicRandom random)
+    /// <param name="clock">Of the old cluster's own state machine: the entries of the backup keep their times.</param>
+    public RestoredCluster(RunPlan old, Backup backup, DeterministicRandom random, MachineClock? clock = null)
     {
         (_backup, _random) = (backup, random);
         _id = BackupFileJudge.Verify(backup, ref _random);
@@ -48,6 +49,7 @@ internal sealed class RestoredCluster
         SnapshotPolicy quick = old.Node.Snapshots with { ChunkBytes = 32 << 10, WindowBytes = 64 << 10, BytesPerSecondMax = 0 };
         _plan = _plan with { Node = old.Node with { Snapshots = quick } };
         _world = new SimulatedWorld(_plan, new RunScript());
+        if (clock is not null) _world.Machine!.Clock = clock;
         _world.Checker.Inherit(backup.Entries);
         var store = new OnceOnlyStore(backup.Of, _plan.TreeFill);
         _reference = new Applier(_world.Machine is { } books ? new WatchedMachine(backup.Of, store, books, isWitness: false) : store, _plan.Node.Sessions);
@@ -145,5 +147,5 @@ internal sealed class RestoredCluster
         BackupRestore.Restore(source, _id, disk, "the directory", CreateMachine());
     }
 
-    private IStateMachine CreateMachine() => WatchedMachine.Unwatched(new OnceOnlyStore(_backup.Of, _plan.TreeFill), _plan.Machine);
+    private IStateMachine CreateMachine() => WatchedMachine.Unwatched(new OnceOnlyStore(_backup.Of, _plan.TreeFill), _world.Machine);
 }

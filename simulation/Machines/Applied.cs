@@ -7,4 +7,15 @@ namespace DEngine.Simulation.Machines;
 /// <param name="Command">What a client has proposed.</param>
 /// <param name="Reply">What the state machine has answered.</param>
 /// <param name="State">What readers see after it.</param>
-public sealed record Applied<TState, TCommand, TReply>(ApplyContext Context, TCommand Command, TReply Reply, TState State);
+public sealed record Applied<TState, TCommand, TReply>(ApplyContext Context, TCommand Command, TReply Reply, TState State)
+{
+    /// <summary>What the command has emitted, in order.</summary>
+    public IReadOnlyList<StateMachineEvent> Events { get; init; } = [];
+
+    /// <summary>Compares context, command, reply and state, but not the events.</summary>
+    public bool Equals(Applied<TState, TCommand, TReply>? other) =>
+        other is not null && (Context, Command, Reply, State).Equals((other.Context, other.Command, other.Reply, other.State));
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => Context.GetHashCode();
+}

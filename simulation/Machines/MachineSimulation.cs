@@ -1,4 +1,6 @@
+using System.Runtime.CompilerServices;
 using DEngine.Core.StateMachine;
+using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Plans.Regimes;
 using DEngine.Simulation.Reporting;
@@ -12,16 +14,45 @@ namespace DEngine.Simulation.Machines;
 /// <summary>Runs an application's state machine in simulated clusters, under the faults that the engine is tested with. See docs/guides/state-machines.md.</summary>
 public sealed class MachineSimulation
 {
-    private readonly OwnMachine _own;
+    private const string WorkloadFailure = "CRASH the workload has thrown";
 
-    private MachineSimulation(OwnMachine own) => _own = own;
+    private static readonly TimeSpan TimeSkipLimit = TimeSpan.FromDays(1000);
+
+    private readonly OwnMachine _own;
+    private readonly Func<byte[], byte[], MachineCoverage.Decoded> _decode;
+
+    private MachineSimulation(OwnMachine own, Func<byte[], byte[], MachineCoverage.Decoded> decode) => (_own, _decode) = (own, decode);
 
     /// <summary>How long a failure is shrunk: about so many runs are tried. 0 and up; default 2,000.</summary>
     public int ShrinkEffort { get; set; } = 2_000;
 
+    /// <summary>
+    /// The most that <see cref="ApplyContext.Time"/> is moved ahead at once, so that timeouts expire. Skips of every order of magnitude up to this one
+    /// occur. Up to 1,000 days; default one day. Zero: no time is skipped, and a run lasts some seconds.
+    /// </summary>
+    public TimeSpan TimeSkipMax
+    {
+        get;
+        set
+        {
+            ArgumentOutOfRangeException.ThrowIfLessThan(value, TimeSpan.Zero);
+            ArgumentOutOfRangeException.ThrowIfGreaterThan(value, TimeSkipLimit);
+            field = value;
+        }
+    } = TimeSpan.FromDays(1);
+
+    /// <summary>
+    /// Names the kind of a command, a reply or a <see cref="StateMachineEvent"/> for <see cref="Coverage"/>. Where it is null or gives null, the kind of a
+    /// boolean or an enum is its value, that of a text is its first 60 characters with # for each number, and that of anything else is the name of its type.
+    /// </summary>
+    public Func<object, string?>? KindOf { get; set; }
+
+    /// <summary>What the latest <see cref="Sweep"/> has reached, also if it has failed.</summary>
+    public MachineCoverage Coverage { get; private set; } = new(kindOf: null);
+
     /// <summary>A simulation of a <see cref="JsonStateMachine{TState, TCommand, TReply}"/>.</summary>
     /// <param name="create">Makes an empty state machine.</param>
-    /// <param name="workload">Draws a command, from the dice alone.</param>
+    /// <param name="workload">Draws a command, from its arguments alone.</param>
     /// <param name="model">Makes the judge of one run; null: the nodes are only compared with each other.</param>
     /// <param name="mayThrow">False: a command that throws fails the run. True: it is a refusal, which the model does not see.</param>
     public static MachineSimulation Of<TState, TCommand, TReply>(
@@ -30,27 +61,87 @@ public sealed class MachineSimulation
     {
         ArgumentNullException.ThrowIfNull(create);
         JsonStateMachine<TState, TCommand, TReply> codec = create();
-        return OfBytes(create, dice => codec.Encode(workload(dice)), () =>
+        MachineSimulation ofBytes = OfBytes(create, dice => codec.Encode(workload(dice)), () =>
         {
             Action<Applied<TState, TCommand, TReply>>? judge = model?.Invoke();
             return applied =>
             {
                 TReply? reply = codec.DecodeReply(applied.Reply, out string? failure);
-                if (failure is null) judge?.Invoke(new(applied.Context, codec.Decode(applied.Command), reply!, applied.State.State));
-                else if (!mayThrow) throw new InvalidOperationException($"Apply has thrown {failure}; if it is meant to, say mayThrow: true");
+                if (failure is null)
+                    judge?.Invoke(new(applied.Context, codec.Decode(applied.Command), reply!, applied.State.State) { Events = applied.Events });
+                else if (!mayThrow)
+                    throw new InvalidOperationException($"Apply has thrown {failure}; if it is meant to, say mayThrow: true");
             };
         });
+        return new(ofBytes._own, (command, reply) => new(codec.Decode(command), codec.DecodeReply(reply, out string? failure), failure));
+    }
+
+    /// <summary>A simulation of a JSON state machine, with a workload that sees the state and the replies that its client has received.</summary>
+    /// <param name="create">Makes an empty state machine.</param>
+    /// <param name="workload">Draws a command, from its arguments alone.</param>
+    /// <param name="model">Makes the judge of one run; null: the nodes are only compared with each other.</param>
+    /// <param name="mayThrow">False: a command that throws fails the run. True: it is a refusal, which the model does not see.</param>
+    [OverloadResolutionPriority(-1)]
+    public static MachineSimulation Of<TState, TCommand, TReply>(
+        Func<JsonStateMachine<TState, TCommand, TReply>> create, Func<Dice, ClientView<TState, TCommand, TReply>, TCommand> workload,
+        Func<Action<Applied<TState, TCommand, TReply>>>? model = null, bool mayThrow = false)
+    {
+        ArgumentNullException.ThrowIfNull(create);
+        ArgumentNullException.ThrowIfNull(workload);
+        JsonStateMachine<TState, TCommand, TReply> codec = create();
+        MachineSimulation blind = Of(create, dice => workload(dice, new(codec.State, [])), model, mayThrow);
+        return new(blind._own with { CreateClient = CreateClient }, blind._decode);
+
+        MachineClient CreateClient()
+        {
+            List<(TCommand, TReply)> replies = [];
+            return new MachineClient(
+                (dice, machine) => Draw(() => codec.Encode(workload(dice, new(((JsonStateMachine<TState, TCommand, TReply>)machine).State, replies)))),
+                (command, bytes) =>
+                {
+                    TReply? reply = codec.DecodeReply(bytes, out string? failure);
+                    if (failure is null) replies.Add((codec.Decode(command), reply!));
+                });
+        }
     }
 
     /// <summary>A simulation of any state machine that keeps its state in memory. Instances are not disposed of.</summary>
-    /// <inheritdoc cref="Of"/>
+    /// <param name="create">Makes an empty state machine.</param>
+    /// <param name="workload">Draws a command, from its arguments alone.</param>
+    /// <param name="model">Makes the judge of one run; null: the nodes are only compared with each other.</param>
     public static MachineSimulation OfBytes<TMachine>(
         Func<TMachine> create, Func<Dice, byte[]> workload, Func<Action<Applied<TMachine, byte[], byte[]>>>? model = null)
-        where TMachine : class, IStateMachine => new(new OwnMachine(create, workload, () =>
+        where TMachine : class, IStateMachine
+    {
+        var own = new OwnMachine(create, dice => Draw(() => workload(dice)), () =>
         {
             Action<Applied<TMachine, byte[], byte[]>>? judge = model?.Invoke();
-            return applied => judge?.Invoke(new(applied.Context, applied.Command, applied.Reply, (TMachine)applied.State));
-        }));
+            return applied => judge?.Invoke(new(applied.Context, applied.Command, applied.Reply, (TMachine)applied.State) { Events = applied.Events });
+        });
+        return new(own, (command, reply) => new(command, reply, Failure: null));
+    }
+
+    /// <summary>A simulation of any state machine, with a workload that sees it and the replies that its client has received. It must change neither.</summary>
+    /// <param name="create">Makes an empty state machine.</param>
+    /// <param name="workload">Draws a command, from its arguments alone.</param>
+    /// <param name="model">Makes the judge of one run; null: the nodes are only compared with each other.</param>
+    [OverloadResolutionPriority(-1)]
+    public static MachineSimulation OfBytes<TMachine>(
+        Func<TMachine> create, Func<Dice, ClientView<TMachine, byte[], byte[]>, byte[]> workload, Func<Action<Applied<TMachine, byte[], byte[]>>>? model = null)
+        where TMachine : class, IStateMachine
+    {
+        ArgumentNullException.ThrowIfNull(workload);
+        MachineSimulation blind = OfBytes(create, dice => workload(dice, new(create(), [])), model);
+        return new(blind._own with { CreateClient = CreateClient }, blind._decode);
+
+        MachineClient CreateClient()
+        {
+            List<(byte[], byte[])> replies = [];
+            return new MachineClient(
+                (dice, machine) => Draw(() => workload(dice, new((TMachine)machine, replies))),
+                (command, reply) => replies.Add((command, reply)));
+        }
+    }
 
     /// <summary>
     /// The same simulation as a release. Nodes begin with the code before, and each restart may update one or put it back; an operator raises the version when all
@@ -60,22 +151,27 @@ public sealed class MachineSimulation
     public MachineSimulation UpdatedFrom(Func<IStateMachine> createOld)
     {
         ArgumentNullException.ThrowIfNull(createOld);
-        return new MachineSimulation(_own with { CreateOld = createOld }) { ShrinkEffort = ShrinkEffort };
+        return new MachineSimulation(_own with { CreateOld = createOld }, _decode) { ShrinkEffort = ShrinkEffort, TimeSkipMax = TimeSkipMax, KindOf = KindOf };
     }
 
-    /// <summary>Runs seeds one after the other, on the calling thread.</summary>
+    /// <summary>Runs seeds one after the other, on the calling thread. <see cref="Coverage"/> then says what they have reached.</summary>
     /// <param name="seeds">How many; 1 and up.</param>
     /// <param name="first">The first of them.</param>
     /// <exception cref="SimulationFailedException">A seed has failed. It has been shrunk.</exception>
     public void Sweep(int seeds, ulong first = 1)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(seeds, 1);
+        Coverage = new MachineCoverage(KindOf);
+        var counting = new RunOptions { OnEnd = world => Coverage.AddRun(world.Machine!.Committed, _decode) };
         for (ulong seed = first; seed - first < (ulong)seeds; seed++)
         {
             RunPlan plan = PlanOf(seed);
-            if (Simulator.Run(plan) is not { IsFailure: true } failure) continue;
+            if (Simulator.Run(plan, counting) is not { IsFailure: true } failure) continue;
             long looks = 0;
-            string scenario = Shrinker.Shrink(plan, () => ++looks > 4L * ShrinkEffort, null).Scenario;
+
+            // A scenario has the commands and not the workload that drew them, so it cannot show the workload's own failure.
+            bool isOfWorkload = failure.Reason.StartsWith(WorkloadFailure, StringComparison.Ordinal);
+            string scenario = isOfWorkload ? "" : Shrinker.Shrink(plan, () => ++looks > 4L * ShrinkEffort, null).Scenario;
             using var page = new StringWriter();
             if (scenario.Length > 0) Report.Write(Parse(scenario), page);
             else Report.Write(plan, page);
@@ -92,6 +188,18 @@ public sealed class MachineSimulation
         ScenarioResult result = Report.Write(Parse(scenario), page);
         if (result.IsAsExpected) return;
         throw new SimulationFailedException(result.Run, scenario, page.ToString(), result.Run.IsFailure ? null : result.ToString());
+    }
+
+    private static byte[] Draw(Func<byte[]> workload)
+    {
+        try
+        {
+            return workload();
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            throw new ViolationException($"{WorkloadFailure} {failure.GetType().Name}: {failure.Message}", failure);
+        }
     }
 
     private Scenario Parse(string text)
@@ -117,6 +225,6 @@ public sealed class MachineSimulation
         // A cluster that is formed already begins at the first feature level. Applications run at the second, and a release needs it.
         if (plan is { IsForming: false, Faults.Updates: Updates.None })
             plan = plan with { Faults = plan.Faults with { Updates = Updates.Upgrade } };
-        return plan with { Machine = _own, Workload = load, Disk = plan.Disk with { CapacityBytes = long.MaxValue } };
+        return plan with { Machine = _own with { TimeSkipMax = TimeSkipMax }, Workload = load, Disk = plan.Disk with { CapacityBytes = long.MaxValue } };
     }
 }

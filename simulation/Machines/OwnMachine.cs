@@ -16,6 +16,12 @@ internal sealed record OwnMachine(Func<IStateMachine> Create, Func<Dice, byte[]>
     /// <summary>Its code has faults, so replicas may halt.</summary>
     public bool MayFail { get; init; }
 
+    /// <summary>Makes a client that draws its commands in place of <see cref="MakeCommand"/>; null: commands depend on the dice alone.</summary>
+    public Func<MachineClient>? CreateClient { get; init; }
+
+    /// <summary>The longest time that is skipped before a command; see <see cref="MachineClock"/>.</summary>
+    public TimeSpan TimeSkipMax { get; init; }
+
     /// <summary>A command as one word of a scenario. JSON stays readable.</summary>
     public static string Escape(byte[] command) =>
         command.Length == 0 ? "%" : string.Concat(command.Select((sign, i) => IsPlain((char)sign, i == command.Length - 1) ? $"{(char)sign}" : $"%{sign:X2}"));

@@ -26,6 +26,10 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMa
     private readonly IStateMachine _store;
     private readonly IStateMachine _own;
     private readonly StateMachineSet _set;
+    private readonly MachineClock _clock;
+
+    /// <summary>Null: the events are not compared, because a new release may emit others than the old one.</summary>
+    private readonly EventChecker? _events;
     private readonly bool _isWitness;
     private long _published;
     private long _lastEvent;
@@ -34,14 +38,16 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMa
     /// <summary>The swarm's machines emit one event for each command that does not fail.</summary>
     private int _eventsOwed;
     private long _failedIndex;
+    private Exception? _failure;
     private int _restores;
 
-    public WatchedMachine(NodeId node, IStateMachine store, MachineBooks books, bool isWitness, IStateMachine? own = null)
-        : this(node, store, own ?? books.Own.Create()) => (_books, _isWitness) = (books, isWitness);
+    public WatchedMachine(NodeId node, IStateMachine store, MachineBooks books, bool isWitness, IStateMachine? own = null, bool isOldCode = false)
+        : this(node, store, own ?? books.Own.Create(), books.Clock) =>
+        (_books, _isWitness, _events) = (books, isWitness, isOldCode ? null : new EventChecker(node));
 
-    private WatchedMachine(NodeId node, IStateMachine store, IStateMachine own)
+    private WatchedMachine(NodeId node, IStateMachine store, IStateMachine own, MachineClock clock)
     {
-        (_node, _store, _own) = (node, store, own);
+        (_node, _store, _own, _clock) = (node, store, own, clock);
 
         // Every other node has one more, which is never used (U2).
         NamedStateMachine[] unused = node.Value % 2 == 0 ? [new NamedStateMachine("unused", new Ledger())] : [];
@@ -59,19 +65,22 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMa
     /// <summary>Without releases the workload also has commands that are cut short, and they are to reach the log.</summary>
     public bool CanApply(ReadOnlySpan<byte> command) => _books?.Own.CreateOld is null || _set.CanApply(PartOf(command));
 
-    /// <summary>The same without books, for a tool that works on entries which need not be committed.</summary>
-    public static IStateMachine Unwatched(IStateMachine store, OwnMachine? own) => own is null ? store : new WatchedMachine(new NodeId(1), store, own.Create());
+    /// <summary>The same without judging, for a tool that works on entries which need not be committed.</summary>
+    public static IStateMachine Unwatched(IStateMachine store, MachineBooks? books) =>
+        books is null ? store : new WatchedMachine(new NodeId(1), store, books.Own.Create(), books.Clock);
 
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
         _set.Apply(context, command, reply);
         if (ProposalIn(command) is not { } proposed) return;
         var kept = new ArrayBufferWriter<byte>();
-        _set.Apply(context, [.. Prefix, .. proposed], kept);
-        ApplyContext versioned = context with { Version = Replica.Record.Code.Version };
+        ApplyContext timed = context with { Time = _clock.TimeOf(context.Index, context.Time) };
+        _failure = null;
+        _set.Apply(timed, [.. Prefix, .. proposed], kept);
+        ApplyContext versioned = timed with { Version = Replica.Record.Code.Version };
         _books?.OnApplying(versioned, proposed);
         if (!Replica.IsRunning) return;
-        if (_own is not Meter { IsTainted: true }) _books?.OnApplied(_node, versioned, kept.WrittenMemory);
+        if (_own is not Meter { IsTainted: true } && _books?.OnApplied(_node, versioned, kept.WrittenMemory, _failure) is { } events) _events?.Expect(events);
         _hasChanged = true;
         if (_own is not (Ledger or Warehouse)) return;
         bool hasFailed = _own is Warehouse && NamedStateMachine.TryReadReply(kept.WrittenMemory, out ReadOnlyMemory<byte> answer) && answer.Span[0] == '!';
@@ -85,6 +94,7 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMa
         _set.Publish(_published = appliedIndex);
         if (_own is Ledger or Warehouse && _eventsOwed != 0) throw new ViolationException($"OWN {_node} has published, and owes {_eventsOwed} events");
         if (_hasChanged && Replica.IsRunning) _books?.OnPublished(_node, appliedIndex, _own);
+        if (Replica.IsRunning) _events?.OnPublished();
         _hasChanged = false;
     }
 
@@ -109,6 +119,7 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMa
             throw new ViolationException($"OWN {_node} tells an event of entry {emitted.Index} after one of {_lastEvent}, and has published {_published}");
         _lastEvent = emitted.Index;
         _eventsOwed--;
+        _events?.OnTold(emitted);
         _books?.OnPublished(_node, _published, _own);
     }
 
@@ -116,10 +127,11 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMa
     public void OnRestored()
     {
         _restores++;
+        _events?.Clear();
         if (!_isWitness) _books?.OnPublished(_node, _published, _own);
     }
 
-    public void OnFailed(long index, Exception failure) => _failedIndex = index;
+    public void OnFailed(long index, Exception failure) => (_failedIndex, _failure) = (index, failure);
 
     private static byte[]? ProposalIn(ReadOnlySpan<byte> command) =>
         WorkloadCommand.TryRead(command, out WorkloadCommand read) && read.Text.IndexOf(Separator) is >= 0 and var at ? read.Text[(at + 1)..].ToArray() : null;

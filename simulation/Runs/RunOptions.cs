@@ -20,4 +20,7 @@ internal sealed record RunOptions
 
     /// <summary>Told what comes true of what lay in wait.</summary>
     public IFaultWatcher? FaultWatcher { get; init; }
+
+    /// <summary>Given the world when the run is over, however it has ended.</summary>
+    public Action<SimulatedWorld>? OnEnd { get; init; }
 }

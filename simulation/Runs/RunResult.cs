@@ -48,6 +48,9 @@ public sealed record RunResult(
 
     internal IReadOnlyCollection<Excuse> Excuses { get; init; } = [];
 
+    /// <summary>The exception behind a violation; null: a checker has found the violation by itself.</summary>
+    internal Exception? Cause { get; init; }
+
     internal RunContents Contents { get; init; } = new();
 
     /// <summary>Whether the code is to blame.</summary>

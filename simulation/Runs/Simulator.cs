@@ -24,13 +24,16 @@ public static class Simulator
     internal static RunResult Run(RunPlan plan, RunOptions options)
     {
         var world = new SimulatedWorld(plan, options.Script) { Recording = options.Recording, Watcher = options.Watcher, FaultWatcher = options.FaultWatcher };
-        return Judge(world, plan, () => RunPhases(world, plan, options));
+        RunResult result = Judge(world, plan, () => RunPhases(world, plan, options));
+        options.OnEnd?.Invoke(world);
+        return result;
     }
 
     /// <summary>Carries a run out and says how it has ended, whatever ends it.</summary>
     internal static RunResult Judge(SimulatedWorld world, RunPlan plan, Func<Ending> run)
     {
         Ending ending;
+        Exception? cause = null;
         try
         {
             ending = run();
@@ -38,6 +41,7 @@ public static class Simulator
         catch (ViolationException violation)
         {
             ending = new Ending(RunVerdict.Violation, violation.Message);
+            cause = violation.InnerException;
         }
         catch (InvariantViolationException broken)
         {
@@ -48,12 +52,14 @@ public static class Simulator
             // A sweep of thousands must say which seed it was.
             string where = unforeseen.TargetSite is { } method ? $"{method.DeclaringType?.Name}.{method.Name}" : "an unknown place";
             ending = new Ending(RunVerdict.Violation, $"CRASH {unforeseen.GetType().Name} in {where}: {unforeseen.Message}");
+            cause = unforeseen;
         }
 
         return new RunResult(
             plan.Seed, ending.Verdict, ending.Reason, world.TraceHash, world.Queue.Now, world.Events, world.Operations, world.FaultCount, world.History)
         {
             NeededOperator = world.HasAcceptedLoss,
+            Cause = cause,
             Excuses = world.Excuses.Taken,
             Contents = world.Contents.Finish(world),
         };

@@ -42,13 +42,14 @@ public static class ScenarioRunner
         Ending ending = Ending.Passed;
         int line = 0;
         string problem = "";
+        Exception? cause = null;
         try
         {
             ending = run.Do();
         }
         catch (ViolationException violation)
         {
-            (ending, line) = (new Ending(RunVerdict.Violation, violation.Message), run.Line);
+            (ending, line, cause) = (new Ending(RunVerdict.Violation, violation.Message), run.Line, violation.InnerException);
         }
         catch (InvariantViolationException broken)
         {
@@ -69,7 +70,10 @@ public static class ScenarioRunner
             world.Events,
             world.Operations,
             world.FaultCount,
-            world.History);
+            world.History)
+        {
+            Cause = cause,
+        };
         if (problem.Length == 0 && IsExpected(scenario.ExpectedVerdict, result) && run.Effects.FindMissed() is { } missed) (line, problem) = missed;
         bool isRight = problem.Length == 0 && IsExpected(scenario.ExpectedVerdict, result);
         if (!isRight && problem.Length == 0 && scenario.ExpectedVerdict is { } expected) problem = $"{expected} is expected; {result.Describe()}";

@@ -51,6 +51,7 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
         CommittedStates branch = JudgeReply(operation, reply, parsed.Revision);
         LogPosition source = branch.PositionAt(parsed.Revision);
         if (parsed.Status != KeyValueStatus.Ok) return Failed(operation, now);
+        if (operation is { Function: ClientFunction.Add, Step.Value.Length: > 0 }) world.Machine?.OnAnswered(client, source);
         if (operation.Judge == Judge.History) world.Histories.BeforeAnswer(client, source);
         if (operation.Judge == Judge.History && (operation.Function == ClientFunction.Delete || !parsed.Succeeded))
         {
@@ -156,6 +157,7 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
                 history.InvokeAppend(client, operation.Key, HistoryValue.From(operation.Step.Value), now);
                 return WorkloadCommand.Append(key, value);
             case ClientFunction.Add:
+                if (value.Length > 0 && operation.Step.TimeSkip > TimeSpan.Zero) world.Machine?.Clock.Skip(operation.Step.TimeSkip);
                 byte[] name = Encoding.UTF8.GetBytes($"add {client}-{operation.Number}");
                 return WorkloadCommand.Add(key, value.Length == 0 ? name : [.. name, WatchedMachine.Separator, .. OwnMachine.Unescape(operation.Step.Value)]);
             default:

@@ -7,8 +7,8 @@ using DEngine.Simulation.Scenarios.Steps;
 
 namespace DEngine.Simulation.Workload;
 
-/// <summary>Draws what a client does next. Each operation is a function of its number alone.</summary>
-internal sealed class OperationDraw(RunPlan plan, int client)
+/// <summary>Draws what a client does next. Each operation is a function of its number alone, but for the commands of an application's workload.</summary>
+internal sealed class OperationDraw(RunPlan plan, int client, MachineBooks? books = null)
 {
     private static readonly StoreAction[] StoreMix =
     [
@@ -17,6 +17,7 @@ internal sealed class OperationDraw(RunPlan plan, int client)
     ];
 
     private readonly Draws _draws = new(plan.Seed);
+    private readonly TimeSkipDraw _timeSkips = new(plan);
 
     /// <summary>In a quarter of the runs. A refused command would hide what a state machine of the application is owed.</summary>
     private readonly bool _changesRights = plan.Machine is null && new Draws(plan.Seed).Of(Concern.StorePlan, 1).Chance(0.25);
@@ -33,7 +34,7 @@ internal sealed class OperationDraw(RunPlan plan, int client)
         return step.Function == ClientFunction.Scan ? step with { FromFollower = random.Chance(0.5) } : step with { ThroughNode = random.Chance(0.3) };
     }
 
-    public OperationStep Draw(long number, bool isUnderFaults = false)
+    public OperationStep Draw(long number, bool isUnderFaults = false, TimeSpan now = default)
     {
         DeterministicRandom random = _draws.Of(Concern.Operation, client, number);
         ClientFunction function = Load.Pick(ref random);
@@ -51,6 +52,9 @@ internal sealed class OperationDraw(RunPlan plan, int client)
         return new OperationStep(client, number, function, key)
         {
             Value = DrawValue(function, number, ref random),
+
+            // A scenario does not list the operations after the faults, so a skip among them could not be read or replayed.
+            TimeSkip = function == ClientFunction.Add && isUnderFaults ? _timeSkips.Draw(now, ref random) : TimeSpan.Zero,
             Consistency = asks ? consistency : ReadConsistency.Linearizable,
             FromFollower = fromFollower,
             ThroughNode = !asks && throughNode,
@@ -83,7 +87,8 @@ internal sealed class OperationDraw(RunPlan plan, int client)
         switch (function)
         {
             case ClientFunction.Add when plan.Machine is { } own:
-                return OwnMachine.Escape(own.MakeCommand(new Dice(random.NextUInt64())));
+                var dice = new Dice(random.NextUInt64());
+                return OwnMachine.Escape(books?.DrawCommand(client, dice) ?? own.MakeCommand(dice));
             case ClientFunction.Read or ClientFunction.Scan or ClientFunction.Delete or ClientFunction.Add:
                 return "";
             case ClientFunction.Append:

@@ -56,7 +56,7 @@ internal sealed class SimulatedClient : ISessionPort
         _world = world;
         _plan = plan;
         _draws = new Draws(plan.Seed);
-        _operations = new OperationDraw(plan, index);
+        _operations = new OperationDraw(plan, index, world.Machine);
         _book = new OperationBook(world, plan, index);
         _decides = decides;
         Index = index;
@@ -127,7 +127,7 @@ internal sealed class SimulatedClient : ISessionPort
     public void BeginNext(int generation)
     {
         if (generation != _generation || _current is not null || !MayBegin()) return;
-        OperationStep operation = _operations.Draw(++_drawn, isUnderFaults: !_world.IsSettled);
+        OperationStep operation = _operations.Draw(++_drawn, isUnderFaults: !_world.IsSettled, _world.Queue.Now);
         if (_goal is null) _world.Perform(_operations.DrawOfStore(_drawn) ?? operation);
         else Begin(Owed(operation));
     }

@@ -10,19 +10,27 @@ namespace DEngine.Simulation.Scenarios.Language;
 /// </summary>
 internal static class ProposalText
 {
-    private const string Json = "json";
+    private const string Json = "json", Skipping = "skipping";
 
     /// <summary>A command's bytes for people.</summary>
     public static string Show(ReadOnlySpan<byte> command) => OwnMachine.Escape([.. HasChecksum(command) ? command[..^sizeof(uint)] : command]);
 
     /// <param name="escaped">The whole command, by <see cref="OwnMachine.Escape"/>.</param>
-    public static string Write(string escaped) => OwnMachine.Unescape(escaped) is var command && HasChecksum(command) ? $"{Json} {Show(command)}" : escaped;
+    /// <param name="timeSkip">What the state machine's clock skips before the command.</param>
+    public static string Write(string escaped, TimeSpan timeSkip)
+    {
+        string text = OwnMachine.Unescape(escaped) is var command && HasChecksum(command) ? $"{Json} {Show(command)}" : escaped;
+        return timeSkip > TimeSpan.Zero ? $"{text} {Skipping} {Times.Write(timeSkip)}" : text;
+    }
 
-    /// <returns>The whole command, by <see cref="OwnMachine.Escape"/>.</returns>
-    public static string Read(Words words)
+    /// <returns>The whole command, by <see cref="OwnMachine.Escape"/>, and what the state machine's clock skips before it.</returns>
+    public static (string Escaped, TimeSpan TimeSkip) Read(Words words) =>
+        (ReadCommand(words), words.Skip(Skipping) ? words.Time($"the time after '{Skipping}'") : TimeSpan.Zero);
+
+    private static string ReadCommand(Words words)
     {
         string word = words.Next("a command");
-        bool isJson = word == Json && words.Peek is not ("" or "length" or "from" or "through" or "via" or "for");
+        bool isJson = word == Json && words.Peek is not ("" or Skipping or "length" or "from" or "through" or "via" or "for");
         if (isJson) word = words.Next("a command");
         word = string.Concat(Encoding.UTF8.GetBytes(word).Select(part => part < 0x80 ? $"{(char)part}" : $"%{part:X2}"));
         byte[] command;

@@ -13,6 +13,9 @@ internal sealed record OperationStep(int Client, long Number, ClientFunction Fun
     /// <summary>What is written or appended; unique in the run.</summary>
     public string Value { get; init; } = "";
 
+    /// <summary>Of an addition that carries a command: the time that the own state machine's clock skips when the operation begins.</summary>
+    public TimeSpan TimeSkip { get; init; }
+
     /// <summary>A read's or a scan's promise.</summary>
     public Protocol.Messages.ReadConsistency Consistency { get; init; } = Protocol.Messages.ReadConsistency.Linearizable;
 

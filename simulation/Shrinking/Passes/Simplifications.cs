@@ -123,6 +123,12 @@ internal static class Simplifications
         yield return operation with { ThroughNode = false };
         yield return operation with { FromFollower = false };
         if (operation.Store != StoreAction.None) yield break;
+        if (operation.TimeSkip > TimeSpan.Zero)
+        {
+            foreach (TimeSpan skip in Rounding.Of(operation.TimeSkip).Prepend(operation.TimeSkip / 10).Prepend(TimeSpan.Zero))
+                yield return operation with { TimeSkip = TimeSpan.FromMilliseconds((long)skip.TotalMilliseconds) };
+        }
+
         if (!asks) yield return plain with { Function = ClientFunction.Write, Key = "x", Value = Named(plain), Expected = null };
         if (!asks) yield return plain with { Function = ClientFunction.Add, Key = WorkloadPlan.CounterOf(0), Value = "", Expected = null };
         if (operation.Function == ClientFunction.Scan) yield return plain with { Function = ClientFunction.Read, Key = "x" };

@@ -36,7 +36,7 @@ internal sealed partial class SimulatedNode
         RunsOldCode = books.Own.CreateOld is not null && !(MayRunNewCode && (_world.IsSettled || random.Chance(NewCodeChance)));
         IStateMachine own = RunsOldCode ? books.Own.CreateOld!() : books.Own.Create();
         if (books.Own.MayFail && !_world.IsSettled) ((Meter)own).Arm(ref random);
-        return new WatchedMachine(Id, store, books, IsWitness, own);
+        return new WatchedMachine(Id, store, books, IsWitness, own, RunsOldCode);
     }
 
     private void OperateMachine()
@@ -52,6 +52,6 @@ internal sealed partial class SimulatedNode
     {
         _world.Contents.Add(Quantity.HaltedMachines);
         if (!Home.Machine!.Own.MayFail && !(RunsOldCode && OwnReplica?.Fault?.Kind is HaltKind.Outdated or null && halted.Failure is null))
-            throw new ViolationException($"OWN {halted.Reason.ReplaceLineEndings(" ")}");
+            throw new ViolationException($"OWN {halted.Reason.ReplaceLineEndings(" ")}", halted.Failure);
     }
 }

@@ -17,10 +17,13 @@ public sealed class JobQueueTests(ITestOutputHelper output)
     [Fact]
     public void No_job_is_lent_twice_at_once_whatever_fails()
     {
-        int finished = 0;
-        MachineSimulation.Of(() => new JobQueue(), Workload, () => Model() + (step => finished += step is { Command: Finish, Reply: not null } ? 1 : 0))
-            .Sweep(seeds: 8);
-        Assert.InRange(finished, 8, int.MaxValue);
+        var simulation = MachineSimulation.Of(() => new JobQueue(), Workload, Model);
+        simulation.Sweep(seeds: 8);
+        output.WriteLine(simulation.Coverage.ToString());
+
+        // Workers have finished jobs, and some have come too late, when another worker had the job.
+        Assert.Contains("Finish: Job", simulation.Coverage.Replies);
+        Assert.Contains("Finish: null", simulation.Coverage.Replies);
     }
 
     [Fact]
@@ -45,8 +48,12 @@ public sealed class JobQueueTests(ITestOutputHelper output)
         Assert.Contains("is still lent", Assert.Throws<SimulationFailedException>(() => simulation.Sweep(seeds: 100)).Run.Reason, StringComparison.Ordinal);
     }
 
-    private static JobCommand Workload(Dice dice) => dice.Pick<JobCommand>(
-        new Enqueue("a job"), new Claim(dice.Pick("ada", "bob"), TimeSpan.FromSeconds(1)), new Finish(dice.Pick("ada", "bob"), dice.Next(20)));
+    /// <summary>A worker mostly finishes the job that it was just lent.</summary>
+    private static JobCommand Workload(Dice dice, ClientView<Backlog, JobCommand, Job?> client) =>
+        client.Replies is [.., (Claim claim, { } job)] && dice.Next(4) > 0 ? new Finish(claim.Worker, job.Id) : EnqueueOrClaim(dice);
+
+    private static JobCommand EnqueueOrClaim(Dice dice) =>
+        dice.Pick<JobCommand>(new Enqueue("a job"), new Claim(dice.Pick("ada", "bob"), TimeSpan.FromMinutes(2)));
 
     private static Action<Applied<Backlog, JobCommand, Job?>> Model()
     {
@@ -54,6 +61,7 @@ public sealed class JobQueueTests(ITestOutputHelper output)
         return step =>
         {
             if (step.Reply is not { Id: var id }) return;
+            if (step.Command is Finish) Assert.Equal($"job {id} is done", Assert.Single(step.Events).Text);
             if (step.Command is Finish finish) Assert.True(lent.Remove(id, out var last) && last.Worker == finish.Worker, $"job {id} is not this worker's");
             if (step.Command is not Claim claim) return;
             Assert.True(lent.GetValueOrDefault(id).Until <= step.Context.Time, $"job {id} is still lent");
@@ -84,7 +92,11 @@ public sealed class JobQueueTests(ITestOutputHelper output)
 
         public override IStateMachine Create() => new JobQueue();
 
-        public override byte[] MakeCommand(ref DeterministicRandom random) => _codec.Encode(Workload(new Dice(random.NextUInt64())));
+        public override byte[] MakeCommand(ref DeterministicRandom random)
+        {
+            var dice = new Dice(random.NextUInt64());
+            return _codec.Encode(dice.Pick(EnqueueOrClaim(dice), new Finish(dice.Pick("ada", "bob"), dice.Next(20))));
+        }
 
         public override string ReadPublished(IStateMachine machine) => string.Join(' ', ((JobQueue)machine).State.Jobs);
     }

@@ -1,0 +1,39 @@
+using DEngine.Core.StateMachine;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Invariants;
+
+namespace DEngine.Simulation.Machines;
+
+/// <summary>Checks that a node tells its watchers the same events, in the same order, as the reference replica has emitted for the same commands.</summary>
+internal sealed class EventChecker(NodeId node)
+{
+    private readonly List<StateMachineEvent> _expected = [];
+    private readonly List<StateMachineEvent> _told = [];
+
+    public void Expect(IEnumerable<StateMachineEvent> events) => _expected.AddRange(events);
+
+    public void OnTold(StateMachineEvent emitted) => _told.Add(emitted);
+
+    /// <summary>The node's state was replaced, so the events that it held back do not come.</summary>
+    public void Clear()
+    {
+        _expected.Clear();
+        _told.Clear();
+    }
+
+    /// <summary>The node has published all commands that it has applied, so it has told their events.</summary>
+    public void OnPublished()
+    {
+        for (int i = 0; i < Math.Max(_expected.Count, _told.Count); i++)
+        {
+            StateMachineEvent? expected = _expected.ElementAtOrDefault(i), told = _told.ElementAtOrDefault(i);
+            if (expected is null || told is null || expected.Index != told.Index || !expected.Data.Span.SequenceEqual(told.Data.Span))
+                throw new ViolationException($"OWN {node} emits {Show(told)}, where a replica that was never restored emits {Show(expected)}");
+        }
+
+        Clear();
+    }
+
+    private static string Show(StateMachineEvent? emitted) =>
+        emitted is null ? "no event" : $"the event {ReferenceReplica.Show(emitted.Data.Span)} at entry {emitted.Index}";
+}

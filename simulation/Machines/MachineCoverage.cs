@@ -1,0 +1,101 @@
+using System.Globalization;
+using System.Text;
+using System.Text.Unicode;
+using DEngine.Core.StateMachine;
+
+namespace DEngine.Simulation.Machines;
+
+/// <summary>
+/// How often a sweep reached each kind of command, reply and event. Each committed command counts once, and a kind that never occurred is absent.
+/// <see cref="MachineSimulation.KindOf"/> says what a kind is.
+/// </summary>
+public sealed class MachineCoverage
+{
+    /// <summary>Texts with names or ids in them would otherwise give a line for each command.</summary>
+    private const int KindsMax = 100, KindLengthMax = 60;
+
+    private readonly SortedDictionary<string, int> _commands = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, int> _replies = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, int> _events = new(StringComparer.Ordinal);
+    private readonly Func<object, string?>? _kindOf;
+    private readonly List<TimeSpan> _runTimes = [];
+
+    internal MachineCoverage(Func<object, string?>? kindOf) => _kindOf = kindOf;
+
+    /// <summary>By kind, such as <c>Confirm</c>. Here and in the other tables, kinds after the first 100 are counted as <c>(other)</c>.</summary>
+    public IReadOnlyDictionary<string, int> Commands => _commands;
+
+    /// <summary>By the kinds of command and reply, such as <c>Confirm: Sold</c> or <c>Confirm: threw KeyNotFoundException</c>.</summary>
+    public IReadOnlyDictionary<string, int> Replies => _replies;
+
+    /// <summary>By kind, such as <c>seat # is sold</c>.</summary>
+    public IReadOnlyDictionary<string, int> Events => _events;
+
+    /// <summary>The counts as a table, below a line with the cluster time that the runs have reached.</summary>
+    public override string ToString()
+    {
+        if (_runTimes.Count == 0) return "no runs";
+        TimeSpan[] times = [.. _runTimes.Order()];
+        var text = new StringBuilder();
+        text.Append(CultureInfo.InvariantCulture, $"runs: {times.Length}; cluster time: median {Show(times[times.Length / 2])}, longest {Show(times[^1])}");
+        foreach ((string title, SortedDictionary<string, int> counts) in new[] { ("commands", _commands), ("replies", _replies), ("events", _events) })
+        {
+            text.Append('\n').Append(title).Append(counts.Count == 0 ? ": none" : "");
+            foreach ((string kind, int count) in counts) text.Append(CultureInfo.InvariantCulture, $"\n{count,8}  {kind}");
+        }
+
+        return text.ToString();
+    }
+
+    /// <param name="committed">The commands of one run, in the order of the log.</param>
+    /// <param name="decode">Gives the application's own command and reply.</param>
+    internal void AddRun(IReadOnlyList<Applied<IStateMachine, byte[], byte[]>> committed, Func<byte[], byte[], Decoded> decode)
+    {
+        _runTimes.Add(committed.Count == 0 ? TimeSpan.Zero : committed[^1].Context.Time);
+        foreach (Applied<IStateMachine, byte[], byte[]> applied in committed)
+        {
+            (object? command, object? reply, string? failure) = decode(applied.Command, applied.Reply);
+            string kind = KindOf(command);
+            Count(_commands, kind);
+            Count(_replies, $"{kind}: {(failure is null ? KindOf(reply) : $"threw {failure}")}");
+            foreach (StateMachineEvent emitted in applied.Events) Count(_events, KindOf(emitted));
+        }
+    }
+
+    private static void Count(SortedDictionary<string, int> counts, string kind)
+    {
+        if (counts.Count >= KindsMax && !counts.ContainsKey(kind)) kind = "(other)";
+        counts[kind] = counts.GetValueOrDefault(kind) + 1;
+    }
+
+    private string KindOf(object? value) => value is null ? "null" : _kindOf?.Invoke(value) ?? value switch
+    {
+        bool or Enum => $"{value}",
+        string text => WithoutNumbers(text),
+        byte[] bytes => KindOfBytes(bytes),
+        StateMachineEvent emitted => KindOfBytes(emitted.Data.Span),
+        _ => value.GetType().Name.Split('`')[0],
+    };
+
+    private static string KindOfBytes(ReadOnlySpan<byte> bytes) =>
+        Utf8.IsValid(bytes) && !bytes.ContainsAnyInRange((byte)0, (byte)(' ' - 1)) ? WithoutNumbers(Encoding.UTF8.GetString(bytes)) : "bytes";
+
+    private static string WithoutNumbers(string text)
+    {
+        var kind = new StringBuilder();
+        for (int i = 0; i < text.Length && kind.Length < KindLengthMax; i++)
+        {
+            if (!char.IsAsciiDigit(text[i])) kind.Append(text[i]);
+            else if (i == 0 || !char.IsAsciiDigit(text[i - 1])) kind.Append('#');
+        }
+
+        return kind.ToString();
+    }
+
+    private static string Show(TimeSpan time) => time.TotalHours >= 1
+        ? string.Create(CultureInfo.InvariantCulture, $"{time.TotalHours:F1} h")
+        : string.Create(CultureInfo.InvariantCulture, $"{time.TotalSeconds:F1} s");
+
+    /// <summary>A command and its reply in the application's types. The failure is the name of the exception that the command has thrown, or null.</summary>
+    internal readonly record struct Decoded(object? Command, object? Reply, string? Failure);
+}

@@ -1,0 +1,27 @@
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.Plans.Drawing;
+
+namespace DEngine.Simulation.Workload;
+
+/// <summary>
+/// Draws how much time is skipped before a command. The application's timeouts are unknown, so every order of magnitude is equally likely.
+/// </summary>
+internal sealed class TimeSkipDraw(RunPlan plan)
+{
+    /// <summary>Shorter pauses occur in every run anyway.</summary>
+    private const long ShortestMs = 100;
+
+    private const long CommandsPerSkip = 4;
+
+    /// <summary>A run begins without skips. State builds up meanwhile, and commands meet timeouts that have not expired.</summary>
+    private readonly TimeSpan _from = new Draws(plan.Seed).Of(Concern.Operation, subject: -1).Between(TimeSpan.Zero, plan.SafetyPhase * 0.75);
+
+    public TimeSpan Draw(TimeSpan now, ref DeterministicRandom random)
+    {
+        long longestMs = (plan.Machine?.TimeSkipMax.Ticks ?? 0) / TimeSpan.TicksPerMillisecond;
+        if (longestMs == 0 || now < _from || random.Next(CommandsPerSkip) != 0) return TimeSpan.Zero;
+        long upToMs = longestMs >> (int)random.Next(1 + long.Log2(longestMs / ShortestMs));
+        return TimeSpan.FromMilliseconds(random.Between(upToMs / 2, upToMs));
+    }
+}
