@@ -15,6 +15,9 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     /// <summary>A shell whose work is in a second process.</summary>
     private const string TwoProcesses = "sh -c 'echo $$ >worker; echo began; exec sleep 600'; echo too late";
 
+    /// <summary>Finds the id of <c>dengine lock</c>, without starting a process. The command's parent is the supervisor.</summary>
+    private const string FindHolder = "read -r _ _ _ holder _ </proc/$PPID/stat";
+
     private readonly string _name = $"own/{Guid.NewGuid():N}";
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-lock-");
     private readonly Dictionary<Process, Task> _started = [];
@@ -116,10 +119,13 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
         await RealCluster.UntilAsync(() => Task.FromResult(File.Exists(PathOf("lived"))));
     }
 
-    [Fact]
-    public async Task The_command_does_not_outlive_a_kill_of_dengine()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_command_does_not_outlive_a_kill_of_dengine(bool runsByDotnet)
     {
-        Process holder = Shell($"trap '' TERM HUP; {TwoProcesses}");
+        string[] program = runsByDotnet ? ["dotnet", Path.Combine(AppContext.BaseDirectory, "dengine.dll")] : [RealNode.Executable];
+        Process holder = Start([.. program, .. Lock()[1..], "sh", "-c", $"trap '' TERM HUP; {TwoProcesses}"]);
         await UntilSaidAsync("began");
 
         holder.Kill();
@@ -130,16 +136,103 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     }
 
     [Theory]
+    [InlineData("kill -s KILL $holder")]
+    [InlineData("kill -s KILL -- -$holder")]
+    public async Task A_worker_that_was_detached_just_before_a_kill_of_dengine_is_killed_too(string kill)
+    {
+        Process holder = Start(["setsid", .. Lock(), "sh", "-c", $"echo began; read -r holder; setsid sh -c 'sleep 600 & echo $! >worker'; {kill}; sleep 600"]);
+        await UntilSaidAsync("began");
+
+        await holder.StandardInput.WriteLineAsync($"{holder.Id}");
+
+        await RealCluster.UntilAsync(() => Task.FromResult(holder.HasExited && StateOf("worker") is null));
+    }
+
+    [Theory]
+    [InlineData("echo $$ >worker; kill -s KILL $holder; exec sleep 600")]
+    [InlineData("kill -s STOP $holder; echo $$ >worker; exec env -i /bin/sh -c \"kill -s KILL $holder; exec sleep 600\"")]
     [InlineData("echo $$ >worker; kill -s KILL $PPID; exec sleep 600")]
-    [InlineData("kill -s STOP $PPID; echo $$ >worker; exec env -i /bin/sh -c 'kill -s KILL $PPID; exec sleep 600'")]
-    [InlineData("kill -s STOP $PPID; echo $$ >worker; kill -s KILL $PPID; exec sleep 600", "prlimit", "--locks=1000")]
-    public async Task The_command_does_not_outlive_a_kill_of_dengine_in_its_first_moment(string script, params string[] around)
+    public async Task The_command_does_not_outlive_a_kill_of_dengine_in_its_first_moment(string script)
     {
         // The command sends the kill itself: no other process could be as early.
-        Process holder = Start([.. around, .. Lock(), "sh", "-c", script]);
+        Process holder = Shell($"{FindHolder}; {script}");
         await RealCluster.UntilAsync(() => Task.FromResult(holder.HasExited));
 
         await RealCluster.UntilAsync(() => Task.FromResult(StateOf("worker") is null));
+    }
+
+    [Fact]
+    public async Task A_kill_of_the_supervisor_ends_the_command_and_spares_the_callers_other_children()
+    {
+        string script = $"echo $PPID >supervisor; (sleep 600 & echo $! >detached); {TwoProcesses}";
+        const string Caller = "while [ -e $PWD ]; do sleep 0.1; done >&- 2>&- & echo $! >other; exec \"$@\"";
+        Process holder = Start(["sh", "-c", Caller, "sh", .. Lock(), "sh", "-c", script]);
+        await UntilSaidAsync("began");
+
+        await SignalAsync("KILL", IdOf("supervisor"));
+
+        Assert.Equal((3, null, null, 0), (await ExitCodeAsync(holder), StateOf("worker"), StateOf("detached"), await QueuedAsync()));
+        Assert.NotNull(StateOf("other"));
+        Assert.Contains("its supervisor died", Said, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_command_runs_for_as_long_as_its_lease_is_renewed_and_is_killed_when_dengine_stands_still()
+    {
+        Process holder = Start([RealNode.Executable, "lock", _name, "--ttl", "5", "--", "sh", "-c", $"sleep 5; {TwoProcesses}"]);
+        await UntilSaidAsync("began");
+
+        await SignalAsync("STOP", holder.Id);
+
+        await using (await Store.LockAsync(_name).AsTask().WaitAsync(RealCluster.Patience)) Assert.Null(StateOf("worker"));
+        await SignalAsync("CONT", holder.Id);
+        Assert.Equal(3, await ExitCodeAsync(holder));
+        Assert.Contains("was lost", Said, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_command_runs_although_dengine_was_removed_while_it_waited()
+    {
+        DirectoryInfo installed = _directory.CreateSubdirectory("installed");
+        string[] files = RealNode.IsNative ? [RealNode.Executable] : Directory.GetFiles(Path.GetDirectoryName(RealNode.Executable)!);
+        foreach (string file in files.Where(file => Path.GetExtension(file) is "" or ".dll" or ".json"))
+            File.Copy(file, Path.Combine(installed.FullName, Path.GetFileName(file)));
+        await using KeyLock held = await Store.LockAsync(_name, new KeyLockOptions { TimeToLive = TimeSpan.FromHours(1) });
+        Process waiter = Start([Path.Combine(installed.FullName, Path.GetFileName(RealNode.Executable)), .. Lock()[1..], "sh", "-c", "exit 7"]);
+        await RealCluster.UntilAsync(async () => await QueuedAsync() == 2);
+
+        installed.Delete(recursive: true);
+        await held.DisposeAsync();
+
+        Assert.Equal(7, await ExitCodeAsync(waiter));
+    }
+
+    [Fact]
+    public async Task A_signal_to_the_whole_group_reaches_the_command_once()
+    {
+        Process holder = Start(["setsid", .. Lock(), "sh", "-c", $"for s in USR1 USR2 ALRM; do trap \"echo got $s\" $s; done; {UntilTold}"]);
+        await UntilSaidAsync("began");
+        await SignalAsync("USR2", holder.Id);
+        await UntilSaidAsync("got USR2");
+
+        using (Process kill = Process.Start("sh", ["-c", $"kill -s USR1 -- -{holder.Id}"])) await kill.WaitForExitAsync();
+
+        await UntilSaidAsync("got USR1");
+        await SignalAsync("ALRM", holder.Id);
+        await UntilSaidAsync("got ALRM");
+        Assert.Single(Said.Split('\n'), "got USR1");
+    }
+
+    [Fact]
+    public async Task The_command_gets_the_callers_open_files_and_no_others()
+    {
+        string[] list = ["sh", "-c", "ls /proc/$$/fd; true"];
+        Assert.Equal(0, await ExitCodeAsync(Start(["sh", "-c", "exec \"$@\" 7</dev/null", "sh", .. list])));
+        string withoutLock = Said;
+
+        Process holder = Start(["sh", "-c", "exec \"$@\" 7</dev/null", "sh", .. Lock(), .. list]);
+
+        Assert.Equal((0, withoutLock + withoutLock), (await ExitCodeAsync(holder), Said));
     }
 
     [Fact]
@@ -163,6 +256,7 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     [InlineData(126, "/")]
     [InlineData(0, "true")]
     [InlineData(5, "./script-here", "5")]
+    [InlineData(5, "sh", "-c", "exit $(printf %s $0 | wc -c)", "é€")]
     public async Task The_command_is_found_and_its_end_is_reported_as_by_a_shell(int exitCode, params string[] command)
     {
         Write("true", "a file that is not to take the place of the program");
@@ -171,6 +265,10 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
 
         Assert.Equal((exitCode, 0), (await ExitCodeAsync(Start([.. Lock(), .. command])), await QueuedAsync()));
     }
+
+    [Fact]
+    public async Task The_end_of_the_command_is_noticed_although_the_caller_ignores_SIGCHLD() =>
+        Assert.Equal(7, await ExitCodeAsync(Start(["--ignore-signal=CHLD", .. Lock(), "sh", "-c", "exit 7"])));
 
     [Fact]
     public async Task The_command_gets_standard_input_and_ignores_only_the_signals_that_its_caller_ignores()
@@ -202,7 +300,8 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     [Fact]
     public async Task At_a_terminal_the_command_reads_the_keyboard_and_gets_Ctrl_C_once()
     {
-        Write("job.sh", $"echo asks; read -r line </dev/tty; echo \"read $line.\"; trap 'echo >>interrupts' INT; trap 'echo got USR1' USR1; echo $PPID >holder; {UntilTold}");
+        Write("job.sh", "echo asks; read -r line </dev/tty; echo \"read $line.\"; trap 'echo >>interrupts' INT; "
+            + $"trap 'echo got USR1' USR1; {FindHolder}; echo $holder >holder; {UntilTold}; exit 0");
         Process terminal = await TypeAtTerminalAsync($"DENGINE_PASSWORD= {string.Join(' ', Lock())} sh job.sh");
         await UntilSaidAsync("Password of");
         await TypeAsync(terminal, "secret:app\n", until: "asks");
@@ -249,6 +348,18 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
         Write("end", "");
         await TypeAsync(terminal, "fg; echo code $?.\n", until: "code 0.");
         Assert.Contains("done.", Said, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Ctrl_Z_does_not_hang_a_terminal_that_has_no_shell()
+    {
+        Write("job.sh", "trap 'echo continued; exit 7' CONT; echo began; while [ -e $PWD ]; do sleep 0.05 & wait $!; done");
+        Process terminal = Start(["TERM=dumb", "SHELL=/bin/sh", "script", "-qec", $"exec {string.Join(' ', Lock())} sh job.sh", "/dev/null"]);
+        await UntilSaidAsync("began");
+
+        await TypeAsync(terminal, "\u001a", until: "continued");
+
+        Assert.Equal(7, await ExitCodeAsync(terminal));
     }
 
     [Fact]

@@ -1,70 +1,62 @@
 using System.ComponentModel;
-using System.Diagnostics;
 using System.Globalization;
-using DEngine.Server.CommandLine.Access;
-using DEngine.Tls;
+using System.Runtime.InteropServices;
 
 namespace DEngine.Server.CommandLine.Locks;
 
-/// <summary>Starts the command of <c>dengine lock</c> as a shell would. It shares this process's standard streams, terminal and process group.</summary>
+/// <summary>Starts the command as a shell would. <c>Process.Start</c> cannot choose a process group, and searches other directories before PATH.</summary>
 internal static class JobStart
 {
     /// <summary>ENOEXEC, which a script without "#!" gets.</summary>
     private const int NoProgram = 8;
 
-    /// <summary>ENOENT.</summary>
-    private const int NoFile = 2;
+    /// <summary>The flags of <c>posix_spawn</c>, on Linux and macOS.</summary>
+    private const short SetsGroup = 2, SetsDefaultActions = 4, SetsMask = 8;
 
-    private const UnixFileMode Executable = UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
+    /// <summary>Above the size of the structures of <c>posix_spawn</c> on every system.</summary>
+    private const int StructureBytes = 512;
 
-    /// <exception cref="Win32Exception">It cannot be run.</exception>
-    public static Process Start(string[] words, KeyLock held, bool keepsPassword)
+    /// <summary>Starts the command in the caller's process group, and moves the caller to a session of its own.</summary>
+    /// <returns>The command's process id.</returns>
+    /// <exception cref="Win32Exception">The command cannot be run.</exception>
+    public static int Spawn(string[] words, string[] environment, string[] closed)
     {
-        ProcessStartInfo start = new(FindInPath(words[0]) ?? words[0], words[1..]);
-        start.Environment["DENGINE_LOCK_KEY"] = held.Key;
-        start.Environment["DENGINE_LOCK_FENCING_NUMBER"] = held.FencingNumber.ToString(CultureInfo.InvariantCulture);
-        if (!keepsPassword)
-        {
-            LoginArguments.RemovePassword(start.Environment);
-            _ = start.Environment.Remove(KeyPassword.Variable);
-        }
+        byte[] actions = new byte[StructureBytes], attributes = new byte[StructureBytes];
+        _ = posix_spawn_file_actions_init(actions);
+        foreach (string descriptor in closed) _ = posix_spawn_file_actions_addclose(actions, int.Parse(descriptor, CultureInfo.InvariantCulture));
 
-        if (OperatingSystem.IsWindows()) return Process.Start(start)!;
+        // The command inherits neither the blocked signals of the supervisor, nor the runtime's ignoring of SIGPIPE.
+        _ = posix_spawnattr_init(attributes);
+        _ = posix_spawnattr_setsigmask(attributes, Signals.SetOf([]));
+        _ = posix_spawnattr_setsigdefault(attributes, Signals.SetOf([Signals.BrokenPipe]));
 
-        // The runtime ignores SIGPIPE, which a child would inherit. A signal that is caught has its default action there.
-        Process? child = null;
-        Signals.WithDefaultAction(Signals.BrokenPipe, () =>
-        {
-            using (Signals.Catch(Signals.BrokenPipe, _ => { })) child = StartProgramOrScript(start);
-        });
-        return child!;
+        // The caller is outside the group while the command starts, so it survives an early kill of the group. A group from outside a PID namespace has the
+        // number 0, and could not be joined again.
+        int group = ProcessTree.GroupOf(0);
+        bool stepsOut = group > 0 && setpgid(0, 0) == 0;
+        _ = posix_spawnattr_setpgroup(attributes, group);
+        _ = posix_spawnattr_setflags(attributes, (short)(SetsMask | SetsDefaultActions | (stepsOut ? SetsGroup : 0)));
+        int error = posix_spawnp(out int command, words[0], actions, attributes, [.. words, null], [.. environment, null]);
+        if (error == NoProgram)
+            error = posix_spawnp(out command, "/bin/sh", actions, attributes, ["sh", "-c", "exec \"$0\" \"$@\"", .. words, null], [.. environment, null]);
+
+        // A parent in the same session would pass for a shell that can continue the group, so Ctrl+Z would hang a terminal that has no shell.
+        // The leader of a group may not start a session, hence the step back.
+        if (stepsOut) _ = setpgid(0, group);
+        _ = setsid();
+        return error == 0 ? command : throw new Win32Exception(error);
     }
 
-    private static Process StartProgramOrScript(ProcessStartInfo start)
-    {
-        try
-        {
-            return Process.Start(start)!;
-        }
-        catch (Win32Exception e) when (e.NativeErrorCode == NoProgram)
-        {
-            start.ArgumentList.Insert(0, start.FileName);
-            start.FileName = "/bin/sh";
-            return Process.Start(start)!;
-        }
-    }
+    [DllImport("libc", CharSet = CharSet.Ansi, BestFitMapping = false)]
+    private static extern int posix_spawnp(out int process, string program, byte[] actions, byte[] attributes, string?[] words, string?[] environment);
 
-    /// <summary>.NET looks beside this program and in the working directory first, where any file of that name would take the command's place.</summary>
-    private static string? FindInPath(string name)
-    {
-        if (OperatingSystem.IsWindows()) return null;
-        if (name.Contains('/', StringComparison.Ordinal)) return File.Exists(name) && !Path.IsPathRooted(name) ? Path.Combine(Environment.CurrentDirectory, name) : null;
-        foreach (string directory in (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':', StringSplitOptions.RemoveEmptyEntries))
-        {
-            FileInfo file = new(Path.Combine(directory, name));
-            if (file.Exists && (file.UnixFileMode & Executable) != 0) return file.FullName;
-        }
-
-        throw new Win32Exception(NoFile);
-    }
+    [DllImport("libc")] private static extern int posix_spawn_file_actions_init(byte[] actions);
+    [DllImport("libc")] private static extern int posix_spawn_file_actions_addclose(byte[] actions, int descriptor);
+    [DllImport("libc")] private static extern int posix_spawnattr_init(byte[] attributes);
+    [DllImport("libc")] private static extern int posix_spawnattr_setflags(byte[] attributes, short flags);
+    [DllImport("libc")] private static extern int posix_spawnattr_setpgroup(byte[] attributes, int group);
+    [DllImport("libc")] private static extern int posix_spawnattr_setsigmask(byte[] attributes, ulong[] signals);
+    [DllImport("libc")] private static extern int posix_spawnattr_setsigdefault(byte[] attributes, ulong[] signals);
+    [DllImport("libc")] private static extern int setpgid(int process, int group);
+    [DllImport("libc")] private static extern int setsid();
 }

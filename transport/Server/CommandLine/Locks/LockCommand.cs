@@ -1,9 +1,13 @@
 using System.CommandLine;
 using System.ComponentModel;
+using System.Diagnostics;
+using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text.Json;
+using DEngine.Server.CommandLine.Access;
 using DEngine.Server.CommandLine.Cluster;
 using DEngine.Server.CommandLine.Shared;
+using DEngine.Tls;
 
 namespace DEngine.Server.CommandLine.Locks;
 
@@ -57,8 +61,9 @@ internal sealed class LockCommand(Terminal terminal)
 
     private async Task<int> RunAsync(ParseResult parsed)
     {
+        if (!OperatingSystem.IsWindows()) Signals.KeepExitCodes();
         int exitCode = await ConnectAndRunAsync(parsed).ConfigureAwait(false);
-        if (_wasInterrupted && !OperatingSystem.IsWindows())
+        if (_wasInterrupted)
         {
             // A shell goes on with its script unless SIGINT itself has ended this process. The runtime restores the terminal first, on another thread.
             Signals.Send([Environment.ProcessId], Signals.Interrupt);
@@ -104,6 +109,10 @@ internal sealed class LockCommand(Terminal terminal)
                     ? Fail(parsed, ExitCode.Unreachable, "interrupted", $"interrupted while waiting for the lock {ScreenText.Quote(name)}. The command was not run.")
                     : Fail(parsed, ExitCode.No, "timeout", $"the lock {ScreenText.Quote(name)} was not free within --timeout. The command was not run.");
             }
+            catch (Win32Exception e)
+            {
+                return Fail(parsed, CannotRun, "failed", $"the supervisor cannot be started: {e.Message}. The command was not run.");
+            }
             catch (DEngineException e)
             {
                 int exitCode = e.Code == ErrorCodes.UpgradeRequired ? ExitCode.No
@@ -115,6 +124,8 @@ internal sealed class LockCommand(Terminal terminal)
 
     private async Task<int> LockAndRunAsync(DEngineClient client, string name, ParseResult parsed, SignalQueue signals, CancellationToken cancellationToken)
     {
+        using SupervisorLink? supervisor = OperatingSystem.IsWindows() ? null : new SupervisorLink();
+
         // The lease comes first, so that a cluster that does not answer is not reported as a lock that is taken.
         KeyLease lease = await client.LeaseAsync(TimeSpan.FromSeconds(parsed.GetValue(_timeToLive)), cancellationToken).ConfigureAwait(false);
         await using (lease.ConfigureAwait(false))
@@ -125,17 +136,33 @@ internal sealed class LockCommand(Terminal terminal)
             // The lease's revocation releases it.
             KeyLock held = await client.LockAsync(name, new KeyLockOptions { Lease = lease }, waiting.Token).ConfigureAwait(false);
             cancellationToken.ThrowIfCancellationRequested();
-            return await RunCommandAsync(client, lease, held, parsed, signals).ConfigureAwait(false);
+            return await RunCommandAsync(supervisor, lease, held, parsed, signals).ConfigureAwait(false);
         }
     }
 
-    private async Task<int> RunCommandAsync(DEngineClient client, KeyLease lease, KeyLock held, ParseResult parsed, SignalQueue signals)
+    private async Task<int> RunCommandAsync(SupervisorLink? supervisor, KeyLease lease, KeyLock held, ParseResult parsed, SignalQueue signals)
     {
         string[] words = parsed.GetRequiredValue(_command);
-        Job job;
+        ProcessStartInfo start = new(words[0], words[1..]);
+        start.Environment["DENGINE_LOCK_KEY"] = held.Key;
+        start.Environment["DENGINE_LOCK_FENCING_NUMBER"] = held.FencingNumber.ToString(CultureInfo.InvariantCulture);
+        if (!parsed.GetValue(_keepPassword))
+        {
+            LoginArguments.RemovePassword(start.Environment);
+            _ = start.Environment.Remove(KeyPassword.Variable);
+        }
+
+        int? exitCode;
         try
         {
-            job = new Job(() => JobStart.Start(words, held, parsed.GetValue(_keepPassword)), client, lease, held, signals);
+            if (supervisor is null) exitCode = await RunUnsupervisedAsync(start, held.Lost).ConfigureAwait(false);
+            else
+            {
+                using Job job = new(supervisor, signals, held.Lost);
+                string[] environment = [.. start.Environment.Select(variable => $"{variable.Key}={variable.Value}")];
+                exitCode = await job.RunAsync(words, environment, lease).ConfigureAwait(false);
+                _wasInterrupted = job.WasInterrupted && exitCode == Signals.ExitCodeBase + Signals.Interrupt;
+            }
         }
         catch (Win32Exception e)
         {
@@ -143,18 +170,21 @@ internal sealed class LockCommand(Terminal terminal)
             return Fail(parsed, e.NativeErrorCode == NoSuchFile ? NotFound : CannotRun, "failed", $"{ScreenText.Quote(words[0])} cannot be run: {reason}");
         }
 
-        using (job)
-        {
-            if (await job.WaitAsync().ConfigureAwait(false) is { } exitCode)
-            {
-                _wasInterrupted = job.WasInterrupted;
-                return exitCode;
-            }
-        }
-
-        return Fail(parsed, ExitCode.Unreachable, ErrorCodes.LockLost,
+        const string Advice = "Check how far the command came before you run it again.";
+        if (supervisor is { HasDied: true })
+            return Fail(parsed, ExitCode.Unreachable, "failed", $"the command was killed because its supervisor died (code {supervisor.ExitCode}). {Advice}");
+        return exitCode ?? Fail(parsed, ExitCode.Unreachable, ErrorCodes.LockLost,
             $"the lock {ScreenText.Quote(parsed.GetRequiredValue(_name))} was lost, and the command has been ended: the key was deleted, "
-            + "the cluster did not answer within --ttl, or this process was suspended for too long. Check how far the command came before you run it again.");
+            + $"the cluster did not answer within --ttl, or this process was suspended for too long. {Advice}");
+    }
+
+    /// <summary>For Windows, where the console itself gives Ctrl+C to the command.</summary>
+    /// <returns>The command's exit code; null: the lock was lost, and the command has been killed.</returns>
+    private static async Task<int?> RunUnsupervisedAsync(ProcessStartInfo start, CancellationToken lost)
+    {
+        using Process command = Process.Start(start)!;
+        using (lost.Register(() => ProcessTree.KillUnlisted(command.Id))) await command.WaitForExitAsync(CancellationToken.None).ConfigureAwait(false);
+        return lost.IsCancellationRequested ? null : command.ExitCode;
     }
 
     private int Fail(ParseResult parsed, int exitCode, string code, string message)

@@ -2,107 +2,67 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
+using System.Text;
 
 namespace DEngine.Server.CommandLine.Locks;
 
-/// <summary>
-/// A child process with all that it has started. On Linux this process adopts those whose parent ends, for a shell that ends alone leaves its running command
-/// behind. Where the system has no /proc, only the child itself is known.
-/// </summary>
-internal sealed class ProcessTree : IDisposable
+/// <summary>Finds, stops and kills descendants. Only Linux lists a process's children, and lets a process adopt orphans.</summary>
+internal static class ProcessTree
 {
-    private const int SetChildSubreaper = 36, NoHang = 1;
+    private const int SetName = 15, SetChildSubreaper = 36, AnyChild = -1, Interrupted = 4;
 
-    /// <summary>Children from before, such as the guard, or those of a shell that has replaced itself with this program.</summary>
-    private readonly int[] _strangers = ChildrenOf(Environment.ProcessId);
+    /// <summary>From now on, a descendant whose parent ends becomes a child of this process.</summary>
+    public static void AdoptOrphans() => _ = OperatingSystem.IsLinux() && prctl(SetChildSubreaper, 1, 0, 0, 0) == 0;
 
-    public ProcessTree(Func<Process> start)
-    {
-        Adopt(true);
-        try
-        {
-            Child = start();
-        }
-        catch
-        {
-            Adopt(false);
-            throw;
-        }
-    }
+    public static void Rename(string name) => _ = OperatingSystem.IsLinux() && prctl(SetName, Encoding.UTF8.GetBytes($"{name}\0"), 0, 0, 0) == 0;
 
-    public Process Child { get; }
-
-    /// <summary>Whether it has made a process group of its own, as timeout does.</summary>
-    public bool HasChildLeftGroup => HasLeftGroup(Child.Id);
-
-    /// <summary>The child and the adopted processes, as far as they run. It reaps those that have ended.</summary>
-    public int[] Roots()
-    {
-        while (true)
-        {
-            // A process hands its children over before it can be reaped, so a list behind which none has ended is whole.
-            int[] child = Child.HasExited ? [] : [Child.Id];
-            int[] adopted = [.. ChildrenOf(Environment.ProcessId).Except([.. _strangers, .. child])];
-            int[] ended = Array.FindAll(adopted, process => Reap(process, 0, NoHang) != 0);
-            if (ended.Length == 0) return [.. child, .. adopted];
-        }
-    }
-
-    /// <summary>The processes that a signal to this process group would miss.</summary>
-    public static int[] OutsideGroup(int[] roots) => [.. roots.SelectMany(WithDescendants).Where(HasLeftGroup)];
-
-    /// <summary>Parents get it before their children, so that none goes on to its next step.</summary>
-    public void Send(int signal) => Signals.Send([.. Roots().SelectMany(WithDescendants)], signal);
-
-    /// <summary>Stops each process before it lists its children, so that none starts another unseen.</summary>
-    public void Freeze() => Array.ForEach(Roots(), Freeze);
-
-    public void Kill()
-    {
-        Send(Signals.Kill);
-        try
-        {
-            Child.Kill(entireProcessTree: true);
-        }
-        catch (Exception e) when (e is AggregateException or Win32Exception)
-        {
-            // A process of another user, as under sudo, can only be waited for.
-        }
-    }
-
-    public void Dispose()
-    {
-        Adopt(false);
-        Child.Dispose();
-    }
-
-    private static bool HasLeftGroup(int process) => GroupOf(process) is > 0 and var group && group != GroupOf(0);
-
-    private static void Adopt(bool adopts)
-    {
-        if (OperatingSystem.IsLinux()) _ = Control(SetChildSubreaper, adopts ? 1 : 0, 0, 0, 0);
-    }
-
-    private static void Freeze(int process)
-    {
-        Signals.Send([process], Signals.Stop);
-        Array.ForEach(ChildrenOf(process), Freeze);
-    }
-
-    private static IEnumerable<int> WithDescendants(int process) => ChildrenOf(process).SelectMany(WithDescendants).Prepend(process);
-
-    private static int[] ChildrenOf(int parent) =>
+    public static int[] ChildrenOf(int parent) =>
     [
         .. from thread in UnlessGone(() => Directory.GetDirectories($"/proc/{parent}/task"))
            from id in UnlessGone(() => File.ReadAllText($"{thread}/children").Split(' ', StringSplitOptions.RemoveEmptyEntries))
            select int.Parse(id, CultureInfo.InvariantCulture),
     ];
 
-    private static string[] UnlessGone(Func<string[]> read)
+    /// <summary>Parents come before their children, so that a signal lets no parent go on to its next step.</summary>
+    public static IEnumerable<int> WithDescendants(int process) => ChildrenOf(process).SelectMany(WithDescendants).Prepend(process);
+
+    /// <summary>Stops each process before it lists its children, so that none starts another unseen.</summary>
+    public static void Freeze(int process)
+    {
+        Signals.Send([process], Signals.Stop);
+        Array.ForEach(ChildrenOf(process), Freeze);
+    }
+
+    /// <summary>Kills the descendants of this process, and waits until they have ended. Another user's process, as under sudo, is only waited for.</summary>
+    /// <param name="command">The one that is known where the system lists no children.</param>
+    /// <param name="spared">Children that are left alone, with their descendants.</param>
+    public static void KillDescendants(int? command, int[] spared)
+    {
+        if (command is { } known && !File.Exists("/proc/thread-self/children")) KillUnlisted(known);
+
+        // A process that escapes one round loses its parent in that round, and is a child in the next.
+        while (ChildrenOf(Environment.ProcessId).Except(spared).ToArray() is [_, ..] children)
+        {
+            Signals.Send([.. children.SelectMany(WithDescendants)], Signals.Kill);
+            foreach (int child in children) _ = WaitForChild(child);
+        }
+    }
+
+    /// <returns>The child that has ended, and its exit code as a shell gives it; null: there is no such child.</returns>
+    public static (int Child, int ExitCode)? WaitForChild(int child = AnyChild)
+    {
+        int ended, status;
+        do ended = waitpid(child, out status, 0);
+        while (ended < 0 && Marshal.GetLastPInvokeError() == Interrupted);
+        return ended < 0 ? null : (ended, (status & 0x7f) is > 0 and var signal ? Signals.ExitCodeBase + signal : status >> 8);
+    }
+
+    /// <summary>Reads in /proc, where a process may vanish at any moment.</summary>
+    public static string[] UnlessGone(Func<string[]> read)
     {
         try
         {
-            return OperatingSystem.IsLinux() ? read() : [];
+            return read();
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -110,12 +70,22 @@ internal sealed class ProcessTree : IDisposable
         }
     }
 
-    [DllImport("libc", EntryPoint = "prctl")]
-    private static extern int Control(int option, nint value, nint third, nint fourth, nint fifth);
+    /// <summary>Kills a process and the descendants that the runtime finds by searching all processes.</summary>
+    public static void KillUnlisted(int id)
+    {
+        try
+        {
+            using Process process = Process.GetProcessById(id);
+            process.Kill(entireProcessTree: true);
+        }
+        catch (Exception e) when (e is ArgumentException or AggregateException or Win32Exception)
+        {
+            // It has ended, or is another user's.
+        }
+    }
 
-    [DllImport("libc", EntryPoint = "waitpid")]
-    private static extern int Reap(int process, nint status, int options);
-
-    [DllImport("libc", EntryPoint = "getpgid")]
-    private static extern int GroupOf(int process);
+    [DllImport("libc", EntryPoint = "getpgid")] public static extern int GroupOf(int process);
+    [DllImport("libc")] private static extern int prctl(int option, nint value, nint third, nint fourth, nint fifth);
+    [DllImport("libc")] private static extern int prctl(int option, byte[] value, nint third, nint fourth, nint fifth);
+    [DllImport("libc", SetLastError = true)] private static extern int waitpid(int process, out int status, int options);
 }

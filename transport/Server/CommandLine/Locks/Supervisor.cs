@@ -1,0 +1,101 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using System.IO.Pipes;
+
+namespace DEngine.Server.CommandLine.Locks;
+
+/// <summary>
+/// This program, started again by <c>dengine lock</c> (the holder) to be the parent of the command. It leaves the holder's process group, adopts every orphan
+/// below itself, and kills them all when the holder dies or misses a deadline. It ends when it has no child left.
+/// </summary>
+/// <remarks>
+/// The holder writes the command's words, its environment and a deadline to one pipe, and then a new deadline after each renewal. On the other pipe, the
+/// supervisor reports the command's process id (or minus the number of the error that kept it from starting), and later its exit code.
+/// </remarks>
+internal static class Supervisor
+{
+    /// <summary>The first argument, and the name of the process. Without "dengine" in its name, it survives <c>killall -9 dengine</c>.</summary>
+    public const string Name = "lock-supervisor";
+
+    /// <summary>Sent in place of a deadline: the supervisor ends, and what the command has left behind keeps running.</summary>
+    public const int Leave = -1;
+
+    /// <summary>The supervisor's exit code after a missed deadline. Otherwise it is 0.</summary>
+    public const int MissedDeadline = 3;
+
+    /// <summary>The clock of deadlines. All processes of a machine share it.</summary>
+    public static long NowMs => (long)Stopwatch.GetElapsedTime(0).TotalMilliseconds;
+
+    public static int Run(string ordersPipe, string reportsPipe)
+    {
+        // The pipes are never disposed of, for that would wait for a read in progress.
+        BinaryReader orders = new(new AnonymousPipeClientStream(PipeDirection.In, ordersPipe));
+        BinaryWriter reports = new(new AnonymousPipeClientStream(PipeDirection.Out, reportsPipe));
+        ProcessTree.Rename(Name);
+        ProcessTree.AdoptOrphans();
+        try
+        {
+            string[] words = ReadList(orders), environment = ReadList(orders);
+            long deadlineMs = orders.ReadInt64();
+            if (NowMs >= deadlineMs) return MissedDeadline;
+            int command = JobStart.Spawn(words, environment, closed: [ordersPipe, reportsPipe]);
+            return Supervise(command, deadlineMs, orders, reports);
+        }
+        catch (Win32Exception e)
+        {
+            Report(reports, -e.NativeErrorCode);
+            return 0;
+        }
+        catch (EndOfStreamException)
+        {
+            // The holder has ended without getting the lock.
+            return 0;
+        }
+    }
+
+    private static int Supervise(int command, long deadlineMs, BinaryReader orders, BinaryWriter reports)
+    {
+        Report(reports, command);
+        bool commandRuns = true;
+        TaskCompletionSource<int> outcome = new();
+        using Timer deadline = new(_ => outcome.TrySetResult(MissedDeadline), null, Math.Max(0, deadlineMs - NowMs), Timeout.Infinite);
+        new Thread(Reap) { IsBackground = true }.Start();
+        new Thread(Listen) { IsBackground = true }.Start();
+        if (outcome.Task.Result == Leave) return 0;
+        ProcessTree.KillDescendants(commandRuns ? command : null, spared: []);
+        return outcome.Task.Result;
+
+        void Reap()
+        {
+            while (ProcessTree.WaitForChild() is (int child, int exitCode))
+            {
+                if (child != command || !commandRuns) continue;
+                commandRuns = false;
+                Report(reports, exitCode);
+            }
+
+            _ = outcome.TrySetResult(0);
+        }
+
+        void Listen()
+        {
+            while (orders.ReadBytes(sizeof(long)) is { Length: sizeof(long) } bytes && BitConverter.ToInt64(bytes) is var order)
+                _ = order == Leave ? outcome.TrySetResult(Leave) : deadline.Change(Math.Max(0, order - NowMs), Timeout.Infinite);
+            _ = outcome.TrySetResult(0);
+        }
+    }
+
+    private static string[] ReadList(BinaryReader orders) => [.. Enumerable.Range(0, orders.ReadInt32()).Select(_ => orders.ReadString())];
+
+    private static void Report(BinaryWriter reports, int number)
+    {
+        try
+        {
+            reports.Write(number);
+        }
+        catch (IOException)
+        {
+            // The holder is dead, which the other pipe tells too.
+        }
+    }
+}
