@@ -252,7 +252,13 @@ public sealed partial class DEngineClient
             Items.Writer.Complete();
         }
 
-        public void RequestProgress() => Connection?.Send(new ClientWatchCredit(id, WatchWindow.ProgressRequest));
+        /// <inheritdoc cref="WatchHandle.RequestProgress"/>
+        public bool RequestProgress()
+        {
+            if (Connection is { AnswersProgressRequests: false }) return false;
+            Connection?.Send(new ClientWatchCredit(id, WatchWindow.ProgressRequest));
+            return true;
+        }
 
         /// <summary>The reader. Credit goes back at half a window, so the node never waits for a reader that keeps up.</summary>
         public void OnTaken(WatchBatch batch)

@@ -109,7 +109,7 @@ public sealed partial class EmbeddedEngine
             Tls = _tls?.Acceptor,
         }, transport);
         SetDirectory(_loop.Directory);
-        Metrics.ObserveWatches(() => _watches?.Count ?? 0);
+        Metrics.ObserveWatches(() => WatchCount);
         Metrics.Attach(_loop, () => _network.DroppedFrames, _port, transport.ConnectionsMax);
     }
 

@@ -95,6 +95,8 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
     /// <exception cref="NotReadyException">The node has stopped.</exception>
     internal long StoreRevision => _watches?.Newest.StoreRevision ?? 1;
 
+    internal int WatchCount => _watches?.Count ?? 0;
+
     /// <summary>One of <see cref="EngineServices.StateMachines"/>, through this node.</summary>
     /// <param name="name">Null: the only one of that type.</param>
     /// <exception cref="InvalidOperationException">There is no such state machine, or more than one.</exception>

@@ -6,10 +6,7 @@ internal static class WatchWindow
     /// <summary>A node begins no batch while batches of this weight wait for credit.</summary>
     public const int Weight = 256 << 10;
 
-    /// <summary>
-    /// A credit of this weight asks for a batch of progress. No batch is so light, so it is never meant as credit. A node of 0.3 or older takes it as credit all
-    /// the same, which does no harm, and does not answer.
-    /// </summary>
+    /// <summary>From wire version 4 on, a credit of this weight asks for a batch of progress. No batch is so light, so it is never meant as credit.</summary>
     public const int ProgressRequest = 1;
 
     /// <summary>What a batch, and each of its events, weighs beside keys and values.</summary>

@@ -7,6 +7,7 @@ using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
+using DEngine.Protocol.Wire.Bodies;
 using DEngine.Protocol.Wire.Frames;
 using DEngine.Protocol.Wire.Greeting;
 using static DEngine.Txn;
@@ -49,6 +50,30 @@ public sealed class RemoteStoreTests
         Assert.InRange(await socket.ReceiveAsync(new byte[1024]).WaitAsync(EngineCluster.Patience), 1, hello.FrameBytesMax);
         Assert.Equal("v", (await cluster.Any.Client.GetAsync("0"))?.ValueText);
         Assert.Empty(cluster.Fatal);
+    }
+
+    /// <summary>Such a client would ask again at the same node for ever, while its view goes stale and its lock is taken.</summary>
+    [Fact]
+    public async Task A_client_of_0_3_keeps_its_watches_when_they_run_out()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => options.Watch.MaxWatcherCount = 3);
+        var hello = new ClientHello
+        {
+            VersionMin = 1,
+            VersionMax = 3,
+            Role = ConnectionRole.Client,
+            ClusterId = "",
+            Sender = NodeId.None,
+            Target = NodeId.None,
+            FrameBytesMax = 1 << 20,
+        };
+        using Socket socket = (await TcpSockets.ConnectAsync("127.0.0.1", cluster.PortOf(1), hello, new ConnectionOptions(), CancellationToken.None)).Socket;
+        var frames = new FrameBuffer();
+        for (ulong id = 1; id <= 3; id++) MessageEncoder.Write(frames, new ClientWatch(id), new(StoreCodec.Encode(new WatchRequest(KeyRange.Key("a"), new())).Span));
+        await socket.SendAsync(frames.WrittenMemory);
+        await EngineCluster.UntilAsync(() => cluster.Any.WatchCount == 3);
+
+        Assert.Equal(ErrorCodes.Overloaded, await CodeOfAsync(cluster.Any.Client.OpenWatchAsync("b").AsTask()));
     }
 
     [Fact]

@@ -58,6 +58,7 @@ internal sealed class NativeConnection : IAsyncDisposable
         _stream = stream;
         _receiver = receiver;
         _store = answer.Version >= Handshake.StoreVersion ? receiver as IStoreResponseHandler : null;
+        AnswersProgressRequests = answer.Version >= Handshake.CurrentWatchesVersion;
         _options = options;
         Node = answer.Node;
         Directory = answer.Directory.Directory;
@@ -65,6 +66,8 @@ internal sealed class NativeConnection : IAsyncDisposable
         FrameBytesMax = Math.Min(answer.FrameBytesMax, options.ClientFrameBytesMax);
         _sender = new RequestSender(wire, stream, FrameBytesMax);
     }
+
+    public bool AnswersProgressRequests { get; }
 
     /// <summary>The node at the other end.</summary>
     public NodeId Node { get; }
@@ -93,7 +96,7 @@ internal sealed class NativeConnection : IAsyncDisposable
         var hello = new ClientHello
         {
             VersionMin = Handshake.WireVersion,
-            VersionMax = receiver is IStoreResponseHandler ? Handshake.StoreVersion : Handshake.WireVersion,
+            VersionMax = receiver is IStoreResponseHandler ? Handshake.CurrentWatchesVersion : Handshake.WireVersion,
             Role = ConnectionRole.Client,
             ClusterId = clusterId,
             Sender = NodeId.None,

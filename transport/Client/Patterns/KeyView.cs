@@ -51,7 +51,7 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
     /// <summary>The event of a write under the prefix has mostly come by then.</summary>
     private static readonly TimeSpan EventPatience = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>A watch that has not answered a request for progress by then is taken to be at a node that does not know the request.</summary>
+    /// <summary>A request for progress is repeated after so long, because it may have been lost with its connection.</summary>
     private static readonly TimeSpan ProgressPatience = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
@@ -172,13 +172,15 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
     }
 
     /// <summary>Asks the watch for progress, which it publishes like any batch.</summary>
-    /// <returns>If the watch does not answer, the state at a later revision if a read has confirmed that; otherwise null.</returns>
+    /// <returns>If the watch cannot be asked, the state at a later revision if a read has confirmed that; otherwise null.</returns>
     private async Task<Published?> AskAsync()
     {
         Task changed = Volatile.Read(ref _changed).Task;
-        _published?.Watch.RequestProgress?.Invoke();
+        Published? last = _published;
+        if (last?.Watch.RequestProgress?.Invoke() != true && _error is null && last is { Watch.IsOfPresentHistory: true })
+            return await ConfirmByScanAsync(last).ConfigureAwait(false);
         await changed.WaitAsync(ProgressPatience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return changed.IsCompleted || _error is not null || _published is not { Watch.IsOfPresentHistory: true } last ? null : await ConfirmByScanAsync(last).ConfigureAwait(false);
+        return null;
     }
 
     /// <summary>For nodes of 0.3 and older. The state still holds if no key is newer than it, and none has gone. The node walks the whole prefix to find that out.</summary>

@@ -36,6 +36,9 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
     /// <summary>False: the client speaks an older version.</summary>
     public bool SpeaksStore { get; init; }
 
+    /// <inheritdoc cref="RequestContext.KeepsWatches"/>
+    public bool KeepsWatches { get; init; }
+
     /// <summary>The node's, as it is now.</summary>
     public Func<HistoryId> History { get; init; } = static () => HistoryId.None;
 
@@ -63,7 +66,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
         if (StoreCodec.TryReadWatch(request.ToArray()) is not { } asked) return false;
         RequestMistake? mistake = _service.Limits.Rules.MistakeOf(asked.Keys);
         _answers.OnRequest();
-        var context = new RequestContext(Caller) { IsRemote = true, Connection = this };
+        var context = new RequestContext(Caller) { IsRemote = true, Connection = this, KeepsWatches = KeepsWatches };
         var handle = new WatchHandle();
         asked = asked with { Options = asked.Options with { LeavesLongUnread = true, Handle = handle } };
         return Watches.TryBegin(message.Id, handle, stopping => mistake is null ? _service.WatchAsync(context, asked, stopping) : throw mistake.ToException());

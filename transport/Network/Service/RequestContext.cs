@@ -18,6 +18,9 @@ internal readonly record struct RequestContext(Caller Caller)
     /// <summary>Equal for the requests of one connection, whose watches count together when the node's watches run out. Null: the embedding application.</summary>
     public object? Connection { get; init; }
 
+    /// <summary>The caller's watches never give way. A native client of 0.3 or older would not notice, and would rely on a stale view or a lost lock.</summary>
+    public bool KeepsWatches { get; init; }
+
     /// <summary>Reads get the consistency that they ask for, whatever <c>allow_client_override</c> says.</summary>
     public bool InsistsOnConsistency { get; init; }
 }

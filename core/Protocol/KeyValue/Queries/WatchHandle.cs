@@ -11,8 +11,11 @@ internal sealed class WatchHandle
     private Func<HistoryId>? _presentHistory;
     private HistoryId _firstHistory;
 
-    /// <summary>Makes the watch deliver a batch soon: events if it has any, or else progress. Set by whatever serves the watch at the moment. Any thread.</summary>
-    public Action? RequestProgress { get; set; }
+    /// <summary>
+    /// Makes the watch deliver a batch soon: events if it has any, or else progress. It gives false if the node does not know the request. Set by whatever serves
+    /// the watch at the moment. Any thread.
+    /// </summary>
+    public Func<bool>? RequestProgress { get; set; }
 
     /// <summary>Whether the client works with the history in which the watch began. False also while the client has no node, and so cannot tell.</summary>
     public bool IsOfPresentHistory => _presentHistory is null || IsFirst(_presentHistory());

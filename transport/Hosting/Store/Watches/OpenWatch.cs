@@ -30,6 +30,9 @@ internal sealed class OpenWatch(WatchRequest request, bool isRemote, TimeSpan op
     /// <summary>Equal for the watches that count as one caller's when the node's watches run out.</summary>
     public object Connection { get; init; } = EmbeddedConnection;
 
+    /// <summary>The same for all watches of a connection.</summary>
+    public bool MayGiveWay { get; init; } = true;
+
     /// <summary>Belongs to <see cref="WatchShares"/>.</summary>
     public LinkedListNode<OpenWatch>? PlaceInShare { get; set; }
 
@@ -63,10 +66,11 @@ internal sealed class OpenWatch(WatchRequest request, bool isRemote, TimeSpan op
     public ValueTask WaitAsync() => _signal.WaitAsync();
 
     /// <inheritdoc cref="WatchHandle.RequestProgress"/>
-    public void RequestProgress()
+    public bool RequestProgress()
     {
         Volatile.Write(ref _isProgressRequested, true);
         Wake();
+        return true;
     }
 
     /// <summary>Whether progress has been requested since the last call.</summary>

@@ -48,7 +48,7 @@ internal sealed class WatchHub : IDisposable
     public OpenWatch Open(WatchRequest request, in RequestContext context)
     {
         Guard.ThrowIfRefused();
-        var watch = new OpenWatch(request, context.IsRemote, Guard.Now) { Connection = context.Connection ?? OpenWatch.EmbeddedConnection };
+        var watch = new OpenWatch(request, context.IsRemote, Guard.Now) { Connection = context.Connection ?? OpenWatch.EmbeddedConnection, MayGiveWay = !context.KeepsWatches };
         return _dispatcher.TryOpen(watch, _countMax) ? watch : throw new OverloadedException(
             $"This node has {_countMax} open watches, which is its limit. End some, watch at another node, or raise raft.watch.max_watcher_count.");
     }

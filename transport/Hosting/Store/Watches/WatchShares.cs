@@ -4,6 +4,8 @@ namespace DEngine.Store;
 internal sealed class WatchShares
 {
     private readonly Dictionary<object, Share> _byConnection = [];
+
+    /// <summary>Only the shares whose watches may give way.</summary>
     private readonly SortedSet<Share> _bySize = new(Comparer<Share>.Create(static (one, other) => (one.Watches.Count, one.Number).CompareTo((other.Watches.Count, other.Number))));
     private long _lastNumber;
 
@@ -12,7 +14,7 @@ internal sealed class WatchShares
         if (_byConnection.TryGetValue(watch.Connection, out Share? share)) _bySize.Remove(share);
         else _byConnection.Add(watch.Connection, share = new Share(++_lastNumber));
         watch.PlaceInShare = share.Watches.AddLast(watch);
-        _bySize.Add(share);
+        if (watch.MayGiveWay) _bySize.Add(share);
     }
 
     public void Remove(OpenWatch watch)
@@ -20,8 +22,8 @@ internal sealed class WatchShares
         Share share = _byConnection[watch.Connection];
         _bySize.Remove(share);
         share.Watches.Remove(watch.PlaceInShare!);
-        if (share.Watches.Count > 0) _bySize.Add(share);
-        else _byConnection.Remove(watch.Connection);
+        if (share.Watches.Count == 0) _byConnection.Remove(watch.Connection);
+        else if (watch.MayGiveWay) _bySize.Add(share);
     }
 
     /// <summary>
