@@ -5,8 +5,8 @@ using DEngine.Protocol.Client;
 namespace DEngine;
 
 /// <summary>
-/// The watches of a <see cref="KeyMonitor"/>. The first keys get one each, so that a release wakes only the next waiter. All further keys share one watch of
-/// their common prefix. A watch may fail, or may cover keys that the user has no right to: its keys are still read.
+/// The watches of a <see cref="KeyMonitor"/>. The first keys get one each, so that a release wakes only the next waiter. Further keys that begin with the same byte
+/// share a watch of their common prefix, so none covers the whole store. A watch may fail, or may cover keys that the user has no right to: its keys are still read.
 /// </summary>
 /// <param name="client">The store.</param>
 /// <param name="gate">The monitor's, which <see cref="Add"/> and <see cref="Remove"/> are called under.</param>
@@ -14,14 +14,14 @@ namespace DEngine;
 /// <param name="end">Gets a key that has gone, or whose cluster has been restored. It is called without the gate.</param>
 internal sealed class DeletionWatches(IKeyValueClient client, Lock gate, Action<FollowedKey> readSoon, Action<FollowedKey, Exception?> end)
 {
-    /// <summary>Watches of single keys. The shared watch is one more.</summary>
+    /// <summary>Watches of single keys.</summary>
     public const int SingleWatchesMax = 32;
 
     /// <summary>Rights seldom change, and a node logs what it denies.</summary>
     private static readonly TimeSpan PauseAfterDenial = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<string, Watch> _singles = [];
-    private Watch? _shared;
+    private readonly Dictionary<byte, Watch> _shared = [];
 
     public void Add(FollowedKey key)
     {
@@ -41,25 +41,25 @@ internal sealed class DeletionWatches(IKeyValueClient client, Lock gate, Action<
         callers.Remove(key);
         if (callers.Count == 0) watch.Callers.Remove(key.Name);
         if (watch.Callers.Count > 0) return;
-        if (watch == _shared) _shared = null;
-        else _singles.Remove(key.Name);
+        if (!_singles.Remove(key.Name)) _shared.Remove(key.Key.Span[0]);
         watch.Close();
     }
 
-    /// <returns>Null: the key needs a new watch. A key stays with its watch, and a new one prefers a single watch to the shared one.</returns>
+    /// <returns>Null: the key needs a new watch. A key stays with its watch, and a new one prefers a single watch to a shared one.</returns>
     private Watch? WatchOf(FollowedKey key)
     {
         if (_singles.TryGetValue(key.Name, out Watch? single)) return single;
-        if (_shared is null) return null;
-        return _shared.Callers.ContainsKey(key.Name) || (_singles.Count == SingleWatchesMax && _shared.Keys.Contains(key.Key.Span)) ? _shared : null;
+        if (!_shared.TryGetValue(key.Key.Span[0], out Watch? shared)) return null;
+        return shared.Callers.ContainsKey(key.Name) || (_singles.Count == SingleWatchesMax && shared.Keys.Contains(key.Key.Span)) ? shared : null;
     }
 
-    /// <summary>Replaces the shared watch by one that also covers this key.</summary>
+    /// <summary>Replaces the shared watch of this key's first byte by one that also covers the key.</summary>
     private Watch Widen(ReadOnlyMemory<byte> key)
     {
-        _shared?.Close();
-        ReadOnlyMemory<byte> prefix = _shared is null ? key : key[..key.Span.CommonPrefixLength(_shared.Keys.Start.Span)];
-        return _shared = new Watch(KeyRange.Prefix(prefix), _shared?.Callers ?? []);
+        Watch? narrower = _shared.GetValueOrDefault(key.Span[0]);
+        narrower?.Close();
+        ReadOnlyMemory<byte> prefix = narrower is null ? key : key[..key.Span.CommonPrefixLength(narrower.Keys.Start.Span)];
+        return _shared[key.Span[0]] = new Watch(KeyRange.Prefix(prefix), narrower?.Callers ?? []);
     }
 
     private async Task RunAsync(Watch watch)
