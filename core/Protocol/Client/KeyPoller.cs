@@ -22,7 +22,7 @@ internal sealed class KeyPoller
     /// <summary>In place of a create revision: any key of the name counts, whichever client has put it.</summary>
     public const long AnyCreateRevision = -1;
 
-    /// <summary>With so many, the reads outlast every outage that the renewals of the lease outlast.</summary>
+    /// <summary>With so many, the reads outlast every outage that the renewals of the lease are sure to outlast.</summary>
     private const int ReadsPerTimeToLive = 5;
 
     private readonly TimeSpan _timeToLive;

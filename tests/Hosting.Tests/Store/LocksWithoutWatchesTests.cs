@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using System.Text;
 using DEngine.Hosting.Tests.Access;
 using DEngine.Hosting.Tests.Engine;
 
@@ -120,6 +122,75 @@ public sealed class LocksWithoutWatchesTests(CoordinationNode node) : IClassFixt
     }
 
     [Fact]
+    public async Task Locks_of_unlike_names_do_not_make_a_client_watch_the_whole_store()
+    {
+        ConcurrentQueue<KeyRange> watched = [];
+        var client = new MeddlingClient(_store)
+        {
+            Watch = (keys, options, token) =>
+            {
+                watched.Enqueue(keys);
+                return _store.WatchAsync(keys, options, token);
+            },
+        };
+        await using KeyLease lease = await _store.LeaseAsync(TimeSpan.FromHours(1));
+        for (int n = 0; n < DeletionWatches.SingleWatchesMax + 2; n++) await client.LockAsync($"orders/{n}", new KeyLockOptions { Lease = lease });
+
+        KeyLock billing = await client.LockAsync("billing", new KeyLockOptions { Lease = lease });
+
+        await EngineCluster.UntilAsync(() => watched.Any(keys => keys.Contains(Encoding.UTF8.GetBytes(billing.Key))));
+        Assert.DoesNotContain(watched, keys => keys.Contains("cache/1"u8));
+    }
+
+    [Fact]
+    public async Task A_decorator_is_asked_about_each_lock_in_the_context_of_its_holder()
+    {
+        AsyncLocal<string> tenant = new();
+        ConcurrentQueue<string?> askedFor = [];
+        var client = new MeddlingClient(_store)
+        {
+            Commit = (transaction, consistency, token) =>
+            {
+                askedFor.Enqueue(tenant.Value);
+                return _store.CommitAsync(transaction, consistency, token);
+            },
+        };
+        tenant.Value = "first";
+        await using KeyLock first = await client.LockAsync("of-first", Lasting);
+        tenant.Value = "second";
+        await using KeyLock second = await client.LockAsync("of-second", Lasting);
+        askedFor.Clear();
+
+        await EngineCluster.UntilAsync(() => askedFor.Contains(null) || (askedFor.Contains("first") && askedFor.Contains("second")));
+
+        Assert.DoesNotContain(null, askedFor);
+    }
+
+    [Fact]
+    public async Task An_idle_observer_does_not_walk_the_queue_again()
+    {
+        await using KeyLeadership leader = await _store.CampaignAsync("idle", "first", Lasting);
+        ConcurrentQueue<bool> walks = [];
+        var client = new MeddlingClient(_store)
+        {
+            GetRange = (keys, options, token) =>
+            {
+                // A read of an earlier revision belongs to the start of the watch.
+                if (options?.Revision is null or 0) walks.Enqueue(!keys.IsSingleKey);
+                return _store.GetRangeAsync(keys, options, token);
+            },
+        };
+        using var stop = new CancellationTokenSource();
+        Task observing = client.ObserveElectionAsync("idle", stop.Token).LastAsync().AsTask();
+
+        await EngineCluster.UntilAsync(() => walks.Count >= 2);
+        await stop.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => observing);
+        Assert.Single(walks, isWalk => isWalk);
+    }
+
+    [Fact]
     public async Task Locks_stay_current_when_the_user_has_no_right_to_their_common_prefix_or_to_another_key_of_the_client()
     {
         await using EngineCluster cluster = await SecuredCluster.StartAsync(1);
@@ -135,7 +206,7 @@ public sealed class LocksWithoutWatchesTests(CoordinationNode node) : IClassFixt
 
         await CoordinationNode.UntilCancelledAsync(locks[^1].Lost);
         Assert.DoesNotContain(locks[..^1], held => held.Lost.IsCancellationRequested);
-        Assert.Null(unreadable.Error);
+        await EngineCluster.UntilAsync(() => unreadable.Error is PermissionDeniedException);
     }
 
     [Fact]

@@ -15,6 +15,8 @@ internal sealed class MeddlingClient(IKeyValueClient inner) : IKeyValueClient
 
     public Func<KeyRange, KeyWatchOptions?, CancellationToken, IAsyncEnumerable<WatchBatch>> Watch { get; set; } = inner.WatchAsync;
 
+    public Func<KeyRange, RangeOptions?, CancellationToken, ValueTask<RangeResult>> GetRange { get; set; } = inner.GetRangeAsync;
+
     /// <summary>A call that never ends, and ignores its token.</summary>
     public static ValueTask<T> Hang<T>() => new(new TaskCompletionSource<T>().Task);
 
@@ -32,7 +34,7 @@ internal sealed class MeddlingClient(IKeyValueClient inner) : IKeyValueClient
         Grant(timeToLive, id, cancellationToken);
 
     public ValueTask<RangeResult> GetRangeAsync(KeyRange keys, RangeOptions? options = null, CancellationToken cancellationToken = default) =>
-        inner.GetRangeAsync(keys, options, cancellationToken);
+        GetRange(keys, options, cancellationToken);
 
     public ValueTask<long> PutAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();

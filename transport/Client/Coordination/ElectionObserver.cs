@@ -56,6 +56,7 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
             await ((Task)watched).WaitAsync(KeyPoller.IntervalMax, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellationToken.ThrowIfCancellationRequested();
             if (watched.IsCompleted) break;
+            if (await StillLeadsAsync(seen, cancellationToken).ConfigureAwait(false)) continue;
             Sighting present = await ReadAfterAsync(seen, cancellationToken).ConfigureAwait(false);
             if (hasChanged && !watched.IsCompleted) return present;
             hasChanged = present.Leader?.Revision != seen.Leader?.Revision;
@@ -76,6 +77,23 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
         }
 
         return await ReadAfterAsync(seen, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Reads only the leader's key, because finding the leader walks the whole queue.</summary>
+    /// <returns>False also if that read fails, or is from before the sighting.</returns>
+    private async Task<bool> StillLeadsAsync(Sighting seen, CancellationToken cancellationToken)
+    {
+        if (seen.Leader is not { } leader) return false;
+        try
+        {
+            var options = new RangeOptions { KeysOnly = true, Consistency = ReadConsistency.Linearizable };
+            RangeResult page = await client.GetRangeAsync(KeyRange.Key(leader.Key), options, cancellationToken).ConfigureAwait(false);
+            return page.Revision >= seen.Revision && page.Entries is [var present] && present.Revision == leader.Revision;
+        }
+        catch (DEngineException)
+        {
+            return false;
+        }
     }
 
     /// <summary>The present leader. An older answer is from a restored cluster, or from one that is configured to ignore the consistency.</summary>

@@ -21,6 +21,9 @@ internal sealed class FollowedKey(ReadOnlyMemory<byte> key, KeyPoller poller, Ke
 
     public Action<Exception?> OnEnd => onEnd;
 
+    /// <summary>The caller's, because a decorator of the client may take a tenant or a login from it.</summary>
+    public ExecutionContext? Context { get; } = ExecutionContext.Capture();
+
     /// <summary>A watch tells of the deletion before the next read would.</summary>
     public bool IsWatched { get; init; }
 

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Messages;
@@ -28,6 +29,7 @@ internal sealed class KeyMonitor
     private readonly MonotonicClock _clock = new();
     private readonly HashSet<FollowedKey> _keys = [];
     private readonly StoreCaller _store;
+    private readonly bool _isDecorated;
     private readonly DeletionWatches _watches;
     private readonly ITimer _timer;
     private TimeSpan _tickAt = TimeSpan.MaxValue;
@@ -35,7 +37,7 @@ internal sealed class KeyMonitor
 
     private KeyMonitor(IKeyValueClient client)
     {
-        _store = new StoreCaller(client);
+        (_store, _isDecorated) = (new StoreCaller(client), client is not IStoreClient);
         _watches = new DeletionWatches(client, _gate, ReadSoon, End);
         _timer = TimerThread.Shared.CreateTimer(_ => Tick(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
@@ -106,7 +108,7 @@ internal sealed class KeyMonitor
         + (key.ReadError?.Message ?? "No current answer came: look at the cluster."));
 
     /// <summary>Callers of one key share its place in a read.</summary>
-    private static IEnumerable<FollowedKey[][]> ReadsOf(List<FollowedKey> due)
+    private static IEnumerable<FollowedKey[][]> ReadsOf(IEnumerable<FollowedKey> due)
     {
         List<FollowedKey[]> read = [];
         int bytes = 0;
@@ -163,7 +165,18 @@ internal sealed class KeyMonitor
         }
 
         foreach (FollowedKey key in unconfirmed) End(key, Unconfirmed(key));
-        foreach (FollowedKey[][] read in ReadsOf(due)) _ = ReadAsync(read, now);
+        foreach (IGrouping<ExecutionContext?, FollowedKey> keys in due.GroupBy(key => _isDecorated ? key.Context : null))
+        {
+            if (keys.Key is { } context) ExecutionContext.Run(context, _ => Read(keys, now), null);
+            else Read(keys, now);
+        }
+    }
+
+    private void Read(IEnumerable<FollowedKey> keys, TimeSpan now)
+    {
+        // The reads are no part of the trace of the request that took the lock.
+        Activity.Current = null;
+        foreach (FollowedKey[][] read in ReadsOf(keys)) _ = ReadAsync(read, now);
     }
 
     /// <summary>Reads some keys, each of which is given as its callers.</summary>

@@ -183,11 +183,27 @@ public sealed class KeyRegistration : IAsyncDisposable, IDisposable
                 await KeyMonitor.Of(_client).UntilGoneAsync([(_key, KeyPoller.AnyCreateRevision)], seenAt, lease, isWatched: false, cancellationToken);
                 return;
             }
-            catch (PermissionDeniedException)
+            catch (PermissionDeniedException denied)
             {
-                // A role that may only write learns of nothing but the end of its lease, until it may read.
-                await Task.Delay(RefusedReadPause, cancellationToken).ConfigureAwait(false);
+                // A role that may only write keeps its key, but cannot know of a deletion.
+                OnFailed(denied);
+                do await Task.Delay(RefusedReadPause, cancellationToken).ConfigureAwait(false);
+                while (await IsReadDeniedAsync(cancellationToken).ConfigureAwait(false));
+                _error = null;
             }
+        }
+    }
+
+    private async Task<bool> IsReadDeniedAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await _client.CommitAsync(Txn.If(Txn.Absent(KeyRange.Key(_key))), null, cancellationToken).ConfigureAwait(false);
+            return false;
+        }
+        catch (PermissionDeniedException)
+        {
+            return true;
         }
     }
 
