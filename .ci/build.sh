@@ -15,7 +15,7 @@ simulator=simulation/CommandLine/dengine-sim.csproj
 # A checksum of the names and contents of the sources. Unlike their times, it also changes when a file is deleted or moved: fingerprint DIRECTORY ...
 fingerprint() {
   find "$@" Directory.* global.json .ci/build.sh -type d \( -name bin -o -name obj \) -prune -o \
-    -type f \( -name '*.cs' -o -name '*.csproj' -o -name 'Directory.*' -o -name global.json -o -name build.sh -o -path '*/Page/*' \) -exec cksum {} + \
+    -type f \( -name '*.cs' -o -name '*.proto' -o -name '*.csproj' -o -name '*.targets' -o -name 'Directory.*' -o -name global.json -o -name build.sh -o -path '*/Page/*' \) -exec cksum {} + \
     | LC_ALL=C sort | cksum
 }
 
