@@ -83,7 +83,9 @@ public sealed class PatternTests
         await store.PutAsync("n/a", "1");
         var heard = new TaskCompletionSource();
         var deaf = new MeddlingClient(store);
-        deaf.Watch = (keys, options, token) => store.WatchAsync(keys, options, token).Where(async (_, position, _) =>
+
+        // As at a node of 0.3, this watch cannot be asked for progress.
+        deaf.Watch = (keys, _, token) => store.WatchAsync(keys, new KeyWatchOptions { WithProgress = true }, token).Where(async (_, position, _) =>
         {
             if (position > 0) await heard.Task.WaitAsync(token);
             return true;
