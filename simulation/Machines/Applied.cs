@@ -17,5 +17,5 @@ public sealed record Applied<TState, TCommand, TReply>(ApplyContext Context, TCo
         other is not null && (Context, Command, Reply, State).Equals((other.Context, other.Command, other.Reply, other.State));
 
     /// <inheritdoc/>
-    public override int GetHashCode() => Context.GetHashCode();
+    public override int GetHashCode() => (int)Context.Index;
 }
