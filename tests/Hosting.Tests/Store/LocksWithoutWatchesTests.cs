@@ -78,6 +78,16 @@ public sealed class LocksWithoutWatchesTests(CoordinationNode node) : IClassFixt
     }
 
     [Fact]
+    public async Task A_waiter_that_cannot_enter_the_queue_says_so_although_its_lease_lives()
+    {
+        var client = new MeddlingClient(_store) { Commit = (_, _, _) => throw new OverloadedException("Too many writes are waiting.") };
+
+        Task<KeyLock> waiter = client.LockAsync("shut-out", new KeyLockOptions { TimeToLive = TimeSpan.FromSeconds(3) }).AsTask();
+
+        await Assert.ThrowsAsync<KeyLockLostException>(() => waiter.WaitAsync(EngineCluster.Patience));
+    }
+
+    [Fact]
     public async Task An_observer_that_can_read_nothing_throws()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);

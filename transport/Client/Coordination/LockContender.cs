@@ -161,6 +161,7 @@ internal sealed class LockContender : IAsyncDisposable
     private async Call<bool> PutAsync(byte[] value)
     {
         Txn enter = Txn.If(Txn.Absent(Key)).Then(Put(value)).Else(Txn.Get(Key));
+        long start = _lease.Time.GetTimestamp();
         while (true)
         {
             try
@@ -175,7 +176,8 @@ internal sealed class LockContender : IAsyncDisposable
             }
             catch (DEngineException error) when (IsWorthRepeating(error))
             {
-                // The same transaction finds out what came of this one.
+                // The same transaction finds out what came of this one. The caller does not wait for that without end.
+                if (_lease.Time.GetElapsedTime(start) >= _lease.TimeToLive && !Loss.Ending.IsCancellationRequested) OnKeyEnded(error);
             }
 
             await _lease.PauseAsync(_lease.Loss.Ending);
