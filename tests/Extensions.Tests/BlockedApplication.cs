@@ -19,6 +19,7 @@ internal static class BlockedApplication
     {
         Assert.True(ThreadPool.SetMinThreads(1, 1) && ThreadPool.SetMaxThreads(1, 1));
         if (part == nameof(Lead)) return Lead();
+        if (part == nameof(Follow)) return Follow(connectionString);
         BlockPool();
         using DEngineClient client = DEngineClient.Connect(connectionString);
         Action<DEngineClient> run = part switch
@@ -103,6 +104,19 @@ internal static class BlockedApplication
         Assert.NotNull(Wait(store.GetAsync(held.Key)));
         Console.WriteLine("kept");
         WaitForCallback(held.Lost);
+    }
+
+    /// <summary>A view and a registration begin while the pool still runs.</summary>
+    public static int Follow(string connectionString)
+    {
+        using DEngineClient store = DEngineClient.Connect(connectionString);
+        KeyView<string> view = store.OpenViewAsync("flags/", entry => entry.ValueText).AsTask().Result;
+        KeyRegistration own = store.RegisterAsync("web/own", "here", TimeSpan.FromHours(1)).AsTask().Result;
+        BlockPool();
+
+        while (view.Error is null || own.Error is null) Thread.Sleep(200);
+        Assert.All([view.Error, own.Error], error => Assert.Contains("thread pool", error.Message, StringComparison.Ordinal));
+        return 0;
     }
 
     /// <summary>The log names the pool. A leader service outlasts many tenures, and is cancelled when its node's loop hangs.</summary>

@@ -36,6 +36,9 @@ public sealed class BlockedPoolTests : IAsyncLifetime
         await EndsWellAsync(Start(nameof(BlockedApplication.UseExtensions), await StartNodesAsync(1)));
 
     [Fact]
+    public async Task A_view_and_a_registration_say_that_they_are_held_up() => await EndsWellAsync(Start(nameof(BlockedApplication.Follow), await StartNodesAsync(1)));
+
+    [Fact]
     [Trait("Size", "Long")]
     public Task A_leader_service_runs_on_and_is_cancelled_when_its_tenure_ends() => EndsWellAsync(Start(nameof(BlockedApplication.Lead), ""));
 

@@ -99,7 +99,7 @@ public sealed partial class DEngineClient
 
     private string StaleWatchText(string cause)
     {
-        lock (_gate) return $"The watch may be missing changes: {cause} for {WatchPatience.TotalSeconds} s. Check the cluster with 'dengine status', and watch again. {LastWords}.";
+        lock (_gate) return $"The watch may be missing changes: {cause} for {WatchPatience.TotalSeconds} s. Check the cluster with 'dengine cluster', and watch again. {LastWords}.";
     }
 
     private WatchStream OpenStream(WatchRequest request, TimeSpan? endsWhenStaleFrom)

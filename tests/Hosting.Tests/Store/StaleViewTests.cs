@@ -47,6 +47,23 @@ public sealed class StaleViewTests
     }
 
     [Fact]
+    public async Task A_view_has_an_error_while_its_function_blocks_and_after_its_disposal()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1);
+        using var mayReturn = new ManualResetEventSlim();
+        KeyView<bool> view = await cluster.Any.Client.OpenViewAsync("n/", _ => mayReturn.Wait(EngineCluster.Patience));
+
+        long written = await cluster.Any.Client.PutAsync("n/a", "1");
+        await EngineCluster.UntilAsync(() => view.Error?.Message.Contains("must not block", StringComparison.Ordinal) == true);
+        mayReturn.Set();
+        await view.WaitForAsync(written).AsTask().WaitAsync(EngineCluster.Patience);
+        await EngineCluster.UntilAsync(() => view.Error is null);
+
+        await view.DisposeAsync();
+        Assert.IsType<ObjectDisposedException>(view.Error);
+    }
+
+    [Fact]
     [Trait("Size", "Long")]
     public async Task In_an_outage_views_have_an_error_and_plain_watches_wait()
     {

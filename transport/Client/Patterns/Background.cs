@@ -13,7 +13,18 @@ internal sealed class Background
 
     private readonly CancellationTokenSource _stopping = new();
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly PoolPulse _pool = PoolPulse.Shared;
     private volatile Task _running = Task.CompletedTask;
+
+    /// <summary>Work that has been held up for so long counts as failed.</summary>
+    public static TimeSpan StallMax { get; } = TimeSpan.FromSeconds(8);
+
+    /// <summary>Why the work does not go on, where it cannot say so itself; null: nothing is known to hold it up.</summary>
+    public Exception? Stall =>
+        _stopping.IsCancellationRequested ? new ObjectDisposedException(null, "It has been disposed of, and no longer follows the store.")
+        : _pool.IsLateBy(StallMax) ? new NotReadyException(
+            "The application's thread pool has left work waiting for several seconds, so the store is not followed. Find the code that blocks its threads.")
+        : null;
 
     /// <summary>Begins, and completes when an attempt has called <see cref="OnStarted"/>. If it throws, the work has been stopped.</summary>
     /// <param name="client">What the attempts use.</param>

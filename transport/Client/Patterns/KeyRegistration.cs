@@ -59,7 +59,7 @@ public sealed class KeyRegistration : IAsyncDisposable, IDisposable
     }
 
     /// <summary>Why the key could not be read or put again; null once it has been put. The registration keeps trying.</summary>
-    public Exception? Error => _error;
+    public Exception? Error => _error ?? _keeping.Stall;
 
     /// <summary>Deletes the key, unless another process has put it. Never throws, and waits 5 s at most: during an outage the key expires instead.</summary>
     public ValueTask DisposeAsync() => new(_disposal.Value);

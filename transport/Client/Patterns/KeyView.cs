@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
@@ -65,6 +66,9 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
     private volatile Published? _published;
     private volatile Exception? _error;
 
+    /// <summary>When the application's function was called, while it runs; otherwise 0.</summary>
+    private long _readingSince;
+
     /// <summary>The request for progress that all waiting callers share. Under the gate.</summary>
     private Task<Published?>? _asking;
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -73,7 +77,7 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(read);
-        (_client, _keys, _read, _onError) = (client, KeyRange.Prefix(StoreBytes.Encode(prefix)), read, onError);
+        (_client, _keys, _read, _onError) = (client, KeyRange.Prefix(StoreBytes.Encode(prefix)), entry => Timed(read, entry), onError);
     }
 
     /// <summary>The newest state. Keep it in a variable to read several keys of one revision.</summary>
@@ -81,10 +85,14 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
     public KeyViewState<T> Current => _published?.State ?? throw new NotReadyException("The view has not been read yet: that happens when the application's host starts.");
 
     /// <summary>
-    /// Why <see cref="Current"/> may be stale, such as an outage, a cluster with no free watch, or a role that was taken away. It is set within about 10 s. The
-    /// view keeps trying, and this is null again once it is current.
+    /// Why <see cref="Current"/> may be stale, such as an outage, a cluster with no free watch, a role that was taken away, or a blocked thread pool. It is set
+    /// within about 10 s. The view keeps trying, and this is null again once it is current.
     /// </summary>
-    public Exception? Error => _error;
+    public Exception? Error => _error ?? _following.Stall ?? StuckRead;
+
+    private NotReadyException? StuckRead => Volatile.Read(ref _readingSince) is not 0 and var since && Stopwatch.GetElapsedTime(since) >= Background.StallMax
+        ? new("The function that makes this view's values has not returned for several seconds, so the view is not following the store. It must not block.")
+        : null;
 
     /// <summary>The present state, and then each later one. A slow reader gets only the newest. It ends when the view or its client is disposed of.</summary>
     public async IAsyncEnumerable<KeyViewState<T>> ChangesAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
@@ -201,6 +209,19 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
     }
 
     private KeyViewState<T> Apply(KeyViewState<T> state, IEnumerable<KeyEvent> changes, long revision) => state.With(changes, revision, _keys.Start.Length, _read, _onError);
+
+    private T Timed(Func<KeyValueEntry, T> read, KeyValueEntry entry)
+    {
+        Volatile.Write(ref _readingSince, Stopwatch.GetTimestamp());
+        try
+        {
+            return read(entry);
+        }
+        finally
+        {
+            Volatile.Write(ref _readingSince, 0);
+        }
+    }
 
     private void Publish(KeyViewState<T> state, WatchHandle watch)
     {
