@@ -28,8 +28,8 @@ public sealed partial class EmbeddedEngine
     /// </remarks>
     internal IKeyValueClient ClientFor(Caller caller, bool insistsOnConsistency = false, string? connection = null)
     {
-        if (!caller.IsAnonymous || Access.IsEnabled) return Create(caller);
-        return connection is null ? _anonymous[insistsOnConsistency ? 1 : 0] ??= Create(Caller.From(origin: "")) : Create(Caller.From(origin: ""));
+        if (!caller.IsAnonymous || Access.IsEnabled || connection is not null) return Create(caller);
+        return _anonymous[insistsOnConsistency ? 1 : 0] ??= Create(Caller.From(origin: ""));
 
         EngineClient Create(Caller asking) =>
             new(Service, new RequestContext(asking) { IsRemote = true, InsistsOnConsistency = insistsOnConsistency, Connection = connection });

@@ -261,7 +261,7 @@ public sealed partial class EmbeddedEngine
     {
         if (store is null) return null;
         var guard = new WatchGuard(_loop, _condition, _clock, TimeSpan.FromMilliseconds(_options.Election.ElectionTimeoutMaxMs));
-        return new WatchHub(store, _options.Watch, guard, OnFatal);
+        return new WatchHub(store, _options.Watch, guard, new WatchLimitLog(_log, NodeId), OnFatal);
     }
 
     /// <summary>At the start, and then on the loop thread.</summary>

@@ -30,6 +30,9 @@ internal sealed class OpenWatch(WatchRequest request, bool isRemote, TimeSpan op
     /// <summary>Equal for the watches that count as one caller's when the node's watches run out.</summary>
     public object Connection { get; init; } = EmbeddedConnection;
 
+    /// <summary>Where its caller is, for the log.</summary>
+    public string Origin { get; init; } = "";
+
     /// <summary>The same for all watches of a connection.</summary>
     public bool MayGiveWay { get; init; } = true;
 

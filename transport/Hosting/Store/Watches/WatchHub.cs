@@ -1,5 +1,6 @@
 using DEngine.Configuration;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Engine;
 using DEngine.Network.Service;
 using DEngine.Protocol.KeyValue;
 using DEngine.Threads;
@@ -18,15 +19,16 @@ internal sealed class WatchHub : IDisposable
     private readonly WatchDispatcher<RealThreads> _dispatcher;
     private readonly Timer _timer;
     private readonly int _countMax;
+    private readonly WatchLimitLog _limitLog;
     private volatile bool _isTickDue;
     private TimeSpan _nextProgressAt;
     private long _tendedCompactRevision;
     private ulong _branch;
     private long _accessRevision;
 
-    public WatchHub(IStore store, WatchOptions options, WatchGuard guard, Action<Exception> onFatal)
+    public WatchHub(IStore store, WatchOptions options, WatchGuard guard, WatchLimitLog limitLog, Action<Exception> onFatal)
     {
-        (_countMax, Guard) = (options.MaxWatcherCount, guard);
+        (_countMax, Guard, _limitLog) = (options.MaxWatcherCount, guard, limitLog);
         ProgressInterval = TimeSpan.FromMilliseconds(options.HeartbeatIntervalMs) - TickInterval;
         _timer = new Timer(_ => OnTimer());
         _dispatcher = new(store, isUsed => _timer.Change(isUsed ? TickInterval : Timeout.InfiniteTimeSpan, TickInterval));
@@ -48,7 +50,13 @@ internal sealed class WatchHub : IDisposable
     public OpenWatch Open(WatchRequest request, in RequestContext context)
     {
         Guard.ThrowIfRefused();
-        var watch = new OpenWatch(request, context.IsRemote, Guard.Now) { Connection = context.Connection ?? OpenWatch.EmbeddedConnection, MayGiveWay = !context.KeepsWatches };
+        if (Count >= _countMax && _limitLog.IsDue(Guard.Now)) LogLimit();
+        var watch = new OpenWatch(request, context.IsRemote, Guard.Now)
+        {
+            Connection = context.Connection ?? OpenWatch.EmbeddedConnection,
+            MayGiveWay = !context.KeepsWatches,
+            Origin = context.Caller.Origin,
+        };
         return _dispatcher.TryOpen(watch, _countMax) ? watch : throw new OverloadedException(
             $"This node has {_countMax} open watches, which is its limit. End some, watch at another node, or raise raft.watch.max_watcher_count.");
     }
@@ -74,6 +82,14 @@ internal sealed class WatchHub : IDisposable
         Guard.Stop();
         _dispatcher.Stop();
         _timer.Dispose();
+    }
+
+    /// <summary>The logger is the application's code, so it does not run under the dispatcher's gate.</summary>
+    private void LogLimit()
+    {
+        OpenWatch[] open = [];
+        _dispatcher.Visit(watches => open = [.. watches]);
+        _limitLog.Write(open);
     }
 
     private void OnTimer()

@@ -1,0 +1,23 @@
+using DEngine.Network;
+using DEngine.Store;
+using Microsoft.Extensions.Logging;
+
+namespace DEngine.Engine;
+
+/// <summary>Tells the operator that a node has no free watch, and which caller has most. Any thread.</summary>
+internal sealed partial class WatchLimitLog(ILogger logger, uint node)
+{
+    private readonly Throttle<bool> _lines = new(TimeSpan.FromMinutes(1));
+
+    public bool IsDue(TimeSpan now) => _lines.IsDue(true, now, out _);
+
+    public void Write(IReadOnlyCollection<OpenWatch> watches)
+    {
+        if (watches.GroupBy(static watch => watch.Connection).MaxBy(static share => share.Count()) is { } largest)
+            LogFull(logger, node, watches.Count, largest.Count(), largest.First().Origin);
+    }
+
+    [LoggerMessage(523, LogLevel.Warning, "[Node {Node}] All {Count} watches are in use, and one connection from {Origin} has {Most} of them. "
+        + "Clients lose watches or are refused new ones. Look for a leak there, or raise raft.watch.max_watcher_count")]
+    private static partial void LogFull(ILogger logger, uint node, int count, int most, string origin);
+}
