@@ -21,7 +21,7 @@ internal sealed class Background
 
     /// <summary>Why the work does not go on, where it cannot say so itself; null: nothing is known to hold it up.</summary>
     public Exception? Stall =>
-        _stopping.IsCancellationRequested ? new ObjectDisposedException(null, "It has been disposed of, and no longer follows the store.")
+        _stopping.IsCancellationRequested ? new ObjectDisposedException(null, "This view or registration has been disposed of, and no longer follows the store.")
         : _pool.IsLateBy(StallMax) ? new NotReadyException(
             "The application's thread pool has left work waiting for several seconds, so the store is not followed. Find the code that blocks its threads.")
         : null;
