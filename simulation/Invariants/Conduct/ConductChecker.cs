@@ -133,6 +133,9 @@ internal sealed class ConductChecker
         Advance();
     }
 
+    /// <summary>A leader that cannot read its state has a reason to hand over.</summary>
+    public void OnReadsFailing() => _reign.OnTransferAsked(_now);
+
     public void OnPass()
     {
         _peers.Refresh(_now);

@@ -84,6 +84,7 @@ internal sealed partial class SimulatedNode : IPassPort
         _pass!.Run();
         Pages?.IsOnLoop = false;
         if (Running.Raft.HoldsLeaseAt(now)) _leasedAt = began;
+        if (Faults.AreReadsFailing) _conduct.OnReadsFailing();
         _conduct.OnPass();
         _administration.OnPass();
         if (mustCampaign && Running.Raft.Role == Role.Follower)
