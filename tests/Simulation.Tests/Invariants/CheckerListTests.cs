@@ -29,6 +29,6 @@ public sealed partial class CheckerListTests
     [GeneratedRegex(@"\bthrow\b.*(ViolationException|Dear|Slow)\(|\bViolationException \w+\(")]
     private static partial Regex Fails();
 
-    [GeneratedRegex(@"\bRed\(|Throws<ViolationException>")]
+    [GeneratedRegex(@"\bRed\(|Throws<(Violation|SimulationFailed)Exception>")]
     private static partial Regex Expects();
 }

@@ -50,6 +50,7 @@ public sealed class OwnMachineTests
         Red("OWN", "was applied with", late.JudgeContexts);
     }
 
+    /// <summary>The <see cref="ReferenceReplica"/> runs the model.</summary>
     [Fact]
     public void What_the_model_throws_is_a_violation()
     {
