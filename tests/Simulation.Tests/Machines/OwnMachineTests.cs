@@ -72,6 +72,16 @@ public sealed class OwnMachineTests
     }
 
     [Fact]
+    public void A_node_tells_the_events_of_the_reference()
+    {
+        var checker = new EventChecker(N1);
+        checker.Expect([new StateMachineEvent(1, Command)]);
+        Red("OWN", "emits no event, where", checker.OnPublished);
+        checker.OnTold(new StateMachineEvent(1, "b"u8.ToArray()));
+        Red("OWN", "emits the event b at entry 1, where", checker.OnPublished);
+    }
+
+    [Fact]
     public void The_observer_hears_of_no_failure_that_the_reply_does_not_have()
     {
         WatchedMachine machine = Watch();
