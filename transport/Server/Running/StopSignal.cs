@@ -13,17 +13,22 @@ internal sealed class StopSignal : IDisposable
     /// <summary>SIGXFSZ would end the process without a word. Ignored, it leaves a write that fails.</summary>
     private const PosixSignal FileTooLarge = (PosixSignal)25;
 
+    /// <summary>Never disposed of: the runtime handles a signal a moment later, when the failed write may have ended the node already.</summary>
+    private static readonly PosixSignalRegistration? IgnoredFileTooLarge =
+        OperatingSystem.IsWindows() ? null : PosixSignalRegistration.Create(FileTooLarge, context => context.Cancel = true);
+
     private readonly TaskCompletionSource _arrived = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly PosixSignalRegistration[] _registrations;
 
     /// <summary>In a terminal SIGHUP says that the window has closed. A service gets it from a rotation of logs, which needs nothing: each write opens the log anew.</summary>
     private readonly bool _stopsOnHangUp = OperatingSystem.IsWindows() || HasTerminal();
 
-    public StopSignal() => _registrations =
-    [
-        .. new[] { PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGHUP }.Select(s => PosixSignalRegistration.Create(s, OnSignal)),
-        .. OperatingSystem.IsWindows() ? [] : new[] { PosixSignalRegistration.Create(FileTooLarge, context => context.Cancel = true) },
-    ];
+    public StopSignal()
+    {
+        // A static field is initialized only when it is used.
+        GC.KeepAlive(IgnoredFileTooLarge);
+        _registrations = [.. new[] { PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGHUP }.Select(s => PosixSignalRegistration.Create(s, OnSignal))];
+    }
 
     public Task Arrived => _arrived.Task;
 
