@@ -209,10 +209,12 @@ public sealed class RollingUpdateTests
         Assert.Equal("x", (await store.GetAtAsync(key, put))?.ValueText);
     }
 
-    /// <summary>Log, vote and snapshots. A start takes the lock and counts itself in the file identity before it reads these.</summary>
+    /// <summary>
+    /// Log, vote and snapshots. Before it reads these, a start takes the lock, counts itself in the file identity, and deletes a snapshot that a stop left unfinished.
+    /// </summary>
     private static string[] DataOf(string directory) =>
     [
-        .. Directory.GetFiles(directory).Where(path => Path.GetFileName(path) is not ("identity" or "LOCK")).Order(StringComparer.Ordinal)
+        .. Directory.GetFiles(directory).Where(path => Path.GetFileName(path) is not ("identity" or "LOCK" or "snapshot-new")).Order(StringComparer.Ordinal)
             .Select(path => $"{Path.GetFileName(path)} {Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(path)))}"),
     ];
 }
