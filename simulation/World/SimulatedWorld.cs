@@ -26,7 +26,7 @@ namespace DEngine.Simulation.World;
 internal sealed partial class SimulatedWorld
 {
     /// <summary>Ten times what the longest runs take: a run that gets there goes in circles.</summary>
-    private const long EventsMax = 2_000_000;
+    private const long EventsMax = 3_000_000;
 
     private readonly RunPlan _plan;
     private readonly Draws _draws;
