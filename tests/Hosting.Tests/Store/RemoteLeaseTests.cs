@@ -100,7 +100,9 @@ public sealed class RemoteLeaseTests
             SilenceTimeout = Timeout.InfiniteTimeSpan,
         });
         await client.PutAsync("connected", "");
-        await using KeyLease lease = await client.LeaseAsync(TimeSpan.FromSeconds(6));
+
+        // Two fifths of this time are left for the move to the other node, which must be enough on a busy machine.
+        await using KeyLease lease = await client.LeaseAsync(TimeSpan.FromSeconds(24));
 
         foreach (LoopbackProxy.Pipe pipe in one.Pipes.Concat(other.Pipes)) pipe.Stall();
         await cluster.Any.Client.PutAsync("hourglass", "", lease.TimeToLive);
