@@ -73,8 +73,8 @@ run() {
 }
 
 # Tests on real clocks wait much of the time, and should get the CPU when they wake. So what only computes has a lower priority: it gets about a
-# third of a normal share. At a much lower one it would starve beside any other busy program.
-computing_niceness=5
+# tenth of a normal share. At a much lower one it would starve beside any other busy program.
+computing_niceness=10
 
 # Only these tests need dist/dengine, so the others run while it is compiled. If that fails, their project is missing from the counts, which is a failure.
 run_processes() {
