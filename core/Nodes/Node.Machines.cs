@@ -11,6 +11,7 @@ namespace DEngine.Core.Nodes;
 public sealed partial class Node
 {
     private readonly IMachineSetHolder? _machineHolder;
+    private readonly ServiceKeeper? _services;
 
     /// <summary>Null: the node's state machine is no <see cref="StateMachineSet"/>.</summary>
     internal MachineKeeper? Machines { get; }
@@ -18,8 +19,7 @@ public sealed partial class Node
     private CommandStatus? RefusalByMachines(ReadOnlySpan<byte> payload)
     {
         if (Machines is null || !SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)) return null;
-        if (Machines.RefusalOf(_machineHolder!.PartOf(envelope.Command), _now) is not { } refusal) return null;
-        return refusal.MayPass ? CommandStatus.NoLeader : CommandStatus.Malformed;
+        return Machines.RefusalOf(_machineHolder!.PartOf(envelope.Command), _now)?.Status;
     }
 
     /// <summary>Without a session: a control command that is applied twice changes nothing the second time.</summary>
@@ -50,5 +50,8 @@ public sealed partial class Node
         if (Machines is null) return;
         if (Machines.NextToCatchUp is { } replica) _timer.CatchUp(replica, AppliedIndex);
         Machines.Tick(_applier.Applied, now);
+        if (Machines.Set.Replicas.IsEmpty) return;
+        bool mayPropose = _raft.IsLeader && !_stopping && !IsInDoubt && !_applier.LacksData && !IsGrowthBlocked(PendingWriteBytes) && !IsOutgrown;
+        _services!.Tick(_applier.Applied, mayPropose, _machineHolder!.SkippedTime, now);
     }
 }

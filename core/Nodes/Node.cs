@@ -97,6 +97,7 @@ public sealed partial class Node
         _orderClient = new OrderClient(_raft, _options.Raft, _addresses, ServeOrder, _sender, firstOrderId);
         _promotion = new LearnerPromotion(_raft, _options.Raft);
         if (_machineHolder is not null) Machines = new MachineKeeper(_machineHolder.Set, _raft, _sender, ports, _options, SubmitControl);
+        if (Machines is not null) _services = new ServiceKeeper(Machines, _raft, _timer);
         Memory = new MemoryKeeper(_raft, () => Store, _options, _sender);
         _fullDisks = new FullDisks(_raft, ports.Network, _sender, _options.Raft.ElectionTimeoutMin);
         if (IStoreHolder.StoreIn(start.StateMachine) is { } store) _storeKeeper = new StoreKeeper(store, _raft, _options.Store);
@@ -176,6 +177,7 @@ public sealed partial class Node
             next = Earlier(next, _orderClient.NextDeadline);
             next = Earlier(next, _backlog.NextDeadline);
             next = Earlier(next, Machines?.NextDeadline);
+            next = Earlier(next, _services?.NextDeadline);
             next = Earlier(next, _storeKeeper?.NextDeadline);
             if (IsFilling) next = Earlier(next, _nextFillAt);
             if (_waitingForApply.TryPeek(out AppliedRead read)) next = Earlier(next, read.Deadline);

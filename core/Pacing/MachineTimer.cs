@@ -4,6 +4,7 @@ using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Log;
+using DEngine.Protocol.Services;
 
 namespace DEngine.Core.Pacing;
 
@@ -34,8 +35,8 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
     public MachineCost? CostOf(ReadOnlySpan<byte> payload)
     {
         if (clock is null || payload.Length <= SessionEnvelope.HeaderSize) return null;
-        ReadOnlySpan<byte> command = payload[SessionEnvelope.HeaderSize..];
-        if (!MachineName.IsIn(command)) return _unnamed;
+        _ = ServiceCommand.TryFind(payload[SessionEnvelope.HeaderSize..], out ReadOnlySpan<byte> command);
+        if (!NamePrefix.IsIn(command)) return _unnamed;
         foreach (MachineCost known in _named)
         {
             if (command.StartsWith(known.Prefix)) return known;

@@ -13,6 +13,7 @@ using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine;
 
@@ -116,11 +117,15 @@ public sealed class Applier
     /// <summary>Without a store, any bytes may be a command of the application's.</summary>
     private bool HasAccessControl => HasStore && Level >= FeatureLevel.Second;
 
-    private ApplyContext Context => new(Applied.Index, Applied.Term, Time) { Level = Level };
+    private ApplyContext Context => new(Applied.Index, Applied.Term, Time) { Level = Level, History = Level >= FeatureLevel.Fourth ? _sessions.Branch : 0 };
 
     /// <summary>From feature level 0.2 on each named state machine has a comparison of its own, so that its fault stops nothing else (U5).</summary>
-    private bool IsComparedApart(in Entry entry) => Level >= FeatureLevel.Second && entry.Kind == EntryKind.Command
-        && entry.Payload.Length > SessionEnvelope.HeaderSize && MachineName.IsIn(entry.Payload.Span[SessionEnvelope.HeaderSize..]);
+    private bool IsComparedApart(in Entry entry)
+    {
+        if (Level < FeatureLevel.Second || entry.Kind != EntryKind.Command || entry.Payload.Length <= SessionEnvelope.HeaderSize) return false;
+        ReadOnlySpan<byte> command = entry.Payload.Span[SessionEnvelope.HeaderSize..];
+        return NamePrefix.IsIn(command) || (Level >= FeatureLevel.Fourth && ServiceCommand.TryFind(command, out _));
+    }
 
     private void OnFirstOfLevel(in Entry entry)
     {
@@ -130,7 +135,7 @@ public sealed class Applier
 
     private void OnLevel(FeatureLevel level)
     {
-        Level = level;
+        Access.Level = Level = level;
         _machines?.OnLevel(level);
     }
 
@@ -314,6 +319,8 @@ public sealed class Applier
 
     private void Run(CallerMark caller, ReadOnlySpan<byte> command)
     {
-        if (!HasAccessControl || !Access.TryAnswer(Applied.Index, caller, command, _reply)) _stateMachine.Apply(Context, command, _reply);
+        if (HasAccessControl && Access.TryAnswer(Applied.Index, caller, command, _reply)) return;
+        bool hasCaller = caller.Login != 0 && ServiceCommand.TryFind(command, out _);
+        _stateMachine.Apply(hasCaller ? Context with { Caller = Access.State.FindLogin(caller.Login)?.Name } : Context, command, _reply);
     }
 }

@@ -1,9 +1,11 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Json;
 using DEngine.Core.StateMachine.Json;
 using DEngine.Core.StateMachine.Named;
+using DEngine.Core.StateMachine.Services;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 
@@ -15,17 +17,15 @@ namespace DEngine.Core.StateMachine;
 /// <typeparam name="TState">Records, immutable collections and plain values, all the way down.</typeparam>
 /// <typeparam name="TCommand">Every later version must be able to read it: it stays in the log.</typeparam>
 /// <typeparam name="TReply">Less than 32 KiB as JSON.</typeparam>
-public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedStateMachine, IJsonStateMachine, IDescribedStateMachine
+public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedStateMachine, IJsonStateMachine, IDescribedStateMachine, IServiceHolder
 {
     /// <summary>Begins the reply to a command that has failed. No JSON does.</summary>
     private const byte Failed = (byte)'!';
 
-    private readonly JsonFormat<TState> _stateJson;
+    private readonly ServiceState<TState> _service;
     private readonly JsonFormat<TCommand> _commandJson;
     private readonly JsonFormat<TReply> _replyJson;
-    private readonly TState _initial;
-    private Version _applied;
-    private volatile Version _published;
+    private readonly Func<TState, TCommand, ApplyContext, (TState, byte[])> _handler;
 
     /// <param name="initial">The state before the first command; the same on every node.</param>
     /// <param name="json">How the three types are written, such as the options of a source-generated context; null: by reflection.</param>
@@ -44,14 +44,16 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
         ArgumentOutOfRangeException.ThrowIfNegative(version);
         DeclaredVersion = version;
         var rules = new JsonRules(new JsonWarnings(), IsStrict: version > 0);
-        _stateJson = JsonFormat.OfState(initial, json, rules);
+        _service = new ServiceState<TState>(initial, json, rules);
         _commandJson = new JsonFormat<TCommand>(json, rules);
-        _replyJson = new JsonFormat<TReply>(json, _stateJson.Rules);
-        _published = _applied = new Version(_initial = initial);
+        _replyJson = new JsonFormat<TReply>(json, _service.Format.Rules);
+        _handler = ApplyAndWriteReply;
+        _service.Unnamed = new CommandType("", new MessageFormat<TCommand>(_commandJson, json), new MessageFormat<TReply>(_replyJson, json),
+            (ReadOnlySpan<byte> command, in ApplyContext context) => _service.Run(context, _commandJson.Read(command, "The command of a timer"), _handler));
     }
 
     /// <summary>The newest published state of this node. Any thread.</summary>
-    public TState State => _published.State;
+    public TState State => _service.State;
 
     /// <summary>0: none is declared.</summary>
     internal int DeclaredVersion { get; }
@@ -60,11 +62,15 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
 
     Vocabulary IDescribedStateMachine.Commands => field ??= new Vocabulary(_commandJson.First);
 
-    /// <remarks>All versions have one shape, so a change that forgets the old way is found.</remarks>
-    uint IDescribedStateMachine.Shape =>
-        field != 0 ? field : field = new Vocabulary(_stateJson.First).ShapeWith(DeclaredVersion > 0 ? "versioned" : _stateJson.Circumstances());
+    uint IDescribedStateMachine.Shape => _service.Shape;
 
-    JsonWarnings IJsonStateMachine.Warnings => _stateJson.Rules.Warnings;
+    /// <summary>It covers timers and stored events. The state is compared by its snapshot.</summary>
+    [SuppressMessage("Design", "CA1033", Justification = "A derived class of an earlier release may have a member of this name.")]
+    ulong IStateMachine.StateDigest => _service.Applied.Digest;
+
+    ServiceCore IServiceHolder.Service => _service;
+
+    JsonWarnings IJsonStateMachine.Warnings => _service.Format.Rules.Warnings;
 
     /// <inheritdoc cref="IJsonStateMachine.Level"/>
     internal FeatureLevel Level { get; set; } = FeatureLevel.Second;
@@ -117,37 +123,28 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
             return;
         }
 
-        TCommand read = Decode(command);
-        try
-        {
-            bool isStrict = context.Version > 0;
-            using var culture = new InvariantCultureScope(isWanted: isStrict);
-            (TState next, TReply answer) = Apply(_applied.State, read, context);
-            reply.Write(_replyJson.WriteReply(answer, context.Level, isStrict));
-            _applied = new Version(next);
-        }
-        catch (Exception failure) when (IsSameEverywhere(failure))
-        {
-            // Nodes compare their replies, and the text of an exception may differ between two versions of .NET.
-            reply.Write([Failed, .. Encoding.UTF8.GetBytes(failure.GetType().Name)]);
-            context.Events?.OnFailed(context.Index, failure);
-        }
+        CommandOutcome outcome = _service.Run(context, Decode(command), _handler);
+
+        // Nodes compare their replies, and the text of an exception may differ between two versions of .NET.
+        reply.Write(outcome.Failure is { } failure ? [Failed, .. Encoding.UTF8.GetBytes(failure.GetType().Name)] : outcome.Reply);
     }
 
     /// <inheritdoc/>
-    public void Publish(long appliedIndex) => _published = _applied;
+    public void Publish(long appliedIndex) => _service.Publish();
 
     /// <inheritdoc/>
-    public IStateCapture Capture() => _stateJson.Capture(State, PieceBytes, Level);
+    public IStateCapture Capture() => _service.Capture(PieceBytes, Level);
 
     /// <inheritdoc/>
-    public IStateRestore BeginRestore() => new JsonRestore<TState>(_initial, _stateJson);
+    public IStateRestore BeginRestore() => _service.BeginRestore();
 
     /// <inheritdoc/>
-    public void Restore(IStateRestore restore, long appliedIndex) => _published = _applied = new Version(((JsonRestore<TState>)restore).State);
+    public void Restore(IStateRestore restore, long appliedIndex) => _service.Restore(restore);
 
     /// <inheritdoc/>
-    public ulong ComputeDigest() => _stateJson.ComputeDigest(_applied.State);
+    public ulong ComputeDigest() => _service.ComputeDigest();
+
+    void IVersionedStateMachine.OnVersionRaised(in ApplyContext context) => _service.OnVersionRaised(context, OnVersionRaised);
 
     internal TCommand Decode(ReadOnlySpan<byte> command) => _commandJson.Read(command[..^sizeof(uint)], "A command in the log");
 
@@ -157,14 +154,19 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
     /// </summary>
     protected abstract (TState State, TReply Reply) Apply(TState state, TCommand command, ApplyContext context);
 
+    /// <summary>
+    /// Changes the state when the cluster's version is raised, on every node at the same entry. It runs once for each new version, which
+    /// <see cref="ApplyContext.Version"/> gives, and never for the version with which a cluster began. If it throws, the state machine halts.
+    /// </summary>
+    protected virtual TState OnVersionRaised(TState state, ApplyContext context) => state;
+
     /// <summary>The checksum tells garbage, which is answered, from a command of another version, which must not be skipped.</summary>
     private static bool IsWhole(ReadOnlySpan<byte> command) =>
         command.Length > sizeof(uint) && BinaryPrimitives.ReadUInt32LittleEndian(command[^sizeof(uint)..]) == Crc32C.Compute(command[..^sizeof(uint)]);
 
-    /// <summary>The other failures are of this process or its installation. They halt the state machine.</summary>
-    private static bool IsSameEverywhere(Exception failure) => failure is not (OutOfMemoryException or InsufficientExecutionStackException
-        or FileNotFoundException or FileLoadException or BadImageFormatException or TypeLoadException or TypeInitializationException or MissingMemberException);
-
-    /// <summary>One reference, so that a reader never sees half of a state that is a struct.</summary>
-    private sealed record Version(TState State);
+    private (TState State, byte[] Reply) ApplyAndWriteReply(TState state, TCommand command, ApplyContext context)
+    {
+        (TState next, TReply reply) = Apply(state, command, context);
+        return (next, _replyJson.WriteReply(reply, context.Level, isStrict: context.Version > 0));
+    }
 }

@@ -5,6 +5,7 @@ using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Services;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.World.Nodes;
 
@@ -35,7 +36,7 @@ internal sealed class WorkloadStore(NodeFill fill, SimulatedPages? pages = null)
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
         long index = context.Index;
-        if (MachineName.IsIn(command))
+        if (NamePrefix.IsIn(command))
         {
             // Only a store without the set of state machines around it gets these. They must not move its clock, which they do on no node.
             new KeyValueReply(KeyValueStatus.Invalid, false, index).Write(reply);

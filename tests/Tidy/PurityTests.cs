@@ -57,7 +57,7 @@ public sealed class PurityTests
         new Excepted("System.Threading.Volatile", "PublishedRoot hands a state from the one writer to the readers; its file gives the argument"),
         new Excepted("System.Threading.Interlocked", "PublishedRoot again: the fences by which a reader holds a state"),
         new Excepted("System.DateTime", OfJson),
-        new Excepted("System.DateTimeOffset", OfJson),
+        new Excepted("System.DateTimeOffset", $"{OfJson}; and the date of an entry, which comes from the log"),
         new Excepted("System.TimeZoneInfo", "JsonFormat: states that may hold a local time are compared only between nodes of one zone"),
         new Excepted("System.Collections.Concurrent.ConcurrentDictionary`2", OfJsonThreads),
         new Excepted("System.Collections.Concurrent.ConcurrentQueue`1", OfJsonThreads));

@@ -3,15 +3,26 @@ using DEngine.Core.Raft;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Replicas;
+using DEngine.Core.StateMachine.Services;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Services;
 
 namespace DEngine.Core.Nodes.Machines;
 
 /// <summary>Why a command does not enter the log.</summary>
 /// <param name="Reason">What has happened, and what to do.</param>
-/// <param name="IsHalt">The state machine is halted; else the command is too new for it.</param>
+/// <param name="IsHalt">The state machine is halted; else the command is too new for it, or finds no room.</param>
 /// <param name="MayPass">The obstacle may go without an operator, so the command is worth another attempt.</param>
-internal readonly record struct MachineRefusal(string Reason, bool IsHalt, bool MayPass);
+internal readonly record struct MachineRefusal(string Reason, bool IsHalt, bool MayPass)
+{
+    public static MachineRefusal OfLevel { get; } = new(
+        $"Services need feature level {FeatureLevel.Fourth}. Update every node, then say `dengine upgrade` (UpgradeAsync).", IsHalt: false, MayPass: false);
+
+    /// <summary>What the leader answers.</summary>
+    public CommandStatus Status { get; init; } = MayPass ? CommandStatus.NoLeader : CommandStatus.Malformed;
+}
 
 /// <summary>Keeps a command out of the log unless every member can apply it (U7). The leader decides; any node can tell its proposer why.</summary>
 internal sealed class MachineGate(StateMachineSet set, Replica replica, RaftNode raft, INetwork network, NodeOptions options)
@@ -27,14 +38,19 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, RaftNode
     private string HowToRaise => $"Once every member runs the new code, say `dengine machine raise {Name}` (RaiseVersionAsync).";
 
     /// <param name="command">Without its prefix.</param>
+    /// <param name="isOfService">It is the body of a <see cref="ServiceCommand"/>.</param>
     /// <param name="now">The instant of the attempt.</param>
-    public MachineRefusal? RefusalOf(ReadOnlySpan<byte> command, TimeSpan now)
+    public MachineRefusal? RefusalOf(ReadOnlySpan<byte> command, bool isOfService, TimeSpan now)
     {
         if (replica.Code is not { } code) return new($"Node {raft.Id.Value} lacks the state machine \"{Name}\".", IsHalt: false, MayPass: replica.Record.IsUsed);
         if ((OfHalt(now) ?? OfMembers(now)) is { } refusal) return refusal;
+
+        // A handler's progress is what makes room, so only callers' commands are held back.
+        if (isOfService && !ServiceCommand.IsCall(command)) return null;
+        if (code.Service is { } service && OfRoom(service, command, isOfService, now) is { } ofRoom) return ofRoom;
         if (_changes != set.Changes) Refresh(code);
-        if (_unknown.Count > 0 && code.Commands!.FindIn(command, _unknown.ContainsKey) is { } word) return new(_unknown[word], IsHalt: false, MayPass: false);
-        if (code.Commands is null && code.Version > _version && code.CanApply(command, out int needed) && needed > _version)
+        if (_unknown.Count > 0 && UnknownWordIn(code.Commands!, command, isOfService) is { } word) return new(_unknown[word], IsHalt: false, MayPass: false);
+        if (code.Commands is null && !isOfService && code.Version > _version && code.CanApply(command, out int needed) && needed > _version)
         {
             return new($"The command needs version {needed} of the state machine \"{Name}\", and the cluster is at version {_version}. {HowToRaise}",
                 IsHalt: false, MayPass: false);
@@ -42,6 +58,9 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, RaftNode
 
         return null;
     }
+
+    /// <summary>Whether the leader may propose its own entries for the state machine.</summary>
+    public bool IsOpen(TimeSpan now) => (OfHalt(now) ?? OfMembers(now)) is null;
 
     /// <summary>Whether a voter may still break the tie between replicas that differ.</summary>
     public bool MayBeDecided => replica.Record.Comparison is { DisputedIndex: > 0 } comparison
@@ -53,6 +72,28 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, RaftNode
     /// <summary>A member that is gone keeps nothing, and must not stop the others.</summary>
     private bool IsHeard(NodeId member, TimeSpan now) =>
         raft.IsLeader ? now - raft.ProgressOf(member)?.HeardAt < 3 * options.Raft.ElectionTimeoutMax : network.IsConnected(member);
+
+    private static ServiceCommand.Call? CallIn(ReadOnlySpan<byte> body) => ServiceCommand.TryRead(body.ToArray()) as ServiceCommand.Call;
+
+    private string? UnknownWordIn(Vocabulary words, ReadOnlySpan<byte> command, bool isOfService) =>
+        !isOfService ? words.FindIn(command, _unknown.ContainsKey) : CallIn(command) is { } call ? words.FindIn(call, _unknown.ContainsKey) : null;
+
+    private MachineRefusal? OfRoom(ServiceCore service, ReadOnlySpan<byte> command, bool isOfService, TimeSpan now)
+    {
+        ServiceData data = service.Applied;
+        if (raft.IsLeader && raft.Membership.Level >= FeatureLevel.Fourth && !data.Events.Has(service.Setup))
+            return new($"The event handlers of \"{Name}\" are not in the log yet, and would miss the command's events.", IsHalt: false, MayPass: true);
+        if (data.Events.Blocker is { } handler)
+        {
+            string reason = $"The events of \"{Name}\" have reached their bound of {data.Events.BytesMax} bytes, because the handler {handler.Id} has not handled "
+                + $"{handler.Pending} of them. Nothing was written. `dengine machine show {Name}` says how to go on.";
+            return new(reason, IsHalt: false, MayPass: false) { Status = CommandStatus.StorageFull };
+        }
+
+        if (!isOfService || !data.Calls.IsFullAt(raft.ClusterTimeAt(now)) || CallIn(command) is not { IdempotencyKey: not "" }) return null;
+        string full = $"The idempotency keys of the last minute have taken the {RememberedCalls.BytesMax} bytes that \"{Name}\" keeps for them. Try again later.";
+        return new(full, IsHalt: false, MayPass: false) { Status = CommandStatus.Overloaded };
+    }
 
     private MachineRefusal? OfHalt(TimeSpan now)
     {

@@ -7,6 +7,7 @@ using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Services;
 
 namespace DEngine.Core.Nodes.Machines;
 
@@ -103,11 +104,15 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     /// <summary>Why the leader would not take a command; null: it would, as far as this node knows.</summary>
     public MachineRefusal? RefusalOf(ReadOnlySpan<byte> command, TimeSpan now)
     {
+        bool isOfService = ServiceCommand.TryFind(command, out command);
+        if (isOfService && raft.Membership.Level < FeatureLevel.Fourth) return MachineRefusal.OfLevel;
         if (set.Find(command) is not { } replica) return null;
         if (raft.IsLeader && (_appliedTerm != raft.Term || !set.IsIsolating) && raft.Membership.Level >= FeatureLevel.Second)
             return new("The leader has not applied its log yet, so it does not know the versions.", IsHalt: false, MayPass: true);
-        return set.IsIsolating ? CareOf(replica).Gate.RefusalOf(command[replica.Prefix.Length..], now) : null;
+        return set.IsIsolating ? GateOf(replica).RefusalOf(command[replica.Prefix.Length..], isOfService, now) : null;
     }
+
+    public MachineGate GateOf(Replica replica) => CareOf(replica).Gate;
 
     /// <summary>Whether a replica that serves no reads may do so again without an operator.</summary>
     public bool MayRecover(Replica replica, TimeSpan now) =>

@@ -11,7 +11,7 @@ namespace DEngine.Protocol.Identity;
 public readonly record struct FeatureLevel(byte Major, byte Minor) : IComparable<FeatureLevel>
 {
     /// <summary>Of this program: it reads everything up to this level. Only a version that adds to a format raises it.</summary>
-    public static FeatureLevel Newest => Third;
+    public static FeatureLevel Newest => Fourth;
 
     /// <summary>The first that was published: every program knows it.</summary>
     public static FeatureLevel First => new(0, 1);
@@ -21,6 +21,9 @@ public readonly record struct FeatureLevel(byte Major, byte Minor) : IComparable
 
     /// <summary>An order names its caller, only a user opens a session while logins are required, and only granted leases count against their limit.</summary>
     public static FeatureLevel Third => new(0, 3);
+
+    /// <summary>Adds services with their timers, events and callers, and gives entries a date.</summary>
+    public static FeatureLevel Fourth => new(0, 4);
 
     /// <summary>Readable by every version, or not known.</summary>
     public static FeatureLevel None => default;

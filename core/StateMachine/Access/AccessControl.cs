@@ -2,7 +2,9 @@ using System.Buffers;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Protocol.Access;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Access;
 
@@ -24,6 +26,9 @@ internal sealed class AccessControl(IStore? store)
     private AccessState? _presumed;
 
     public AccessState State { get; set; } = AccessState.Blank;
+
+    /// <summary>Of the entry that is being applied.</summary>
+    public FeatureLevel Level { get; set; }
 
     /// <summary>Published before the store is: a check behind a read sees every withdrawal that precedes what was read. Any thread.</summary>
     public AccessState Published => Volatile.Read(ref _published);
@@ -65,7 +70,8 @@ internal sealed class AccessControl(IStore? store)
     public bool IsUnchecked(CallerMark caller, ReadOnlySpan<byte> command) => State.IsEnabled && caller.Kind == CallerKind.Anonymous && !IsOfNode(command);
 
     /// <summary>Only a node or the application that embeds it can propose these: no request from the network may hold one.</summary>
-    private static bool IsOfNode(ReadOnlySpan<byte> command) => MachineName.IsIn(command) || StoreCommand.IsMaintenance(command);
+    private bool IsOfNode(ReadOnlySpan<byte> command) =>
+        NamePrefix.IsIn(command) || StoreCommand.IsMaintenance(command) || (Level >= FeatureLevel.Fourth && ServiceCommand.IsOfNode(command));
 
     private AccessVerdict Judge(CallerMark caller, ReadOnlySpan<byte> command)
     {

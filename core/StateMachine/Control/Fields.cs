@@ -1,4 +1,5 @@
 using DEngine.Core.StateMachine.Named;
+using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Control;
 
@@ -51,7 +52,7 @@ internal static class Fields
 
     public static byte[] ReadBlock(this BinaryReader reader) => reader.ReadBytes(ReadCount(reader));
 
-    public static string ReadName(this BinaryReader reader) => reader.ReadString() is var name && MachineName.IsValid(name) ? name : throw Unreadable();
+    public static string ReadName(this BinaryReader reader) => reader.ReadString() is var name && NamePrefix.IsValid(name) ? name : throw Unreadable();
 
     public static TEnum ReadEnum<TEnum>(this BinaryReader reader)
         where TEnum : struct, Enum => (TEnum)Enum.ToObject(typeof(TEnum), reader.ReadByte()) is var value && Enum.IsDefined(value) ? value : throw Unreadable();

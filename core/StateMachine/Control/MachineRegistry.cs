@@ -80,7 +80,7 @@ internal sealed class MachineRegistry
         return new MachineStep(StepKind.Begin, context with { Version = oldest.Version }, pieces);
     }
 
-    public static MachineStep OnCommand(MachineRecord record, in ApplyContext context, ReadOnlyMemory<byte> command)
+    public static MachineStep OnCommand(MachineRecord record, StepKind kind, in ApplyContext context, ReadOnlyMemory<byte> command)
     {
         // Nodes have counted nothing before this level, and began to count at different snapshots.
         if (context.Level >= FeatureLevel.Second)
@@ -89,7 +89,7 @@ internal sealed class MachineRegistry
             record.Comparison.OnChanged();
         }
 
-        return new MachineStep(StepKind.Command, context with { Version = record.Code.Version }, command);
+        return new MachineStep(kind, context with { Version = record.Code.Version }, command);
     }
 
     public void OnAnnounce(MachineControl.Announce announce)
@@ -163,7 +163,10 @@ internal sealed class MachineRegistry
         if (oldest.Version > version)
         {
             record.Code = oldest with { Initial = [] };
-            steps.Add(new MachineStep(StepKind.Version, context with { Version = oldest.Version }));
+            steps.Add(new MachineStep(StepKind.Version, context with { Version = oldest.Version }, Subject: version + 1L));
+
+            // The application's hook may change the state.
+            if (context.Level >= FeatureLevel.Fourth) record.Comparison.OnChanged();
             return new ControlReply(oldest.Version, "");
         }
 

@@ -11,7 +11,7 @@ internal enum StepKind : byte
     /// <summary>Begin with the state whose pieces are in the bytes.</summary>
     Begin = 2,
 
-    /// <summary>The cluster's version is the context's from here on.</summary>
+    /// <summary>The cluster's version is the context's from here on. The subject is the version before, plus one; 0: release 0.3.0 or older wrote the step.</summary>
     Version = 3,
 
     /// <summary>Note the replies so far; with subject 1, the state too.</summary>
@@ -28,6 +28,9 @@ internal enum StepKind : byte
 
     /// <summary>The state of the node whose id is the subject is the right one.</summary>
     Adopt = 8,
+
+    /// <summary>Apply the bytes as the body of a <see cref="Protocol.Services.ServiceCommand"/>. From feature level 0.4 on.</summary>
+    Service = 9,
 }
 
 /// <summary>What an entry asks of a state machine's replica. A halted replica keeps its steps, and takes them when it runs again.</summary>
@@ -39,14 +42,8 @@ internal readonly record struct MachineStep(
 
     public long Index => Context.Index;
 
-    public static MachineStep Read(BinaryReader reader) => new(
-        reader.ReadEnum<StepKind>(),
-        new ApplyContext(reader.ReadInt64(), reader.ReadInt64(), new TimeSpan(reader.ReadInt64()))
-        {
-            Level = FeatureLevel.From(reader.ReadUInt16()),
-            Version = reader.ReadInt32(),
-        },
-        reader.ReadBlock(), reader.ReadInt64(), reader.ReadUInt64(), reader.ReadUInt32());
+    public static MachineStep Read(BinaryReader reader) =>
+        new(reader.ReadEnum<StepKind>(), ReadContext(reader), reader.ReadBlock(), reader.ReadInt64(), reader.ReadUInt64(), reader.ReadUInt32());
 
     public void Write(BinaryWriter writer)
     {
@@ -56,9 +53,27 @@ internal readonly record struct MachineStep(
         writer.Write(Context.Time.Ticks);
         writer.Write(Context.Level.Value);
         writer.Write(Context.Version);
+        if (Context.Level >= FeatureLevel.Fourth)
+        {
+            writer.Write(Context.DateMs);
+            writer.Write(Context.History);
+            writer.Write(Context.Caller ?? "");
+        }
+
         writer.WriteBlock(Bytes.Span);
         writer.Write(Subject);
         writer.Write(Digest);
         writer.Write(Shape);
+    }
+
+    private static ApplyContext ReadContext(BinaryReader reader)
+    {
+        var context = new ApplyContext(reader.ReadInt64(), reader.ReadInt64(), new TimeSpan(reader.ReadInt64()))
+        {
+            Level = FeatureLevel.From(reader.ReadUInt16()),
+            Version = reader.ReadInt32(),
+        };
+        return context.Level < FeatureLevel.Fourth ? context
+            : context with { DateMs = reader.ReadInt64(), History = reader.ReadUInt64(), Caller = reader.ReadString() is [_, ..] caller ? caller : null };
     }
 }

@@ -10,16 +10,16 @@ namespace DEngine.Core.StateMachine.Json;
 /// <summary>How one state machine writes and reads its state, its commands or its replies. Any thread.</summary>
 internal sealed record JsonFormat<T>
 {
-    private static readonly Lazy<(JsonTypeInfo<T>, JsonTypeInfo<T>)> ByReflection = new(() => Resolve(JsonOptions.ByReflection()));
-
-    private static readonly Lazy<(JsonTypeInfo<T>, JsonTypeInfo<T>)> WholeByReflection = new(() => Resolve(JsonOptions.Whole(JsonOptions.ByReflection())));
+    /// <summary>By <see cref="JsonStrictness"/>.</summary>
+    private static readonly Lazy<(JsonTypeInfo<T>, JsonTypeInfo<T>)>[] ByReflection =
+        Array.ConvertAll(Enum.GetValues<JsonStrictness>(), static strictness => new Lazy<(JsonTypeInfo<T>, JsonTypeInfo<T>)>(() => Resolve(JsonOptions.For(null, strictness))));
 
     /// <param name="options">Null: by reflection.</param>
     /// <param name="rules">For values that may differ between machines.</param>
-    /// <param name="isWhole">See <see cref="JsonOptions.Whole"/>.</param>
-    public JsonFormat(JsonSerializerOptions? options, JsonRules rules, bool isWhole = false)
+    /// <param name="strictness">What a document must have.</param>
+    public JsonFormat(JsonSerializerOptions? options, JsonRules rules, JsonStrictness strictness = JsonStrictness.Loose)
     {
-        (First, Exact) = options is null ? (isWhole ? WholeByReflection : ByReflection).Value : Resolve(isWhole ? JsonOptions.Whole(options) : options);
+        (First, Exact) = options is null ? ByReflection[(int)strictness].Value : Resolve(JsonOptions.For(options, strictness));
         Rules = rules;
     }
 
@@ -40,7 +40,7 @@ internal sealed record JsonFormat<T>
     /// <exception cref="NotSupportedException">It would not come back the same on every node. The message names the member.</exception>
     public byte[] WriteReply(T reply, FeatureLevel level, bool isStrict)
     {
-        JsonRules rules = isStrict == Rules.IsStrict ? Rules : Rules with { IsStrict = isStrict };
+        JsonRules rules = RulesOf(isStrict);
         if (level >= FeatureLevel.Second) return Write(reply, "reply", level, rules);
         try
         {
@@ -52,6 +52,10 @@ internal sealed record JsonFormat<T>
             using (new JsonScope(rules).Enter()) return RoundTrip.Write(reply, First, "reply", rules, readAs: Exact);
         }
     }
+
+    /// <summary>Like <see cref="WriteReply"/>, for what exists only from feature level 0.4 on.</summary>
+    /// <exception cref="NotSupportedException">It would not come back the same on every node. The message names the member.</exception>
+    public byte[] WriteStored(T value, string what, bool isStrict) => Write(value, what, FeatureLevel.Fourth, RulesOf(isStrict));
 
     /// <exception cref="InvalidDataException">It does not fit the type.</exception>
     public T Read(ReadOnlySpan<byte> document, string what)
@@ -109,6 +113,8 @@ internal sealed record JsonFormat<T>
         return (first, JsonOptions.Exact(given, first).InfoOf<T>());
     }
 
+    private JsonRules RulesOf(bool isStrict) => isStrict == Rules.IsStrict ? Rules : Rules with { IsStrict = isStrict };
+
     private byte[] Write(T value, string what, FeatureLevel level, JsonRules rules)
     {
         var scope = new JsonScope(rules);
@@ -124,7 +130,7 @@ internal static class JsonFormat
     /// <exception cref="NotSupportedException">The type or the value is unfit for a state.</exception>
     public static JsonFormat<T> OfState<T>(T initial, JsonSerializerOptions? options, JsonRules rules)
     {
-        var format = new JsonFormat<T>(options, rules, isWhole: rules.IsStrict);
+        var format = new JsonFormat<T>(options, rules, rules.IsStrict ? JsonStrictness.Whole : JsonStrictness.Loose);
         StateShape.Check(format.First);
         var seen = new JsonScope(rules);
         using (seen.Enter()) _ = RoundTrip.Write(initial, format.Exact, "state", rules);

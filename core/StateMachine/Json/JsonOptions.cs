@@ -3,17 +3,48 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Json;
+
+/// <summary>What a document must have in order to be read.</summary>
+internal enum JsonStrictness : byte
+{
+    /// <summary>Any member may be missing.</summary>
+    Loose,
+
+    /// <summary>Every parameter that has no default value.</summary>
+    Whole,
+
+    /// <summary>The same, with no member twice and no null where the type allows none. It is for what callers send.</summary>
+    Message,
+}
 
 /// <summary>What the engine makes of an application's options.</summary>
 internal static class JsonOptions
 {
-    private const string CheckedAtStart = "A trimmed or native application passes the options of a generated context. What is trimmed away fails the read-back.";
+    private const string CheckedAtStart = ServiceJson.CheckedAtStart;
 
-    /// <summary>For an application that gives none.</summary>
-    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = CheckedAtStart)]
-    public static JsonSerializerOptions ByReflection() => new() { IncludeFields = true, Converters = { new JsonStringEnumConverter(allowIntegerValues: false) } };
+    /// <summary>The application's options, made as strict as a kind of document needs.</summary>
+    /// <param name="given">Null: by reflection.</param>
+    /// <param name="strictness">What a document must have.</param>
+    public static JsonSerializerOptions For(JsonSerializerOptions? given, JsonStrictness strictness)
+    {
+        given ??= ServiceJson.ByReflection();
+        if (strictness == JsonStrictness.Message) given = new(given) { RespectNullableAnnotations = true, AllowDuplicateProperties = false };
+        return strictness == JsonStrictness.Loose ? given : Whole(given);
+    }
+
+    /// <summary>For callers in any language: all members are written, and in camel case unless the application has given options.</summary>
+    public static JsonSerializerOptions Plain(JsonSerializerOptions? given) =>
+        ServiceJson.OfCaller(given ?? new(ServiceJson.ByReflection()) { PropertyNamingPolicy = JsonNamingPolicy.CamelCase });
+
+    public static JsonSerializerOptions InAnyCase(JsonSerializerOptions given)
+    {
+        var options = new JsonSerializerOptions(given) { PropertyNameCaseInsensitive = true };
+        options.MakeReadOnly();
+        return options;
+    }
 
     public static JsonTypeInfo<T> InfoOf<T>(this JsonSerializerOptions options) => (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
 
@@ -41,7 +72,7 @@ internal static class JsonOptions
     /// </summary>
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = CheckedAtStart)]
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = CheckedAtStart)]
-    public static JsonSerializerOptions Whole(JsonSerializerOptions given) => given.DefaultIgnoreCondition != JsonIgnoreCondition.Never ? given : new(given)
+    private static JsonSerializerOptions Whole(JsonSerializerOptions given) => given.DefaultIgnoreCondition != JsonIgnoreCondition.Never ? given : new(given)
     {
         TypeInfoResolver = (given.TypeInfoResolver ?? new DefaultJsonTypeInfoResolver()).WithAddedModifier(static type =>
         {

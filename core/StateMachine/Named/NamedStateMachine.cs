@@ -6,6 +6,8 @@ using System.Runtime.InteropServices;
 using System.Text;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Replicas;
+using DEngine.Core.StateMachine.Services;
+using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Named;
 
@@ -34,6 +36,7 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     private const byte WithFailure = 3;
 
     private readonly EventBuffer? _events = observer is null ? null : new EventBuffer(observer);
+    private readonly CommandScope _scope = new(service: null);
     private ArrayBufferWriter<byte> _reply = new();
     private List<byte[]>? _initial;
     private bool _isUsed;
@@ -43,6 +46,9 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     internal byte[] Prefix { get; } = MachineName.ToPrefix(name);
 
     internal IStateMachine Machine => machine;
+
+    /// <summary>Null: it is the application's own <see cref="IStateMachine"/>.</summary>
+    internal ServiceCore? Service { get; } = (machine as IServiceHolder)?.Service;
 
     /// <summary>0: none is declared.</summary>
     internal int Version { get; } = (machine as IVersionedStateMachine)?.Version ?? 0;
@@ -62,6 +68,9 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
 
     internal ulong StateDigest => _isUsed ? machine.StateDigest : 0;
 
+    /// <summary>The message of what the last command has thrown; null: nothing.</summary>
+    private byte[]? FailureText => _events?.Failure?.Message is { } message ? Encoding.UTF8.GetBytes(message[..Math.Min(message.Length, FailureLengthMax)]) : null;
+
     /// <summary>Takes the machine's own reply out of the one that a session gives; false: there is none, or it was too long.</summary>
     public static bool TryReadReply(ReadOnlyMemory<byte> kept, out ReadOnlyMemory<byte> reply)
     {
@@ -79,8 +88,12 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     /// <summary>Why a committed command has no reply yet; null: it has been applied.</summary>
     internal static string? DeferralOf(ReadOnlySpan<byte> kept) => kept is [Deferred, ..] ? Encoding.UTF8.GetString(kept[1..]) : null;
 
-    internal static void WriteDeferred(IBufferWriter<byte> kept, long index, string outage) =>
-        kept.Write([Deferred, .. Encoding.UTF8.GetBytes($"The command is entry {index} of the log, and takes effect unless it is skipped. {outage}")]);
+    internal static void WriteDeferred(IBufferWriter<byte> kept, in MachineStep step, string outage)
+    {
+        byte[] text = Encoding.UTF8.GetBytes($"The command is entry {step.Index} of the log, and takes effect unless it is skipped. {outage}");
+        if (step.Kind == StepKind.Service) ServiceReply.Write(kept, ServiceStatus.Deferred, text);
+        else kept.Write([Deferred, .. text]);
+    }
 
     /// <summary>What this program announces of it. Call it before the first command or restore.</summary>
     internal MachineCode Describe()
@@ -135,19 +148,39 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
         }
     }
 
+    /// <summary>The same for the body of a <see cref="ServiceCommand"/>.</summary>
+    internal bool CanApplyToService(ReadOnlySpan<byte> body) => Service is { } service && ServiceCommand.TryRead(body.ToArray()) is { } command
+        && (command is not ServiceCommand.Call call || service.MistakeOf(call) is null);
+
     internal ulong ComputeDigest() => _isUsed ? machine.ComputeDigest() : 0;
 
-    /// <param name="context">Of the entry.</param>
-    /// <param name="command">Without the prefix.</param>
+    /// <param name="step">A command, or an entry for a service.</param>
     /// <param name="isReplay">No events are wanted.</param>
     /// <returns>The state machine's reply, valid until <see cref="WriteReply"/>.</returns>
-    internal ReadOnlySpan<byte> Apply(in ApplyContext context, ReadOnlySpan<byte> command, bool isReplay)
+    internal ReadOnlySpan<byte> Apply(in MachineStep step, bool isReplay)
     {
         _isUsed = true;
         _reply.ResetWrittenCount();
         _events?.OnApplying();
-        machine.Apply(context with { Events = isReplay ? null : _events }, command, _reply);
+        ApplyContext context = ContextOf(step, isReplay);
+        if (step.Kind == StepKind.Command) machine.Apply(context, step.Bytes.Span, _reply);
+        else (Service ?? throw new InvalidDataException($"The entry is for a service, and {machine.GetType().Name} is none.")).Apply(context, step.Bytes, _reply);
         return _reply.WrittenSpan;
+    }
+
+    /// <summary>Runs the application's hook for each version that a raise passes.</summary>
+    internal void OnVersionRaised(in MachineStep step, bool isReplay)
+    {
+        _isUsed = true;
+        for (int version = step.Subject > 0 ? (int)step.Subject : step.Context.Version; version <= step.Context.Version; version++)
+            (machine as IVersionedStateMachine)?.OnVersionRaised(ContextOf(step, isReplay) with { Version = version });
+    }
+
+    /// <summary>Like <see cref="WriteReply"/>, for an entry for a service.</summary>
+    internal void WriteServiceReply(IBufferWriter<byte>? kept)
+    {
+        kept?.Write(_reply.WrittenSpan);
+        if (FailureText is { } text) kept?.Write([.. ": "u8, .. text]);
     }
 
     /// <summary>Writes the last reply as a session keeps it. The message of a failure is not compared between nodes, so it stands beside the reply.</summary>
@@ -160,16 +193,8 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
         }
 
         if (kept is null) return;
-        if (withFailure && _events?.Failure?.Message is { } message)
-        {
-            byte[] text = Encoding.UTF8.GetBytes(message[..Math.Min(message.Length, FailureLengthMax)]);
-            kept.Write([WithFailure, (byte)text.Length, (byte)(text.Length >> 8), .. text]);
-        }
-        else
-        {
-            kept.Write([Whole]);
-        }
-
+        if (withFailure && FailureText is { } text) kept.Write([WithFailure, (byte)text.Length, (byte)(text.Length >> 8), .. text]);
+        else kept.Write([Whole]);
         kept.Write(_reply.WrittenSpan);
     }
 
@@ -231,6 +256,8 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     }
 
     internal void OnOutage(string? reason) => (observer as IOutageObserver)?.OnOutage(reason);
+
+    private ApplyContext ContextOf(in MachineStep step, bool isReplay) => step.Context with { Events = isReplay ? null : _events, Scope = _scope.Begin(ServiceData.Blank) };
 
     private static int LengthOfFailure(ReadOnlySpan<byte> kept) => Math.Min(BinaryPrimitives.ReadUInt16LittleEndian(kept[1..]), kept.Length - 3);
 }

@@ -3,6 +3,7 @@ using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Log;
+using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Named;
 
@@ -116,7 +117,7 @@ public sealed partial class StateMachineSet
         {
             if (MachineName.Of(piece) is not { } name) (Store ?? throw Missing("A snapshot holds", piece)).Read(piece);
             else if (piece.StartsWith(SetPieces.Registry)) Registry = Fields.Read(piece[SetPieces.Registry.Length..], MachineRegistry.Read);
-            else if (Parts.TryGetValue(name, out PartRestore? part)) part.Read(piece[MachineName.PrefixLengthOf(name)..]);
+            else if (Parts.TryGetValue(name, out PartRestore? part)) part.Read(piece[NamePrefix.LengthOf(name)..]);
             else if (Registry is null || !piece.StartsWith(SetPieces.Steps)) BeginPart(name, piece);
         }
 
@@ -132,8 +133,8 @@ public sealed partial class StateMachineSet
         {
             EndPart();
             IStateMachine? machine = Array.Find(set._named, named => named.Name == name)?.Machine;
-            if (Registry is null ? machine is null : !MachineName.IsValid(name)) throw Missing("A snapshot holds", piece);
-            (ImageHeader header, bool hasSteps) = Registry is null ? default : SetPieces.ReadHeader(piece[MachineName.PrefixLengthOf(name)..]);
+            if (Registry is null ? machine is null : !NamePrefix.IsValid(name)) throw Missing("A snapshot holds", piece);
+            (ImageHeader header, bool hasSteps) = Registry is null ? default : SetPieces.ReadHeader(piece[NamePrefix.LengthOf(name)..]);
             Parts[name] = _current = new PartRestore(machine, header, hasSteps, isIsolated: Registry is not null);
             _current.Begin();
         }

@@ -8,6 +8,7 @@ using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Named;
 
@@ -18,6 +19,9 @@ internal interface IMachineSetHolder
 
     /// <summary>What the set gets of a command.</summary>
     ReadOnlySpan<byte> PartOf(ReadOnlySpan<byte> command) => command;
+
+    /// <summary>What the holder adds to the time of the next entry before the set sees it. Only the simulator does.</summary>
+    TimeSpan SkippedTime => TimeSpan.Zero;
 }
 
 /// <summary>
@@ -89,7 +93,8 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
     /// <inheritdoc/>
     public bool CanApply(ReadOnlySpan<byte> command)
     {
-        if (!MachineName.IsIn(command)) return _store is not null;
+        if (ServiceCommand.TryFind(command, out ReadOnlySpan<byte> named)) return Find(named)?.Code?.CanApplyToService(NamePrefix.After(named)) == true;
+        if (!NamePrefix.IsIn(command)) return _store is not null;
         if (MachineControl.IsIn(command)) return IsIsolating && MachineControl.TryRead(command) is not null;
         return Find(command)?.Code is { } code && code.CanApply(command[code.Prefix.Length..], out _);
     }
@@ -98,17 +103,19 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
     /// <exception cref="InvalidDataException">Below feature level 0.2: the command is for a state machine that is not here.</exception>
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
-        if (_store is not null && !MachineName.IsIn(command))
+        // Below this level the store refuses such an entry, as it does in the releases that have no services.
+        StepKind kind = context.Level >= FeatureLevel.Fourth && ServiceCommand.TryFind(command, out command) ? StepKind.Service : StepKind.Command;
+        if (_store is not null && !NamePrefix.IsIn(command))
         {
             _store.Apply(context, command, reply);
             return;
         }
 
         OnLevel(context.Level);
-        if (Find(command) is { } replica) ApplyCommand(replica, context, command, reply);
+        if (Find(command) is { } replica) ApplyCommand(replica, kind, context, command, reply);
         else if (!IsIsolating || MachineName.Of(command) is not { } name) throw Missing($"Entry {context.Index} is a command for", command);
-        else if (MachineName.IsValid(name)) ApplyCommand(ReplicaOf(name), context, command, reply);
-        else if (MachineControl.TryRead(command) is { } control) ApplyControl(control, context, reply);
+        else if (NamePrefix.IsValid(name)) ApplyCommand(ReplicaOf(name), kind, context, command, reply);
+        else if (kind == StepKind.Command && MachineControl.TryRead(command) is { } control) ApplyControl(control, context, reply);
     }
 
     /// <inheritdoc/>
@@ -191,7 +198,7 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
         return lacking;
     }
 
-    private void ApplyCommand(Replica replica, in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
+    private void ApplyCommand(Replica replica, StepKind kind, in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
         if (!replica.Record.IsUsed)
         {
@@ -201,7 +208,7 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
 
         command = command[replica.Prefix.Length..];
         ReadOnlyMemory<byte> kept = Payload.Span.Overlaps(command, out int offset) ? Payload.Slice(offset, command.Length) : command.ToArray();
-        replica.Take(MachineRegistry.OnCommand(replica.Record, context, kept), reply);
+        replica.Take(MachineRegistry.OnCommand(replica.Record, kind, context, kept), reply);
     }
 
     private void ApplyControl(MachineControl control, in ApplyContext context, IBufferWriter<byte> reply)

@@ -2,6 +2,7 @@ using System.IO.Hashing;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Named;
 
@@ -29,6 +30,16 @@ internal sealed class Vocabulary
 
     public Vocabulary(JsonTypeInfo type) => Add(type.Type, Root, type.Options);
 
+    /// <summary>Of a service, whose commands have their names beside their JSON.</summary>
+    public Vocabulary(IEnumerable<(string Name, JsonTypeInfo Type)> commands)
+    {
+        foreach ((string name, JsonTypeInfo type) in commands)
+        {
+            Add($"{Root}={name}");
+            Add(type.Type, name, type.Options);
+        }
+    }
+
     public IReadOnlyList<string> Words => _inOrder;
 
     public static uint HashOf(string word) => XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(word));
@@ -42,13 +53,19 @@ internal sealed class Vocabulary
     }
 
     /// <summary>The first of some words that a command uses; null: it uses none, or is no JSON.</summary>
-    public string? FindIn(ReadOnlySpan<byte> command, Predicate<string> isSought)
+    public string? FindIn(ReadOnlySpan<byte> command, Predicate<string> isSought) => FindIn(command, Root, isSought);
+
+    /// <summary>The same for a service's command.</summary>
+    public string? FindIn(ServiceCommand.Call call, Predicate<string> isSought) =>
+        $"{Root}={call.Message}" is var word && isSought(word) ? word : FindIn(call.Json.Span, call.Message, isSought);
+
+    private string? FindIn(ReadOnlySpan<byte> command, string owner, Predicate<string> isSought)
     {
         try
         {
             var reader = new Utf8JsonReader(command, new JsonReaderOptions { MaxDepth = 1024 });
             using JsonDocument document = JsonDocument.ParseValue(ref reader);
-            return Find(document.RootElement, Root, isSought);
+            return Find(document.RootElement, owner, isSought);
         }
         catch (Exception unreadable) when (unreadable is JsonException or InvalidOperationException)
         {

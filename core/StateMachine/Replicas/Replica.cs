@@ -69,7 +69,7 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
         _journal.Add(IsRunning ? step : step with { Bytes = step.Bytes.ToArray() });
         if (IsRunning) Execute(step, reply);
         if (IsRunning) return;
-        if (reply is not null) NamedStateMachine.WriteDeferred(reply, step.Index, Outage!);
+        if (reply is not null) NamedStateMachine.WriteDeferred(reply, step, Outage!);
         if (step.Kind == StepKind.Skip || IsOwnAdoption(step)) Rebuild();
     }
 
@@ -103,13 +103,15 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
         {
             switch (step.Kind)
             {
-                case StepKind.Command:
+                case StepKind.Command or StepKind.Service:
                     if (!_skipped.Contains(step.Index)) Apply(step, reply);
+                    else if (step.Kind == StepKind.Service) code!.Service?.Skip(step.Context, step.Bytes);
                     break;
                 case StepKind.Begin:
                     code!.Begin(Fields.Read(step.Bytes.Span, reader => reader.ReadList(reader.ReadBlock)), step.Index - 1);
                     break;
                 case StepKind.Version:
+                    if (!_skipped.Contains(step.Index)) code!.OnVersionRaised(step, isReplay: !IsRunning);
                     WantsSnapshot = true;
                     break;
                 case StepKind.Check:
@@ -130,7 +132,8 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
         {
             (HaltKind kind, string what) = step.Kind switch
             {
-                StepKind.Command => (HaltKind.Command, "the application's code has failed on the command"),
+                StepKind.Command or StepKind.Service => (HaltKind.Command, "the application's code has failed on the command"),
+                StepKind.Version => (HaltKind.Command, "the application's OnVersionRaised has failed"),
                 StepKind.Begin => (HaltKind.Restore, "the application's code cannot read the initial state"),
                 _ => (HaltKind.Save, "the application's code cannot capture the state"),
             };
@@ -140,7 +143,7 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
 
     private void Apply(in MachineStep step, IBufferWriter<byte>? reply)
     {
-        ReadOnlySpan<byte> answer = code!.Apply(step.Context, step.Bytes.Span, isReplay: !IsRunning);
+        ReadOnlySpan<byte> answer = code!.Apply(step, isReplay: !IsRunning);
         if (step.Context.Level >= FeatureLevel.Second)
         {
             var chain = default(StateHash);
@@ -151,7 +154,8 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
             _replies = chain.Value();
         }
 
-        code.WriteReply(reply, withFailure: set.IsIsolating);
+        if (step.Kind == StepKind.Service) code.WriteServiceReply(reply);
+        else code.WriteReply(reply, withFailure: set.IsIsolating);
     }
 
     private bool HaltsAsOutdated(int version, long index)

@@ -4,6 +4,7 @@ using DEngine.Core.StateMachine.Named;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Services;
 
 namespace DEngine.Server.Tests.Fuzzing;
 
@@ -56,7 +57,7 @@ internal static class StateTargets
         applier.Send(CallerMark.Trusted, command);
 
         // A command for a state machine that is not here halts it, and a node takes no snapshot until it has looked for that one's last state.
-        if (MachineName.IsIn(command) && MachineControl.TryRead(command) is null) return;
+        if (NamePrefix.IsIn(command) && MachineControl.TryRead(command) is null) return;
         Assert.Equal(applier.ComputeDigest(), SnapshotTargets.Restore(SnapshotTargets.PiecesOf(applier), applier.Applied).ComputeDigest());
     }
 }

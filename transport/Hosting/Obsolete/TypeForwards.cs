@@ -18,3 +18,7 @@ using DEngine;
 [assembly: TypeForwardedTo(typeof(ScanPage))]
 [assembly: TypeForwardedTo(typeof(StorageFullException))]
 [assembly: TypeForwardedTo(typeof(UnknownOutcomeException))]
+
+// These were in this assembly up to 0.3.0.
+[assembly: TypeForwardedTo(typeof(ApplyFailedException))]
+[assembly: TypeForwardedTo(typeof(EventsLostException))]

@@ -16,7 +16,7 @@ internal static class StateShapeProperty
 {
     private const int Rounds = 4;
 
-    private static readonly JsonSerializerOptions Options = JsonOptions.Strict(JsonOptions.ByReflection());
+    private static readonly JsonSerializerOptions Options = JsonOptions.Strict(JsonOptions.For(null, JsonStrictness.Loose));
 
     private static readonly Type[] Fit =
         [typeof(int), typeof(string), typeof(Guid), typeof(DayOfWeek), typeof(Point), typeof(Point?), typeof(Figure), typeof(Link)];

@@ -1,0 +1,76 @@
+using DEngine.Core.Pacing;
+using DEngine.Core.Raft;
+using DEngine.Core.StateMachine.Replicas;
+using DEngine.Core.StateMachine.Services;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Services;
+
+namespace DEngine.Core.Nodes.Machines;
+
+/// <summary>
+/// As leader it proposes one entry for each timer that is due (U10), and enters this program's event handlers into the log. It proposes in rounds, the next when
+/// the last is applied. A round passes the limits of waiting commands, or an overloaded cluster would fire no timers.
+/// </summary>
+internal sealed class ServiceKeeper(MachineKeeper machines, RaftNode raft, MachineTimer timer)
+{
+    private const int RoundEntriesMax = 1024;
+
+    /// <summary>Until the cost of a state machine's commands is known.</summary>
+    private const int FirstRoundEntriesMax = 16;
+
+    private LogPosition _proposed;
+
+    /// <summary>When the next timer is due; null: never, or this node does not fire it.</summary>
+    public TimeSpan? NextDeadline { get; private set; }
+
+    /// <summary>At the end of a pass.</summary>
+    /// <param name="applied">The newest entry that the state machines have.</param>
+    /// <param name="mayPropose">The node is not stopping, trusts its state, and has room for more.</param>
+    /// <param name="skipped">Time that the simulator has added to what state machines are told.</param>
+    /// <param name="now">The instant of the pass.</param>
+    public void Tick(LogPosition applied, bool mayPropose, TimeSpan skipped, TimeSpan now)
+    {
+        NextDeadline = null;
+        if (!mayPropose || !raft.TakesProposals || raft.Membership.Level < FeatureLevel.Fourth) return;
+        if (applied.Term != raft.Term || (_proposed.Term == raft.Term && _proposed.Index > applied.Index)) return;
+        foreach (Replica replica in machines.Set.Replicas)
+        {
+            if (replica.Code?.Service is not { } service || !replica.IsRunning) continue;
+            bool isSetUp = service.Applied.Events.Has(service.Setup);
+            if ((isSetUp && service.Applied.Timers.Count == 0) || !machines.GateOf(replica).IsOpen(now)) continue;
+
+            // Timers wait for the handlers, which would else miss their events.
+            if (isSetUp) FireDue(replica, service.Applied.Timers, raft.ClusterTimeAt(now) + skipped, now);
+            else Propose(PayloadOf(replica, service.Setup), now);
+        }
+    }
+
+    private static ReadOnlyMemory<byte> PayloadOf(Replica replica, ServiceCommand command) => command.Encode(replica.Prefix).Fill(0, 0, 0);
+
+    private void FireDue(Replica replica, TimerSet timers, TimeSpan time, TimeSpan now)
+    {
+        PendingTimer earliest = timers.Earliest!;
+        if (!earliest.IsDueAt(time))
+        {
+            // A day is far enough, and keeps the sum in range.
+            TimeSpan dueAt = now + TimeSpan.FromTicks(Math.Min((earliest.Due - time).Ticks, TimeSpan.TicksPerDay) + TimeSpan.TicksPerMillisecond);
+            if (!(NextDeadline < dueAt)) NextDeadline = dueAt;
+            return;
+        }
+
+        ReadOnlyMemory<byte> payload = PayloadOf(replica, new ServiceCommand.Fire());
+        for (int left = timers.CountDue(time, RoundEntriesOf(timer.CostOf(payload.Span))); left > 0; left--) Propose(payload, now);
+    }
+
+    /// <summary>A round takes about one slice to apply, so that other writes wait no longer behind it.</summary>
+    private int RoundEntriesOf(MachineCost? cost) =>
+        cost is not { IsKnown: true } ? FirstRoundEntriesMax : (int)Math.Clamp(timer.Slice.Ticks / Math.Max(1, cost.Mean.Ticks), 1, RoundEntriesMax);
+
+    private void Propose(ReadOnlyMemory<byte> payload, TimeSpan now)
+    {
+        bool isProposed = raft.Propose(EntryKind.Command, payload, now, out _proposed);
+        Invariant.Holds(isProposed, "a leader that takes proposals takes its own");
+    }
+}

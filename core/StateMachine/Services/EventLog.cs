@@ -1,0 +1,109 @@
+using System.Collections.Immutable;
+using DEngine.Protocol.Services;
+
+namespace DEngine.Core.StateMachine.Services;
+
+/// <summary>How far one handler has come, as the log records it.</summary>
+/// <param name="Id">Names the handler and its type of event.</param>
+/// <param name="Handled">It needs no event up to this number.</param>
+/// <param name="Pending">How many later events are of its type.</param>
+internal sealed record HandlerPosition(HandlerId Id, long Handled, long Pending)
+{
+    public bool Needs(StoredEvent stored) => stored.Position.Number > Handled && stored.Name == Id.Event;
+}
+
+/// <summary>
+/// The stored events of one state machine, and the positions of its handlers. The oldest events are dropped beyond a bound in bytes, but never one that a
+/// handler needs (U11). Immutable.
+/// </summary>
+/// <param name="Dropped">The position of the newest event that was dropped.</param>
+/// <param name="Events">All events after that, in order.</param>
+/// <param name="Bytes">Of <paramref name="Events"/>.</param>
+/// <param name="BytesMax">The bound.</param>
+/// <param name="Handlers">In the order in which they were added.</param>
+internal sealed record EventLog(EventPosition Dropped, ImmutableList<StoredEvent> Events, long Bytes, long BytesMax, ImmutableArray<HandlerPosition> Handlers)
+{
+    public const long DefaultBytesMax = 16 << 20;
+
+    public static EventLog Empty { get; } = new(default, [], 0, DefaultBytesMax, []);
+
+    public EventPosition Newest => Events.IsEmpty ? Dropped : Events[^1].Position;
+
+    /// <summary>The handler for whose sake the log is beyond its bound; null: the log is within it.</summary>
+    public HandlerPosition? Blocker => Bytes > BytesMax ? HandlerThatNeeds(Events[0]) : null;
+
+    /// <param name="handler">See <see cref="HandlerId.ToString"/>.</param>
+    public HandlerPosition? Find(string handler) => Handlers.FirstOrDefault(known => known.Id.ToString() == handler);
+
+    /// <summary>The kept events whose numbers are above one, in order.</summary>
+    public IEnumerable<StoredEvent> After(long number)
+    {
+        for (long i = Math.Max(0, number - Dropped.Number); i < Events.Count; i++) yield return Events[(int)i];
+    }
+
+    /// <param name="after">The last event that the reader has had.</param>
+    /// <param name="isVisible">By the name of an event.</param>
+    /// <param name="bytesMax">The page ends with the event that exceeds this. Hidden events count too, so that the work is bounded.</param>
+    public EventPage Read(EventPosition after, Predicate<string> isVisible, int bytesMax)
+    {
+        if (after.Number < Dropped.Number) return new(EventPageStatus.Lost, [], Dropped, Newest);
+        if (after.Number > Newest.Number) return new(EventPageStatus.Future, [], after, Newest);
+        EventPosition next = after.Number == Dropped.Number ? Dropped : Events[(int)(after.Number - Dropped.Number - 1)].Position;
+        if (after.History != 0 && after != next) return new(EventPageStatus.OtherHistory, [], after, Newest);
+
+        List<StoredEvent> page = [];
+        foreach (StoredEvent stored in After(after.Number))
+        {
+            if (isVisible(stored.Name)) page.Add(stored);
+            next = stored.Position;
+            if ((bytesMax -= stored.Bytes) <= 0) break;
+        }
+
+        return new(EventPageStatus.Ok, page, next, Newest);
+    }
+
+    /// <summary>Adds an event from a snapshot.</summary>
+    public EventLog Restored(StoredEvent stored) => this with { Events = Events.Add(stored), Bytes = Bytes + stored.Bytes };
+
+    public EventLog With(string name, byte[] json, in ApplyContext context)
+    {
+        long number = Dropped.Number + Events.Count + 1;
+        var stored = new StoredEvent(new EventPosition(number, context.History), context.Index, context.DateMs, name, json);
+
+        // An idle handler moves up to its new event, so that it never has to search a long run of other events.
+        ImmutableArray<HandlerPosition> handlers = ImmutableArray.CreateRange(Handlers, handler => handler.Id.Event != name ? handler
+            : handler with { Handled = handler.Pending == 0 ? number - 1 : handler.Handled, Pending = handler.Pending + 1 });
+        return (this with { Events = Events.Add(stored), Bytes = Bytes + stored.Bytes, Handlers = handlers }).Trimmed();
+    }
+
+    public bool Has(ServiceCommand.Configure setup) => BytesMax == setup.EventBytesMax && Array.TrueForAll(setup.Handlers, Has);
+
+    /// <summary>A new handler begins with the next event, so a release that adds a mailer does not mail about the past.</summary>
+    public EventLog With(ServiceCommand.Configure setup)
+    {
+        IEnumerable<HandlerPosition> added = setup.Handlers.Where(id => !Has(id)).Select(id => new HandlerPosition(id, Newest.Number, Pending: 0));
+        return (this with { BytesMax = setup.EventBytesMax, Handlers = [.. Handlers, .. added] }).Trimmed();
+    }
+
+    public EventLog With(ServiceCommand.Handled progress)
+    {
+        long number = Math.Min(progress.Number, Newest.Number);
+        if (Find(progress.Handler) is not { Pending: > 0 } handler || number <= handler.Handled) return this;
+        int count = After(handler.Handled).TakeWhile(stored => stored.Position.Number <= number).Count(handler.Needs);
+        return (this with { Handlers = Handlers.Replace(handler, handler with { Handled = number, Pending = handler.Pending - count }) }).Trimmed();
+    }
+
+    public EventLog With(ServiceCommand.RemoveHandler removal) =>
+        Find(removal.Handler) is { } handler ? (this with { Handlers = Handlers.Remove(handler) }).Trimmed() : this;
+
+    private bool Has(HandlerId id) => Handlers.Any(handler => handler.Id == id);
+
+    private HandlerPosition? HandlerThatNeeds(StoredEvent stored) => Handlers.FirstOrDefault(handler => handler.Needs(stored));
+
+    private EventLog Trimmed()
+    {
+        (int count, long bytes) = (0, Bytes);
+        while (bytes > BytesMax && HandlerThatNeeds(Events[count]) is null) bytes -= Events[count++].Bytes;
+        return count == 0 ? this : this with { Dropped = Events[count - 1].Position, Events = Events.RemoveRange(0, count), Bytes = bytes };
+    }
+}

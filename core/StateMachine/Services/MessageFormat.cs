@@ -1,0 +1,60 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using DEngine.Core.StateMachine.Json;
+
+namespace DEngine.Core.StateMachine.Services;
+
+/// <summary>
+/// How one type of message is written. The <i>stored</i> form is for the log: it is exact, and leaves out optional members that have their default, so that two
+/// releases write the same bytes. The <i>plain</i> form is for callers in any language: it has all members, in camel case. Any thread.
+/// </summary>
+internal abstract class MessageFormat
+{
+    public abstract Type Type { get; }
+
+    /// <summary>Of the stored form.</summary>
+    public abstract JsonTypeInfo Contract { get; }
+
+    /// <summary>Writes the stored form.</summary>
+    /// <param name="message">Of <see cref="Type"/>.</param>
+    /// <param name="what">Its name in errors.</param>
+    /// <param name="isStrict">Values that may differ between machines are refused.</param>
+    /// <exception cref="NotSupportedException">It would not come back the same on every node. The message names the member.</exception>
+    public abstract byte[] Write(object? message, string what, bool isStrict = true);
+
+    /// <summary>Reads the stored form, or what a native client has written.</summary>
+    /// <exception cref="InvalidDataException">The JSON does not fit the type. The inner exception says why.</exception>
+    public abstract object? Read(ReadOnlySpan<byte> json);
+
+    public abstract byte[] WritePlain(object? message);
+
+    /// <summary>Reads either form, with names in any case. Unknown and missing members are refused.</summary>
+    /// <exception cref="InvalidDataException">The JSON does not fit the type. The inner exception says why.</exception>
+    public abstract object? ReadPlain(ReadOnlySpan<byte> json);
+}
+
+/// <param name="stored">The stored form.</param>
+/// <param name="given">The application's options; null: by reflection.</param>
+internal sealed class MessageFormat<T>(JsonFormat<T> stored, JsonSerializerOptions? given) : MessageFormat
+{
+    public JsonFormat<T> Stored => stored;
+
+    public override Type Type => typeof(T);
+
+    public override JsonTypeInfo Contract => stored.First;
+
+    private JsonTypeInfo<T> Plain => field ??= JsonOptions.Plain(given).InfoOf<T>();
+
+    private JsonTypeInfo<T> AnyCase => field ??= JsonOptions.InAnyCase(stored.Exact.Options).InfoOf<T>();
+
+    public override byte[] Write(object? message, string what, bool isStrict = true) => stored.WriteStored((T)message!, what, isStrict);
+
+    public override object? Read(ReadOnlySpan<byte> json) => stored.Read(json, "A message");
+
+    public override byte[] WritePlain(object? message) => JsonSerializer.SerializeToUtf8Bytes((T)message!, Plain);
+
+    public override object? ReadPlain(ReadOnlySpan<byte> json)
+    {
+        using (new JsonScope(stored.Rules).Enter()) return StateShape.Read(json, AnyCase, "A message");
+    }
+}

@@ -1,0 +1,64 @@
+using System.Collections.Immutable;
+
+namespace DEngine.Core.StateMachine.Services;
+
+/// <summary>The reply to a command that had an idempotency key.</summary>
+/// <param name="Key">Holds the caller's name beside the idempotency key, so users cannot read or block each other's replies.</param>
+/// <param name="Fingerprint">Of the command, to notice a key that is used for another one.</param>
+/// <param name="Time">Of the command's entry.</param>
+/// <param name="Reply">As JSON. Never changed.</param>
+internal sealed record RememberedCall(string Key, ulong Fingerprint, TimeSpan Time, byte[] Reply)
+{
+    /// <summary>Its data, and about what the objects around that take.</summary>
+    public int Bytes => (2 * Key.Length) + Reply.Length + 192;
+}
+
+/// <summary>The idempotency keys that one service remembers. The bounds are part of feature level 0.4, because all replicas must forget alike. Immutable.</summary>
+internal sealed class RememberedCalls
+{
+    public const long BytesMax = 32 << 20;
+
+    /// <summary>A key is kept for so long, unless younger ones need its room.</summary>
+    public static readonly TimeSpan AgeMax = TimeSpan.FromHours(24);
+
+    /// <summary>No key is forgotten earlier, so a retry is safe under any load. New keys are refused instead.</summary>
+    public static readonly TimeSpan AgeMin = TimeSpan.FromMinutes(1);
+
+    /// <summary>One command forgets at most so many keys for their age, so that the first one after a quiet day is not slow.</summary>
+    private const int AgedPerCallMax = 8;
+
+    private readonly ImmutableSortedDictionary<string, RememberedCall> _byKey;
+    private readonly ImmutableList<RememberedCall> _inOrder;
+
+    private RememberedCalls(ImmutableSortedDictionary<string, RememberedCall> byKey, ImmutableList<RememberedCall> inOrder, long bytes) =>
+        (_byKey, _inOrder, Bytes) = (byKey, inOrder, bytes);
+
+    public static RememberedCalls Empty { get; } = new(ImmutableSortedDictionary.Create<string, RememberedCall>(StringComparer.Ordinal), [], 0);
+
+    public long Bytes { get; }
+
+    /// <summary>The oldest first.</summary>
+    public IReadOnlyList<RememberedCall> All => _inOrder;
+
+    public static string KeyOf(string? caller, string idempotencyKey) => $"{caller?.Length}:{caller}\n{idempotencyKey}";
+
+    public RememberedCall? Find(string key) => _byKey.GetValueOrDefault(key);
+
+    public bool IsFullAt(TimeSpan time) => Bytes > BytesMax && time - _inOrder[0].Time < AgeMin;
+
+    /// <summary>Adds a call from a snapshot.</summary>
+    public RememberedCalls Restored(RememberedCall call) => new(_byKey.Add(call.Key, call), _inOrder.Add(call), Bytes + call.Bytes);
+
+    public RememberedCalls With(RememberedCall call)
+    {
+        (ImmutableSortedDictionary<string, RememberedCall> byKey, long bytes, int count) = (_byKey.Add(call.Key, call), Bytes + call.Bytes, 0);
+        foreach (RememberedCall oldest in _inOrder)
+        {
+            TimeSpan age = call.Time - oldest.Time;
+            if (!(bytes > BytesMax && age >= AgeMin) && !(age > AgeMax && count < AgedPerCallMax)) break;
+            (byKey, bytes, count) = (byKey.Remove(oldest.Key), bytes - oldest.Bytes, count + 1);
+        }
+
+        return new RememberedCalls(byKey, _inOrder.RemoveRange(0, count).Add(call), bytes);
+    }
+}

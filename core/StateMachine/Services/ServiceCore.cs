@@ -1,0 +1,172 @@
+using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
+using System.Text;
+using System.Text.Json;
+using DEngine.Core.StateMachine.Json;
+using DEngine.Protocol.Services;
+
+namespace DEngine.Core.StateMachine.Services;
+
+/// <summary>A state machine that has a <see cref="ServiceCore"/>.</summary>
+internal interface IServiceHolder
+{
+    ServiceCore Service { get; }
+}
+
+/// <summary>
+/// What <see cref="ReplicatedService{TState}"/> and <see cref="JsonStateMachine{TState, TCommand, TReply}"/> share, as far as it does not depend on the type of
+/// the state: their messages, and what each <see cref="ServiceCommand"/> does. The loop's thread, unless a member says otherwise.
+/// </summary>
+/// <param name="json">The application's options; null: by reflection.</param>
+internal abstract class ServiceCore(JsonSerializerOptions? json)
+{
+    /// <summary>Any thread.</summary>
+    public MessageTable Messages { get; } = new();
+
+    /// <summary>The handlers and the bound of events that this program wants in the log. The host sets it before the node starts.</summary>
+    public ServiceCommand.Configure Setup { get; set; } = new(EventLog.DefaultBytesMax, []);
+
+    /// <summary>As of the last entry applied.</summary>
+    public abstract ServiceData Applied { get; protected set; }
+
+    /// <summary>Any thread.</summary>
+    public abstract ServiceData Published { get; }
+
+    /// <summary>How often the state has been replaced. Afterwards the same number may belong to another event. Any thread.</summary>
+    public abstract int Restores { get; }
+
+    /// <summary>The timer that the last <see cref="ServiceCommand"/> has fired; null: none.</summary>
+    public PendingTimer? Fired { get; private set; }
+
+    /// <summary>The one type of command of a <see cref="JsonStateMachine{TState, TCommand, TReply}"/>; null in a service.</summary>
+    public CommandType? Unnamed { get; set; }
+
+    protected abstract JsonRules Rules { get; }
+
+    public MessageFormat<T> FormatOf<T>(JsonStrictness strictness) => new(new JsonFormat<T>(json, Rules, strictness), json);
+
+    /// <summary>Why a caller's command can never be applied; null: it can. It does not depend on the state. Any thread.</summary>
+    [SuppressMessage("Design", "CA1031", Justification = "The constructors of the application's messages may throw anything.")]
+    public string? MistakeOf(ServiceCommand.Call call)
+    {
+        // The exact name is required here, because the leader judges the words of a command by it.
+        if (Messages.Find(call.Message) is not CommandType { Role: MessageRole.Command } type || type.Name != call.Message || (call.IsRemote && !type.IsExposed))
+            return Messages.DescribeUnknown(call.Message, call.IsRemote);
+        try
+        {
+            // Writing it finds values that nodes would read differently, such as a local time.
+            _ = type.Format.Write(type.Format.Read(call.Json.Span) ?? throw new JsonException("It is null."), "command");
+            return null;
+        }
+        catch (Exception unfit) when (unfit is not OutOfMemoryException)
+        {
+            return DescribeUnfit(type, unfit);
+        }
+    }
+
+    /// <summary>What a caller is told about a message that cannot be read.</summary>
+    public static string DescribeUnfit(MessageType type, Exception unfit) =>
+        $"The JSON is no valid {type.Name}: {(unfit is InvalidDataException { InnerException: { } inner } ? inner : unfit).Message}";
+
+    /// <summary>Applies the body of a <see cref="ServiceCommand"/>, and writes a <see cref="ServiceReply"/>.</summary>
+    /// <exception cref="InvalidDataException">Another version of the application has written the command, and this one cannot read it (U1).</exception>
+    public void Apply(in ApplyContext context, ReadOnlyMemory<byte> body, IBufferWriter<byte> reply)
+    {
+        Fired = null;
+        switch (ServiceCommand.TryRead(body))
+        {
+            case ServiceCommand.Call { IdempotencyKey: "" } call:
+                Answer(CommandNamed(call.Message).Run(call.Json.Span, context), reply);
+                return;
+            case ServiceCommand.Call call:
+                ApplyOnce(context, call, reply);
+                return;
+            case ServiceCommand.Fire when TakeDueTimer(context) is { } timer:
+                Answer(CommandNamed(timer.Message).Run(timer.Json, context), reply);
+                return;
+            case ServiceCommand.Configure setup:
+                Replace(Applied.Events.With(setup));
+                break;
+            case ServiceCommand.Handled progress:
+                Replace(Applied.Events.With(progress));
+                break;
+            case ServiceCommand.RemoveHandler removal:
+                Replace(Applied.Events.With(removal));
+                break;
+            case null:
+                ServiceReply.Write(reply, ServiceStatus.Failed, "FormatException"u8);
+                return;
+        }
+
+        ServiceReply.Write(reply, ServiceStatus.Ok, []);
+    }
+
+    /// <summary>An operator has left this entry out. Its timer is used up all the same, or the next entry would halt the state machine again (U10).</summary>
+    public void Skip(in ApplyContext context, ReadOnlyMemory<byte> body)
+    {
+        if (ServiceCommand.TryRead(body) is ServiceCommand.Fire) _ = TakeDueTimer(context);
+    }
+
+    /// <exception cref="ArgumentException">The state machine has no such command.</exception>
+    public CommandType TimerTypeOf(object command) => Unnamed is { } only
+        ? only.Format.Type.IsInstanceOfType(command) ? only
+            : throw new ArgumentException($"The command of a timer must be a {TypeFacts.NameOf(only.Format.Type)}, not a {command.GetType().Name}.", nameof(command))
+        : Messages.Find(command.GetType()) as CommandType
+            ?? throw new ArgumentException($"The service has no handler for {command.GetType().Name}. Add one with AddTimer in its constructor.", nameof(command));
+
+    /// <summary>An event needs no registration unless it is exposed: its type is added at its first use.</summary>
+    public MessageType EventTypeOf<TEvent>(TEvent emitted)
+        where TEvent : IEvent
+    {
+        if ((Messages.Find(emitted.GetType()) ?? Messages.Find(typeof(TEvent))) is { Role: MessageRole.Event } known) return known;
+        return typeof(TEvent) != typeof(IEvent) ? AddEvent<TEvent>()
+            : throw new NotSupportedException($"Emit was given a {emitted.GetType().Name} as an IEvent. Pass it as its own type, or add it with AddEvent.");
+    }
+
+    public MessageType AddEvent<TEvent>() =>
+        Messages.Add(new MessageType(NamePrefix.OfMessage(typeof(TEvent)), MessageRole.Event, FormatOf<TEvent>(JsonStrictness.Loose)));
+
+    private static void Answer(CommandOutcome outcome, IBufferWriter<byte> reply)
+    {
+        // Nodes compare their replies, and the text of an exception may differ between two versions of .NET.
+        if (outcome.Failure is { } failure) ServiceReply.Write(reply, ServiceStatus.Failed, Encoding.UTF8.GetBytes(failure.GetType().Name));
+        else ServiceReply.Write(reply, ServiceStatus.Ok, outcome.Reply);
+    }
+
+    private CommandType CommandNamed(string name) => (name.Length == 0 ? Unnamed : Messages.Find(name) as CommandType)
+        ?? throw new InvalidDataException($"The log has the command \"{name}\", for which this program has no handler. Nothing is lost: run a version that has one.");
+
+    /// <summary>A command that has thrown is not remembered: it has changed nothing, so a repeat may run it again.</summary>
+    private void ApplyOnce(in ApplyContext context, ServiceCommand.Call call, IBufferWriter<byte> reply)
+    {
+        CommandType type = CommandNamed(call.Message);
+        string key = RememberedCalls.KeyOf(context.Caller, call.IdempotencyKey);
+
+        // Of the stored form, so that a repeat may spell its JSON otherwise.
+        var fingerprint = default(StateHash);
+        fingerprint.Add(Encoding.UTF8.GetBytes(type.Name));
+        fingerprint.Add(type.Format.Write(type.Format.Read(call.Json.Span), "command"));
+        if (Applied.Calls.Find(key) is { } first)
+        {
+            if (first.Fingerprint == fingerprint.Value()) ServiceReply.Write(reply, ServiceStatus.Ok, first.Reply);
+            else ServiceReply.Write(reply, ServiceStatus.KeyReused, []);
+            return;
+        }
+
+        CommandOutcome outcome = type.Run(call.Json.Span, context);
+        if (outcome.Failure is null) Applied = Applied with { Calls = Applied.Calls.With(new RememberedCall(key, fingerprint.Value(), context.Time, outcome.Reply)) };
+        Answer(outcome, reply);
+    }
+
+    private PendingTimer? TakeDueTimer(in ApplyContext context)
+    {
+        if (Applied.Timers.Earliest is not { } timer || !timer.IsDueAt(context.Time)) return null;
+        Applied = Applied with { Timers = Applied.Timers.Without(timer) };
+        return Fired = timer;
+    }
+
+    private void Replace(EventLog events)
+    {
+        if (!ReferenceEquals(events, Applied.Events)) Applied = Applied with { Events = events };
+    }
+}

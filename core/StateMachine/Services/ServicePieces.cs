@@ -1,0 +1,153 @@
+using System.Buffers;
+using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Json;
+using DEngine.Protocol.Services;
+
+namespace DEngine.Core.StateMachine.Services;
+
+/// <summary>The first byte of a piece of a JSON state machine's snapshot. 0 and 1 are those of its state. See docs/internals/snapshot-format.md.</summary>
+internal enum ServicePiece : byte
+{
+    Header = 2,
+    Timers = 3,
+    Events = 4,
+    Calls = 5,
+}
+
+/// <summary>The pieces of a JSON state, followed by those of its <see cref="ServiceData"/>.</summary>
+internal sealed class ServiceCapture(IStateCapture state, ServiceData data, int pieceBytes) : IStateCapture
+{
+    private readonly IEnumerator<byte[]> _pieces = PiecesOf(data, pieceBytes).GetEnumerator();
+
+    public bool WriteNext(IBufferWriter<byte> output)
+    {
+        if (state.WriteNext(output)) return true;
+        if (!_pieces.MoveNext()) return false;
+        output.Write(_pieces.Current);
+        return true;
+    }
+
+    public void Dispose()
+    {
+        _pieces.Dispose();
+        state.Dispose();
+    }
+
+    private static IEnumerable<byte[]> PiecesOf(ServiceData data, int pieceBytes) =>
+        Split(ServicePiece.Header, [data], Write, pieceBytes)
+            .Concat(Split(ServicePiece.Timers, data.Timers.All, Write, pieceBytes))
+            .Concat(Split(ServicePiece.Events, data.Events.Events, Write, pieceBytes))
+            .Concat(Split(ServicePiece.Calls, data.Calls.All, Write, pieceBytes));
+
+    private static IEnumerable<byte[]> Split<T>(ServicePiece kind, IEnumerable<T> items, Action<BinaryWriter, T> write, int pieceBytes)
+    {
+        using IEnumerator<T> rest = items.GetEnumerator();
+        bool hasMore = rest.MoveNext();
+        while (hasMore)
+        {
+            yield return Fields.Write([(byte)kind], writer =>
+            {
+                do write(writer, rest.Current);
+                while ((hasMore = rest.MoveNext()) && writer.BaseStream.Length < pieceBytes);
+            });
+        }
+    }
+
+    private static void Write(BinaryWriter writer, ServiceData data)
+    {
+        writer.Write(data.Digest);
+        writer.Write(data.Timers.NextSequence);
+        writer.Write(data.Events.Dropped.Number);
+        writer.Write(data.Events.Dropped.History);
+        writer.Write(data.Events.BytesMax);
+        writer.WriteList(data.Events.Handlers, handler =>
+        {
+            writer.Write(handler.Id.Name);
+            writer.Write(handler.Id.Event);
+            writer.Write(handler.Handled);
+            writer.Write(handler.Pending);
+        });
+    }
+
+    private static void Write(BinaryWriter writer, PendingTimer timer)
+    {
+        writer.Write(timer.Key);
+        writer.Write(timer.Due.Ticks);
+        writer.Write(timer.Sequence);
+        writer.Write(timer.Message);
+        writer.WriteBlock(timer.Json);
+    }
+
+    private static void Write(BinaryWriter writer, StoredEvent stored)
+    {
+        writer.Write(stored.Position.History);
+        writer.Write(stored.Index);
+        writer.Write(stored.DateMs);
+        writer.Write(stored.Name);
+        writer.WriteBlock(stored.Json.Span);
+    }
+
+    private static void Write(BinaryWriter writer, RememberedCall call)
+    {
+        writer.Write(call.Key);
+        writer.Write(call.Fingerprint);
+        writer.Write(call.Time.Ticks);
+        writer.WriteBlock(call.Reply);
+    }
+}
+
+/// <summary>Builds a JSON state and its <see cref="ServiceData"/> from the pieces of a <see cref="ServiceCapture"/>, all of it off the loop.</summary>
+internal sealed class ServiceRestore<TState>(JsonRestore<TState> state) : IStateRestore
+{
+    public TState State => state.State;
+
+    public ServiceData Data { get; private set; } = ServiceData.Blank;
+
+    public ulong StateDigest => Data.Digest;
+
+    public void Read(ReadOnlySpan<byte> piece)
+    {
+        if (piece is not [>= (byte)ServicePiece.Header and <= (byte)ServicePiece.Calls and var kind, ..])
+        {
+            state.Read(piece);
+            return;
+        }
+
+        Data = Fields.Read(piece[1..], reader =>
+        {
+            ServiceData data = Data;
+            while (reader.BaseStream.Position < reader.BaseStream.Length) data = ReadItem((ServicePiece)kind, reader, data);
+            return data;
+        });
+    }
+
+    public void Dispose() => state.Dispose();
+
+    private static ServiceData ReadItem(ServicePiece kind, BinaryReader reader, ServiceData data) => kind switch
+    {
+        ServicePiece.Header when data.IsBlank => ReadHeader(reader),
+        _ when data.IsBlank => throw Fields.Unreadable(),
+        ServicePiece.Timers => data with
+        {
+            Timers = data.Timers.Restored(new(reader.ReadString(), new TimeSpan(reader.ReadInt64()), reader.ReadInt64(), reader.ReadString(), reader.ReadBlock())),
+        },
+        ServicePiece.Events => data with
+        {
+            Events = data.Events.Restored(new(
+                new EventPosition(data.Events.Newest.Number + 1, reader.ReadUInt64()), reader.ReadInt64(), reader.ReadInt64(), reader.ReadName(), reader.ReadBlock())),
+        },
+        ServicePiece.Calls => data with
+        {
+            Calls = data.Calls.Restored(new(reader.ReadString(), reader.ReadUInt64(), new TimeSpan(reader.ReadInt64()), reader.ReadBlock())),
+        },
+        _ => throw Fields.Unreadable(),
+    };
+
+    private static ServiceData ReadHeader(BinaryReader reader)
+    {
+        (ulong digest, long nextSequence) = (reader.ReadUInt64(), reader.ReadInt64());
+        var events = new EventLog(new EventPosition(reader.ReadInt64(), reader.ReadUInt64()), [], Bytes: 0, reader.ReadInt64(),
+            [.. reader.ReadList(() => new HandlerPosition(new HandlerId(reader.ReadString(), reader.ReadString()), reader.ReadInt64(), reader.ReadInt64()))]);
+        return new ServiceData(TimerSet.EmptyAt(nextSequence), events, RememberedCalls.Empty, digest);
+    }
+}
