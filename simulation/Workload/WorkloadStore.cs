@@ -3,7 +3,6 @@ using System.Buffers.Binary;
 using System.Buffers.Text;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
-using DEngine.Core.StateMachine.Named;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Services;
 using DEngine.Simulation.Plans;

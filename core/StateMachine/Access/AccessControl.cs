@@ -1,6 +1,5 @@
 using System.Buffers;
 using DEngine.Core.StateMachine.KeyValue;
-using DEngine.Core.StateMachine.Named;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;

@@ -1,4 +1,3 @@
-using DEngine.Core.StateMachine.Named;
 using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Control;

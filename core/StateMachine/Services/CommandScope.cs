@@ -26,13 +26,11 @@ internal sealed class CommandScope(ServiceCore? service)
     }
 
     /// <summary>The stream depends on the entry and on the cluster's history, so neither another cluster nor a restored one repeats it.</summary>
+    /// <remarks>The version tells apart the hooks of one raise. A replay draws again, so no release may change this.</remarks>
     public ref DeterministicRandom RandomOf(in ApplyContext context)
     {
         if (_isSeeded) return ref _random;
-        var seed = default(StateHash);
-        seed.Add(context.History);
-        seed.Add((ulong)context.Version);
-        (_random, _isSeeded) = (DeterministicRandom.For(seed.Value(), (ulong)context.Index), true);
+        (_random, _isSeeded) = (DeterministicRandom.For(context.History + (ulong)context.Version, (ulong)context.Index), true);
         return ref _random;
     }
 
