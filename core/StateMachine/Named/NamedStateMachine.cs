@@ -68,6 +68,9 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
 
     internal ulong StateDigest => _isUsed ? machine.StateDigest : 0;
 
+    /// <summary>What the last command has thrown; null: nothing, or it was replayed after a halt.</summary>
+    internal Exception? Failure => _events?.Failure;
+
     /// <summary>The message of what the last command has thrown; null: nothing.</summary>
     private byte[]? FailureText => _events?.Failure?.Message is { } message ? Encoding.UTF8.GetBytes(message[..Math.Min(message.Length, FailureLengthMax)]) : null;
 

@@ -43,6 +43,9 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
 
     protected abstract JsonRules Rules { get; }
 
+    /// <summary>The state as of the last entry applied, as the parts of one JSON document. Any thread may enumerate them; each is valid until the next.</summary>
+    public abstract IEnumerable<ReadOnlyMemory<byte>> CaptureJson();
+
     public MessageFormat<T> FormatOf<T>(JsonStrictness strictness) => new(new JsonFormat<T>(json, Rules, strictness), json);
 
     /// <summary>Why a caller's command can never be applied; null: it can. It does not depend on the state. Any thread.</summary>

@@ -74,6 +74,9 @@ internal sealed class ServiceState<TState> : ServiceCore
         return published.Data.IsBlank ? state : new ServiceCapture(state, published.Data, pieceBytes);
     }
 
+    public override IEnumerable<ReadOnlyMemory<byte>> CaptureJson() =>
+        DocumentWriter.Write(_applied.State, Format.Exact, Rules, isChecked: false).Select(static part => part.Bytes);
+
     public IStateRestore BeginRestore() => new ServiceRestore<TState>(new JsonRestore<TState>(_initial, Format));
 
     public void Restore(IStateRestore restore)
