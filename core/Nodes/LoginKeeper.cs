@@ -106,6 +106,7 @@ internal sealed class LoginKeeper(RaftNode raft, Applier applier)
             if (entry.Kind != EntryKind.Command || entry.Stamp.Level < FeatureLevel.Second || !SessionEnvelope.TryRead(entry.Payload.Span, out SessionEnvelope envelope)) continue;
             ReadOnlySpan<byte> command = envelope.Command;
             var caller = CallerMark.Take(ref command);
+            ahead.Level = entry.Stamp.Level;
             if (AccessCommand.IsIn(command)) ahead.TryAnswer(index, caller, command, new ArrayBufferWriter<byte>());
             if (ahead.State.IsEnabled) required = ahead.State;
         }

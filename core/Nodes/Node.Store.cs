@@ -57,10 +57,16 @@ public sealed partial class Node
     /// <summary>Puts wait for the compaction, because its entries need room in the log too. The newest revision is never compacted.</summary>
     private bool IsHistoryInTheWay => Store?.Keys is { HistoryRevisions: > 1 } keys && keys.HistoryBytes / 2 > HistoryBytesOnDisk;
 
-    /// <summary>A command of feature level 0.2 stays out of a log that older programs may read.</summary>
-    private bool NeedsUpgrade(ReadOnlySpan<byte> payload) => _raft.Membership.Level < FeatureLevel.Second && _storeKeeper is not null
-        && SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)
-        && (StoreCommand.IsIn(envelope.Command) || AccessCommand.IsIn(envelope.Command) || CallerMark.IsIn(envelope.Command));
+    /// <summary>A command of a later feature level stays out of a log that older programs may read.</summary>
+    private bool NeedsUpgrade(ReadOnlySpan<byte> payload)
+    {
+        FeatureLevel level = _raft.Membership.Level;
+        if (level >= FeatureLevel.Fourth || _storeKeeper is null || !SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)) return false;
+        ReadOnlySpan<byte> command = envelope.Command;
+        if (level < FeatureLevel.Second) return StoreCommand.IsIn(command) || AccessCommand.IsIn(command) || CallerMark.IsIn(command);
+        _ = CallerMark.Take(ref command);
+        return AccessCommand.IsOfService(command);
+    }
 
     /// <summary>The entries that a leader writes by itself.</summary>
     private void MaintainStore(TimeSpan now)

@@ -43,6 +43,7 @@ internal readonly record struct Admission(AccessVerdict Verdict, CallerMark Mark
             StoreRequestKind.Get => given.MayRead(request.Bytes.Span),
             StoreRequestKind.Query => given.MayAsk(request.Query!, answer),
             StoreRequestKind.Command => request.Bytes.IsEmpty || given.MayRun(request.Bytes.Span, leases: null),
+            StoreRequestKind.OfService => given.MayUse(request.Service!.Service, request.Service.Access, request.Service.Message),
             _ => throw new InvariantViolationException($"unknown request {request.Kind}"),
         };
         return new(isAllowed ? AccessVerdict.Allowed : AccessVerdict.Denied, mark);

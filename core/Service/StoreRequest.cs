@@ -14,6 +14,9 @@ internal enum StoreRequestKind : byte
     Get,
     Query,
     Command,
+
+    /// <summary>A use of a service that is no entry of the log: a query, its events, or a look inside.</summary>
+    OfService,
 }
 
 /// <summary>What a caller asks of a node, whichever face it has come through.</summary>
@@ -23,9 +26,16 @@ internal enum StoreRequestKind : byte
 /// <param name="Operation">Its name in refusals, where the rest does not say it.</param>
 internal readonly record struct StoreRequest(StoreRequestKind Kind, ReadOnlyMemory<byte> Bytes = default, StoreQuery? Query = null, string? Operation = null)
 {
+    /// <summary>What a request of a service needs.</summary>
+    public ServicePermission? Service { get; private init; }
+
     public static StoreRequest OfUser(string operation) => new(StoreRequestKind.OfUser, Operation: operation);
 
     public static StoreRequest OfRoot(string operation) => new(StoreRequestKind.OfRoot, Operation: operation);
+
+    /// <inheritdoc cref="StateMachine.Access.Rights.MayUse(string, ServiceAccess, string)" path="/param"/>
+    public static StoreRequest OfService(string service, ServiceAccess access, string message) =>
+        new(StoreRequestKind.OfService) { Service = new ServicePermission(service, access, message) };
 
     public static StoreRequest Get(ReadOnlyMemory<byte> key) => new(StoreRequestKind.Get, key);
 

@@ -15,6 +15,9 @@ internal static class AccessFields
     /// <summary>All users and roles together, as a snapshot has them. It decides what entries do: never change it.</summary>
     public const int StateBytesMax = 1 << 20;
 
+    /// <summary>Begins a role's permission on a service. A range of keys begins with 0 or 1.</summary>
+    private const byte ServiceTag = 2;
+
     public static string? MistakeOfName(string what, string name) =>
         !string.IsNullOrEmpty(name) && Encoding.UTF8.GetByteCount(name) <= NameBytesMax && !name.Any(static sign => char.IsControl(sign) || sign == '\uFFFD')
             && Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(name)) == name
@@ -45,12 +48,32 @@ internal static class AccessFields
         foreach (StoreRole role in roles) fields.Role(role);
     }
 
+    /// <summary>Permissions on services follow those on keys in one list, so a role without any has the bytes that it has in earlier releases.</summary>
     public static void Role(this FieldWriter fields, StoreRole role)
     {
-        fields.Name(role.Name).Number(role.Permissions.Count);
+        fields.Name(role.Name).Number(role.Permissions.Count + role.ServicePermissions.Count);
         foreach (KeyPermission permission in role.Permissions) fields.Range(permission.Keys).Byte((byte)permission.Access);
+        foreach (ServicePermission permission in role.ServicePermissions) fields.Byte(ServiceTag).ServicePermission(permission);
     }
 
-    public static StoreRole[] Roles(this FieldReader fields) => fields.List(int.MaxValue, static fields => new StoreRole(
-        fields.Name(), fields.List(int.MaxValue, static fields => new KeyPermission(fields.Range(), (KeyAccess)fields.Byte((byte)KeyAccess.ReadWrite)))));
+    public static StoreRole[] Roles(this FieldReader fields) => fields.List(int.MaxValue, Role);
+
+    public static void ServicePermission(this FieldWriter fields, ServicePermission permission) =>
+        fields.Name(permission.Service).Byte((byte)permission.Access).Name(permission.Message);
+
+    public static ServicePermission ServicePermission(this FieldReader fields) => new(fields.Name(), (ServiceAccess)fields.Byte((byte)ServiceAccess.All), fields.Name());
+
+    private static StoreRole Role(FieldReader fields)
+    {
+        string name = fields.Name();
+        (List<KeyPermission> ofKeys, List<ServicePermission> ofServices) = ([], []);
+        for (int left = fields.Count(); left > 0 && fields.IsValid; left--)
+        {
+            if (fields.TrySkip(ServiceTag)) ofServices.Add(fields.ServicePermission());
+            else ofKeys.Add(new KeyPermission(fields.Range(), (KeyAccess)fields.Byte((byte)KeyAccess.ReadWrite)));
+        }
+
+        fields.Require(ofServices.TrueForAll(static permission => permission.Mistake is null));
+        return new StoreRole(name, ofKeys.ToArray()) { ServicePermissions = ofServices.ToArray() };
+    }
 }

@@ -10,6 +10,10 @@ internal enum AccessQuestion : byte
     ListRoles = 2,
     GetUser = 3,
     GetRole = 4,
+
+    /// <summary>Asked only after <see cref="AccessView.OmitsServices"/>, as is the next one. The cluster is at feature level 0.4 then, so every node knows both.</summary>
+    ListRolesWithServices = 5,
+    GetRoleWithServices = 6,
 }
 
 /// <summary>The users and roles that one caller may see. It holds nothing of a password.</summary>
@@ -17,6 +21,12 @@ internal sealed record AccessView(StoreAuthStatus Status, IReadOnlyList<StoreUse
 {
     /// <summary>Whether it has all. A user without the root role sees itself and its roles, and a caller without a login sees the status alone.</summary>
     public required AccessVerdict Whole { get; init; }
+
+    /// <summary>
+    /// Its roles have permissions on services that are left out, because clients before 0.4 cannot read them. On the wire this is the answer's flag
+    /// <see cref="StoreAnswer.More"/>, which those clients ignore here.
+    /// </summary>
+    public bool OmitsServices { get; init; }
 
     public static AccessView Read(FieldReader fields) => new(
         new StoreAuthStatus(fields.Flags(1)[0], fields.Number(min: 0)),
@@ -29,7 +39,7 @@ internal sealed record AccessView(StoreAuthStatus Status, IReadOnlyList<StoreUse
     {
         AccessQuestion.AuthStatus => AccessVerdict.Allowed,
         AccessQuestion.GetUser when Users.Any(user => user.Name == query.Name) => AccessVerdict.Allowed,
-        AccessQuestion.GetRole when Roles.Any(role => role.Name == query.Name) => AccessVerdict.Allowed,
+        AccessQuestion.GetRole or AccessQuestion.GetRoleWithServices when Roles.Any(role => role.Name == query.Name) => AccessVerdict.Allowed,
         _ => Whole,
     };
 

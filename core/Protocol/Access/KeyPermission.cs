@@ -24,7 +24,11 @@ public enum KeyAccess
 public sealed record KeyPermission(KeyRange Keys, KeyAccess Access);
 
 /// <summary>A role and its permissions, in ascending order of key. The role <c>root</c> may do everything, whatever it lists.</summary>
-public sealed record StoreRole(string Name, IReadOnlyList<KeyPermission> Permissions);
+public sealed record StoreRole(string Name, IReadOnlyList<KeyPermission> Permissions)
+{
+    /// <summary>What it may do with services, in ascending order of service and message. A permission on keys grants nothing of a service.</summary>
+    public IReadOnlyList<ServicePermission> ServicePermissions { get; init; } = [];
+}
 
 /// <summary>A user and its roles, in ascending order.</summary>
 /// <param name="Name">Also the common name of the certificate that logs it in.</param>

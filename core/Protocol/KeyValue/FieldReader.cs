@@ -27,6 +27,14 @@ internal sealed class FieldReader(ReadOnlyMemory<byte> source)
         return value;
     }
 
+    /// <summary>Reads the next byte only if it has this value.</summary>
+    public bool TrySkip(byte value)
+    {
+        if (_rest.IsEmpty || _rest.Span[0] != value) return false;
+        _rest = _rest[1..];
+        return true;
+    }
+
     /// <summary>Any 64 bits, such as a lease's id.</summary>
     public long Number()
     {

@@ -57,6 +57,8 @@ internal sealed class AccessControl(IStore? store)
             return true;
         }
 
+        // A leader of release 0.3 lets such an entry in, and its replicas hand it to the store, which calls it invalid.
+        if (Level < FeatureLevel.Fourth && AccessCommand.IsOfService(command)) return false;
         if (AccessCommand.TryRead(command) is not { } change) return false;
         string? user = State.FindLogin(caller.Login)?.Name;
         State = State.After(change, index, out AccessStatus status);
@@ -76,6 +78,9 @@ internal sealed class AccessControl(IStore? store)
     {
         if (caller.Kind == CallerKind.Anonymous && IsOfNode(command)) return AccessVerdict.Allowed;
         if (State.RightsOf(caller) is not { } rights) return AccessVerdict.Unauthenticated;
+
+        // Not even root may fire a timer, or send a command that the service does not expose.
+        if (Level >= FeatureLevel.Fourth && caller.Kind != CallerKind.Trusted && ServiceCommand.IsOfNode(command)) return AccessVerdict.Denied;
         return rights.MayRun(command, store?.Engine.Leases) ? AccessVerdict.Allowed : AccessVerdict.Denied;
     }
 }

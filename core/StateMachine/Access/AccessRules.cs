@@ -21,6 +21,7 @@ internal static class AccessRules
             AccessAction.GrantRole when tables.MayGrant(command.Role) => AccessStatus.Ok,
             _ when command.NamesRole && role is null => AccessStatus.RoleNotFound,
             AccessAction.RevokePermission when Besides(role!, command.Keys).Count() == role!.Permissions.Count => AccessStatus.PermissionNotGranted,
+            AccessAction.RevokeServicePermission when Besides(role!, command.Service!).Count() == role!.ServicePermissions.Count => AccessStatus.PermissionNotGranted,
             _ => AccessStatus.Ok,
         };
     }
@@ -39,16 +40,24 @@ internal static class AccessRules
             AccessAction.ChangePassword => tables.With(user with { Login = index, Password = command.Password }),
             AccessAction.GrantRole => tables.With(user with { Roles = [.. user.Without(command.Role).Roles.Append(command.Role).Order(StringComparer.Ordinal)] }),
             AccessAction.RevokeRole => tables.With(user.Without(command.Role)),
-            AccessAction.AddRole => WithRole([]),
+            AccessAction.AddRole => tables.With(new StoreRole(command.Role, [])),
             AccessAction.DeleteRole => tables.Without(role),
-            AccessAction.GrantPermission => WithRole(Besides(role, command.Keys).Append(new KeyPermission(command.Keys, command.Access))),
-            AccessAction.RevokePermission => WithRole(Besides(role, command.Keys)),
+            AccessAction.GrantPermission => WithKeys(Besides(role, command.Keys).Append(new KeyPermission(command.Keys, command.Access))),
+            AccessAction.RevokePermission => WithKeys(Besides(role, command.Keys)),
+            AccessAction.GrantServicePermission => WithServices(Besides(role, command.Service!).Append(command.Service!)),
+            AccessAction.RevokeServicePermission => WithServices(Besides(role, command.Service!)),
             _ => throw new InvariantViolationException($"{command.Action} changes no user and no role"),
         };
 
-        AccessTables WithRole(IEnumerable<KeyPermission> permissions) =>
-            tables.With(new StoreRole(command.Role, [.. permissions.OrderBy(static given => given.Keys, KeySet.Order)]));
+        AccessTables WithKeys(IEnumerable<KeyPermission> permissions) =>
+            tables.With(role with { Permissions = [.. permissions.OrderBy(static given => given.Keys, KeySet.Order)] });
+
+        AccessTables WithServices(IEnumerable<ServicePermission> permissions) =>
+            tables.With(role with { ServicePermissions = [.. permissions.Order(ServicePermission.Order)] });
     }
 
     private static IEnumerable<KeyPermission> Besides(StoreRole role, KeyRange keys) => role.Permissions.Where(given => KeySet.Order.Compare(given.Keys, keys) != 0);
+
+    private static IEnumerable<ServicePermission> Besides(StoreRole role, ServicePermission named) =>
+        role.ServicePermissions.Where(given => ServicePermission.Order.Compare(given, named) != 0);
 }

@@ -86,7 +86,8 @@ internal sealed class AccessState
             AccessAction.Disable => IsEnabled ? new(index, enabledAt: 0, _tables) : this,
             _ => new(index, EnabledAt, AccessRules.Apply(command, _tables, index)),
         };
-        bool adds = command.Action is AccessAction.AddUser or AccessAction.AddRole or AccessAction.GrantRole or AccessAction.GrantPermission;
+        bool adds = command.Action is AccessAction.AddUser or AccessAction.AddRole or AccessAction.GrantRole or AccessAction.GrantPermission
+            or AccessAction.GrantServicePermission;
         if (!adds || next.ByteCount <= AccessFields.StateBytesMax) return next;
         status = AccessStatus.Full;
         return this;
@@ -105,13 +106,21 @@ internal sealed class AccessState
     /// <param name="query">Root's view then has only what answers this. Null: it has everything.</param>
     public AccessView ViewOf(CallerMark caller, StoreQuery.Users? query = null)
     {
+        AccessView view = FullViewOf(caller, query);
+        bool knowsServices = query?.Question is null or AccessQuestion.ListRolesWithServices or AccessQuestion.GetRoleWithServices;
+        return knowsServices || view.Roles.All(static role => role.ServicePermissions.Count == 0) ? view
+            : view with { Roles = [.. view.Roles.Select(static role => role with { ServicePermissions = [] })], OmitsServices = true };
+    }
+
+    private AccessView FullViewOf(CallerMark caller, StoreQuery.Users? query)
+    {
         if (RightsOf(caller) is not { } rights) return View([], [], AccessVerdict.Unauthenticated);
         if (!rights.IsRoot && FindLogin(caller.Login) is { } own) return View([own], _tables.RolesOf(own), AccessVerdict.Denied);
         return query?.Question switch
         {
             AccessQuestion.AuthStatus => View([], [], AccessVerdict.Allowed),
             AccessQuestion.GetUser => View(FindUser(query.Name) is { } user ? [user] : [], [], AccessVerdict.Allowed),
-            AccessQuestion.GetRole => View([], _tables.FindRole(query.Name) is { } role ? [role] : [], AccessVerdict.Allowed),
+            AccessQuestion.GetRole or AccessQuestion.GetRoleWithServices => View([], _tables.FindRole(query.Name) is { } role ? [role] : [], AccessVerdict.Allowed),
             _ => View(_tables.Users.Values, _tables.Roles.Values, AccessVerdict.Allowed),
         };
     }
@@ -119,7 +128,7 @@ internal sealed class AccessState
     private AccessView View(IEnumerable<Account> users, IEnumerable<StoreRole> roles, AccessVerdict whole) => new(
         new StoreAuthStatus(IsEnabled, Revision),
         [.. users.Select(static user => user.Describe())],
-        [.. roles.Select(static role => role with { Permissions = [.. role.Permissions] })])
+        [.. roles.Select(static role => role with { Permissions = [.. role.Permissions], ServicePermissions = [.. role.ServicePermissions] })])
     {
         Whole = whole,
     };

@@ -53,7 +53,7 @@ internal sealed record AccessTables
     {
         if (!Logins.TryGetValue(login, out Login? found)) return null;
         if (found.Known is { } known && known.RolesVersion == RolesVersion) return known.Rights;
-        var rights = new Rights(found.User.Has(AccessFields.Root), [.. RolesOf(found.User).SelectMany(static role => role.Permissions)]);
+        var rights = new Rights(found.User.Has(AccessFields.Root), [.. RolesOf(found.User)]);
         found.Known = new KnownRights(rights, RolesVersion);
         return rights;
     }

@@ -8,10 +8,13 @@ internal sealed class Rights
 {
     private readonly KeySet _read;
     private readonly KeySet _write;
+    private readonly ILookup<string, ServicePermission> _services;
 
-    public Rights(bool isRoot, IReadOnlyList<KeyPermission> permissions)
+    public Rights(bool isRoot, IReadOnlyList<StoreRole> roles)
     {
         IsRoot = isRoot;
+        IEnumerable<KeyPermission> permissions = roles.SelectMany(static role => role.Permissions);
+        _services = roles.SelectMany(static role => role.ServicePermissions).ToLookup(static given => given.Service, StringComparer.Ordinal);
         (_read, _write) = (With(KeyAccess.Read), With(KeyAccess.Write));
 
         KeySet With(KeyAccess access) => new(isRoot ? [KeyRange.All] : permissions.Where(given => given.Access.HasFlag(access)).Select(static given => given.Keys));
@@ -25,6 +28,21 @@ internal sealed class Rights
 
     public bool MayRead(KeyRange keys) => _read.Covers(keys);
 
+    /// <param name="service">Its name.</param>
+    /// <param name="access">If it has several kinds, each is needed.</param>
+    /// <param name="message">The name of a command, query or event. Empty: whether any message of that kind is allowed.</param>
+    public bool MayUse(string service, ServiceAccess access, string message)
+    {
+        if (IsRoot) return true;
+        ServiceAccess granted = ServiceAccess.None;
+        foreach (ServicePermission given in _services[service])
+        {
+            if (message.Length == 0 || given.Message.Length == 0 || given.Message.Equals(message, StringComparison.OrdinalIgnoreCase)) granted |= given.Access;
+        }
+
+        return access != ServiceAccess.None && granted.HasFlag(access);
+    }
+
     /// <param name="command">Without its caller's mark.</param>
     /// <param name="leases">Null off the loop, which leaves the keys of leases to the check when the command is applied.</param>
     public bool MayRun(ReadOnlySpan<byte> command, LeaseTable? leases)
@@ -32,6 +50,7 @@ internal sealed class Rights
         if (IsRoot) return true;
         if (KeyValueCommand.TryRead(command, out KeyValueCommand simple))
             return _write.Covers(simple.Key) && (simple.Operation != KeyValueOperation.CompareAndSwap || _read.Covers(simple.Key));
+        if (ServicePermission.NeededBy(command) is { } needed) return MayUse(needed.Service, needed.Access, needed.Message);
         return StoreCommand.TryRead(command) switch
         {
             StoreCommand.Transact transact => MayRun(transact.Transaction) && MayUse(LeasesOf(transact.Transaction), leases),

@@ -32,8 +32,13 @@ internal static class StateTargets
         return StoreCommand.TryRead(input) is not null || KeyValueCommand.TryRead(input, out _);
     }
 
-    public static IEnumerable<byte[]> AccessSamples() => Enum.GetValues<AccessAction>().Select(action =>
-        new AccessCommand(action, SampleState.User, "jobs") { Password = SampleState.Password, Keys = KeyRange.Between("a", "d"), Access = KeyAccess.Read }.Encode().Span.ToArray());
+    public static IEnumerable<byte[]> AccessSamples() => Enum.GetValues<AccessAction>().Select(action => new AccessCommand(action, SampleState.User, "jobs")
+    {
+        Password = SampleState.Password,
+        Keys = KeyRange.Between("a", "d"),
+        Access = KeyAccess.Read,
+        Service = new("seats", ServiceAccess.Commands, "Hold"),
+    }.Encode().Span.ToArray());
 
     public static bool ApplyAccessCommand(byte[] input)
     {

@@ -11,11 +11,15 @@ internal sealed record RequestSummary(string Operation, params IReadOnlyList<Key
 {
     private const int KeysShownMax = 4;
 
+    /// <summary>What a request of a service needs; null: it is the store's.</summary>
+    public ServicePermission? Service { get; private init; }
+
     public static RequestSummary Of(ReadOnlySpan<byte> command)
     {
         _ = CallerMark.Take(ref command);
         return KeyValueCommand.TryRead(command, out KeyValueCommand simple) ? new(NameOf(simple.Operation), KeyRange.Key(simple.Key.ToArray()))
             : AccessCommand.TryRead(command) is { } change ? new(NameOf(change.Action))
+            : ServicePermission.NeededBy(command) is { } needed ? Of(needed)
             : StoreCommand.TryRead(command) switch
             {
                 StoreCommand.Transact transact => new("txn", [.. KeysOf(transact.Transaction)]),
@@ -36,6 +40,17 @@ internal sealed record RequestSummary(string Operation, params IReadOnlyList<Key
         _ => new("query"),
     };
 
+    public static RequestSummary Of(ServicePermission needed) => new(needed.Access switch
+    {
+        ServiceAccess.Commands => "service_command",
+        ServiceAccess.Queries => "service_query",
+        ServiceAccess.Events => "service_events",
+        _ => "service_inspect",
+    })
+    {
+        Service = needed,
+    };
+
     public static string NameOf<T>(T value)
         where T : struct, Enum => JsonNamingPolicy.SnakeCaseLower.ConvertName(value.ToString());
 
@@ -53,13 +68,32 @@ internal sealed record RequestSummary(string Operation, params IReadOnlyList<Key
 
     public override string ToString()
     {
+        if (Service is not null) return Show(Service);
         string[] keys = [.. Keys.Select(Show).Distinct().Take(KeysShownMax + 1)];
         return keys.Length == 0 ? Operation : $"{Operation} on {string.Join(", ", keys.Take(KeysShownMax))}{(keys.Length > KeysShownMax ? " and more" : "")}";
     }
 
-    private string Remedy => Operation == "lease" ? "A lease needs the permission for all its keys."
+    private string Remedy => Service is not null ? RemedyOf(Service)
+        : Operation == "lease" ? "A lease needs the permission for all its keys."
         : Keys.Count == 0 ? "It needs the role root."
         : "`dengine role grant-permission` grants keys.";
+
+    /// <summary>Names that are not valid are left out, because the reader may paste the line into a shell.</summary>
+    private static string RemedyOf(ServicePermission needed) => needed.MistakeOfNames
+        ?? $"`dengine role grant-permission ROLE {ServiceAccessText.Of(needed.Access)} --service {needed.Service}` grants it.";
+
+    private static string Show(ServicePermission needed)
+    {
+        string use = (needed.Access, needed.Message.Length) switch
+        {
+            (ServiceAccess.Commands, > 0) => $"the command \"{CertificateChecks.Show(needed.Message)}\"",
+            (ServiceAccess.Queries, > 0) => $"the query \"{CertificateChecks.Show(needed.Message)}\"",
+            (ServiceAccess.Events, > 0) => $"the event \"{CertificateChecks.Show(needed.Message)}\"",
+            (ServiceAccess.Inspect, _) => "an inspection",
+            _ => $"the {ServiceAccessText.Of(needed.Access)}",
+        };
+        return $"{use} of the service \"{CertificateChecks.Show(needed.Service)}\"";
+    }
 
     private static IEnumerable<KeyRange> KeysOf(TxnOperation operation) => operation switch
     {

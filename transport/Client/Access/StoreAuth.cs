@@ -66,6 +66,19 @@ public sealed class StoreAuth
     public Task RevokePermissionAsync(string role, KeyRange keys, CancellationToken cancellationToken = default) =>
         ChangeAsync(new(AccessAction.RevokePermission, Role: role) { Keys = keys }, cancellationToken);
 
+    /// <summary>Gives a role a permission on a service, which need not exist yet. It replaces one on the same service and message. It needs feature level 0.4.</summary>
+    /// <param name="role">Who gets it.</param>
+    /// <param name="service">The name under which the nodes register the service.</param>
+    /// <param name="access">What the role may do.</param>
+    /// <param name="message">The name of one command, query or event. Null: all of them.</param>
+    /// <param name="cancellationToken">Stops the waiting.</param>
+    public Task GrantServicePermissionAsync(string role, string service, ServiceAccess access, string? message = null, CancellationToken cancellationToken = default) =>
+        ChangeAsync(new(AccessAction.GrantServicePermission, Role: role) { Service = PermissionOf(service, access, message) }, cancellationToken);
+
+    /// <summary>Takes back the permission on exactly this service and message. Without a message, the permissions on single messages stay.</summary>
+    public Task RevokeServicePermissionAsync(string role, string service, string? message = null, CancellationToken cancellationToken = default) =>
+        ChangeAsync(new(AccessAction.RevokeServicePermission, Role: role) { Service = PermissionOf(service, ServiceAccess.None, message) }, cancellationToken);
+
     /// <summary>All users, in ascending order of name.</summary>
     public Task<IReadOnlyList<StoreUser>> ListUsersAsync(CancellationToken cancellationToken = default) =>
         AskAsync(AccessQuestion.ListUsers, "", static view => view.Users, cancellationToken).AsTask();
@@ -82,6 +95,11 @@ public sealed class StoreAuth
     public Task<StoreRole?> GetRoleAsync(string name, CancellationToken cancellationToken = default) =>
         AskAsync(AccessQuestion.GetRole, name, view => view.Roles.FirstOrDefault(role => role.Name == name), cancellationToken).AsTask();
 
+    /// <summary>An empty message, as from a variable that is not set, would widen the permission to the whole service.</summary>
+    private static ServicePermission PermissionOf(string service, ServiceAccess access, string? message) => message is ""
+        ? throw new InvalidRequestException("The name of the message is empty. Leave it out to mean all messages of the service.")
+        : new ServicePermission(service, access, message ?? "");
+
     private static InvalidRequestException ErrorOf(AccessStatus status, AccessCommand command) => status switch
     {
         AccessStatus.UserExists => new($"There is a user \"{command.User}\" already.", ErrorCodes.UserExists),
@@ -90,7 +108,8 @@ public sealed class StoreAuth
         AccessStatus.RoleNotFound => new($"There is no role \"{command.Role}\". `dengine role list` shows the roles.", ErrorCodes.RoleNotFound),
         AccessStatus.RoleNotGranted => new($"The user \"{command.User}\" does not have the role \"{command.Role}\".", ErrorCodes.RoleNotGranted),
         AccessStatus.PermissionNotGranted =>
-            new($"The role \"{command.Role}\" has no permission on exactly that key or range. `dengine role get` shows its permissions.", ErrorCodes.PermissionNotGranted),
+            new($"The role \"{command.Role}\" has no permission on exactly that {(command.NamesService ? "service and message" : "key or range")}. "
+                + "`dengine role get` shows its permissions.", ErrorCodes.PermissionNotGranted),
         AccessStatus.RootUserMissing => new("Authentication needs the user root. Say `dengine user add root` first.", ErrorCodes.RootUserMissing),
         AccessStatus.RootRoleMissing => new("Authentication needs the user root to have the role root. Say `dengine user grant-role root root` first.", ErrorCodes.RootRoleMissing),
         AccessStatus.RootRequired => new("The user root and its role root stay while authentication is on. Say `dengine auth disable` first.", ErrorCodes.RootRequired),

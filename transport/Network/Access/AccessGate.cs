@@ -79,7 +79,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
     {
         RequestSummary summary = SummaryOf(request);
         DEngineException refusal = summary.ToRefusal(verdict, caller.ClaimedName);
-        audit.OnRefusal(caller.Origin, caller.UserIn(State)?.Name, summary.Operation, refusal.Code);
+        audit.OnRefusal(caller.Origin, caller.UserIn(State)?.Name, summary.Operation, refusal.Code, summary.Service);
         return refusal;
     }
 
@@ -137,6 +137,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
             StoreRequestKind.Get => new("get", KeyRange.Key(request.Bytes)),
             StoreRequestKind.Query => RequestSummary.Of(request.Query),
             StoreRequestKind.Command => RequestSummary.Of(request.Bytes.Span),
+            StoreRequestKind.OfService => RequestSummary.Of(request.Service!),
             _ => new(request.Operation!),
         };
         return summary with { Operation = request.Operation ?? summary.Operation };

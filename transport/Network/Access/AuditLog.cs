@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Threading.Channels;
 using DEngine.Core.StateMachine.Access;
 using DEngine.Protocol.Access;
+using DEngine.Store;
 using DEngine.Threads;
 using static DEngine.Store.RequestSummary;
 
@@ -36,9 +37,9 @@ internal sealed class AuditLog(uint node)
         if (IsWithinRate(outcome == "ok" ? outcome : "failed")) Add("login", user, outcome, json => json.WriteString("from", origin));
     }
 
-    public void OnRefusal(string origin, string? user, string operation, string code)
+    public void OnRefusal(string origin, string? user, string operation, string code, ServicePermission? service = null)
     {
-        if (IsWithinRate("refusal")) AddRequest("refusal", origin, user, operation, code);
+        if (IsWithinRate("refusal")) AddRequest("refusal", origin, user, operation, code, service);
     }
 
     /// <summary>A request that needs the root role is let in.</summary>
@@ -57,6 +58,8 @@ internal sealed class AuditLog(uint node)
             if (command.NamesKeys) json.WriteString("key", Shown(command.Keys.Start.Span));
             if (command.NamesKeys && !command.Keys.IsSingleKey) json.WriteString("range_end", Shown(command.Keys.End.Span));
             if (command.Access != KeyAccess.None) json.WriteString("access", NameOf(command.Access));
+            if (command.NamesService) WriteNames(json, command.Service);
+            if (command is { Action: AccessAction.GrantServicePermission, Service: { } granted }) json.WriteString("access", ServiceAccessText.Of(granted.Access));
         });
 
     /// <summary>The reader ends when it has taken what waits.</summary>
@@ -68,10 +71,19 @@ internal sealed class AuditLog(uint node)
 
     private static string Shown(ReadOnlySpan<byte> key) => Encoding.UTF8.GetString(key[..Math.Min(key.Length, KeyBytesShown)]);
 
-    private void AddRequest(string kind, string origin, string? user, string operation, string outcome) => Add(kind, user, outcome, json =>
+    private static string Shown(string text) => text[..Math.Min(text.Length, KeyBytesShown)];
+
+    private static void WriteNames(Utf8JsonWriter json, ServicePermission permission)
+    {
+        json.WriteString("service", Shown(permission.Service));
+        if (permission.Message.Length > 0) json.WriteString("message", Shown(permission.Message));
+    }
+
+    private void AddRequest(string kind, string origin, string? user, string operation, string outcome, ServicePermission? service = null) => Add(kind, user, outcome, json =>
     {
         json.WriteString("from", origin);
-        json.WriteString("operation", operation[..Math.Min(operation.Length, KeyBytesShown)]);
+        json.WriteString("operation", Shown(operation));
+        if (service is not null) WriteNames(json, service);
     });
 
     private bool IsWithinRate(string kind)

@@ -50,7 +50,7 @@ internal static class StoreCodec
             EvaluateKind => new StoreQuery.Evaluate(TxnCodec.Read(fields)),
             LeaseKind => new StoreQuery.Lease(fields.Number(), fields.Flags(1)[0] ? fields.Bytes() : default(ReadOnlyMemory<byte>?)),
             LeasesKind => new StoreQuery.Leases(fields.Number()),
-            _ => new StoreQuery.Users((AccessQuestion)fields.Byte((byte)AccessQuestion.GetRole), fields.Name()),
+            _ => new StoreQuery.Users((AccessQuestion)fields.Byte((byte)AccessQuestion.GetRoleWithServices), fields.Name()),
         };
         return fields.IsComplete && query is not StoreQuery.Evaluate { Transaction.IsReadOnly: false } ? query : null;
     }
@@ -58,7 +58,7 @@ internal static class StoreCodec
     public static void Write(FieldWriter fields, StoreAnswer answer)
     {
         fields.Byte((byte)answer.Status).Number(answer.AppliedIndex).Number(answer.StoreRevision).Number(answer.CompactRevision)
-            .Flags(answer.More, answer.Reply is not null, answer.Access is not null);
+            .Flags(answer.More || answer.Access is { OmitsServices: true }, answer.Reply is not null, answer.Access is not null);
         answer.Reply?.Write(fields);
         answer.Access?.Write(fields);
         fields.Number(answer.Pages.Count);
@@ -76,7 +76,7 @@ internal static class StoreCodec
         {
             More = flags[0],
             Reply = flags[1] ? StoreReply.Read(fields) : null,
-            Access = flags[2] ? AccessView.Read(fields) : null,
+            Access = flags[2] ? AccessView.Read(fields) with { OmitsServices = flags[0] } : null,
             Pages = fields.List(StoreLimits.PartsMax, ReadPage),
             Leases = fields.List(StoreLimits.PageEntriesMax, ReadLease),
         };

@@ -48,7 +48,8 @@ public sealed class LeaseRightsTests
 
     private static byte[] Draw(ref DeterministicRandom random) => random.Chance(0.5) ? [(byte)random.Next(5)] : [(byte)random.Next(5), (byte)random.Next(2)];
 
-    private static Rights Writer(IEnumerable<KeyRange> ranges) => new(isRoot: false, [.. ranges.Select(static keys => new KeyPermission(keys, KeyAccess.Write))]);
+    private static Rights Writer(IEnumerable<KeyRange> ranges) =>
+        new(isRoot: false, [new StoreRole("writer", [.. ranges.Select(static keys => new KeyPermission(keys, KeyAccess.Write))])]);
 
     private static LeaseTable LeaseOf(IEnumerable<byte[]> keys)
     {
