@@ -161,6 +161,8 @@ internal static class Operations
         ["AccessAction.DeleteRole"] = (Root, (client, _, _) => client.Auth.DeleteRoleAsync("none")),
         ["AccessAction.GrantPermission"] = (Root, (client, key, _) => client.Auth.GrantPermissionAsync("app", key, KeyAccess.Read)),
         ["AccessAction.RevokePermission"] = (Root, (client, key, _) => client.Auth.RevokePermissionAsync("app", key)),
+        ["AccessAction.GrantServicePermission"] = (Root, (client, _, _) => client.Auth.GrantServicePermissionAsync("app", "none", ServiceAccess.Events)),
+        ["AccessAction.RevokeServicePermission"] = (Root, (client, _, _) => client.Auth.RevokeServicePermissionAsync("app", "none")),
     };
 
     /// <summary>What carries the requests above, logs in, steers an open watch or finds the members; and the leader's own command, which no client sends.</summary>
