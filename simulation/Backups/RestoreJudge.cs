@@ -89,7 +89,7 @@ internal sealed class RestoreJudge(SimulatedWorld world, RunPlan plan)
     {
         try
         {
-            use(new RestoredCluster(plan, backup, NextStream(), world.Machine?.Clock));
+            use(new RestoredCluster(plan, backup, NextStream(), world.Machine));
         }
         catch (ViolationException broken) when (!broken.Message.StartsWith("BAK", StringComparison.Ordinal))
         {

@@ -5,6 +5,7 @@ using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Answers;
 using DEngine.Simulation.Machines;
+using DEngine.Simulation.Machines.Services;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Runs;
 using DEngine.Simulation.Scenarios;
@@ -39,8 +40,8 @@ internal sealed class RestoredCluster
     /// <param name="old">Of the cluster that the backup is of.</param>
     /// <param name="backup">What it begins with.</param>
     /// <param name="random">Its stream.</param>
-    /// <param name="clock">Of the old cluster's own state machine: the entries of the backup keep their times.</param>
-    public RestoredCluster(RunPlan old, Backup backup, DeterministicRandom random, MachineClock? clock = null)
+    /// <param name="oldBooks">Of the old cluster's own state machine.</param>
+    public RestoredCluster(RunPlan old, Backup backup, DeterministicRandom random, MachineBooks? oldBooks = null)
     {
         (_backup, _random) = (backup, random);
         _id = BackupFileJudge.Verify(backup, ref _random);
@@ -49,7 +50,7 @@ internal sealed class RestoredCluster
         SnapshotPolicy quick = old.Node.Snapshots with { ChunkBytes = 32 << 10, WindowBytes = 64 << 10, BytesPerSecondMax = 0 };
         _plan = _plan with { Node = old.Node with { Snapshots = quick } };
         _world = new SimulatedWorld(_plan, new RunScript());
-        if (clock is not null) _world.Machine!.Clock = clock;
+        if (oldBooks is not null) _world.Machine!.Inherit(oldBooks);
         _world.Checker.Inherit(backup.Entries);
         var store = new OnceOnlyStore(backup.Of, _plan.TreeFill);
         _reference = new Applier(_world.Machine is { } books ? new WatchedMachine(backup.Of, store, books, isWitness: false) : store, _plan.Node.Sessions);
@@ -137,7 +138,14 @@ internal sealed class RestoredCluster
 
     private void Propose()
     {
-        if (_world.LeaderOr(-1) is >= 0 and var leader) _world.Perform(new ProposeStep(leader, 2));
+        if (_world.LeaderOr(-1) is >= 0 and var leader)
+        {
+            _world.Perform(new ProposeStep(leader, 2));
+
+            // Its event gets a number that the old cluster may have given to another.
+            if (_plan.Machine == AlarmService.Plain) _world.Nodes[leader].Call(_world.Machine!.CallOf(AlarmService.NoteOf(token: -2), _random.NextUInt64()));
+        }
+
         _world.RunUntil(_world.Queue.Now + _plan.Node.Raft.HeartbeatInterval);
     }
 

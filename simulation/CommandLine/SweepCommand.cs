@@ -27,15 +27,17 @@ internal static class SweepCommand
         var joining = new Option<bool>("--joining") { Description = "Run only those of the seeds in which nodes join and operators give orders; not with --coverage." };
         var witnesses = new Option<bool>("--witnesses") { Description = "Run only those of the seeds that have a witness; not with --coverage." };
         var hardships = new Option<bool>("--hardships") { Description = "Run only those of the seeds in which an operator must find a way out; not with --coverage." };
+        var services = new Option<bool>("--services") { Description = "Run only those of the seeds that have a service with timers and events; not with --coverage." };
         var contents = new Option<bool>("--contents") { Description = "Print how much of everything the runs have had, and what they have had together." };
         var command = new Command("sweep", "Run many seeds. Exit code 1: at least one violation or stuck run.")
         {
-            seeds, jobs, stopAtFirst, coverage, corpus, joining, witnesses, hardships, contents,
+            seeds, jobs, stopAtFirst, coverage, corpus, joining, witnesses, hardships, services, contents,
         };
         command.Validators.Add(result =>
         {
-            if ((result.GetValue(joining) || result.GetValue(witnesses) || result.GetValue(hardships)) && (result.GetValue(coverage) || result.GetValue(corpus) is not null))
-                result.AddError("coverage is of all seeds: leave --joining, --witnesses and --hardships out");
+            bool isSelection = result.GetValue(joining) || result.GetValue(witnesses) || result.GetValue(hardships) || result.GetValue(services);
+            if (isSelection && (result.GetValue(coverage) || result.GetValue(corpus) is not null))
+                result.AddError("coverage is of all seeds: leave --joining, --witnesses, --hardships and --services out");
         });
         command.SetAction(parsed =>
         {
@@ -47,12 +49,14 @@ internal static class SweepCommand
                 OnlyJoining = parsed.GetValue(joining),
                 OnlyWitnesses = parsed.GetValue(witnesses),
                 OnlyHardships = parsed.GetValue(hardships),
+                OnlyServices = parsed.GetValue(services),
                 Contents = parsed.GetValue(contents) ? new SweepContents() : null,
             };
             int code = Run(range, parsed.GetValue(jobs), parsed.GetValue(stopAtFirst), totals, parsed.InvocationConfiguration.Output);
             if (totals.Runs == 0)
             {
-                parsed.InvocationConfiguration.Error.WriteLine("No seed was run: --joining, --witnesses or --hardships leaves out all of these. Give more with --seeds.");
+                parsed.InvocationConfiguration.Error.WriteLine(
+                    "No seed was run: --joining, --witnesses, --hardships or --services leaves out all of these. Give more with --seeds.");
                 return ExitCodes.WrongUse;
             }
 

@@ -30,6 +30,8 @@ internal sealed class SweepTotals(SweepCoverage? coverage)
 
     public bool OnlyHardships { get; init; }
 
+    public bool OnlyServices { get; init; }
+
     /// <summary>Seeds that were run or skipped.</summary>
     public long Visited => Runs + Volatile.Read(ref _skipped);
 
@@ -57,7 +59,7 @@ internal sealed class SweepTotals(SweepCoverage? coverage)
     public void Run(ulong seed)
     {
         if ((OnlyJoining && !RunPlan.Draw(seed).HasAddresses) || (OnlyWitnesses && RunPlan.Draw(seed).Witnesses == 0)
-            || (OnlyHardships && RunPlan.Draw(seed).Hardship == Hardship.None))
+            || (OnlyHardships && RunPlan.Draw(seed).Hardship == Hardship.None) || (OnlyServices && RunPlan.Draw(seed).Machine is not { IsService: true }))
         {
             Interlocked.Increment(ref _skipped);
             return;

@@ -174,4 +174,13 @@ internal enum Quantity : byte
 
     /// <summary>Orders that a node has taken from an administrator whose right had ended.</summary>
     FormerAdministrators,
+
+    /// <summary>Entries that leaders have proposed for timers.</summary>
+    FiredTimers,
+
+    /// <summary>Times that a service's handler has handled an event.</summary>
+    HandledEvents,
+
+    /// <summary>Reads of a service's events that have brought some.</summary>
+    EventPages,
 }

@@ -84,6 +84,7 @@ internal sealed class RunContents
         Reach(Quantity.Elections, world.Checker.Elections);
         Reach(Quantity.RaisedVersions, world.Machine?.Version > 1 ? 1 : 0);
         Reach(Quantity.JsonCommands, world.Machine?.JsonCommands ?? 0);
+        Reach(Quantity.FiredTimers, world.Machine?.Fires ?? 0);
         Reach(Quantity.WrongStates, world.Divergence.WrongCount);
         for (long index = 1; index <= world.States.LastIndex; index++)
         {

@@ -1,9 +1,14 @@
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Named;
+using DEngine.Core.StateMachine.Services;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Services;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Machines.Services;
 
 namespace DEngine.Simulation.Machines;
 
@@ -13,16 +18,38 @@ namespace DEngine.Simulation.Machines;
 /// </summary>
 internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches)
 {
-    private readonly Dictionary<LogPosition, (ApplyContext Context, byte[] Command)> _commands = [];
+    /// <summary>While clients work, timers wait beyond so many. A timer that sets itself again at once would otherwise fill the run.</summary>
+    private const int FiresAtFirst = 200, FiresPerCommand = 4;
+
+    private readonly Dictionary<LogPosition, MachineStep> _steps = [];
     private readonly Dictionary<CommittedStates, ReferenceReplica> _replicas = [];
     private readonly Dictionary<int, MachineClient> _clients = [];
     private readonly HashSet<long> _poisoned = [];
+    private EventKeyChecker _keys = new();
+    private int _commands;
+    private bool? _timersMayFire;
 
-    public int JsonCommands => own == Warehouse.Own ? _commands.Count : 0;
+    /// <summary>Entries that a leader has proposed for a timer.</summary>
+    public int Fires { get; private set; }
+
+    public int JsonCommands => own == Warehouse.Own ? _commands : 0;
 
     public OwnMachine Own => own;
 
-    public MachineClock Clock { get; set; } = new();
+    public MachineClock Clock { get; private set; } = new();
+
+    public DeliveryChecker Deliveries { get; } = new();
+
+    public EventReader Reader { get; } = new();
+
+    /// <summary>The timers that are pending on the branch on which the cluster goes on.</summary>
+    public TimerSet Timers => _replicas.GetValueOrDefault(branches.Current)?.Timers ?? TimerSet.Empty;
+
+    /// <summary>The next entry is told at least this time.</summary>
+    public TimeSpan Time => branches.Current.LastIndex is > 0 and var last ? Clock.TimeOf(last + 1, branches.Current.EntryAt(last).Stamp.Time) : TimeSpan.Zero;
+
+    /// <summary>Whether leaders may fire timers. It depends on how many have fired, until the end of the run sets it.</summary>
+    public bool TimersMayFire { get => _timersMayFire ?? Fires < FiresAtFirst + (FiresPerCommand * _commands); set => _timersMayFire = value; }
 
     /// <summary>The commands of the branch on which the cluster goes on, in the order of the log.</summary>
     public IReadOnlyList<Applied<IStateMachine, byte[], byte[]>> Committed => _replicas.GetValueOrDefault(branches.Current)?.Applied ?? [];
@@ -33,36 +60,76 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches)
     /// <summary>Whether the command at an index fails on every node.</summary>
     public bool IsPoison(long index) => _poisoned.Contains(index);
 
-    public byte[] DrawCommand(int client, Dice dice) => ClientOf(client)?.Draw(dice, ReplicaOf(branches.Current).Machine) ?? own.MakeCommand(dice);
+    public EventHistory EventsOf(CommittedStates branch) => _replicas.GetValueOrDefault(branch)?.Events ?? (own.IsService ? ReplicaOf(branch).Events : new EventHistory());
+
+    /// <summary>This cluster is restored from a backup of another. The entries keep their times, and handlers and the reader remember what they have had.</summary>
+    public void Inherit(MachineBooks old)
+    {
+        (Clock, _keys) = (old.Clock, old._keys);
+        Deliveries.Inherit(old.Deliveries);
+        Reader.Inherit(old.Reader);
+    }
+
+    /// <summary>Null: none. A cluster below feature level 0.4 refuses calls, so it gets few.</summary>
+    public byte[]? DrawCommand(int client, Dice dice)
+    {
+        bool isRefused = own.IsService && branches.Current.LastIndex is > 0 and var last && branches.Current.EntryAt(last).Stamp.Level < FeatureLevel.Fourth;
+        if (isRefused && dice.Next(8) != 0) return null;
+        return ClientOf(client)?.Draw(dice, ReplicaOf(branches.Current).Machine) ?? own.MakeCommand(dice);
+    }
+
+    /// <summary>The entry for a call. It comes from the network if the service exposes the command, and else from the embedding application.</summary>
+    /// <param name="text">See <see cref="CallText"/>.</param>
+    /// <param name="number">Differs for each call of the run.</param>
+    public ServiceCommand.Call CallOf(byte[] text, ulong number)
+    {
+        ServiceCommand.Call call = CallText.Numbered(CallText.Read(text), number);
+        return call with { IsRemote = ((IServiceHolder)ReplicaOf(branches.Current).Machine).Service.Messages.Find(call.Message)?.IsExposed == true };
+    }
+
+    /// <summary>A client has the answer to a call. It must be the reference's reply, or say that the replica has halted.</summary>
+    /// <returns>The entry that has applied the call.</returns>
+    public LogPosition OnCallAnswered(int client, byte[] command, ReadOnlySpan<byte> reply)
+    {
+        _ = ServiceCommand.TryFind(command, out ReadOnlySpan<byte> named);
+        bool isDeferred = own.CreateOld is not null && ServiceReply.TryRead(reply.ToArray()) is { Status: ServiceStatus.Deferred };
+        foreach (CommittedStates branch in branches.All)
+        {
+            if (ReplicaOf(branch).StepOfCall(NamePrefix.After(named)) is not { } step || !(isDeferred || IsServiceReply(reply, step.Reply))) continue;
+            if (!isDeferred) ClientOf(client)?.OnReply(step.Command, step.Reply);
+            return PositionOf(step.Context);
+        }
+
+        string given = ReferenceReplica.ShowReply(StepKind.Service, reply.ToArray());
+        throw new ViolationException($"OWN client {client} is answered {given}, and no entry with its call has that reply");
+    }
 
     /// <summary>A client has been told that its command was applied. The reply is the reference's, since a node with another reply fails the run.</summary>
     public void OnAnswered(int client, LogPosition position)
     {
-        if (ClientOf(client) is { } answered && ReplicaOf(branches.Of(position)).LastUpTo(position.Index) is var (applied, _))
-            answered.OnReply(applied.Command, applied.Reply);
+        if (ClientOf(client) is { } answered && ReplicaOf(branches.Of(position)).LastUpTo(position.Index) is { } step)
+            answered.OnReply(step.Command, step.Reply);
     }
 
-    /// <summary>A node has come to a command, whether its replica runs or not.</summary>
-    public void OnApplying(ApplyContext context, byte[] command)
+    /// <summary>A node has come to a command, an entry for a service or a raise of the version, whether its replica runs or not.</summary>
+    public void OnApplying(in MachineStep step)
     {
-        ReferenceReplica replica = ReplicaOf(branches.Of(PositionOf(context)));
-        _commands.TryAdd(PositionOf(context), (context, command));
-        Version = Math.Max(Version, context.Version);
-        if (own.MayFail && Meter.IsPoison(context, command)) _poisoned.Add(context.Index);
-        if (replica.LastIndex < context.Index) replica.Apply(context, command);
+        ReferenceReplica replica = ReplicaOf(branches.Of(PositionOf(step.Context)));
+        if (_steps.TryAdd(PositionOf(step.Context), step)) Count(step);
+        if (replica.LastIndex < step.Index && !replica.Take(step) && own.MayFail) _poisoned.Add(step.Index);
     }
 
     /// <summary>Judges a node's reply, and gives the events that the node must tell. The failure is what the command has thrown on that node.</summary>
-    public IReadOnlyList<StateMachineEvent> OnApplied(NodeId node, ApplyContext context, ReadOnlyMemory<byte> kept, Exception? failure = null)
+    public IReadOnlyList<StateMachineEvent> OnApplied(NodeId node, in MachineStep step, ReadOnlyMemory<byte> kept, Exception? failure = null)
     {
-        Applied<IStateMachine, byte[], byte[]> reference = ReplicaOf(branches.Of(PositionOf(context))).LastUpTo(context.Index)!.Value.Applied;
-        (ApplyContext known, _, byte[] expected, _) = reference;
-        if (known != context) throw new ViolationException($"OWN {node} applies a command with {context}; elsewhere it was {known}");
-        if (!NamedStateMachine.TryReadReply(kept, out ReadOnlyMemory<byte> reply))
-            throw new ViolationException($"OWN the reply to entry {context.Index} is longer than {NamedStateMachine.ReplyBytesMax} bytes");
-        if (reply.Span.SequenceEqual(expected)) return reference.Events;
-        (string given, string right) = (ReferenceReplica.Show(reply.Span), ReferenceReplica.Show(expected));
-        throw new ViolationException($"OWN {node} answers entry {context.Index} with {given}, a replica that was never restored with {right}", failure);
+        ReferenceStep reference = ReplicaOf(branches.Of(PositionOf(step.Context))).LastUpTo(step.Index)!;
+        if (reference.Context != step.Context) throw new ViolationException($"OWN {node} applies a command with {step.Context}; elsewhere it was {reference.Context}");
+        ReadOnlyMemory<byte> reply = kept;
+        if (step.Kind == StepKind.Command && !NamedStateMachine.TryReadReply(kept, out reply))
+            throw new ViolationException($"OWN the reply to entry {step.Index} is longer than {NamedStateMachine.ReplyBytesMax} bytes");
+        if (step.Kind == StepKind.Service ? IsServiceReply(reply.Span, reference.Reply) : reply.Span.SequenceEqual(reference.Reply)) return reference.Events;
+        (string given, string right) = (ReferenceReplica.ShowReply(step.Kind, reply), ReferenceReplica.ShowReply(step.Kind, reference.Reply));
+        throw new ViolationException($"OWN {node} answers entry {step.Index} with {given}, a replica that was never restored with {right}", failure);
     }
 
     /// <summary>A node has published its state, or restored it. Which branch that is on, its store shows.</summary>
@@ -77,7 +144,7 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches)
     /// <summary>At the end: each command was told the term and time of its entry.</summary>
     public void JudgeContexts()
     {
-        foreach ((ApplyContext context, _) in _commands.Values.OrderBy(known => PositionOf(known.Context)))
+        foreach (ApplyContext context in _steps.Values.Select(step => step.Context).OrderBy(PositionOf))
         {
             Entry entry = branches.Of(PositionOf(context)).EntryAt(context.Index);
             if ((context.Term, context.Time) != (entry.Term, Clock.TimeOf(entry.Index, entry.Stamp.Time)))
@@ -86,6 +153,17 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches)
     }
 
     private static LogPosition PositionOf(ApplyContext context) => new(context.Term, context.Index);
+
+    /// <summary>A node adds the message of an exception to its name.</summary>
+    private static bool IsServiceReply(ReadOnlySpan<byte> given, byte[] expected) =>
+        ServiceReply.TryRead(expected) is { Status: ServiceStatus.Failed } ? given.StartsWith(expected) : given.SequenceEqual(expected);
+
+    private void Count(in MachineStep step)
+    {
+        if (step.Kind == StepKind.Command || (step.Kind == StepKind.Service && ServiceCommand.IsCall(step.Bytes.Span)))
+            (_commands, Version) = (_commands + 1, Math.Max(Version, step.Context.Version));
+        else if (step.Bytes.Span is [(byte)ServiceCommandKind.Fire]) Fires++;
+    }
 
     /// <summary>Null: the workload does not look at the run.</summary>
     private MachineClient? ClientOf(int client)
@@ -99,8 +177,8 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches)
     private ReferenceReplica ReplicaOf(CommittedStates branch)
     {
         if (_replicas.TryGetValue(branch, out ReferenceReplica? replica)) return replica;
-        _replicas.Add(branch, replica = new ReferenceReplica(own.Create(), own.CreateModel()));
-        foreach (LogPosition position in branch.Positions.Where(_commands.ContainsKey)) replica.Apply(_commands[position].Context, _commands[position].Command);
+        _replicas.Add(branch, replica = new ReferenceReplica(own.Create(), own.CreateModel(), _keys));
+        foreach (LogPosition position in branch.Positions.Where(_steps.ContainsKey)) _ = replica.Take(_steps[position]);
         return replica;
     }
 }

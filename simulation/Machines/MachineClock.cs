@@ -1,3 +1,4 @@
+using DEngine.Core.StateMachine;
 using DEngine.Protocol.Log;
 
 namespace DEngine.Simulation.Machines;
@@ -8,6 +9,9 @@ namespace DEngine.Simulation.Machines;
 /// </summary>
 internal sealed class MachineClock
 {
+    /// <summary>The end of the year 9999.</summary>
+    private const long DateMsMax = 253_402_300_799_999;
+
     /// <summary>Each total holds for the entries after its index. Neither column ever decreases, so the time never goes back.</summary>
     private readonly List<(long AfterIndex, TimeSpan Total)> _skips = [(0, TimeSpan.Zero)];
     private long _newestIndex;
@@ -15,10 +19,17 @@ internal sealed class MachineClock
     /// <summary>Affects only entries that no replica has applied yet, so that all replicas are told the same time for an entry.</summary>
     public void Skip(TimeSpan time) => _skips.Add((_newestIndex, Limit(_skips[^1].Total + time)));
 
-    public TimeSpan TimeOf(long index, TimeSpan stamp)
+    public TimeSpan SkippedBefore(long index) => _skips[^1].AfterIndex < index ? _skips[^1].Total : _skips.FindLast(skip => skip.AfterIndex < index).Total;
+
+    public TimeSpan TimeOf(long index, TimeSpan stamp) => Limit(stamp + SkippedBefore(index));
+
+    /// <summary>The context that a replica is told. Its time and its date have moved alike, and no later skip affects it.</summary>
+    public ApplyContext Shift(in ApplyContext context)
     {
-        _newestIndex = Math.Max(_newestIndex, index);
-        return Limit(stamp + _skips.FindLast(skip => skip.AfterIndex < index).Total);
+        _newestIndex = Math.Max(_newestIndex, context.Index);
+        TimeSpan time = TimeOf(context.Index, context.Time);
+        long skippedMs = (time - context.Time).Ticks / TimeSpan.TicksPerMillisecond;
+        return context with { Time = time, DateMs = context.DateMs == 0 ? 0 : Math.Min(context.DateMs + skippedMs, DateMsMax) };
     }
 
     private static TimeSpan Limit(TimeSpan time) => time < EntryStamp.TimeMax ? time : EntryStamp.TimeMax;

@@ -6,7 +6,7 @@ using DEngine.Core.StateMachine;
 namespace DEngine.Simulation.Machines;
 
 /// <summary>
-/// How often a sweep reached each kind of command, reply and event. Each committed command counts once, and a kind that never occurred is absent.
+/// How often a sweep reached each kind of command, reply, event and timer. Each committed command counts once, and a kind that never occurred is absent.
 /// <see cref="MachineSimulation.KindOf"/> says what a kind is.
 /// </summary>
 public sealed class MachineCoverage
@@ -17,6 +17,7 @@ public sealed class MachineCoverage
     private readonly SortedDictionary<string, int> _commands = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, int> _replies = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, int> _events = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, int> _timers = new(StringComparer.Ordinal);
     private readonly Func<object, string?>? _kindOf;
     private readonly List<TimeSpan> _runTimes = [];
 
@@ -28,8 +29,11 @@ public sealed class MachineCoverage
     /// <summary>By the kinds of command and reply, such as <c>Confirm: Sold</c> or <c>Confirm: threw KeyNotFoundException</c>.</summary>
     public IReadOnlyDictionary<string, int> Replies => _replies;
 
-    /// <summary>By kind, such as <c>seat # is sold</c>.</summary>
+    /// <summary>By kind, such as <c>Sold</c> or <c>seat # is sold</c>.</summary>
     public IReadOnlyDictionary<string, int> Events => _events;
+
+    /// <summary>The timers that have fired, by the kind of their command, such as <c>Expire</c>. They are not among the <see cref="Commands"/>.</summary>
+    public IReadOnlyDictionary<string, int> Timers => _timers;
 
     /// <summary>The counts as a table, below a line with the cluster time that the runs have reached.</summary>
     public override string ToString()
@@ -38,7 +42,8 @@ public sealed class MachineCoverage
         TimeSpan[] times = [.. _runTimes.Order()];
         var text = new StringBuilder();
         text.Append(CultureInfo.InvariantCulture, $"runs: {times.Length}; cluster time: median {Show(times[times.Length / 2])}, longest {Show(times[^1])}");
-        foreach ((string title, SortedDictionary<string, int> counts) in new[] { ("commands", _commands), ("replies", _replies), ("events", _events) })
+        (string, SortedDictionary<string, int>)[] tables = [("commands", _commands), ("replies", _replies), ("events", _events), ("timers", _timers)];
+        foreach ((string title, SortedDictionary<string, int> counts) in tables)
         {
             text.Append('\n').Append(title).Append(counts.Count == 0 ? ": none" : "");
             foreach ((string kind, int count) in counts) text.Append(CultureInfo.InvariantCulture, $"\n{count,8}  {kind}");
@@ -56,8 +61,10 @@ public sealed class MachineCoverage
         {
             (object? command, object? reply, string? failure) = decode(applied.Command, applied.Reply);
             string kind = KindOf(command);
-            Count(_commands, kind);
-            Count(_replies, $"{kind}: {(failure is null ? KindOf(reply) : $"threw {failure}")}");
+            Count(applied.TimerKey is null ? _commands : _timers, kind);
+            if (failure is not null) Count(_replies, $"{kind}: threw {failure}");
+            else if (reply is not null || applied.TimerKey is null) Count(_replies, $"{kind}: {KindOf(reply)}");
+            foreach (IEvent stored in applied.StoredEvents) Count(_events, KindOf(stored));
             foreach (StateMachineEvent emitted in applied.Events) Count(_events, KindOf(emitted));
         }
     }

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using DEngine.Core.StateMachine;
 using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Machines.Services;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Plans.Regimes;
 using DEngine.Simulation.Reporting;
@@ -21,14 +22,15 @@ public sealed class MachineSimulation
     private readonly OwnMachine _own;
     private readonly Func<byte[], byte[], MachineCoverage.Decoded> _decode;
 
-    private MachineSimulation(OwnMachine own, Func<byte[], byte[], MachineCoverage.Decoded> decode) => (_own, _decode) = (own, decode);
+    private MachineSimulation(OwnMachine own, Func<byte[], byte[], MachineCoverage.Decoded> decode) =>
+        (_own, _decode) = (own with { NeedsNewCluster = true }, decode);
 
     /// <summary>How long a failure is shrunk: about so many runs are tried. 0 and up; default 2,000.</summary>
     public int ShrinkEffort { get; set; } = 2_000;
 
     /// <summary>
-    /// The most that <see cref="ApplyContext.Time"/> is moved ahead at once, so that timeouts expire. Skips of every order of magnitude up to this one
-    /// occur. Up to 1,000 days; default one day. Zero: no time is skipped, and a run lasts some seconds.
+    /// The most that <see cref="ApplyContext.Time"/> is moved ahead at once, so that timeouts expire and timers fire. Skips of every order of magnitude up to
+    /// this one occur. Up to 1,000 days; default one day. Zero: no time is skipped, and a run lasts some seconds.
     /// </summary>
     public TimeSpan TimeSkipMax
     {
@@ -42,13 +44,55 @@ public sealed class MachineSimulation
     } = TimeSpan.FromDays(1);
 
     /// <summary>
-    /// Names the kind of a command, a reply or a <see cref="StateMachineEvent"/> for <see cref="Coverage"/>. Where it is null or gives null, the kind of a
+    /// Names the kind of a command, a reply or an event for <see cref="Coverage"/>. Where it is null or gives null, the kind of a
     /// boolean or an enum is its value, that of a text is its first 60 characters with # for each number, and that of anything else is the name of its type.
     /// </summary>
     public Func<object, string?>? KindOf { get; set; }
 
     /// <summary>What the latest <see cref="Sweep"/> has reached, also if it has failed.</summary>
     public MachineCoverage Coverage { get; private set; } = new(kindOf: null);
+
+    /// <summary>A simulation of a <see cref="ReplicatedService{TState}"/>. Its timers fire as in production. Its queries and the host's event handlers do not run.</summary>
+    /// <param name="create">Makes an empty service.</param>
+    /// <param name="workload">Draws a client's next command, from its arguments alone. It sees the state, and the replies that this client has received.</param>
+    /// <param name="model">Makes the judge of one run, which sees each command and each fired timer; null: the nodes are only compared with each other.</param>
+    /// <param name="mayThrow">False: a command or a timer that throws fails the run. True: it is a refusal, which the model does not see.</param>
+    public static MachineSimulation OfService<TState>(
+        Func<ReplicatedService<TState>> create, Func<Dice, ClientView<TState, object, object?>, object> workload, Func<Action<ServiceStep<TState>>>? model = null,
+        bool mayThrow = false)
+    {
+        ArgumentNullException.ThrowIfNull(create);
+        ArgumentNullException.ThrowIfNull(workload);
+        ReplicatedService<TState> empty = create();
+        var codec = new ServiceCodec(empty);
+        return new(new OwnMachine(create, dice => DrawCall(dice, empty, []), CreateModel) { IsService = true, CreateClient = CreateClient }, codec.Decode);
+
+        byte[] DrawCall(Dice dice, IStateMachine service, List<(object, object?)> replies) =>
+            Draw(() => codec.Encode(workload(dice, new(((ReplicatedService<TState>)service).State, replies))));
+
+        MachineClient CreateClient()
+        {
+            List<(object, object?)> replies = [];
+            return new MachineClient((dice, service) => DrawCall(dice, service, replies), (command, reply) =>
+            {
+                if (codec.Decode(command, reply) is { Failure: null } answered) replies.Add((answered.Command!, answered.Reply));
+            });
+        }
+
+        Action<Applied<IStateMachine, byte[], byte[]>> CreateModel()
+        {
+            Action<ServiceStep<TState>>? judge = model?.Invoke();
+            return applied =>
+            {
+                (object? command, object? reply, string? failure) = codec.Decode(applied.Command, applied.Reply);
+                TState state = ((ReplicatedService<TState>)applied.State).State;
+                if (failure is null)
+                    judge?.Invoke(new(applied.Context, command!, reply, state) { Events = applied.StoredEvents, Timers = applied.Timers, TimerKey = applied.TimerKey });
+                else if (!mayThrow)
+                    throw new InvalidOperationException($"The handler has thrown {failure}; if it is meant to, say mayThrow: true");
+            };
+        }
+    }
 
     /// <summary>A simulation of a <see cref="JsonStateMachine{TState, TCommand, TReply}"/>.</summary>
     /// <param name="create">Makes an empty state machine.</param>
@@ -68,7 +112,7 @@ public sealed class MachineSimulation
             {
                 TReply? reply = codec.DecodeReply(applied.Reply, out string? failure);
                 if (failure is null)
-                    judge?.Invoke(new(applied.Context, codec.Decode(applied.Command), reply!, applied.State.State) { Events = applied.Events });
+                    judge?.Invoke(applied.As(codec.Decode(applied.Command), reply!, applied.State.State));
                 else if (!mayThrow)
                     throw new InvalidOperationException($"Apply has thrown {failure}; if it is meant to, say mayThrow: true");
             };
@@ -116,7 +160,7 @@ public sealed class MachineSimulation
         var own = new OwnMachine(create, dice => Draw(() => workload(dice)), () =>
         {
             Action<Applied<TMachine, byte[], byte[]>>? judge = model?.Invoke();
-            return applied => judge?.Invoke(new(applied.Context, applied.Command, applied.Reply, (TMachine)applied.State) { Events = applied.Events });
+            return applied => judge?.Invoke(applied.As(applied.Command, applied.Reply, (TMachine)applied.State));
         });
         return new(own, (command, reply) => new(command, reply, Failure: null));
     }
@@ -206,7 +250,7 @@ public sealed class MachineSimulation
     {
         try
         {
-            return ScenarioParser.Read("scenario", text).With(_own);
+            return ScenarioParser.Read("scenario", text).With(_own with { TimeSkipMax = TimeSkipMax });
         }
         catch (ScenarioSyntaxException wrong)
         {
@@ -222,9 +266,8 @@ public sealed class MachineSimulation
         plan = plan with { Node = plan.Node with { Memory = null } };
         WorkloadPlan load = plan.Workload.With(ClientFunction.Add, 2 * plan.Workload.TotalWeight) with { CounterCount = 1 };
 
-        // A cluster that is formed already begins at the first feature level. Applications run at the second, and a release needs it.
-        if (plan is { IsForming: false, Faults.Updates: Updates.None })
-            plan = plan with { Faults = plan.Faults with { Updates = Updates.Upgrade } };
+        // Only a new cluster of new programs is at the newest feature level from its first command on.
+        plan = plan with { IsForming = true, OldNodes = 0, Faults = plan.Faults with { Updates = Updates.None } };
         return plan with { Machine = _own with { TimeSkipMax = TimeSkipMax }, Workload = load, Disk = plan.Disk with { CapacityBytes = long.MaxValue } };
     }
 }

@@ -1,29 +1,45 @@
 using System.Buffers;
+using System.Text;
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Named;
+using DEngine.Core.StateMachine.Services;
+using DEngine.Protocol.Services;
 using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Machines.Services;
 using DEngine.Simulation.Scenarios.Language;
 
 namespace DEngine.Simulation.Machines;
 
-/// <summary>A replica that applies each command once and is never restored. The model judges it, and the nodes are compared with it.</summary>
-internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<IStateMachine, byte[], byte[]>> model) : IStateMachineObserver
+/// <summary>A replica that takes each step once and is never restored. The model judges it, and the nodes are compared with it.</summary>
+internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<IStateMachine, byte[], byte[]>> model, EventKeyChecker keys) : IStateMachineObserver
 {
     private const int ShownMax = 200;
 
+    private readonly ServiceCore? _service = (machine as IServiceHolder)?.Service;
+    private readonly CommandScope _scope = new(service: null);
     private readonly List<long> _indexes = [];
+    private readonly List<ReferenceStep> _steps = [];
+    private readonly Dictionary<string, ReferenceStep> _calls = [];
     private readonly List<Applied<IStateMachine, byte[], byte[]>> _applied = [];
-    private readonly List<ulong> _digests = [];
     private readonly List<StateMachineEvent> _emitted = [];
 
     public IStateMachine Machine => machine;
 
-    /// <summary>The commands that the model has accepted, in the order of the log.</summary>
+    /// <summary>The commands and fired timers that the model has accepted, in the order of the log.</summary>
     public IReadOnlyList<Applied<IStateMachine, byte[], byte[]>> Applied => _applied;
+
+    public EventHistory Events { get; } = new();
+
+    public TimerSet Timers => _service?.Applied.Timers ?? TimerSet.Empty;
 
     public long LastIndex => _indexes.Count == 0 ? 0 : _indexes[^1];
 
     public static string Show(ReadOnlySpan<byte> bytes) => ProposalText.Show(bytes) is var text && text.Length > ShownMax ? text[..ShownMax] : text;
+
+    public static string ShowReply(StepKind kind, ReadOnlyMemory<byte> reply) => kind == StepKind.Service && ServiceReply.TryRead(reply) is { } read
+        ? read.Body.IsEmpty ? $"{read.Status}" : $"{read.Status} {Show(read.Body.Span)}"
+        : Show(reply.Span);
 
     public static ulong DigestOf(IStateMachine machine)
     {
@@ -35,38 +51,64 @@ internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<ISt
         return hash.Value();
     }
 
-    /// <summary>The last command up to an index, and the digest of the state after it; null: there was none.</summary>
-    public (Applied<IStateMachine, byte[], byte[]> Applied, ulong Digest)? LastUpTo(long index)
+    /// <summary>The last step up to an index; null: there was none.</summary>
+    public ReferenceStep? LastUpTo(long index)
     {
         int last = _indexes.BinarySearch(index) is var found && found >= 0 ? found : ~found - 1;
-        return last < 0 ? null : (_applied[last], _digests[last]);
+        return last < 0 ? null : _steps[last];
     }
 
-    public void Apply(ApplyContext context, byte[] command)
+    /// <summary>The step that has applied a call; null: none has. No two calls of a run have the same body.</summary>
+    public ReferenceStep? StepOfCall(ReadOnlySpan<byte> body) => _calls.GetValueOrDefault(Encoding.Latin1.GetString(body));
+
+    /// <returns>False: the step halts every node, until an operator skips it.</returns>
+    public bool Take(in MachineStep step)
     {
-        // No node gets past it until it is skipped.
-        if (machine is Meter && Meter.IsPoison(context, command)) return;
+        if (machine is Meter && step.Kind == StepKind.Command && Meter.IsPoison(step.Context, step.Bytes.Span)) return false;
+        ServiceCommand? entry = step.Kind == StepKind.Service ? ServiceCommand.TryRead(step.Bytes) : null;
+        if (entry is ServiceCommand.Call && StepOfCall(step.Bytes.Span) is { } first)
+            throw new ViolationException($"XO entry {step.Index} applies the call of entry {first.Context.Index} a second time");
+
         var reply = new ArrayBufferWriter<byte>();
         var events = new EventBuffer(this);
+        byte[]? command = entry is ServiceCommand.Call call ? CallText.Write(call) : step.Kind == StepKind.Command ? step.Bytes.ToArray() : null;
+        int storedBefore = Events.All.Count;
+        bool hasHalted = false;
         try
         {
-            machine.Apply(context with { Events = events }, command, reply);
-            machine.Publish(context.Index);
+            try
+            {
+                Execute(step, step.Context with { Events = events, Scope = _scope.Begin(ServiceData.Blank) }, reply);
+            }
+            catch (TypeLoadException) when (machine is AlarmService)
+            {
+                hasHalted = true;
+                ServiceReply.Write(reply, ServiceStatus.Failed, "Halted"u8);
+            }
+
+            machine.Publish(step.Index);
             _emitted.Clear();
             events.Flush();
-            Applied<IStateMachine, byte[], byte[]> applied = new(context, command, reply.WrittenSpan.ToArray(), machine) { Events = [.. _emitted] };
-            model(applied);
-            _digests.Add(DigestOf(machine));
-            _applied.Add(applied);
-            _indexes.Add(context.Index);
+            if (_service is not null) Events.OnApplied(_service.Applied.Events, entry as ServiceCommand.Configure);
+            PendingTimer? fired = entry is ServiceCommand.Fire ? _service!.Fired : null;
+            if (fired is not null) command = CallText.Write(fired);
+            var taken = new ReferenceStep(step.Context, command ?? [], reply.WrittenSpan.ToArray(), [.. _emitted], DigestOf(machine));
+            if (command is not null) Judge(taken, fired, storedBefore);
+            if (entry is ServiceCommand.Call) _calls.Add(Encoding.Latin1.GetString(step.Bytes.Span), taken);
+            _steps.Add(taken);
+            _indexes.Add(step.Index);
         }
         catch (Exception wrong) when (wrong is not OutOfMemoryException)
         {
+            string what = command is not null ? $"{Show(command)}, is answered {ShowReply(step.Kind, reply.WrittenMemory)}"
+                : step.Kind == StepKind.Version ? $"the raise to version {step.Context.Version}, has failed" : "a timer, has failed";
+
             // A JSON state machine catches what its Apply throws. That exception, and not the model's complaint about it, shows the place.
-            throw new ViolationException(
-                $"MODEL entry {context.Index}, {Show(command)}, is answered {Show(reply.WrittenSpan)}: {wrong.Message.ReplaceLineEndings(" ")}",
-                events.Failure ?? wrong);
+            throw new ViolationException($"MODEL entry {step.Index}, {what}: {wrong.Message.ReplaceLineEndings(" ")}", events.Failure ?? wrong);
         }
+
+        foreach (StoredEvent stored in Events.All.Skip(storedBefore)) keys.OnEmitted(stored, step.Context);
+        return !hasHalted;
     }
 
     void IStateMachineObserver.OnEvent(StateMachineEvent emitted) => _emitted.Add(emitted);
@@ -77,5 +119,31 @@ internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<ISt
 
     void IStateMachineObserver.OnFailed(long index, Exception failure)
     {
+    }
+
+    private void Execute(in MachineStep step, in ApplyContext context, IBufferWriter<byte> reply)
+    {
+        if (step.Kind == StepKind.Command) machine.Apply(context, step.Bytes.Span, reply);
+        else if (step.Kind == StepKind.Service) _service!.Apply(context, step.Bytes, reply);
+        else RaiseVersion((int)step.Subject, context);
+    }
+
+    private void RaiseVersion(int firstNew, in ApplyContext context)
+    {
+        for (int version = firstNew; version <= context.Version; version++) (machine as IVersionedStateMachine)?.OnVersionRaised(context with { Version = version });
+    }
+
+    private void Judge(ReferenceStep taken, PendingTimer? fired, int storedBefore)
+    {
+        byte[] reply = fired is { Message: "" } ? CallText.AsJsonMachineReply(taken.Reply) : taken.Reply;
+        Applied<IStateMachine, byte[], byte[]> applied = new(taken.Context, taken.Command, reply, machine)
+        {
+            Events = taken.Events,
+            StoredEvents = [.. Events.All.Skip(storedBefore).Select(stored => (IEvent)_service!.Messages.Find(stored.Name)!.Format.Read(stored.Json.Span)!)],
+            Timers = Timers.Count == 0 ? [] : new TimerList(Timers, _service!),
+            TimerKey = fired?.Key,
+        };
+        model(applied);
+        _applied.Add(applied);
     }
 }

@@ -1,9 +1,13 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Replicas;
+using DEngine.Core.StateMachine.Services;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Services;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Workload;
 
@@ -11,7 +15,7 @@ namespace DEngine.Simulation.Machines;
 
 /// <summary>
 /// A node's store and its own state machine, in the set that production has. A proposal travels behind the name of an addition to a counter, so the checkers of
-/// counters prove that it is applied exactly once.
+/// counters prove that it is applied exactly once. The entries of a service travel as they do in production.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "Simulated state machines hold only memory.")]
 internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMachineSetHolder
@@ -58,6 +62,11 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMa
 
     public StateMachineSet Set => _set;
 
+    /// <summary>While timers may not fire, the leader is told a time at which the next one is still hours away. The stamps of a run stay far below a day.</summary>
+    public TimeSpan SkippedTime => _books is { TimersMayFire: false } && (_own as IServiceHolder)?.Service.Applied.Timers.Earliest is { } next
+        ? next.Due - TimeSpan.FromDays(1)
+        : _clock.SkippedBefore(_published + 1);
+
     private Replica Replica => _set.Find(Prefix)!;
 
     public ReadOnlySpan<byte> PartOf(ReadOnlySpan<byte> command) => ProposalIn(command) is { } proposed ? (byte[])[.. Prefix, .. proposed] : command;
@@ -71,22 +80,20 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMa
 
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
-        _set.Apply(context, command, reply);
-        if (ProposalIn(command) is not { } proposed) return;
-        var kept = new ArrayBufferWriter<byte>();
-        ApplyContext timed = context with { Time = _clock.TimeOf(context.Index, context.Time) };
         _failure = null;
-        _set.Apply(timed, [.. Prefix, .. proposed], kept);
-        ApplyContext versioned = timed with { Version = Replica.Record.Code.Version };
-        _books?.OnApplying(versioned, proposed);
-        if (!Replica.IsRunning) return;
-        if (_own is not Meter { IsTainted: true } && _books?.OnApplied(_node, versioned, kept.WrittenMemory, _failure) is { } events) _events?.Expect(events);
-        _hasChanged = true;
-        if (_own is not (Ledger or Warehouse)) return;
-        bool hasFailed = _own is Warehouse && NamedStateMachine.TryReadReply(kept.WrittenMemory, out ReadOnlyMemory<byte> answer) && answer.Span[0] == '!';
-        if (!hasFailed) _eventsOwed++;
-        if ((_failedIndex == context.Index) != (hasFailed && _set.CanApply([.. Prefix, .. proposed])))
-            throw new ViolationException($"OWN {_node} answers entry {context.Index} otherwise than it tells its observer");
+        if (context.Level >= FeatureLevel.Fourth && ServiceCommand.TryFind(command, out ReadOnlySpan<byte> named) && named.StartsWith(Prefix))
+        {
+            reply.Write(Take(StepKind.Service, context, command, named[Prefix.Length..].ToArray()).Span);
+        }
+        else if (MachineControl.IsIn(command) && MachineControl.TryRead(command) is MachineControl.Raise)
+        {
+            Raise(_clock.Shift(context), command, reply);
+        }
+        else
+        {
+            _set.Apply(context, command, reply);
+            if (ProposalIn(command) is { } proposed) Propose(context, proposed);
+        }
     }
 
     public void Publish(long appliedIndex)
@@ -135,4 +142,40 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMa
 
     private static byte[]? ProposalIn(ReadOnlySpan<byte> command) =>
         WorkloadCommand.TryRead(command, out WorkloadCommand read) && read.Text.IndexOf(Separator) is >= 0 and var at ? read.Text[(at + 1)..].ToArray() : null;
+
+    private void Propose(in ApplyContext context, byte[] proposed)
+    {
+        ReadOnlyMemory<byte> kept = Take(StepKind.Command, context, [.. Prefix, .. proposed], proposed);
+        if (!Replica.IsRunning || _own is not (Ledger or Warehouse)) return;
+        bool hasFailed = _own is Warehouse && NamedStateMachine.TryReadReply(kept, out ReadOnlyMemory<byte> answer) && answer.Span[0] == '!';
+        if (!hasFailed) _eventsOwed++;
+        if ((_failedIndex == context.Index) != (hasFailed && _set.CanApply([.. Prefix, .. proposed])))
+            throw new ViolationException($"OWN {_node} answers entry {context.Index} otherwise than it tells its observer");
+    }
+
+    /// <returns>The reply, as a session keeps it.</returns>
+    private ReadOnlyMemory<byte> Take(StepKind kind, in ApplyContext context, ReadOnlySpan<byte> command, byte[] body)
+    {
+        var kept = new ArrayBufferWriter<byte>();
+        ApplyContext shifted = _clock.Shift(context);
+        _set.Apply(shifted, command, kept);
+        Judge(new MachineStep(kind, shifted with { Version = Replica.Record.Code.Version }, body), kept.WrittenMemory);
+        return kept.WrittenMemory;
+    }
+
+    private void Raise(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
+    {
+        int before = Replica.Record.Code.Version;
+        _set.Apply(context, command, reply);
+        int after = Replica.Record.Code.Version;
+        if (after > before) Judge(new MachineStep(StepKind.Version, context with { Version = after }, Subject: before + 1), kept: default);
+    }
+
+    private void Judge(in MachineStep step, ReadOnlyMemory<byte> kept)
+    {
+        _books?.OnApplying(step);
+        if (!Replica.IsRunning) return;
+        if (_own is not Meter { IsTainted: true } && _books?.OnApplied(_node, step, kept, _failure) is { } events) _events?.Expect(events);
+        _hasChanged = true;
+    }
 }

@@ -9,6 +9,7 @@ using DEngine.Simulation.Excuses;
 using DEngine.Simulation.Hardships;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Machines;
+using DEngine.Simulation.Machines.Services;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Workload;
 using DEngine.Simulation.World;
@@ -80,6 +81,7 @@ internal static class Phases
         // States are compared at a pace that suits the disk, and a replica that has halted asks its peers with growing pauses.
         if (plan.Machine is { } own) quiet += (plan.Node.DigestInterval * 8) + (plan.Disk.LatencyMax * 1000) + (plan.Node.Raft.ElectionTimeoutMax * (own.CreateOld is null ? 0 : 150));
         if (plan.HasAddresses && OrderJudge.FindUnsettled(world, plan, quiet * 3) is { Length: > 0 } unsettled) return unsettled;
+        if (ServiceJudge.FindUndone(world, quiet) is { Length: > 0 } undone) return undone;
         if (StoreJudge.FindUntended(world, plan, quiet) is { Length: > 0 } untended) return untended;
         if (!world.RunUntil(world.Queue.Now + quiet, () => AtRest(world)))
             return $"LIVE not at rest within {quiet.TotalSeconds:F3} s of quiet: {Describe(world)}";
@@ -255,6 +257,9 @@ internal static class Phases
     public static void CompareDigests(SimulatedWorld world)
     {
         MachineOperator.CompareReplicas(world);
+
+        // A session keeps the answer of its own node, and that of a halted service has no reply. The running digests and the books have compared the rest.
+        if (world.Machine?.Own is { IsService: true, CreateOld: not null }) return;
         var digests = new Dictionary<LogPosition, (NodeId Node, ulong Digest)>();
         foreach (SimulatedNode node in world.Nodes)
         {

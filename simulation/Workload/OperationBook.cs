@@ -3,6 +3,7 @@ using System.Text;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Services;
 using DEngine.Simulation.Checking.Histories;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Answers;
@@ -26,8 +27,10 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
     public byte[] Begin(ClientOperation operation, TimeSpan now)
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.StoreRequest, -1 - client, operation.Step.Number);
+        if (operation.Function == ClientFunction.Add && operation.Step.TimeSkip > TimeSpan.Zero) world.Machine?.Clock.Skip(operation.Step.TimeSkip);
         byte[] command = operation.Step.Store switch
         {
+            StoreAction.None when IsCall(operation) => BeginCall(operation),
             StoreAction.None => Note(operation, now),
             StoreAction.Access => AccessDraw.Change(world.States.Access, ref random).Encode().Span.ToArray(),
             _ => _store.Begin(operation.Step),
@@ -38,6 +41,12 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
     /// <summary>A command has been applied. Gives the word for what came of it.</summary>
     public string Applied(ClientOperation operation, ReadOnlySpan<byte> reply, TimeSpan now)
     {
+        if (IsCall(operation))
+        {
+            world.Reads.OnAcknowledged(world.Machine!.OnCallAnswered(client, operation.Command, reply));
+            return nameof(HistoryEventType.Ok);
+        }
+
         if (operation.Step.Store != StoreAction.None && StoreReply.TryRead(reply.ToArray()) is { } ofStore)
         {
             CommittedStates states = JudgeReply(operation, reply, ofStore.Index);
@@ -104,7 +113,7 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
     public string Failed(ClientOperation operation, TimeSpan now)
     {
         if (operation.Judge == Judge.History) world.History.Fail(client, now);
-        else if (operation.Function == ClientFunction.Add) world.Counters.OnFailed(operation.Key);
+        else if (operation.Function == ClientFunction.Add && !IsCall(operation)) world.Counters.OnFailed(operation.Key);
         return nameof(HistoryEventType.Fail);
     }
 
@@ -123,6 +132,15 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
         world.Reads.OnAcknowledged(branch.PositionAt(index));
         CommandBooks.JudgeReply(branch, Client, reply, index);
         return branch;
+    }
+
+    /// <summary>A command for a service takes the place of the addition that proposes it.</summary>
+    private bool IsCall(ClientOperation operation) => plan.Machine is { IsService: true } && operation is { Function: ClientFunction.Add, Step.Value.Length: > 0 };
+
+    private byte[] BeginCall(ClientOperation operation)
+    {
+        ulong number = (operation.Number * (ulong)plan.Workload.ClientCount) + (ulong)client;
+        return world.Machine!.CallOf(OwnMachine.Unescape(operation.Step.Value), number).Encode(NamePrefix.Of(OwnMachine.Name)).Span.ToArray();
     }
 
     private long CountMin(ClientOperation operation) => operation.CountedOn == world.States ? operation.CountMin : 0;
@@ -157,7 +175,6 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
                 history.InvokeAppend(client, operation.Key, HistoryValue.From(operation.Step.Value), now);
                 return WorkloadCommand.Append(key, value);
             case ClientFunction.Add:
-                if (value.Length > 0 && operation.Step.TimeSkip > TimeSpan.Zero) world.Machine?.Clock.Skip(operation.Step.TimeSkip);
                 byte[] name = Encoding.UTF8.GetBytes($"add {client}-{operation.Number}");
                 return WorkloadCommand.Add(key, value.Length == 0 ? name : [.. name, WatchedMachine.Separator, .. OwnMachine.Unescape(operation.Step.Value)]);
             default:

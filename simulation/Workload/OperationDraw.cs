@@ -88,7 +88,7 @@ internal sealed class OperationDraw(RunPlan plan, int client, MachineBooks? book
         {
             case ClientFunction.Add when plan.Machine is { } own:
                 var dice = new Dice(random.NextUInt64());
-                return OwnMachine.Escape(books?.DrawCommand(client, dice) ?? own.MakeCommand(dice));
+                return (books is null ? own.MakeCommand(dice) : books.DrawCommand(client, dice)) is { } command ? OwnMachine.Escape(command) : "";
             case ClientFunction.Read or ClientFunction.Scan or ClientFunction.Delete or ClientFunction.Add:
                 return "";
             case ClientFunction.Append:

@@ -389,7 +389,7 @@ internal sealed class SimulatedClient : ISessionPort
             case OperationOutcome.Overloaded:
             case OperationOutcome.StorageFull:
             case OperationOutcome.Malformed when AccessRefusal.In(reply) == AccessVerdict.Unauthenticated:
-            case OperationOutcome.Malformed when _plan.Machine?.CreateOld is not null:
+            case OperationOutcome.Malformed when _plan.Machine is { CreateOld: not null } or { IsService: true }:
             case OperationOutcome.Malformed when operation.Step.Store != StoreAction.None || CallerMark.IsIn(operation.Command):
                 MoveOn();
                 Finish(_book.Refused(operation, now), succeeded: false);

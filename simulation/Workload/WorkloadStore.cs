@@ -35,7 +35,7 @@ internal sealed class WorkloadStore(NodeFill fill, SimulatedPages? pages = null)
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
         long index = context.Index;
-        if (NamePrefix.IsIn(command))
+        if (NamePrefix.IsIn(command) || ServiceCommand.TryFind(command, out _))
         {
             // Only a store without the set of state machines around it gets these. They must not move its clock, which they do on no node.
             new KeyValueReply(KeyValueStatus.Invalid, false, index).Write(reply);

@@ -1,5 +1,6 @@
 using System.Buffers;
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Services;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 
@@ -13,7 +14,11 @@ internal sealed class MachineUnderTest(StateMachineFixture fixture, ulong seed =
     /// <summary>Far more than the commands of any case can need: a capture that follows what is written meanwhile would never end.</summary>
     private const int PiecesMax = 20_000;
 
+    /// <summary>The date before the first entry: the beginning of 2030.</summary>
+    private const long FirstDateMs = 1_893_456_000_000;
+
     private readonly List<IDisposable> _held = [];
+    private readonly CommandScope _scope = new(service: null);
     private DeterministicRandom _random = new(seed);
 
     public IStateMachine Machine { get; } = fixture.Create();
@@ -53,7 +58,14 @@ internal sealed class MachineUnderTest(StateMachineFixture fixture, ulong seed =
         var reply = new ArrayBufferWriter<byte>();
         reply.Write([Untouched]);
         int version = (Machine as IVersionedStateMachine)?.Version ?? 0;
-        Machine.Apply(new(++Index, Time: TimeSpan.FromSeconds(Index)) { Level = FeatureLevel.Newest, Version = version }, lent, reply);
+        var context = new ApplyContext(++Index, Time: TimeSpan.FromSeconds(Index))
+        {
+            Level = FeatureLevel.Newest,
+            Version = version,
+            DateMs = FirstDateMs + (Index * 1000),
+            Scope = _scope.Begin(ServiceData.Blank),
+        };
+        Machine.Apply(context, lent, reply);
         Array.Fill(lent, (byte)0xEE);
         ReadOnlySpan<byte> written = reply.WrittenSpan;
         Expect.That(written[0] == Untouched, $"The reply to entry {Index} overwrote what was in the writer before it.");

@@ -32,7 +32,8 @@ internal static class Swarm
         plan = ForgeDraw.Draw(DirectoriesDraw.Draw(NativeClientPlan.Draw(RoomDraw.Draw(StopDraw.Draw(plan), scale))));
         plan = ClientRegimes.Draw(OutrunDraw.Draw(plan));
         plan = plan with { Network = plan.Network with { ResetsPeers = new Draws(plan.Seed).Of(Concern.Suspicion, 1).Chance(0.7) } };
-        return PagesDraw.Draw(StorePlanDraw.Draw(ProgramsDraw.Draw(ThresholdDraw.Draw(DeploymentDraw.Draw(LossRegimes.Draw(CombinedRegimes.Draw(plan)))))));
+        plan = PagesDraw.Draw(StorePlanDraw.Draw(ProgramsDraw.Draw(ThresholdDraw.Draw(DeploymentDraw.Draw(LossRegimes.Draw(CombinedRegimes.Draw(plan)))))));
+        return ServiceDraw.Draw(plan);
     }
 
     private static RunPlan OfRegime(RunPlan plan, long scale, ref DeterministicRandom random) =>

@@ -70,8 +70,8 @@ internal sealed class OperationParser(RunPlan plan)
         string? expected = null;
         if (function == ClientFunction.Cas && !words.Skip("last")) expected = words.Next("what the key is expected to hold, or 'last',");
         string value = function is ClientFunction.Write or ClientFunction.Cas or ClientFunction.Append ? words.Next("a value") : "";
-        TimeSpan timeSkip = TimeSpan.Zero;
-        if (function == ClientFunction.Add && words.Skip("proposing")) (value, timeSkip) = ProposalText.Read(words);
+        if (function == ClientFunction.Add && words.Skip("proposing")) value = ProposalText.ReadCommand(words);
+        TimeSpan timeSkip = function == ClientFunction.Add ? ProposalText.ReadSkip(words) : TimeSpan.Zero;
         if (words.Skip("length")) value = value.PadRight((int)words.Number("length", 1, 1 << 20), '.');
         if (function is ClientFunction.Write or ClientFunction.Cas or ClientFunction.Append) CheckUnique(words, value, (client, number));
         var step = new OperationStep(client, number, function, key) { Value = value, TimeSkip = timeSkip, Expected = expected, Consistency = consistency };

@@ -16,18 +16,15 @@ internal static class ProposalText
     public static string Show(ReadOnlySpan<byte> command) => OwnMachine.Escape([.. HasChecksum(command) ? command[..^sizeof(uint)] : command]);
 
     /// <param name="escaped">The whole command, by <see cref="OwnMachine.Escape"/>.</param>
-    /// <param name="timeSkip">What the state machine's clock skips before the command.</param>
-    public static string Write(string escaped, TimeSpan timeSkip)
-    {
-        string text = OwnMachine.Unescape(escaped) is var command && HasChecksum(command) ? $"{Json} {Show(command)}" : escaped;
-        return timeSkip > TimeSpan.Zero ? $"{text} {Skipping} {Times.Write(timeSkip)}" : text;
-    }
+    public static string WriteCommand(string escaped) => OwnMachine.Unescape(escaped) is var command && HasChecksum(command) ? $"{Json} {Show(command)}" : escaped;
 
-    /// <returns>The whole command, by <see cref="OwnMachine.Escape"/>, and what the state machine's clock skips before it.</returns>
-    public static (string Escaped, TimeSpan TimeSkip) Read(Words words) =>
-        (ReadCommand(words), words.Skip(Skipping) ? words.Time($"the time after '{Skipping}'") : TimeSpan.Zero);
+    /// <param name="timeSkip">What the state machine's clock skips before the addition.</param>
+    public static string WriteSkip(TimeSpan timeSkip) => timeSkip > TimeSpan.Zero ? $" {Skipping} {Times.Write(timeSkip)}" : "";
 
-    private static string ReadCommand(Words words)
+    public static TimeSpan ReadSkip(Words words) => words.Skip(Skipping) ? words.Time($"the time after '{Skipping}'") : TimeSpan.Zero;
+
+    /// <returns>The whole command, by <see cref="OwnMachine.Escape"/>.</returns>
+    public static string ReadCommand(Words words)
     {
         string word = words.Next("a command");
         bool isJson = word == Json && words.Peek is not ("" or Skipping or "length" or "from" or "through" or "via" or "for");

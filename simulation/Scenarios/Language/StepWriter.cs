@@ -166,7 +166,8 @@ internal static class StepWriter
         text.Append(step is { Function: ClientFunction.Scan, Key: "" } ? "all" : step.Key);
         if (step.Function == ClientFunction.Cas) text.Append(' ').Append(step.Expected ?? "last");
         if (step.Function is ClientFunction.Write or ClientFunction.Cas or ClientFunction.Append) text.Append(' ').Append(WriteValue(step.Value));
-        if (step is { Function: ClientFunction.Add, Value.Length: > 0 }) text.Append(" proposing ").Append(ProposalText.Write(step.Value, step.TimeSkip));
+        if (step is { Function: ClientFunction.Add, Value.Length: > 0 }) text.Append(" proposing ").Append(ProposalText.WriteCommand(step.Value));
+        if (step.Function == ClientFunction.Add) text.Append(ProposalText.WriteSkip(step.TimeSkip));
         return WriteRoute(text, step);
     }
 

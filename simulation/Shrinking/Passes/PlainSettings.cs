@@ -10,6 +10,9 @@ internal sealed class PlainSettings(Attempts attempts)
 
     private Candidate Best => attempts.Best;
 
+    /// <summary>At a lower feature level an application's commands would fail too, but for another reason.</summary>
+    private bool MustForm => Best.Plan is { IsForming: true, Machine.NeedsNewCluster: true };
+
     public void Run()
     {
         RunPlan plain = PlainPlan.Create();
@@ -18,6 +21,7 @@ internal sealed class PlainSettings(Attempts attempts)
         {
             Seed = Best.Plan.Seed,
             Machine = Best.Plan.Machine,
+            IsForming = MustForm,
             NodeCount = Best.Plan.NodeCount,
             SafetyPhase = Best.Plan.SafetyPhase,
             Aftermath = Best.Plan.Aftermath,
@@ -25,7 +29,7 @@ internal sealed class PlainSettings(Attempts attempts)
         });
         foreach (PlanSetting setting in Best.SettingsNotPlain())
         {
-            if (setting.Name is "seed" or "nodes" or "clients" || attempts.IsTimeUp) continue;
+            if (setting.Name is "seed" or "nodes" or "clients" || (setting.Name == "forming" && MustForm) || attempts.IsTimeUp) continue;
             if (TrySetting(setting, setting.Write(plain))) continue;
             foreach (string simpler in Simpler(setting.Write(Best.Plan)))
             {

@@ -5,10 +5,12 @@ using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Services;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Answers;
 using DEngine.Simulation.Machines;
+using DEngine.Simulation.Machines.Services;
 using DEngine.Simulation.Plans;
 
 namespace DEngine.Simulation.World.Nodes;
@@ -17,6 +19,9 @@ namespace DEngine.Simulation.World.Nodes;
 internal sealed partial class SimulatedNode
 {
     private const double NewCodeChance = 0.8;
+
+    /// <summary>Of the newest life; null: the run has no service of the swarm's own.</summary>
+    private SimulatedHost? _host;
 
     /// <summary>This life runs the application's release before.</summary>
     public bool RunsOldCode { get; private set; }
@@ -28,6 +33,13 @@ internal sealed partial class SimulatedNode
     public bool MayRunNewCode =>
         Home.Machine?.Own is var own && (own == Meter.Releases || own == Meter.Faults || Home.Checker.CommittedMembership?.Level >= FeatureLevel.Second);
 
+    /// <summary>The embedding application sends a command to the service, and waits for no answer.</summary>
+    public void Call(ServiceCommand.Call call)
+    {
+        SubmitToService(call);
+        OnInput();
+    }
+
     /// <summary>Each start may be an update or a rollback, until faults end.</summary>
     private IStateMachine MachineOver(OnceOnlyStore store)
     {
@@ -35,17 +47,36 @@ internal sealed partial class SimulatedNode
         DeterministicRandom random = _draws.Of(Concern.Releases, Position, Life);
         RunsOldCode = books.Own.CreateOld is not null && !(MayRunNewCode && (_world.IsSettled || random.Chance(NewCodeChance)));
         IStateMachine own = RunsOldCode ? books.Own.CreateOld!() : books.Own.Create();
-        if (books.Own.MayFail && !_world.IsSettled) ((Meter)own).Arm(ref random);
+        if (books.Own.MayFail && !_world.IsSettled)
+        {
+            (own as Meter)?.Arm(ref random);
+            (own as AlarmService)?.Arm(ref random);
+        }
+
         return new WatchedMachine(Id, store, books, IsWitness, own, RunsOldCode);
     }
 
     private void OperateMachine()
     {
+        RunHost();
         if (!IsLeader || Home != _world || _world.MachineOperator?.Decide(this) is not { } order) return;
         if (order is MachineControl.Adopt) _world.Contents.Add(Quantity.AdoptedStates);
         if (order is MachineControl.Skip) _world.Contents.Add(Quantity.SkippedCommands);
         _conduct!.Begin(Now);
         Running.SubmitCommand(OfNobody, EntryKind.Command, CommandBuffer.Copy(order.ToBytes()).Fill(0, 0, 0), Now);
+    }
+
+    private void RunHost()
+    {
+        if (_plan.Machine is not { IsService: true } || IsStopping || Home != _world || OwnReplica?.Code is not { Machine: AlarmService, Service: { } service }) return;
+        if (_host?.Service != service) _host = new SimulatedHost(_world, this, service, _draws.Of(Concern.Deployment, 2 + Position, Life));
+        _host.Run(SubmitToService);
+    }
+
+    private void SubmitToService(ServiceCommand command)
+    {
+        _conduct!.Begin(Now);
+        Running.SubmitCommand(OfNobody, EntryKind.Command, command.Encode(OwnReplica!.Prefix).Fill(0, 0, 0), Now);
     }
 
     private void OnHalted(MachineHalted halted)

@@ -1,5 +1,6 @@
 using System.Buffers;
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Simulation.Machines;
 using DEngine.Simulation.Tests.Invariants;
@@ -31,22 +32,22 @@ public sealed class OwnMachineTests
         ledger.Apply(_context, Command, reply);
         ledger.Publish(1);
         byte[] kept = [1, .. reply.WrittenSpan];
-        _books.OnApplying(_context, Command);
-        _books.OnApplied(N1, _context, kept);
+        _books.OnApplying(StepOf(_context));
+        _books.OnApplied(N1, StepOf(_context), kept);
         _books.OnPublished(N1, 1, ledger);
-        Red("OWN", "elsewhere it was", () => _books.OnApplied(N2, _context with { Time = TimeSpan.FromDays(1) }, kept));
-        Red("OWN", "the reply to entry 1 is longer than", () => _books.OnApplied(N2, _context, default));
-        Red("OWN", "n2 answers entry 1 with", () => _books.OnApplied(N2, _context, kept.AsMemory(..^1)));
+        Red("OWN", "elsewhere it was", () => _books.OnApplied(N2, StepOf(_context with { Time = TimeSpan.FromDays(1) }), kept));
+        Red("OWN", "the reply to entry 1 is longer than", () => _books.OnApplied(N2, StepOf(_context), default));
+        Red("OWN", "n2 answers entry 1 with", () => _books.OnApplied(N2, StepOf(_context), kept.AsMemory(..^1)));
         Red("OWN", "the state of n2 at entry 1 differs", () => _books.OnPublished(N2, 1, new Ledger()));
     }
 
     [Fact]
     public void A_command_is_told_the_time_of_its_entry()
     {
-        _books.OnApplying(_context, Command);
+        _books.OnApplying(StepOf(_context));
         _books.JudgeContexts();
         var late = new MachineBooks(Ledger.Own, _stage.World.Branches);
-        late.OnApplying(_context with { Time = _context.Time + Ms(1) }, Command);
+        late.OnApplying(StepOf(_context with { Time = _context.Time + Ms(1) }));
         Red("OWN", "was applied with", late.JudgeContexts);
     }
 
@@ -55,7 +56,7 @@ public sealed class OwnMachineTests
     public void What_the_model_throws_is_a_violation()
     {
         var books = new MachineBooks(Ledger.Own with { CreateModel = () => _ => throw new InvalidOperationException("not so") }, _stage.World.Branches);
-        Red("MODEL entry 1, a,", "not so", () => books.OnApplying(_context, Command));
+        Red("MODEL entry 1, a,", "not so", () => books.OnApplying(StepOf(_context)));
     }
 
     [Fact]
@@ -110,6 +111,8 @@ public sealed class OwnMachineTests
         Red("MODEL", "is encoded as", () => WarehouseModel.JudgeEncoded(movement, command[..^1]));
         Red("MODEL", "is encoded as", () => WarehouseModel.JudgeEncoded(movement, warehouse.Encode(movement with { Note = "more" })));
     }
+
+    private static MachineStep StepOf(ApplyContext context) => new(StepKind.Command, context, Command);
 
     private WatchedMachine Watch() => new(N1, new KeyValueStore(), _books, isWitness: false);
 

@@ -15,7 +15,7 @@ public sealed class ApplicationScenarioTests
     {
         var simulation = MachineSimulation.Of(() => new Doors(), _ => new Open("cellar"));
         simulation.ShrinkEffort = 20;
-        string scenario = Assert.Throws<SimulationFailedException>(() => simulation.Sweep(seeds: 5)).Scenario;
+        string scenario = Assert.Throws<SimulationFailedException>(() => simulation.Sweep(seeds: 5, first: 2)).Scenario;
 
         Assert.Matches("""(?m)proposing json \{"Door":"cellar"\}( |$)""", scenario);
         Assert.Throws<SimulationFailedException>(() => simulation.Replay(scenario));

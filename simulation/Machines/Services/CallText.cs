@@ -1,0 +1,52 @@
+using System.Buffers.Binary;
+using System.Text;
+using DEngine.Core.StateMachine.Services;
+using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Services;
+
+namespace DEngine.Simulation.Machines.Services;
+
+/// <summary>
+/// A call as a workload draws it and a scenario shows it: <c>Hold:{"Seat":7}</c>, or <c>Hold/KEY:{"Seat":7}</c> with an idempotency key.
+/// </summary>
+internal static class CallText
+{
+    private static ReadOnlySpan<byte> Blanks => " \t\n\r"u8;
+
+    public static byte[] Write(ServiceCommand.Call call) =>
+        [.. Encoding.UTF8.GetBytes(call.IdempotencyKey.Length == 0 ? $"{call.Message}:" : $"{call.Message}/{call.IdempotencyKey}:"), .. call.Json.Span.TrimEnd(Blanks)];
+
+    /// <summary>The command of a timer, in the form in which callers send commands to its state machine. A JSON state machine's ends in a checksum.</summary>
+    public static byte[] Write(PendingTimer timer)
+    {
+        if (timer.Message.Length > 0) return Write(new ServiceCommand.Call(timer.Message, "", timer.Json, IsRemote: false));
+        byte[] command = [.. timer.Json, 0, 0, 0, 0];
+        BinaryPrimitives.WriteUInt32LittleEndian(command.AsSpan(timer.Json.Length), Crc32C.Compute(timer.Json));
+        return command;
+    }
+
+    /// <summary>The reply to a timer's entry, in the form in which a JSON state machine answers its callers.</summary>
+    public static byte[] AsJsonMachineReply(byte[] reply)
+    {
+        ServiceReply read = ServiceReply.TryRead(reply)!.Value;
+        return read.Status == ServiceStatus.Ok ? read.Body.ToArray() : [(byte)'!', .. read.Body.Span];
+    }
+
+    public static ServiceCommand.Call Read(byte[] text)
+    {
+        int colon = Array.IndexOf(text, (byte)':');
+        if (colon < 0) throw new FormatException($"A command of a service is written NAME:JSON, not {OwnMachine.Escape(text)}.");
+        string[] names = Encoding.UTF8.GetString(text, 0, colon).Split('/', 2);
+        return new ServiceCommand.Call(names[0], names is [_, var key] ? key : "", text.AsMemory(colon + 1), IsRemote: false);
+    }
+
+    /// <summary>
+    /// Spells a number in white space behind the JSON. The service sees the same command, and the checkers can tell this call from an equal one of another client.
+    /// </summary>
+    public static ServiceCommand.Call Numbered(ServiceCommand.Call call, ulong number)
+    {
+        List<byte> json = [.. call.Json.Span];
+        for (; number > 0; number /= (ulong)Blanks.Length) json.Add(Blanks[(int)(number % (ulong)Blanks.Length)]);
+        return call with { Json = json.ToArray() };
+    }
+}

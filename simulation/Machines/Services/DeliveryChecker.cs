@@ -1,0 +1,36 @@
+using DEngine.Protocol.Services;
+using DEngine.Simulation.Invariants;
+
+namespace DEngine.Simulation.Machines.Services;
+
+/// <summary>
+/// A handler gets only committed events of its type, and none before it has handled all earlier ones (U11). It may get an event again. Like a real handler, this
+/// checker knows an event by its idempotency key.
+/// </summary>
+internal sealed class DeliveryChecker
+{
+    private readonly HashSet<(HandlerId Handler, EventPosition Event)> _handled = [];
+
+    /// <summary>Repeats do not count.</summary>
+    public int HandledCount => _handled.Count;
+
+    /// <summary>The handlers of a restored cluster have done what those of the old one did.</summary>
+    public void Inherit(DeliveryChecker old) => _handled.UnionWith(old._handled);
+
+    /// <param name="handler">Is given an event.</param>
+    /// <param name="given">The event.</param>
+    /// <param name="history">Of the branch that the handler's node is on.</param>
+    public void OnGiven(HandlerId handler, StoredEvent given, EventHistory history)
+    {
+        if (given.Name != handler.Event || !history.Has(given))
+            throw new ViolationException($"OWN the handler {handler} gets {given.Name} {given.Position}, which is no committed event of its type (U11)");
+        if (history.LastOwed(handler, below: given.Position.Number) is { } earlier && !_handled.Contains((handler, earlier.Position)))
+            throw new ViolationException($"OWN the handler {handler} gets event {given.Position}, and has not handled event {earlier.Position} (U11)");
+    }
+
+    public void OnHandled(HandlerId handler, StoredEvent handled) => _handled.Add((handler, handled.Position));
+
+    /// <summary>A handler that has not handled all of its events; null: there is none.</summary>
+    public HandlerId? FindBehind(EventHistory history) =>
+        history.Handlers.FirstOrDefault(handler => history.LastOwed(handler) is { } last && !_handled.Contains((handler, last.Position)));
+}

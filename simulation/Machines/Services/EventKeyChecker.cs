@@ -1,0 +1,18 @@
+using System.Text;
+using DEngine.Core.StateMachine;
+using DEngine.Protocol.Services;
+using DEngine.Simulation.Invariants;
+
+namespace DEngine.Simulation.Machines.Services;
+
+/// <summary>The idempotency key of an event names no other event: not after an accepted loss, and not in a cluster that is restored from a backup (U11).</summary>
+internal sealed class EventKeyChecker
+{
+    private readonly Dictionary<string, string> _events = [];
+
+    public void OnEmitted(StoredEvent stored, in ApplyContext context)
+    {
+        string key = stored.KeyIn(OwnMachine.Name), what = $"{stored.Name} {Encoding.UTF8.GetString(stored.Json.Span)} of entry {context.Index} in term {context.Term}";
+        if (!_events.TryAdd(key, what) && _events[key] != what) throw new ViolationException($"OWN the key {key} names two events (U11): {_events[key]}, and {what}");
+    }
+}

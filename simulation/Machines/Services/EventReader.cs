@@ -1,0 +1,50 @@
+using DEngine.Protocol.Services;
+using DEngine.Simulation.Invariants;
+
+namespace DEngine.Simulation.Machines.Services;
+
+/// <summary>A reader that goes on from its position at any node. It meets no gap and no repeat, unless it is told that it cannot go on (U11).</summary>
+internal sealed class EventReader
+{
+    /// <summary>The event at <see cref="Position"/>; null: it is before the first.</summary>
+    private StoredEvent? _last;
+
+    public EventPosition Position { get; private set; }
+
+    /// <summary>One type of event is not exposed to this reader.</summary>
+    public static bool IsVisible(string name) => name != nameof(AlarmService.Raised);
+
+    public void Inherit(EventReader old) => (Position, _last) = (old.Position, old._last);
+
+    /// <param name="page">What a node has answered for <see cref="Position"/>.</param>
+    /// <param name="history">Of the branch that the node is on.</param>
+    public void OnPage(EventPage page, EventHistory history)
+    {
+        bool isOnBranch = _last is null || history.Has(_last);
+        switch (page.Status)
+        {
+            case EventPageStatus.Ok when !isOnBranch:
+                throw Wrong("is not told that its last event belongs to another history");
+            case EventPageStatus.Ok:
+                IEnumerable<StoredEvent> owed = history.All.Take((int)page.Next.Number).Skip((int)Position.Number).Where(stored => IsVisible(stored.Name));
+                if (page.Next.Number < Position.Number || !page.Events.All(history.Has) || !owed.Select(NumberOf).SequenceEqual(page.Events.Select(NumberOf)))
+                    throw Wrong($"gets the events [{string.Join(' ', page.Events.Select(NumberOf))}] and goes on after {page.Next}, which is a gap or a repeat");
+                if (page.Next.Number == Position.Number && page.Newest.Number > Position.Number) throw Wrong($"gets no further, although there is event {page.Newest}");
+                break;
+            case EventPageStatus.Lost when page.Next.Number <= Position.Number:
+                throw Wrong("is told of lost events, and has missed none");
+            case EventPageStatus.OtherHistory when isOnBranch && history.All[(int)Position.Number - 1].Position == Position:
+                throw Wrong("is told of another history, and is on this one");
+            case EventPageStatus.Future:
+                // The node is behind, or its history is shorter. The reader tries another one.
+                return;
+        }
+
+        Position = page.Status == EventPageStatus.OtherHistory ? default : page.Next;
+        _last = Position.Number == 0 ? null : history.All[(int)Position.Number - 1];
+    }
+
+    private static long NumberOf(StoredEvent stored) => stored.Position.Number;
+
+    private ViolationException Wrong(string what) => new($"OWN a reader that is at {Position} {what} (U11)");
+}

@@ -1,0 +1,31 @@
+using DEngine.Core.StateMachine.Services;
+using DEngine.Protocol.Services;
+
+namespace DEngine.Simulation.Machines.Services;
+
+/// <summary>Turns the commands of a service into <see cref="CallText"/>, and commands and replies back into the application's types.</summary>
+internal sealed class ServiceCodec(IServiceHolder holder)
+{
+    private readonly MessageTable _messages = holder.Service.Messages;
+
+    /// <exception cref="ArgumentException">No caller could send it.</exception>
+    public byte[] Encode(object command, string idempotencyKey = "")
+    {
+        ArgumentNullException.ThrowIfNull(command);
+        return _messages.Find(command.GetType()) is { Role: MessageRole.Command } type
+            ? CallText.Write(new ServiceCommand.Call(type.Name, idempotencyKey, type.Format.Write(command, "command"), IsRemote: false))
+            : throw new ArgumentException($"{command.GetType().Name} is no command of the service. A workload draws only what was added by AddCommand.");
+    }
+
+    /// <param name="command">See <see cref="CallText"/>.</param>
+    /// <param name="reply">A <see cref="ServiceReply"/>.</param>
+    public MachineCoverage.Decoded Decode(byte[] command, byte[] reply)
+    {
+        ServiceCommand.Call call = CallText.Read(command);
+        MessageType type = _messages.Find(call.Message)!;
+        ServiceReply answer = ServiceReply.TryRead(reply)!.Value;
+        object? decoded = type.Format.Read(call.Json.Span);
+        return answer.Status == ServiceStatus.Ok ? new(decoded, type.Answer?.Read(answer.Body.Span), Failure: null)
+            : new(decoded, Reply: null, answer.Status == ServiceStatus.Failed ? answer.Text : $"{answer.Status}");
+    }
+}

@@ -1,0 +1,87 @@
+using DEngine.Core.Nodes;
+using DEngine.Core.StateMachine.Services;
+using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Services;
+using DEngine.Simulation.Contents;
+using DEngine.Simulation.World;
+using DEngine.Simulation.World.Nodes;
+
+namespace DEngine.Simulation.Machines.Services;
+
+/// <summary>
+/// The application around the service of one process. It serves the run's reader, and while its node leads it runs the handlers, each by the
+/// <see cref="HandlerCursor"/> of production. A handler takes from one pass to the next, and fails at times.
+/// </summary>
+internal sealed class SimulatedHost(SimulatedWorld world, SimulatedNode node, ServiceCore service, DeterministicRandom random)
+{
+    private const double ReadChance = 0.03, FailureChance = 0.15;
+
+    /// <summary>The pause doubles with each failure, and must not outlast a run.</summary>
+    private const int FailuresInARowMax = 3;
+
+    private DeterministicRandom _random = random;
+    private Handler[] _handlers = [];
+    private long _term;
+
+    public ServiceCore Service => service;
+
+    private MachineBooks Books => world.Machine!;
+
+    /// <summary>Before each pass of the node.</summary>
+    /// <param name="submit">Proposes an entry, without a session.</param>
+    public void Run(Action<ServiceCommand> submit)
+    {
+        Node running = node.Node!;
+        if (node.LacksData || running.Raft.IsAbandoned || node.OwnReplica is not { Outage: null, Record.IsUsed: true }) return;
+        if (_random.Chance(ReadChance)) ServeReader();
+        if (!node.IsLeader) return;
+        if (_term != running.Raft.Term)
+            (_term, _handlers) = (running.Raft.Term, Array.ConvertAll(service.Setup.Handlers, id => new Handler(id, new HandlerCursor(service, id))));
+        foreach (Handler handler in _handlers)
+        {
+            Finish(handler);
+            Begin(handler);
+            if (running.AppliedIndex < handler.ReportedAt || handler.Cursor.Progress is not { } progress) continue;
+            submit(progress);
+            handler.ReportedAt = running.Raft.Log.LastIndex;
+        }
+    }
+
+    private void ServeReader()
+    {
+        EventPage page = service.Published.Events.Read(Books.Reader.Position, EventReader.IsVisible, bytesMax: 1 + (int)_random.Next(1_000));
+        Books.Reader.OnPage(page, Books.EventsOf(node.Branch));
+        if (page.Events.Count > 0) world.Contents.Add(Quantity.EventPages);
+    }
+
+    private void Begin(Handler handler)
+    {
+        if (handler.Cursor.Next() is not { } next || node.Now < handler.Cursor.RetryAt) return;
+        Books.Deliveries.OnGiven(handler.Id, next, Books.EventsOf(node.Branch));
+        handler.Given = next;
+    }
+
+    private void Finish(Handler handler)
+    {
+        if (handler.Given is not { } given) return;
+        handler.Given = null;
+        if (!world.IsSettled && handler.Cursor.Failures < FailuresInARowMax && _random.Chance(FailureChance))
+        {
+            handler.Cursor.OnFailed(node.Now);
+            return;
+        }
+
+        Books.Deliveries.OnHandled(handler.Id, given);
+        handler.Cursor.OnHandled();
+        world.Contents.Add(Quantity.HandledEvents);
+    }
+
+    private sealed record Handler(HandlerId Id, HandlerCursor Cursor)
+    {
+        /// <summary>The event that it is busy with.</summary>
+        public StoredEvent? Given { get; set; }
+
+        /// <summary>Its next progress waits until the node has applied this index.</summary>
+        public long ReportedAt { get; set; }
+    }
+}

@@ -1,0 +1,141 @@
+using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Services;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Services;
+using DEngine.Simulation.Machines;
+using DEngine.Simulation.Machines.Services;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.Scenarios;
+using DEngine.Simulation.Tests.Invariants;
+using DEngine.Simulation.World;
+using static DEngine.Simulation.Machines.Services.AlarmService;
+using static DEngine.Simulation.Tests.Invariants.Stage;
+
+namespace DEngine.Simulation.Tests.Machines;
+
+/// <summary>The checkers of a service are told of timers, calls and events that no correct cluster has.</summary>
+public sealed class ServiceCheckerTests
+{
+    private static readonly Alarm Bell = new("a", DelayMs: 100, Token: 1);
+    private static readonly HandlerId Clerk = new("Clerk", nameof(Noted));
+    private static readonly ApplyContext Context = new(1) { History = 7, Level = FeatureLevel.Fourth };
+
+    private readonly EventHistory _history = new();
+
+    /// <summary>The history has a handler, and then three events for it.</summary>
+    public ServiceCheckerTests()
+    {
+        _history.OnApplied(EventLog.Empty, new ServiceCommand.Configure(1_000, [Clerk]));
+        _history.OnApplied(Enumerable.Range(1, 3).Aggregate(EventLog.Empty, (log, i) => log.With(nameof(Noted), [(byte)i], Context with { Index = i })), setup: null);
+    }
+
+    [Fact]
+    public void A_timer_fires_once_and_not_early()
+    {
+        Red("the timer a", "fires early", () => Fire(WithBell(), Ms(99)));
+        TimerChecker checker = WithBell();
+        Fire(checker, Ms(101));
+        Red("the timer a", "although it has fired", () => Fire(checker, Ms(102)));
+    }
+
+    [Fact]
+    public void A_timer_that_was_replaced_or_cancelled_does_not_fire_and_no_other_is_lost()
+    {
+        TimerChecker replaced = WithBell(), cancelled = WithBell();
+        Alarm other = Bell with { Token = 2 };
+        replaced.OnApplied(Ms(0), null, new(new SetAlarm(other), 0L, null), [new("a", Ms(100), other)]);
+        Red("the timer a", "was replaced", () => Fire(replaced, Ms(101)));
+        cancelled.OnApplied(Ms(0), null, new(new Cancel("a"), true, null), []);
+        Red("the timer a", "was cancelled", () => Fire(cancelled, Ms(101)));
+        Red("the pending timers", "are []", () => WithBell().OnApplied(Ms(0), null, new(new Note(1), 0L, null), []));
+    }
+
+    [Fact]
+    public void A_command_with_a_key_is_applied_once()
+    {
+        var checker = new KeyedCallChecker();
+        MachineCoverage.Decoded first = new(new Note(1), 5L, null);
+        checker.OnApplied("k", first, hasEmitted: true);
+        checker.OnApplied("k", first, hasEmitted: false);
+        Red("a second command", "is applied", () => checker.OnApplied("k", first, hasEmitted: true));
+        Red("a repeat", "should come to", () => checker.OnApplied("k", first with { Reply = 6L }, hasEmitted: false));
+        Red("a repeat", "KeyReused", () => checker.OnApplied("k", first with { Command = new Note(2) }, hasEmitted: false));
+    }
+
+    [Fact]
+    public void A_call_is_applied_once_and_its_client_gets_that_reply()
+    {
+        var books = new MachineBooks(Plain, new Stage().World.Branches);
+        byte[] command = books.CallOf(NoteOf(1), number: 1).Encode(NamePrefix.Of(OwnMachine.Name)).Span.ToArray();
+        var step = new MachineStep(StepKind.Service, Context, NamePrefix.After(command.AsSpan(1)).ToArray());
+        books.OnApplying(step);
+        Assert.Equal(1, books.OnCallAnswered(client: 0, command, [0x20, 0, (byte)'0']).Index);
+        Red("OWN", "no entry with its call has that reply", () => books.OnCallAnswered(client: 0, command, [0x20, 0, (byte)'1']));
+        Red("XO", "a second time", () => books.OnApplying(step with { Context = Context with { Index = 2 } }));
+    }
+
+    [Fact]
+    public void A_key_names_one_event()
+    {
+        var checker = new EventKeyChecker();
+        checker.OnEmitted(_history.All[0], Context);
+        checker.OnEmitted(_history.All[0], Context);
+        Red("OWN", "names two events", () => checker.OnEmitted(_history.All[1] with { Position = _history.All[0].Position }, Context));
+    }
+
+    [Fact]
+    public void A_handler_gets_committed_events_in_order_and_may_get_one_again()
+    {
+        var checker = new DeliveryChecker();
+        checker.OnGiven(Clerk, _history.All[0], _history);
+        Red("OWN", "has not handled event 1-", () => checker.OnGiven(Clerk, _history.All[1], _history));
+        Red("OWN", "no committed event", () => checker.OnGiven(Clerk, _history.All[0] with { Index = 9 }, _history));
+        Assert.Equal(Clerk, checker.FindBehind(_history));
+        foreach (StoredEvent stored in _history.All) checker.OnHandled(Clerk, stored);
+        checker.OnGiven(Clerk, _history.All[1], _history);
+        Assert.Null(checker.FindBehind(_history));
+    }
+
+    [Fact]
+    public void A_reader_has_no_gap_and_no_repeat_or_is_told()
+    {
+        var reader = new EventReader();
+        reader.OnPage(PageOf(1), _history);
+        Red("OWN", "a gap or a repeat", () => reader.OnPage(PageOf(3), _history));
+        Red("OWN", "a gap or a repeat", () => reader.OnPage(PageOf(1, 2), _history));
+        Red("OWN", "is not told", () => reader.OnPage(PageOf(2), new EventHistory()));
+        Red("OWN", "is on this one", () => reader.OnPage(PageOf(2) with { Status = EventPageStatus.OtherHistory }, _history));
+        reader.OnPage(PageOf(2) with { Status = EventPageStatus.Lost, Events = [] }, _history);
+        reader.OnPage(PageOf(3), _history);
+    }
+
+    /// <summary>The books have what no node has, so the <see cref="ServiceJudge"/> waits in vain.</summary>
+    [Theory]
+    [InlineData("""SetAlarm:{"Alarm":{"Key":"a","DelayMs":0,"Token":1}}""", "a timer does not fire")]
+    [InlineData("""Note:{"Token":1}""", "a handler does not get its events")]
+    public void A_calm_cluster_fires_its_timers_and_serves_its_handlers(string call, string reason)
+    {
+        var world = new SimulatedWorld(PlainPlan.Create() with { Machine = Plain }, new RunScript());
+        world.Begin();
+        world.RunUntil(Ms(1_000));
+        MachineBooks books = world.Machine!;
+        Assert.Equal("", ServiceJudge.FindUndone(world, Ms(100)));
+        ServiceCommand[] entries = [new ServiceCommand.Configure(1_000, [Clerk]), CallText.Read(OwnMachine.Unescape(call))];
+        foreach ((int i, ServiceCommand entry) in entries.Index())
+            books.OnApplying(new MachineStep(StepKind.Service, Context with { Index = 1 + i }, entry.Encode([]).Span[1..].ToArray()));
+        Red("LIVE", reason, ServiceJudge.FindUndone(world, Ms(100)));
+    }
+
+    private static TimerChecker WithBell()
+    {
+        var checker = new TimerChecker();
+        checker.OnApplied(Ms(0), null, new(new SetAlarm(Bell), 0L, null), [new("a", Ms(100), Bell)]);
+        return checker;
+    }
+
+    private static void Fire(TimerChecker checker, TimeSpan time) => checker.OnApplied(time, "a", new(Bell, null, null), []);
+
+    private EventPage PageOf(params int[] numbers) =>
+        new(EventPageStatus.Ok, [.. numbers.Select(number => _history.All[number - 1])], _history.All[numbers[^1] - 1].Position, _history.All[^1].Position);
+}
