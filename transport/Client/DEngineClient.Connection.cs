@@ -9,6 +9,7 @@ using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
 using DEngine.Protocol.Wire.Frames;
+using DEngine.Services;
 using DEngine.Threads;
 using DEngine.Tracing;
 
@@ -312,7 +313,8 @@ public sealed partial class DEngineClient
         private static bool TrySendQuery(NativeConnection connection, ReadTry attempt)
         {
             RemoteRead read = attempt.Read;
-            if (connection.RefusalOf(read.Query.Length) is not { } refusal) return connection.TrySend(new ClientQuery(attempt.Id, read.Consistency), read.Query.Span);
+            InvalidRequestException? refusal = read.OfService is not null && !connection.HasServices ? ServiceErrors.UpgradeRequired() : connection.RefusalOf(read.Query.Length);
+            if (refusal is null) return connection.TrySend(new ClientQuery(attempt.Id, read.Consistency), read.Query.Span);
             attempt.End(refusal);
             return false;
         }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
+using DEngine.Protocol.Services;
 using DEngine.Protocol.Wire.Bodies;
 using DEngine.Store;
 using DEngine.Threads;
@@ -61,12 +62,18 @@ public sealed partial class DEngineClient
         /// <summary>Of a query, once it has been answered.</summary>
         public StoreAnswer? Answer { get; set; }
 
+        /// <summary>What <see cref="Query"/> holds instead, if the read is about a service.</summary>
+        public ServiceRead? OfService { get; init; }
+
+        /// <summary>Of such a read, once it has been answered.</summary>
+        public ServiceAnswer? ServiceAnswer { get; set; }
+
         public ReadConsistency Consistency { get; init; }
 
         public Activity? Span { get; set; }
 
-        public RequestSummary Summary =>
-            !Query.IsEmpty ? RequestSummary.Of(StoreCodec.TryReadQuery(Query)) : Limit > 0 ? new("scan", KeyRange.Prefix(Key)) : new("get", KeyRange.Key(Key));
+        public RequestSummary Summary => OfService is not null ? new(OfService is ServiceRead.Query ? "service_query" : "service_events")
+            : !Query.IsEmpty ? RequestSummary.Of(StoreCodec.TryReadQuery(Query)) : Limit > 0 ? new("scan", KeyRange.Prefix(Key)) : new("get", KeyRange.Key(Key));
     }
 
     /// <summary>A read in the router's hands. Under the gate; the first end counts.</summary>

@@ -2,6 +2,7 @@ using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
+using DEngine.Protocol.Services;
 using DEngine.Protocol.Wire.Bodies;
 using DEngine.Store;
 using DEngine.Threads;
@@ -96,6 +97,7 @@ public sealed partial class DEngineClient : IStoreClient, IStoreChannel
 
         public bool OnAnswer(in ClientAnswer message, ReadOnlySpan<byte> answer)
         {
+            if (message.Status == ReadStatus.Ready && ServiceAnswer.IsIn(answer)) return OnServiceAnswer(message.Id, answer);
             StoreAnswer? served = StoreCodec.TryReadAnswer(answer.ToArray());
             if (served is null && message.Status == ReadStatus.Ready) return false;
             client.OnReadAnswer(Id, message.Id, message.Status, read =>

@@ -2,6 +2,7 @@ using DEngine.Core.Nodes;
 using DEngine.Core.Nodes.Machines;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Replicas;
+using DEngine.Engine;
 using DEngine.Engine.Texts;
 using DEngine.Network.Access;
 using DEngine.Network.Service;
@@ -63,13 +64,14 @@ public sealed partial class EmbeddedEngine
         OrderMachineAsync(by, new MachineControl.Adopt(name, new NodeId(nodeId)), cancellationToken);
 
     /// <summary>Why a command was not taken, by what this node knows; null: its state machine is not the reason.</summary>
-    internal async Task<MachineRefusal?> ExplainRefusalAsync(byte[] command, bool isLeaderKnown, CancellationToken cancellationToken)
+    internal async Task<DEngineException?> ExplainRefusalAsync(byte[] command, OperationOutcome outcome, CancellationToken cancellationToken)
     {
         try
         {
             // The leader may have applied more than this node.
-            if (isLeaderKnown) _ = await Service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
-            return await AskLoopAsync((node, now) => node.Machines!.RefusalOf(command, now), cancellationToken).ConfigureAwait(false);
+            if (outcome is OperationOutcome.Malformed or OperationOutcome.StorageFull) _ = await Service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+            MachineRefusal? seen = await AskLoopAsync((node, now) => node.Machines!.RefusalOf(command, now), cancellationToken).ConfigureAwait(false);
+            return seen is { } obstacle ? Refusals.Explain(outcome, obstacle) : null;
         }
         catch (DEngineException)
         {
@@ -77,9 +79,28 @@ public sealed partial class EmbeddedEngine
         }
     }
 
+    /// <summary>Reads the published state of a state machine, unless that has halted. The caller has confirmed the read.</summary>
+    /// <exception cref="StateMachineHaltedException">It has halted, and does not recover in time.</exception>
+    internal async ValueTask<TResult> ReadPublishedAsync<TResult>(HostedMachine machine, Func<TResult> read, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            if (machine.HasEnded) throw new NotReadyException(NodeCondition.Stopped);
+            HostedMachine.Standing before = machine.Now;
+            if (before.Outage is null)
+            {
+                // A state machine that halts meanwhile may go back to its last good state.
+                TResult result = read();
+                if (ReferenceEquals(before, machine.Now)) return result;
+            }
+
+            await WaitOutOutageAsync(machine, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
     /// <summary>Waits until a state machine serves again, while that can happen without an operator and the request has time.</summary>
     /// <exception cref="StateMachineHaltedException">It does not.</exception>
-    internal async Task WaitOutOutageAsync(HostedMachine machine, CancellationToken cancellationToken)
+    private async Task WaitOutOutageAsync(HostedMachine machine, CancellationToken cancellationToken)
     {
         for (TimeSpan began = _clock.Now; machine.Now.Outage is { } outage; await Task.Delay(MachinePause, cancellationToken).ConfigureAwait(false))
         {

@@ -23,6 +23,12 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
     /// <summary>Any thread.</summary>
     public MessageTable Messages { get; } = new();
 
+    /// <summary>The application's options; null: by reflection.</summary>
+    public JsonSerializerOptions? Json => json;
+
+    /// <summary>Is called when <see cref="Published"/> has other events than before. It must not block. The host sets it before the node starts.</summary>
+    public Action? OnEventsPublished { get; set; }
+
     /// <summary>The handlers and the bound of events that this program wants in the log. The host sets it before the node starts.</summary>
     public ServiceCommand.Configure Setup { get; set; } = new(EventLog.DefaultBytesMax, []);
 

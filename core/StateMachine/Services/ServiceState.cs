@@ -63,7 +63,12 @@ internal sealed class ServiceState<TState> : ServiceCore
     public void OnVersionRaised(in ApplyContext context, Func<TState, ApplyContext, TState> hook) =>
         _ = Change(context, hook, static (state, hook, context) => (hook(state, context), []));
 
-    public void Publish() => _published = _applied;
+    public void Publish()
+    {
+        EventLog before = _published.Data.Events;
+        _published = _applied;
+        if (!ReferenceEquals(before, _applied.Data.Events)) OnEventsPublished?.Invoke();
+    }
 
     /// <param name="pieceBytes">Of each piece but the last.</param>
     /// <param name="level">Of the cluster: every member must be able to read the snapshot.</param>
@@ -82,7 +87,8 @@ internal sealed class ServiceState<TState> : ServiceCore
     public void Restore(IStateRestore restore)
     {
         var built = (ServiceRestore<TState>)restore;
-        _published = _applied = new Version(built.State, built.Data, _applied.Restores + 1);
+        _applied = new Version(built.State, built.Data, _applied.Restores + 1);
+        Publish();
     }
 
     public ulong ComputeDigest() => Format.ComputeDigest(_applied.State) + _applied.Data.Digest;

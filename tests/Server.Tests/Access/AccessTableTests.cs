@@ -39,6 +39,7 @@ public sealed class AccessTableTests(SecuredNode node) : IClassFixture<SecuredNo
                     200 => Done,
                     401 when line.Contains(ErrorCodes.Unauthenticated, StringComparison.Ordinal) => ErrorCodes.Unauthenticated,
                     403 when line.Contains(ErrorCodes.PermissionDenied, StringComparison.Ordinal) => ErrorCodes.PermissionDenied,
+                    404 when path.StartsWith("/machines/NAME/", StringComparison.Ordinal) => Failed,
                     400 or 409 or 501 or 503 => Failed,
                     _ => line,
                 };

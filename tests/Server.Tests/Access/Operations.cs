@@ -60,6 +60,8 @@ internal static class Operations
         ["/promote"] = (Root, "{'node_id':1}"),
         ["/remove"] = (Root, "{'node_id':1}"),
         ["/machines"] = (Root, ""),
+        ["/machines/NAME/MESSAGE"] = (Root, "{}"),
+        ["/machines/NAME/events"] = (Root, ""),
         ["/machines/raise"] = (Root, "{'name':'none'}"),
         ["/machines/skip"] = (Root, "{'name':'none','index':1}"),
         ["/machines/adopt"] = (Root, "{'name':'none','node_id':1}"),

@@ -13,6 +13,9 @@ internal sealed record ApiError(int Status, string Code, string Message, LeaderI
     /// <summary>Of the code <c>compacted</c>: the oldest revision that is kept.</summary>
     public long? CompactRevision { get; init; }
 
+    /// <inheritdoc cref="EventsLostException.KeptAfter"/>
+    public EventPosition? KeptAfter { get; init; }
+
     /// <summary>Whether the same request may well succeed a moment later.</summary>
     public bool IsWorthRetrying => Status == StatusCodes.Status429TooManyRequests;
 

@@ -44,6 +44,8 @@ internal static class ApiResponse
             WriteLeader(json, leader.NodeId, leader.Address);
         if (error.CompactRevision is { } revision)
             json.WriteNumber("compact_revision"u8, revision);
+        if (error.KeptAfter is { } position)
+            json.WriteString("kept_after"u8, position.ToString());
     }
 
     public static Task WriteTextAsync(HttpContext context, string contentType, ReadOnlyMemory<byte> text) =>

@@ -79,7 +79,7 @@ internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRou
     }
 
     /// <summary>A path that a caller has made up does not become a span's name.</summary>
-    private Activity? StartSpan(HttpContext context) => context.Request.Path.Value is not { } path ? null
+    private Activity? StartSpan(HttpContext context) => RouteOf(context.Request) is not { } path ? null
         : routes.ContainsKey(path) ? HttpSpans.StartRoute(context, path)
         : path.StartsWith("/v3", StringComparison.Ordinal) ? HttpSpans.StartRoute(context, "/v3/*")
         : null;
@@ -91,7 +91,7 @@ internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRou
         // A browser sends a plain POST of any page without asking first.
         if (request.Headers.Origin.Count > 0 && HttpMethods.IsPost(request.Method) && !IsLoginOfOwnPage(request))
             throw new ApiException(ApiError.InvalidRequest("a web page may not change anything here: leave out the header Origin"));
-        if (routes.TryGetValue(request.Path.Value ?? "", out HttpRoute? route) && route.Allows(request.Method))
+        if (routes.TryGetValue(RouteOf(request) ?? "", out HttpRoute? route) && route.Allows(request.Method))
             return route.Handler(context);
         if (route is null && etcd is not null && IsEtcdPath(request.Path.Value))
             return etcd.ServeGatewayAsync(context);
@@ -111,6 +111,8 @@ internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRou
         context.Response.Headers.Allow = route.Allowed;
         throw new ApiException(ApiError.MethodNotAllowed($"{request.Path.Value} takes {route.Method}, not {request.Method}"));
     }
+
+    private static string? RouteOf(HttpRequest request) => ServiceApi.RouteOf(request) ?? request.Path.Value;
 
     /// <summary>A page of another origin needs leave by CORS to send this header, and never gets it. Unlike a comparison with Host, that holds behind a proxy.</summary>
     private static bool IsLoginOfOwnPage(HttpRequest request) => request.Path.Value == "/login" && request.Headers.ContainsKey("DEngine-Page");

@@ -14,6 +14,7 @@ internal static class Routes
         LeaseApi leases = new(limits);
         ClusterApi cluster = new(node, limits);
         MachinesApi machines = new(node, limits);
+        ServiceApi services = new(node, limits);
         bool IsCrowded() => node.Engine?.Metrics is { } numbers && numbers.ClientConnections >= numbers.ClientConnectionsMax / 2;
         RouteTable routes = new(node);
         foreach ((string path, HttpRoute check) in Monitoring(node, cluster, IsCrowded))
@@ -46,6 +47,8 @@ internal static class Routes
         routes.ForRoot("/machines/raise", Order(machines.RaiseAsync));
         routes.ForRoot("/machines/skip", Order(machines.SkipAsync));
         routes.ForRoot("/machines/adopt", Order(machines.AdoptAsync));
+        routes.ForUsers(ServiceApi.MessageRoute, Post(services.CallAsync));
+        routes.ForUsers(ServiceApi.EventsRoute, Get(services.ReadEventsAsync));
         routes.ForAnyone("/lock", Later("there are no locks over HTTP; use 'dengine lock', or a /txn that puts an absent key with a lease"));
         AddPage(routes, node, limits);
         return new(routes.Routes);

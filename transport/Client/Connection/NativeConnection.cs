@@ -58,7 +58,7 @@ internal sealed class NativeConnection : IAsyncDisposable
         _stream = stream;
         _receiver = receiver;
         _store = answer.Version >= Handshake.StoreVersion ? receiver as IStoreResponseHandler : null;
-        AnswersProgressRequests = answer.Version >= Handshake.CurrentWatchesVersion;
+        HasServices = AnswersProgressRequests = answer.Version >= Handshake.CurrentWatchesVersion;
         _options = options;
         Node = answer.Node;
         Directory = answer.Directory.Directory;
@@ -68,6 +68,9 @@ internal sealed class NativeConnection : IAsyncDisposable
     }
 
     public bool AnswersProgressRequests { get; }
+
+    /// <summary>The node answers questions about services. An older one would hang up on them.</summary>
+    public bool HasServices { get; }
 
     /// <summary>The node at the other end.</summary>
     public NodeId Node { get; }

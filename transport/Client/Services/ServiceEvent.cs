@@ -30,12 +30,12 @@ public sealed class ServiceEvent
 
     /// <summary>Reads the event if it is of a type.</summary>
     /// <exception cref="JsonException">It has the type's name, and does not fit the type.</exception>
-    public bool Is<TEvent>([MaybeNullWhen(false)] out TEvent happened)
+    public bool Is<TEvent>([NotNullWhen(true)] out TEvent? happened)
         where TEvent : IEvent
     {
         bool isOfType = Name == (NameOf<TEvent>.Value ??= NamePrefix.OfMessage(typeof(TEvent)));
         happened = isOfType ? JsonSerializer.Deserialize(Json.Span, (JsonTypeInfo<TEvent>)_json.GetTypeInfo(typeof(TEvent))) : default;
-        return isOfType;
+        return isOfType && happened is not null;
     }
 
     /// <inheritdoc/>

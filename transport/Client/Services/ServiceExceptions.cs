@@ -10,5 +10,12 @@ public sealed class ApplyFailedException(string message) : Exception(message)
     public string? ExceptionMessage { get; init; }
 }
 
-/// <summary>A watcher has missed events. Watch again, then read the state.</summary>
-public sealed class EventsLostException(string message) : Exception(message);
+/// <summary>A reader or a watcher has missed events. Begin again at the present, then read the state.</summary>
+public sealed class EventsLostException(string message) : Exception(message)
+{
+    /// <summary>For a reader of stored events: all events after this position are still kept. Null for a watcher.</summary>
+    public EventPosition? KeptAfter { get; init; }
+
+    /// <summary>The cluster has been restored or has accepted a loss, so events that the reader has had may be undone.</summary>
+    public bool HasHistoryChanged { get; init; }
+}

@@ -4,25 +4,48 @@ using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Json;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Replicas;
+using DEngine.Core.StateMachine.Services;
 using Microsoft.Extensions.Logging;
 
 namespace DEngine.StateMachines;
 
 /// <summary>One of the application's state machines, and the watchers of its events.</summary>
-internal sealed partial class HostedMachine(string name, Func<IStateMachine> create, ILogger log) : IStateMachineObserver, IOutageObserver
+internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObserver
 {
     private const int EventsWaitingMax = 16_384;
 
     private readonly Lock _gate = new();
     private readonly List<Channel<StateMachineEvent>> _watchers = [];
+    private readonly ILogger _log;
     private volatile bool _hasEnded;
     private volatile Standing _standing = new(null);
+    private TaskCompletionSource? _nextEvents;
 
-    public string Name { get; } = name;
+    public HostedMachine(string name, Func<IStateMachine> create, ILogger log)
+    {
+        (Name, Prefix, _log) = (name, MachineName.ToPrefix(name), log);
+        Machine = create();
+        (Machine as IJsonStateMachine)?.Warnings.Listen(warning => Unportable(log, name, warning));
+        Service?.OnEventsPublished += WakeReaders;
+    }
 
-    public byte[] Prefix { get; } = MachineName.ToPrefix(name);
+    public string Name { get; }
 
-    public IStateMachine Machine { get; } = Warning(create(), name, log);
+    public byte[] Prefix { get; }
+
+    public IStateMachine Machine { get; }
+
+    /// <summary>Null: it is the application's own <see cref="IStateMachine"/>, which has no messages and no stored events.</summary>
+    public ServiceCore? Service => (Machine as IServiceHolder)?.Service;
+
+    /// <summary>Completes when the stored events or <see cref="Now"/> change, or the node stops. Take it before you look at those.</summary>
+    public Task NextEvents
+    {
+        get
+        {
+            lock (_gate) return (_nextEvents ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+        }
+    }
 
     public bool HasEnded => _hasEnded;
 
@@ -32,6 +55,7 @@ internal sealed partial class HostedMachine(string name, Func<IStateMachine> cre
     public void OnOutage(string? reason)
     {
         _standing = new Standing(reason);
+        WakeReaders();
         if (reason is not null) EndWatchers("The state machine has halted on this node");
     }
 
@@ -62,12 +86,20 @@ internal sealed partial class HostedMachine(string name, Func<IStateMachine> cre
 
     public void OnRestored() => EndWatchers("This node has caught up by a snapshot, which holds no events");
 
-    public void OnFailed(long index, Exception failure) => Failed(log, failure, Name, index);
+    public void OnFailed(long index, Exception failure) => Failed(_log, failure, Name, index);
 
     public void End()
     {
         _hasEnded = true;
+        WakeReaders();
         EndWatchers(null);
+    }
+
+    private void WakeReaders()
+    {
+        TaskCompletionSource? waited;
+        lock (_gate) (waited, _nextEvents) = (_nextEvents, null);
+        waited?.SetResult();
     }
 
     private void EndWatchers(string? whyLost)
@@ -91,12 +123,6 @@ internal sealed partial class HostedMachine(string name, Func<IStateMachine> cre
             lock (_gate) _watchers.Remove(channel);
             channel.Writer.TryComplete(Lost("An earlier enumeration has ended this watch"));
         }
-    }
-
-    private static IStateMachine Warning(IStateMachine machine, string name, ILogger log)
-    {
-        (machine as IJsonStateMachine)?.Warnings.Listen(warning => Unportable(log, name, warning));
-        return machine;
     }
 
     private static EventsLostException Lost(string why) => new($"{why}. Watch again, then read the state.");

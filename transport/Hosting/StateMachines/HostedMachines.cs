@@ -23,6 +23,8 @@ internal sealed class HostedMachines
             throw new InvalidOperationException($"The state machine \"{used.Name}\" has been used before: its function must make a new instance each time.");
     }
 
+    public IReadOnlyList<HostedMachine> All => _all;
+
     public StateMachineSet Beside(IStateMachine? store) => new(store, _all.Select(hosted => new NamedStateMachine(hosted.Name, hosted.Machine, hosted)));
 
     public HostedMachine Find<TMachine>(string? name) =>
@@ -30,6 +32,9 @@ internal sealed class HostedMachines
         : throw new InvalidOperationException(
             $"Exactly one state machine must be a {typeof(TMachine).Name}{(name is null ? "" : $" named {name}")}. This engine has: "
             + $"[{string.Join(", ", _all.Select(hosted => $"{hosted.Name} ({hosted.Machine.GetType().Name})"))}].");
+
+    /// <summary>Null: this node has none of that name.</summary>
+    public HostedMachine? TryFind(string name) => Array.Find(_all, hosted => hosted.Name == name);
 
     public void EndEvents() => Array.ForEach(_all, hosted => hosted.End());
 }

@@ -1,6 +1,5 @@
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Named;
-using DEngine.Engine;
 using DEngine.Network.Service;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Messages;
@@ -30,12 +29,9 @@ internal sealed class Replicated<TMachine>(EmbeddedEngine engine, HostedMachine 
         {
             kept = await engine.Service.ExecuteAsync(context, buffer, _reply, cancellationToken).ConfigureAwait(false);
         }
-        catch (DEngineException refused) when (refused is InvalidRequestException or NoLeaderException)
+        catch (DEngineException refused) when (Refusals.OutcomeOf(refused) is { } outcome and not OperationOutcome.Overloaded)
         {
-            bool isByLeader = refused is InvalidRequestException;
-            if (await engine.ExplainRefusalAsync(buffer.Span.ToArray(), isByLeader, cancellationToken).ConfigureAwait(false) is not { } why) throw;
-            if (why.IsHalt) throw new StateMachineHaltedException(why.Reason);
-            if (isByLeader) throw new InvalidRequestException(why.Reason) { IsConfidential = true };
+            if (await engine.ExplainRefusalAsync(buffer.Span.ToArray(), outcome, cancellationToken).ConfigureAwait(false) is { } cause) throw cause;
             throw;
         }
 
@@ -48,19 +44,7 @@ internal sealed class Replicated<TMachine>(EmbeddedEngine engine, HostedMachine 
     {
         ArgumentNullException.ThrowIfNull(query);
         _ = await engine.Service.ConfirmAsync(engine.Service.Reads.Of(consistency), cancellationToken).ConfigureAwait(false);
-        while (true)
-        {
-            if (hosted.HasEnded) throw new NotReadyException(NodeCondition.Stopped);
-            HostedMachine.Standing before = hosted.Now;
-            if (before.Outage is null)
-            {
-                // A state machine that halts meanwhile may go back to its last good state.
-                TResult result = query(Local);
-                if (ReferenceEquals(before, hosted.Now)) return result;
-            }
-
-            await engine.WaitOutOutageAsync(hosted, cancellationToken).ConfigureAwait(false);
-        }
+        return await engine.ReadPublishedAsync(hosted, () => query(Local), cancellationToken).ConfigureAwait(false);
     }
 
     public IAsyncEnumerable<StateMachineEvent> WatchAsync(CancellationToken cancellationToken = default) => hosted.Watch(cancellationToken);

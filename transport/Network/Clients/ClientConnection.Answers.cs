@@ -8,6 +8,7 @@ using DEngine.Network.Limits;
 using DEngine.Network.Service;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
+using DEngine.Protocol.Services;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
 using DEngine.Protocol.Wire.Frames;
@@ -150,6 +151,7 @@ internal sealed partial class ClientConnection
     /// <summary>Writes the answer, or says why there is none: that costs this read alone. Null: the read waits again.</summary>
     private ReadStatus? Serve(ClientRead read, FrameBuffer frames)
     {
+        if (read.IsOfService) return ServeServiceRead(read, frames);
         try
         {
             if ((read.IsQuery ? ReadQuery(read) : _service.Read(Caller, read.Request)) is not { } result) return null;
@@ -258,18 +260,29 @@ internal sealed partial class ClientConnection
 
         public bool IsQuery => Limit == QueryLimit;
 
+        /// <summary>The query is a <see cref="ServiceRead"/>.</summary>
+        public bool IsOfService => IsQuery && ServiceRead.IsIn(Bytes.Span);
+
+        public ReadOnlyMemory<byte> Bytes => _bytes.AsMemory(0, _length);
+
+        /// <summary>To a question about a service, encoded; empty until it is there.</summary>
+        public ReadOnlyMemory<byte> Answer { get; set; }
+
         public Caller Caller => connection.Caller;
 
         /// <summary>A query waits as bytes and is read each time: the objects would be many times what is counted.</summary>
-        public StoreRequest Request => IsQuery ? StoreRequest.Of(StoreCodec.TryReadQuery(_bytes.AsMemory(0, _length))!)
+        public StoreRequest Request => IsOfService ? AnyServiceRead
+            : IsQuery ? StoreRequest.Of(StoreCodec.TryReadQuery(Bytes)!)
             : IsScan ? StoreRequest.Of(connection.ScanOf(_bytes.AsMemory(0, _keyLength), _bytes.AsMemory(_keyLength.._length), Limit))
             : StoreRequest.Get(_bytes.AsMemory(0, _keyLength));
 
-        /// <summary>Lets go of long keys; how many bytes the keys had.</summary>
+        /// <summary>Lets go of long keys and the answer; how many bytes they had.</summary>
         public int Clear()
         {
+            int held = _length + Answer.Length;
             if (_bytes.Length > BytesKept) _bytes = [];
-            return _length;
+            Answer = default;
+            return held;
         }
 
         void IReadReceiver.OnReadResult(ReadStatus status) => connection.OnDecided(this, status);

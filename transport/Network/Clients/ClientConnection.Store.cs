@@ -6,6 +6,7 @@ using DEngine.Network.Service;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
+using DEngine.Protocol.Services;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
 using DEngine.Protocol.Wire.Frames;
@@ -51,6 +52,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
 
     bool IStoreRequestHandler.OnQuery(in ClientQuery message, ReadOnlySpan<byte> query)
     {
+        if (ServiceRead.IsIn(query)) return OnServiceRead(message, query);
         if (StoreCodec.TryReadQuery(query.ToArray()) is not { } asked) return false;
         RequestMistake? mistake = _service.Encoded.MistakeOf(asked);
         if (mistake is { Kind: not MistakeKind.TooLarge }) return false;

@@ -11,6 +11,7 @@ using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Services;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Frames;
 using DEngine.Runtime.EventLoop;
@@ -100,7 +101,8 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
             _answers.Close();
             _stream.Dispose();
             await Task.WhenAll(writing, _watches?.CloseAsync() ?? Task.CompletedTask).ConfigureAwait(false);
-            _readMemory.Release(ref _readShare);
+            _serviceReads?.Cancel();
+            lock (_readsGate) _readMemory.Release(ref _readShare);
         }
     }
 
@@ -271,6 +273,9 @@ public sealed record ClientServices(
 
     /// <summary>Null: clients get no wire version with queries and watches.</summary>
     internal StoreService? StoreService { get; init; }
+
+    /// <summary>Answers a question about one of the application's services, once its read is confirmed. Null: such a question is no request.</summary>
+    internal Func<Caller, ServiceRead, CancellationToken, Task<ServiceAnswer>>? AnswerServiceRead { get; init; }
 
     /// <summary>These with a service for gets and scans, where there is none. Its audit lines are not read.</summary>
     internal ClientServices Served() => StoreService is not null ? this : this with

@@ -18,6 +18,12 @@ internal sealed record ReplyForm<T>(Func<ReadOnlySpan<byte>, T> Read)
 
     /// <summary>The application's state machine that the command is for; null: the store.</summary>
     public string? Machine { get; init; }
+
+    /// <summary>The command is a call of a service from the network.</summary>
+    public bool IsRemoteCall { get; init; }
+
+    /// <summary>Whether the command needs a right. Those that only the embedding application can send to its state machines need none.</summary>
+    public bool IsJudged => Machine is null || IsRemoteCall;
 }
 
 /// <summary>A command in the node's own session, from its admission to its answer.</summary>
@@ -60,12 +66,8 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
         _isOfMemory = RefusalCause.IsMemory(reply);
         _isLargeDeletion = outcome == OperationOutcome.StorageFull && RefusalCause.IsLargeDeletion(reply);
         EngineActivities.End(Span?.SetTag(EngineActivities.LeaderTag, (long)service.Loop.Counters.Leader.Value), outcome, OperationOutcome.Applied);
-        if (form.Machine is null)
-        {
-            _ = KeyValueReply.TryRead(reply, out _simple);
-            Span?.SetReply(reply);
-        }
-
+        if (form.IsJudged) _ = KeyValueReply.TryRead(reply, out _simple);
+        if (form.Machine is null) Span?.SetReply(reply);
         service.Answers.Add(this);
     }
 

@@ -80,7 +80,7 @@ internal sealed class StoreService
 
     /// <summary>Carries a command through the node's own session, with its caller in front while logins are required.</summary>
     public Call<T> ExecuteAsync<T>(in RequestContext context, CommandBuffer command, ReplyForm<T> form, CancellationToken cancellationToken) =>
-        Access.IsEnabled && form.Machine is null
+        Access.IsEnabled && form.IsJudged
             ? AdmitAndExecuteAsync(context, command, form, cancellationToken)
             : new PendingWrite<T>(this, context, command, form, cancellationToken).Submit();
 

@@ -27,6 +27,9 @@ public static class ErrorCodes
     /// <summary>A state machine of the application has halted; nothing has happened.</summary>
     public const string Halted = "halted";
 
+    /// <summary>The node has no such service, or the service has no such message for this caller; nothing has happened.</summary>
+    public const string NotFound = "not_found";
+
     /// <summary>The cluster has not reached the feature level that the request needs: see <c>dengine upgrade</c>.</summary>
     public const string UpgradeRequired = "upgrade_required";
 

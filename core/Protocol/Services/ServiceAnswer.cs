@@ -1,0 +1,74 @@
+using System.Buffers;
+using System.Text;
+using DEngine.Protocol.KeyValue;
+
+namespace DEngine.Protocol.Services;
+
+/// <summary>What a node says to a <see cref="ServiceRead"/>. On the wire: <c>[20][u8 kind][fields]</c>. No answer of the store begins so.</summary>
+internal abstract record ServiceAnswer
+{
+    private const byte Mark = 0x20;
+
+    // On the wire: never renumber.
+    private const byte ResultKind = 0, EventsKind = 1, FailureKind = 2;
+
+    public static bool IsIn(ReadOnlySpan<byte> bytes) => bytes is [Mark, ..];
+
+    /// <summary>The result refers to the bytes. Null: they are no answer.</summary>
+    public static ServiceAnswer? TryRead(ReadOnlyMemory<byte> bytes)
+    {
+        var fields = new FieldReader(bytes);
+        fields.Require(fields.Byte() == Mark);
+        ServiceAnswer read = fields.Byte(max: FailureKind) switch
+        {
+            ResultKind => new Result(fields.Bytes()),
+            EventsKind => new Events(new EventPage(
+                (EventPageStatus)fields.Byte((byte)EventPageStatus.OtherHistory), fields.List(int.MaxValue, ReadEvent), ServiceRead.ReadPosition(fields),
+                ServiceRead.ReadPosition(fields))),
+            _ => new Failure(ServiceRead.ReadName(fields), Encoding.UTF8.GetString(fields.Bytes().Span), fields.Flags(1)[0]),
+        };
+        return fields.IsComplete ? read : null;
+    }
+
+    public ReadOnlyMemory<byte> Encode()
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        Write(new FieldWriter(bytes).Byte(Mark));
+        return bytes.WrittenMemory;
+    }
+
+    protected abstract void Write(FieldWriter fields);
+
+    private static StoredEvent ReadEvent(FieldReader fields) =>
+        new(ServiceRead.ReadPosition(fields), fields.Number(min: 0), fields.Number(), ServiceRead.ReadName(fields), fields.Bytes());
+
+    /// <summary>The result of a query.</summary>
+    internal sealed record Result(ReadOnlyMemory<byte> Json) : ServiceAnswer
+    {
+        protected override void Write(FieldWriter fields) => fields.Byte(ResultKind).Bytes(Json.Span);
+    }
+
+    /// <summary>A page that a node has judged, so its status is never <see cref="EventPageStatus.Future"/>. Unless it is Ok, it goes on before the oldest event.</summary>
+    internal sealed record Events(EventPage Page) : ServiceAnswer
+    {
+        protected override void Write(FieldWriter fields)
+        {
+            fields.Byte(EventsKind).Byte((byte)Page.Status).Number(Page.Events.Count);
+            foreach (StoredEvent stored in Page.Events)
+                ServiceRead.WriteName(ServiceRead.WritePosition(fields, stored.Position).Numbers(stored.Index, stored.DateMs), stored.Name).Bytes(stored.Json.Span);
+            ServiceRead.WritePosition(ServiceRead.WritePosition(fields, Page.Next), Page.Newest);
+        }
+    }
+
+    /// <summary>An exception on its way to a native client.</summary>
+    /// <param name="Code">One of <see cref="ErrorCodes"/>, or <see cref="HandlerThrew"/>.</param>
+    /// <param name="Message">For people. Of a handler that has thrown, it is like the body of <see cref="ServiceStatus.Failed"/>.</param>
+    /// <param name="IsOfThisNode">Another member can serve the request.</param>
+    internal sealed record Failure(string Code, string Message, bool IsOfThisNode = false) : ServiceAnswer
+    {
+        public const string HandlerThrew = "apply_failed";
+
+        protected override void Write(FieldWriter fields) =>
+            ServiceRead.WriteName(fields.Byte(FailureKind), Code).Bytes(Encoding.UTF8.GetBytes(Message)).Flags(IsOfThisNode);
+    }
+}

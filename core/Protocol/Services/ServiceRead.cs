@@ -1,0 +1,105 @@
+using System.Buffers;
+using System.Text;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Messages;
+
+namespace DEngine.Protocol.Services;
+
+/// <summary>
+/// A question about a service, which one node answers with a <see cref="ServiceAnswer"/>. From wire version 4 on it may be attached to a query's frame:
+/// <c>[20][name of the service][u8 kind][fields]</c>. No query of the store begins so.
+/// </summary>
+/// <param name="Service">The name of the state machine.</param>
+internal abstract record ServiceRead(string Service)
+{
+    /// <summary>Of the JSON of a query's result.</summary>
+    public const int ResultBytesMax = 4 << 20;
+
+    /// <summary>The longest that one request waits for an event.</summary>
+    public const int WaitMsMax = 60_000;
+
+    private const byte Mark = 0x20;
+
+    // On the wire: never renumber.
+    private const byte QueryKind = 0, EventsKind = 1, NewestKind = 2, RefusalKind = 3;
+
+    /// <summary>How the node makes sure that it is current before it answers; null: as the caller chooses.</summary>
+    public virtual ReadConsistency? Confirmation => null;
+
+    public static bool IsIn(ReadOnlySpan<byte> bytes) => bytes is [Mark, ..];
+
+    /// <summary>The result refers to the bytes. Null: they are no question.</summary>
+    public static ServiceRead? TryRead(ReadOnlyMemory<byte> bytes)
+    {
+        var fields = new FieldReader(bytes);
+        fields.Require(fields.Byte() == Mark);
+        string service = ReadName(fields);
+        ServiceRead read = fields.Byte(max: RefusalKind) switch
+        {
+            QueryKind => new Query(service, ReadName(fields), fields.Bytes()),
+            EventsKind => new Events(service, ReadPosition(fields), TimeSpan.FromMilliseconds(fields.Number(0, WaitMsMax))),
+            NewestKind => new Newest(service),
+            _ => new Refusal(service, ReadName(fields), fields.Flags(1)[0], fields.Bytes(), (OperationOutcome)fields.Byte()),
+        };
+        return fields.IsComplete ? read : null;
+    }
+
+    public ReadOnlyMemory<byte> Encode()
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        Write(WriteName(new FieldWriter(bytes).Byte(Mark), Service));
+        return bytes.WrittenMemory;
+    }
+
+    internal static string ReadName(FieldReader fields)
+    {
+        ReadOnlySpan<byte> bytes = fields.Bytes().Span;
+        string name = bytes.Length <= NamePrefix.NameLengthMax ? Encoding.ASCII.GetString(bytes) : "";
+        fields.Require(NamePrefix.IsValid(name));
+        return name;
+    }
+
+    internal static FieldWriter WriteName(FieldWriter fields, string name) => fields.Bytes(Encoding.ASCII.GetBytes(name));
+
+    internal static EventPosition ReadPosition(FieldReader fields) => new(fields.Number(min: 0), (ulong)fields.Number());
+
+    internal static FieldWriter WritePosition(FieldWriter fields, EventPosition position) => fields.Numbers(position.Number, (long)position.History);
+
+    protected abstract void Write(FieldWriter fields);
+
+    /// <summary>Runs the handler of a query. The answer is its result.</summary>
+    internal sealed record Query(string Service, string Message, ReadOnlyMemory<byte> Json) : ServiceRead(Service)
+    {
+        protected override void Write(FieldWriter fields) => WriteName(fields.Byte(QueryKind), Message).Bytes(Json.Span);
+    }
+
+    /// <summary>The answer is a page of the events after a position. If there are none yet, the node waits for one.</summary>
+    internal sealed record Events(string Service, EventPosition After, TimeSpan Wait) : ServiceRead(Service)
+    {
+        /// <summary>A remote reader must not go on waiting at a node that is cut off. A lease proves enough, and spares the leader a round.</summary>
+        public override ReadConsistency? Confirmation => ReadConsistency.Lease;
+
+        protected override void Write(FieldWriter fields) => WritePosition(fields.Byte(EventsKind), After).Number((long)Wait.TotalMilliseconds);
+    }
+
+    /// <summary>The answer is an empty page, which has the position of the last event.</summary>
+    internal sealed record Newest(string Service) : ServiceRead(Service)
+    {
+        public override ReadConsistency? Confirmation => ReadConsistency.Linearizable;
+
+        protected override void Write(FieldWriter fields) => fields.Byte(NewestKind);
+    }
+
+    /// <summary>Asks why a command was refused, because a refusal carries no text. The answer is the failure, or an empty result if the node knows no cause.</summary>
+    internal sealed record Refusal(string Service, string Message, bool HasKey, ReadOnlyMemory<byte> Json, OperationOutcome Outcome) : ServiceRead(Service)
+    {
+        public override ReadConsistency? Confirmation => ReadConsistency.Eventual;
+
+        /// <summary>A service is overloaded only by idempotency keys. Under any other overload the question would add to the load.</summary>
+        public bool MayHaveCause =>
+            Outcome is OperationOutcome.Malformed or OperationOutcome.NoLeader or OperationOutcome.StorageFull || (Outcome == OperationOutcome.Overloaded && HasKey);
+
+        protected override void Write(FieldWriter fields) => WriteName(fields.Byte(RefusalKind), Message).Flags(HasKey).Bytes(Json.Span).Byte((byte)Outcome);
+    }
+}

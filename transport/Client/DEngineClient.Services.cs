@@ -1,0 +1,111 @@
+using System.Text.Json;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Services;
+using DEngine.Services;
+using DEngine.Threads;
+
+namespace DEngine;
+
+/// <content>The application's services. A command goes the way of a put, and all else the way of a query.</content>
+public sealed partial class DEngineClient
+{
+    /// <summary>One of the cluster's services. Only what the service exposes can be reached. The name is checked by the cluster with each request.</summary>
+    /// <param name="name">Under which the nodes have registered it.</param>
+    /// <param name="json">The options that the service was given, such as those of a source-generated context; null: by reflection.</param>
+    /// <exception cref="ArgumentException">No service can have this name.</exception>
+    /// <remarks>Its calls read JSON on a thread of the pool, so do not block such a thread on them.</remarks>
+    public IServiceClient Service(string name, JsonSerializerOptions? json = null) => new ServiceClient(new ServiceChannel(this, name), json);
+
+    private sealed class ServiceChannel(DEngineClient client, string name) : IServiceChannel
+    {
+        /// <summary>The caller has waited for its refusal already, so it waits only briefly for the cause.</summary>
+        private static readonly TimeSpan CausePatience = TimeSpan.FromSeconds(3);
+
+        private readonly byte[] _prefix = NamePrefix.Of(name);
+
+        public string Name => name;
+
+        /// <summary>A node that answers nothing for longer would be taken for dead.</summary>
+        public TimeSpan EventWait => TimeSpan.FromMilliseconds(Math.Min(Timeouts.Finite(client._options.SilenceTimeout).TotalMilliseconds / 3, ServiceRead.WaitMsMax));
+
+        public byte[] Write(string name, object message, JsonSerializerOptions json)
+        {
+            byte[] written = JsonSerializer.SerializeToUtf8Bytes(message, json.GetTypeInfo(message.GetType()));
+            ServiceErrors.CheckLength(name, written.Length, client._options.ValueBytesMax);
+            return written;
+        }
+
+        public async Call<ReadOnlyMemory<byte>> SendAsync(string message, string idempotencyKey, byte[] json, CancellationToken cancellationToken)
+        {
+            CommandBuffer command = new ServiceCommand.Call(message, idempotencyKey, json, IsRemote: true).Encode(_prefix);
+            WriteResult written = await client.SubmitAsync(command, static (_, written) => written, cancellationToken);
+            if (written.Outcome == OperationOutcome.Applied) return ServiceErrors.ReplyIn(written.OtherReply, message);
+            Exception refused = written.Outcome == OperationOutcome.Malformed
+                ? new InvalidRequestException($"The leader has refused {message} for the service \"{name}\". Run the same version of the application on every node.") { IsConfidential = true }
+                : client.ErrorOf(written.Outcome, written.IsOfMemory);
+            var question = new ServiceRead.Refusal(name, message, idempotencyKey.Length > 0, json, written.Outcome);
+            throw (question.MayHaveCause && client.ConnectedNode is not null ? await CauseOfAsync(question, cancellationToken) : null) ?? refused;
+        }
+
+        public async Task<ServiceAnswer> ReadAsync(ServiceRead read, ReadConsistency? consistency, CancellationToken cancellationToken)
+        {
+            ServiceAnswer answer = await AskAsync(read, consistency, cancellationToken).ConfigureAwait(false);
+
+            // Each such answer has made the client leave the node.
+            for (int tries = 1; answer is ServiceAnswer.Failure { IsOfThisNode: true } && tries < client.CountEndpoints(); tries++)
+                answer = await AskAsync(read, consistency, cancellationToken).ConfigureAwait(false);
+            return answer is ServiceAnswer.Failure failure ? throw ServiceErrors.Of(failure, read) : answer;
+        }
+
+        private async Call<ServiceAnswer> AskAsync(ServiceRead read, ReadConsistency? consistency, CancellationToken cancellationToken)
+        {
+            var remote = new RemoteRead { Query = read.Encode(), OfService = read, Consistency = read.Confirmation ?? consistency ?? client._options.DefaultConsistency };
+
+            // The time that a reader waits for an event says nothing about the cluster's speed, so it is neither measured nor traced.
+            _ = await (read is ServiceRead.Events events ? client.ReadUntracedAsync(remote, client._options.RequestTimeout + events.Wait, cancellationToken)
+                : read is ServiceRead.Refusal ? client.ReadUntracedAsync(remote, CausePatience, cancellationToken)
+                : client.ReadAsync(remote, cancellationToken));
+            return remote.ServiceAnswer!;
+        }
+
+        /// <summary>Null: the node knows no cause, or does not say.</summary>
+        private async Call<Exception?> CauseOfAsync(ServiceRead.Refusal question, CancellationToken cancellationToken)
+        {
+            try
+            {
+                return await AskAsync(question, consistency: null, cancellationToken) is ServiceAnswer.Failure failure ? ServiceErrors.Of(failure, question) : null;
+            }
+            catch (Exception error) when (error is DEngineException or ObjectDisposedException)
+            {
+                // A node that cannot take the question, because it is too old or the command too long, has refused the command for the same reason.
+                return question.Outcome == OperationOutcome.Malformed ? error as InvalidRequestException : null;
+            }
+        }
+    }
+
+    private int CountEndpoints()
+    {
+        lock (_gate) return _endpoints.Count;
+    }
+
+    /// <content>Answers about services, from wire version 4 on.</content>
+    private sealed partial class Wire
+    {
+        private bool OnServiceAnswer(ulong id, ReadOnlySpan<byte> bytes)
+        {
+            if (ServiceAnswer.TryRead(bytes.ToArray()) is not { } answer) return false;
+            lock (client._gate)
+            {
+                client.OnReadAnswer(Id, id, ReadStatus.Ready, read =>
+                {
+                    read.ServiceAnswer = answer;
+                    return new ScanPage([], 0, false);
+                });
+                if (answer is ServiceAnswer.Failure { IsOfThisNode: true }) client._router.OnUnfit(Id, client._clock.Now);
+            }
+
+            return true;
+        }
+    }
+}

@@ -1,0 +1,107 @@
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Services;
+
+namespace DEngine.Services;
+
+/// <summary>The typed side of a service, for embedded and native callers alike. It is cheap to make, so an application need not keep it.</summary>
+/// <param name="channel">The way to the service.</param>
+/// <param name="given">The application's options; null: by reflection.</param>
+internal sealed class ServiceClient(IServiceChannel channel, JsonSerializerOptions? given) : IServiceClient
+{
+    /// <summary>Before a reader asks again, when no node could answer it.</summary>
+    private static readonly TimeSpan ReaderPause = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Options cache what they know of types, so all clients with the same options share them.</summary>
+    private static readonly ConditionalWeakTable<object, JsonSerializerOptions> SharedOptions = [];
+    private static readonly ConditionalWeakTable<Type, string> Names = [];
+
+    public string Name => channel.Name;
+
+    private JsonSerializerOptions Json =>
+        field ??= SharedOptions.GetValue(given ?? (object)typeof(ServiceClient), static key => ServiceJson.OfCaller(key as JsonSerializerOptions));
+
+    public ValueTask<TReply> SendAsync<TReply>(ICommand<TReply> command, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(command);
+        return SendOnceAsync(command, idempotencyKey: null, cancellationToken);
+    }
+
+    public ValueTask<TReply> SendAsync<TReply>(ICommand<TReply> command, string idempotencyKey, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(command);
+        ArgumentNullException.ThrowIfNull(idempotencyKey);
+        return SendOnceAsync(command, idempotencyKey, cancellationToken);
+    }
+
+    public async ValueTask<TResult> QueryAsync<TResult>(IQuery<TResult> query, ReadConsistency? consistency = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(query);
+        string name = NameOf(query);
+        ServiceAnswer answer = await channel.ReadAsync(new ServiceRead.Query(Name, name, channel.Write(name, query, Json)), consistency, cancellationToken).ConfigureAwait(false);
+        return JsonSerializer.Deserialize(((ServiceAnswer.Result)answer).Json.Span, ContractOf<TResult>())!;
+    }
+
+    public async ValueTask<EventPosition> GetNewestPositionAsync(CancellationToken cancellationToken = default) =>
+        (await ReadPageAsync(new ServiceRead.Newest(Name), cancellationToken).ConfigureAwait(false)).Newest;
+
+    public async IAsyncEnumerable<ServiceEvent> ReadEventsAsync(EventPosition after = default, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(after.Number, nameof(after));
+        while (true)
+        {
+            EventPage page = await NextPageAsync(after, cancellationToken).ConfigureAwait(false);
+            if (page.Status != EventPageStatus.Ok) throw ServiceErrors.EventsLost(Name, after, page);
+            foreach (StoredEvent stored in page.Events)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                yield return new ServiceEvent(stored, Json);
+            }
+
+            after = page.Next;
+        }
+    }
+
+    private static string NameOf(object message) => Names.GetValue(message.GetType(), NamePrefix.OfMessage);
+
+    private JsonTypeInfo<T> ContractOf<T>() => (JsonTypeInfo<T>)Json.GetTypeInfo(typeof(T));
+
+    private async ValueTask<TReply> SendOnceAsync<TReply>(ICommand<TReply> command, string? idempotencyKey, CancellationToken cancellationToken)
+    {
+        if (idempotencyKey is not null) ServiceErrors.CheckKey(idempotencyKey);
+        string name = NameOf(command);
+
+        // Options that lack the reply's type must fail before the command is applied.
+        JsonTypeInfo<TReply> replies = ContractOf<TReply>();
+        ReadOnlyMemory<byte> reply = await channel.SendAsync(name, idempotencyKey ?? "", channel.Write(name, command, Json), cancellationToken).ConfigureAwait(false);
+        try
+        {
+            return JsonSerializer.Deserialize(reply.Span, replies)!;
+        }
+        catch (JsonException unfit)
+        {
+            throw new JsonException($"{name} has been applied, but its reply is no {typeof(TReply).Name}. Use the contracts and JSON options of the service. {unfit.Message}", unfit);
+        }
+    }
+
+    private async Task<EventPage> ReadPageAsync(ServiceRead read, CancellationToken cancellationToken) =>
+        ((ServiceAnswer.Events)await channel.ReadAsync(read, consistency: null, cancellationToken).ConfigureAwait(false)).Page;
+
+    /// <summary>The position is all that a reader has at a node, so it can ask any node again.</summary>
+    private async Task<EventPage> NextPageAsync(EventPosition after, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            try
+            {
+                return await ReadPageAsync(new ServiceRead.Events(Name, after, channel.EventWait), cancellationToken).ConfigureAwait(false);
+            }
+            catch (DEngineException passing) when (passing is NoLeaderException or OverloadedException)
+            {
+                await Task.Delay(ReaderPause, cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+}

@@ -1,0 +1,75 @@
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Services;
+
+namespace DEngine.Services;
+
+/// <summary>What the callers of a service are told, in the same words on every face.</summary>
+internal static class ServiceErrors
+{
+    public static InvalidRequestException UpgradeRequired() => new(
+        $"Services need feature level {FeatureLevel.Fourth}. Update every node, then say `dengine upgrade` (UpgradeAsync).", ErrorCodes.UpgradeRequired);
+
+    /// <exception cref="InvalidRequestException">The JSON of the message is too long.</exception>
+    public static void CheckLength(string message, int bytes, int bytesMax)
+    {
+        if (bytes > bytesMax)
+            throw new InvalidRequestException($"{message} has {bytes} bytes as JSON; at most {bytesMax} are allowed (raft.limits.max_value_bytes).", ErrorCodes.TooLarge);
+    }
+
+    /// <exception cref="InvalidRequestException">The text cannot be an idempotency key.</exception>
+    public static void CheckKey(string idempotencyKey)
+    {
+        if (!ServiceCommand.IsKey(idempotencyKey)) throw new InvalidRequestException($"An idempotency key is 1 to {ServiceCommand.KeyBytesMax} bytes of valid Unicode.");
+    }
+
+    /// <summary>Takes the JSON out of the answer to a command that is in the log, or throws what the answer says.</summary>
+    public static ReadOnlyMemory<byte> ReplyIn(byte[]? answer, string message) => ServiceReply.TryRead(answer) switch
+    {
+        { Status: ServiceStatus.Ok } reply => reply.Body,
+        { Status: ServiceStatus.Failed } reply => throw HandlerThrew(message, reply.Text),
+        { Status: ServiceStatus.Deferred } reply => throw new UnknownOutcomeException(reply.Text),
+        { } => throw new InvalidRequestException("Nothing was done: this idempotency key has been used for another command. Give each command a key of its own."),
+
+        // A leader of an older release has handed the command to its store, which has refused it.
+        null => throw UpgradeRequired(),
+    };
+
+    /// <param name="message">The name of the command or query.</param>
+    /// <param name="thrown">See <see cref="ServiceStatus.Failed"/>.</param>
+    public static ApplyFailedException HandlerThrew(string message, string thrown)
+    {
+        string[] parts = thrown.Split(": ", 2);
+        return new ApplyFailedException($"The handler of {message} has thrown, and nothing has changed. {thrown}")
+        {
+            ExceptionType = parts[0],
+            ExceptionMessage = parts.ElementAtOrDefault(1),
+        };
+    }
+
+    /// <summary>The exception that a node has sent.</summary>
+    public static Exception Of(ServiceAnswer.Failure failure, ServiceRead read) => failure.Code switch
+    {
+        ServiceAnswer.Failure.HandlerThrew => HandlerThrew((read as ServiceRead.Query)?.Message ?? read.Service, failure.Message),
+        ErrorCodes.Halted => new StateMachineHaltedException(failure.Message),
+        ErrorCodes.Overloaded => new OverloadedException(failure.Message),
+        ErrorCodes.StorageFull => new StorageFullException(failure.Message),
+        ErrorCodes.PermissionDenied => new PermissionDeniedException(failure.Message),
+        _ => new InvalidRequestException(failure.Message, failure.Code) { IsConfidential = true },
+    };
+
+    /// <param name="service">Its name.</param>
+    /// <param name="after">The reader's position.</param>
+    /// <param name="page">Its status is not Ok.</param>
+    public static EventsLostException EventsLost(string service, EventPosition after, EventPage page)
+    {
+        bool hasHistoryChanged = page.Status != EventPageStatus.Lost;
+        string cause = hasHistoryChanged
+            ? $"The service \"{service}\" has no event {after}: the cluster is another one, has been restored or has accepted a loss, so events that were read may be undone."
+            : $"The service \"{service}\" no longer keeps the events that follow {after}: it keeps those after {page.Next}.";
+        return new EventsLostException($"{cause} Take the newest position, query the state, and read on from that position.")
+        {
+            KeptAfter = page.Next,
+            HasHistoryChanged = hasHistoryChanged,
+        };
+    }
+}

@@ -1,0 +1,40 @@
+using System.Text.Json;
+using DEngine.Core.StateMachine.Services;
+using DEngine.Network.Service;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Services;
+using DEngine.Services;
+using DEngine.Threads;
+
+namespace DEngine.StateMachines;
+
+/// <summary>A service from inside a node's process. It only translates for the <see cref="ServiceGateway"/>.</summary>
+internal sealed class EmbeddedServiceChannel(ServiceGateway gateway, string name, RequestContext context) : IServiceChannel
+{
+    public string Name => name;
+
+    /// <summary>A reader is woken by its events. It looks up in between only to notice that its node has left the cluster.</summary>
+    public TimeSpan EventWait => TimeSpan.FromSeconds(5);
+
+    /// <param name="engine">The node.</param>
+    /// <param name="name">Of the service.</param>
+    /// <param name="json">Null: the service's own options.</param>
+    /// <param name="fence">See <see cref="RequestContext.Fence"/>.</param>
+    public static IServiceClient ClientOf(EmbeddedEngine engine, string name, JsonSerializerOptions? json, long fence)
+    {
+        _ = NamePrefix.Of(name);
+        var channel = new EmbeddedServiceChannel(engine.Gateway, name, RequestContext.Embedded with { Fence = fence });
+        return new ServiceClient(channel, json ?? engine.Gateway.TryFind(name)?.Json);
+    }
+
+    public byte[] Write(string name, object message, JsonSerializerOptions json) =>
+        gateway.TryFind(Name)?.Messages.Find(message.GetType()) is MessageType type
+            ? ServiceGateway.WriteStored(type, message)
+            : JsonSerializer.SerializeToUtf8Bytes(message, json.GetTypeInfo(message.GetType()));
+
+    public Call<ReadOnlyMemory<byte>> SendAsync(string message, string idempotencyKey, byte[] json, CancellationToken cancellationToken) =>
+        gateway.SendAsync(context, name, new ServiceCommand.Call(message, idempotencyKey, json, IsRemote: false), cancellationToken);
+
+    public Task<ServiceAnswer> ReadAsync(ServiceRead read, ReadConsistency? consistency, CancellationToken cancellationToken) =>
+        gateway.ReadAsync(context, read, consistency, cancellationToken);
+}

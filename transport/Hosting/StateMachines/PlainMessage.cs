@@ -1,0 +1,39 @@
+using System.Diagnostics.CodeAnalysis;
+using DEngine.Core.StateMachine.Services;
+using DEngine.Network.Service;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Services;
+
+namespace DEngine.StateMachines;
+
+/// <summary>A command or query that a remote caller has been admitted to. It takes and gives JSON in the plain form: see <see cref="MessageFormat"/>.</summary>
+internal sealed class PlainMessage(ServiceGateway gateway, RequestContext context, string service, MessageType type)
+{
+    public bool IsQuery => type.Role == MessageRole.Query;
+
+    /// <summary>What this program cannot read, because another release has written it, is passed on as it is stored.</summary>
+    [SuppressMessage("Design", "CA1031", Justification = "The application's constructors may throw anything, and the command has been applied all the same.")]
+    public static ReadOnlyMemory<byte> PlainOf(MessageFormat? format, ReadOnlyMemory<byte> stored)
+    {
+        try
+        {
+            return format is null ? stored : format.WritePlain(format.Read(stored.Span));
+        }
+        catch (Exception unfit) when (unfit is not OutOfMemoryException)
+        {
+            return stored;
+        }
+    }
+
+    public async Task<ReadOnlyMemory<byte>> QueryAsync(byte[] json, ReadConsistency? consistency, CancellationToken cancellationToken) =>
+        ((ServiceAnswer.Result)await gateway.ReadAsync(context, new ServiceRead.Query(service, type.Name, json), consistency, cancellationToken).ConfigureAwait(false)).Json;
+
+    /// <param name="json">The command.</param>
+    /// <param name="idempotencyKey">Empty: none.</param>
+    /// <param name="cancellationToken">Stops the waiting.</param>
+    public async Task<ReadOnlyMemory<byte>> SendAsync(byte[] json, string idempotencyKey, CancellationToken cancellationToken)
+    {
+        var call = new ServiceCommand.Call(type.Name, idempotencyKey, ServiceGateway.WriteStored(type, ServiceGateway.ReadPlain(type, json)), IsRemote: true);
+        return PlainOf(type.Answer, await gateway.SendAsync(context, service, call, cancellationToken).ConfigureAwait(false));
+    }
+}

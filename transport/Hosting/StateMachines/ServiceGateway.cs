@@ -1,0 +1,242 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text.Json;
+using DEngine.Core.Service;
+using DEngine.Core.StateMachine.Services;
+using DEngine.Network.Access;
+using DEngine.Network.Service;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Services;
+using DEngine.Services;
+using DEngine.Threads;
+
+namespace DEngine.StateMachines;
+
+/// <summary>
+/// Stands behind the embedded, the native and the HTTP face of the application's services. A remote caller sees only what is exposed, and learns nothing about a
+/// service before its right has been checked. No code of the application runs on the loop from here. Any thread.
+/// </summary>
+[SuppressMessage("Design", "CA1031", Justification = "The application's handlers, constructors and converters may throw anything, and that harms only their caller.")]
+internal sealed class ServiceGateway(EmbeddedEngine engine, HostedMachines machines)
+{
+    private const int ThrownLengthMax = 1000;
+
+    private readonly EventPages _events = new(engine);
+
+    private AccessGate Access => engine.Access;
+
+    /// <summary>Null: this node has no service of that name.</summary>
+    public ServiceCore? TryFind(string service) => machines.TryFind(service)?.Service;
+
+    /// <summary>Writes a command or a query in the stored form.</summary>
+    /// <exception cref="InvalidRequestException">It has a value that nodes would read differently.</exception>
+    public static byte[] WriteStored(MessageType type, object message)
+    {
+        try
+        {
+            return type.Role == MessageRole.Query ? type.Format.Write(message, "query", isStrict: false) : type.Format.Write(message, "command");
+        }
+        catch (Exception unfit) when (unfit is not OutOfMemoryException)
+        {
+            throw new InvalidRequestException(ServiceCore.DescribeUnfit(type, unfit));
+        }
+    }
+
+    /// <summary>Reads a message in either form.</summary>
+    /// <exception cref="InvalidRequestException">The JSON does not fit its type.</exception>
+    public static object ReadPlain(MessageType type, ReadOnlySpan<byte> json)
+    {
+        try
+        {
+            return type.Format.ReadPlain(json) ?? throw new JsonException("It is null.");
+        }
+        catch (Exception unfit) when (unfit is not OutOfMemoryException)
+        {
+            throw new InvalidRequestException(ServiceCore.DescribeUnfit(type, unfit));
+        }
+    }
+
+    /// <summary>Carries a command through the node's own session. A native client proposes its commands itself, and asks only why one was refused.</summary>
+    /// <returns>The reply in the stored form.</returns>
+    public async Call<ReadOnlyMemory<byte>> SendAsync(RequestContext context, string service, ServiceCommand.Call call, CancellationToken cancellationToken)
+    {
+        HostedMachine machine = Find(service, context);
+        ServiceErrors.CheckLength(call.Message, call.Json.Length, engine.Options.Limits.MaxValueBytes);
+        var form = new ReplyForm<byte[]>(static reply => reply.ToArray()) { Machine = service, IsRemoteCall = call.IsRemote };
+        byte[] answer;
+        try
+        {
+            answer = await engine.Service.ExecuteAsync(context, call.Encode(machine.Prefix), form, cancellationToken);
+        }
+        catch (DEngineException refused) when (Refusals.OutcomeOf(refused) is { } outcome)
+        {
+            // This thread delivers the answers of other callers, so the application's constructors must not run on it.
+            var question = new ServiceRead.Refusal(service, call.Message, call.IdempotencyKey.Length > 0, call.Json, outcome);
+            if (question.MayHaveCause) _ = await Call.Of(Task.Run(() => ThrowCauseAsync(context, question, cancellationToken), CancellationToken.None));
+            throw;
+        }
+
+        return ServiceErrors.ReplyIn(answer, call.Message);
+    }
+
+    /// <summary>Confirms a read and answers it.</summary>
+    public async Task<ServiceAnswer> ReadAsync(RequestContext context, ServiceRead read, ReadConsistency? consistency, CancellationToken cancellationToken)
+    {
+        _ = await Access.DemandAsync(context.Caller, RequestOf(read), cancellationToken).ConfigureAwait(false);
+
+        // The embedding application cannot go to another node, so its readers wait here also while there is no leader.
+        if (read is not ServiceRead.Events || context.IsRemote)
+            _ = await engine.Service.ConfirmAsync(read.Confirmation ?? engine.Service.Reads.Of(consistency), cancellationToken).ConfigureAwait(false);
+        return await AnswerAsync(context, read, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Answers a native client's read, which its connection has confirmed.</summary>
+    /// <exception cref="DEngineException">The client has to log in again, or to ask another node. Other failures are answers.</exception>
+    public async Task<ServiceAnswer> AnswerNativeAsync(Caller caller, ServiceRead read, CancellationToken cancellationToken)
+    {
+        try
+        {
+            _ = await Access.DemandAsync(caller, RequestOf(read), cancellationToken).ConfigureAwait(false);
+            return await AnswerAsync(new RequestContext(caller) { IsRemote = true }, read, cancellationToken).ConfigureAwait(false);
+        }
+        catch (ApplyFailedException thrown)
+        {
+            return new ServiceAnswer.Failure(ServiceAnswer.Failure.HandlerThrew, $"{thrown.ExceptionType}: {thrown.ExceptionMessage}");
+        }
+        catch (StateMachineHaltedException halted) when (read is not ServiceRead.Refusal)
+        {
+            IReadOnlyList<StateMachineStatus> all = await engine.GetStateMachinesAsync(cancellationToken).ConfigureAwait(false);
+            IReadOnlyList<StateMachineMember> members = all.First(status => status.Name == read.Service).Members;
+            bool isOfThisNode = members.Any(member => member.NodeId == engine.NodeId && member.HaltedAt is not null)
+                && members.Any(static member => member is { HaltedAt: null, Version: not null });
+            return new ServiceAnswer.Failure(halted.Code, halted.Message, isOfThisNode);
+        }
+        catch (DEngineException error) when (error is not (UnauthenticatedException or NoLeaderException or NotReadyException))
+        {
+            return new ServiceAnswer.Failure(error.Code, error.Message);
+        }
+    }
+
+    /// <summary>Admits a remote caller that names a message without saying whether it is a command or a query.</summary>
+    /// <param name="context">Of the caller.</param>
+    /// <param name="service">Its name.</param>
+    /// <param name="message">Its name, in any case.</param>
+    /// <param name="cancellationToken">Stops the waiting.</param>
+    public async Task<PlainMessage> AdmitAsync(RequestContext context, string service, string message, CancellationToken cancellationToken)
+    {
+        MessageType? type = TryFind(service)?.Messages.Find(message) is { IsExposed: true, Role: MessageRole.Command or MessageRole.Query } found ? found : null;
+        ServiceAccess access = type?.Role == MessageRole.Query ? ServiceAccess.Queries : ServiceAccess.Commands;
+        Admission admission = await Access.AdmitAsync(context.Caller, StoreRequest.OfService(service, access, message), cancellationToken).ConfigureAwait(false);
+        if (admission.IsAllowed) return new PlainMessage(this, context, service, type ?? throw Unknown(Find(service, context).Service!, message, context));
+
+        // The refusal must not tell a stranger to the service that there is such a query.
+        bool knowsService = Allows(context, service, ServiceAccess.Commands, "") || Allows(context, service, ServiceAccess.Queries, "");
+        throw Access.Refuse(context.Caller, admission.Verdict, StoreRequest.OfService(service, knowsService ? access : ServiceAccess.Commands, message));
+    }
+
+    /// <summary>The JSON of an event in the plain form.</summary>
+    public ReadOnlyMemory<byte> PlainOf(string service, StoredEvent stored) => PlainMessage.PlainOf(TryFind(service)?.Messages.Find(stored.Name)?.Format, stored.Json);
+
+    private static StoreRequest RequestOf(ServiceRead read) => read switch
+    {
+        ServiceRead.Query query => StoreRequest.OfService(read.Service, ServiceAccess.Queries, query.Message),
+        ServiceRead.Refusal refusal => StoreRequest.OfService(read.Service, ServiceAccess.Commands, refusal.Message),
+        _ => StoreRequest.OfService(read.Service, ServiceAccess.Events, ""),
+    };
+
+    private static InvalidRequestException Unknown(ServiceCore service, string message, in RequestContext context) =>
+        new(service.Messages.DescribeUnknown(message, context.IsRemote), ErrorCodes.NotFound) { IsConfidential = true };
+
+    private static ReadOnlyMemory<byte> Run(QueryType type, object query)
+    {
+        byte[] result;
+        try
+        {
+            result = type.Answer!.WritePlain(type.Run(query));
+        }
+        catch (Exception thrown)
+        {
+            throw ServiceErrors.HandlerThrew(type.Name, $"{thrown.GetType().Name}: {thrown.Message[..Math.Min(thrown.Message.Length, ThrownLengthMax)]}");
+        }
+
+        return result.Length <= ServiceRead.ResultBytesMax ? result : throw new InvalidRequestException(
+            $"The result of {type.Name} has {result.Length} bytes as JSON; at most {ServiceRead.ResultBytesMax} are allowed. Ask for it in pages.", ErrorCodes.TooLarge);
+    }
+
+    private bool Allows(RequestContext context, string service, ServiceAccess access, string message) =>
+        !Access.IsEnabled || Admission.Of(Access.State, context.Caller, StoreRequest.OfService(service, access, message)).IsAllowed;
+
+    private HostedMachine Find(string service, in RequestContext context)
+    {
+        // A witness has no state, whichever program it runs.
+        if (engine.Metrics.IsWitness && engine.Service.Errors.Refusal() is { } refusal) throw refusal;
+        if (machines.TryFind(service) is { Service: { } core } machine && (!context.IsRemote || core.Messages.All.Any(static type => type.IsExposed))) return machine;
+        string message = context.IsRemote
+            ? $"Node {engine.NodeId} exposes no service \"{service}\". The nodes add it with AddDEngineService, and expose its messages with .Expose()."
+            : $"This node has no service \"{service}\". It has: [{string.Join(", ", machines.All.Where(static known => known.Service is not null).Select(static known => known.Name))}].";
+        throw new InvalidRequestException(message, ErrorCodes.NotFound) { IsConfidential = true };
+    }
+
+    private async Task<ServiceAnswer> AnswerAsync(RequestContext context, ServiceRead read, CancellationToken cancellationToken)
+    {
+        ServiceAnswer answer;
+        try
+        {
+            answer = read switch
+            {
+                ServiceRead.Query query => await QueryAsync(context, query, cancellationToken).ConfigureAwait(false),
+                ServiceRead.Refusal refusal => await ThrowCauseAsync(context, refusal, cancellationToken).ConfigureAwait(false),
+                _ => new ServiceAnswer.Events(await ReadEventsAsync(context, read, cancellationToken).ConfigureAwait(false)),
+            };
+        }
+        finally
+        {
+            // A right may have been withdrawn before the state that was read (A1). An error's text shows something of the service too.
+            if (context.IsRemote) _ = Access.Demand(context.Caller, RequestOf(read));
+        }
+
+        return context.IsRemote && Access.IsEnabled && answer is ServiceAnswer.Events { Page: var page }
+            ? new ServiceAnswer.Events(page with { Events = [.. page.Events.Where(stored => Allows(context, read.Service, ServiceAccess.Events, stored.Name))] })
+            : answer;
+    }
+
+    private async Task<ServiceAnswer> QueryAsync(RequestContext context, ServiceRead.Query read, CancellationToken cancellationToken)
+    {
+        HostedMachine machine = Find(read.Service, context);
+        if (machine.Service!.Messages.Find(read.Message) is not QueryType type || (context.IsRemote && !type.IsExposed)) throw Unknown(machine.Service, read.Message, context);
+        ServiceErrors.CheckLength(type.Name, read.Json.Length, engine.Options.Limits.MaxValueBytes);
+        object query = ReadPlain(type, read.Json.Span);
+        return new ServiceAnswer.Result(await engine.ReadPublishedAsync(machine, () => Run(type, query), cancellationToken).ConfigureAwait(false));
+    }
+
+    private async Task<EventPage> ReadEventsAsync(RequestContext context, ServiceRead read, CancellationToken cancellationToken)
+    {
+        HostedMachine machine = Find(read.Service, context);
+        MessageTable messages = machine.Service!.Messages;
+        if (context.IsRemote && !messages.All.Any(static type => type is { Role: MessageRole.Event, IsExposed: true }))
+            throw new InvalidRequestException($"The service \"{read.Service}\" exposes no events. An event is exposed by AddEvent<T>().Expose().", ErrorCodes.NotFound);
+        if (read is ServiceRead.Events events) return await _events.ReadAsync(machine, events, context.IsRemote ? IsVisible : null, cancellationToken).ConfigureAwait(false);
+        EventPosition newest = (await _events.PublishedAsync(machine, cancellationToken).ConfigureAwait(false)).Newest;
+        return new EventPage(EventPageStatus.Ok, [], newest, newest);
+
+        bool IsVisible(string name) => messages.Find(name) is { Role: MessageRole.Event, IsExposed: true } && Allows(context, read.Service, ServiceAccess.Events, name);
+    }
+
+    /// <summary>Throws why a command was refused.</summary>
+    /// <returns>An empty result: this node knows no cause.</returns>
+    private async Task<ServiceAnswer> ThrowCauseAsync(RequestContext context, ServiceRead.Refusal refused, CancellationToken cancellationToken)
+    {
+        HostedMachine machine = Find(refused.Service, context);
+        var call = new ServiceCommand.Call(refused.Message, refused.HasKey ? "any" : "", refused.Json, context.IsRemote);
+        if (refused.Outcome == OperationOutcome.Malformed)
+        {
+            ServiceErrors.CheckLength(call.Message, call.Json.Length, engine.Options.Limits.MaxValueBytes);
+            if (machine.Service!.Messages.Find(call.Message) is not { Role: MessageRole.Command } type || (call.IsRemote && !type.IsExposed))
+                throw Unknown(machine.Service, call.Message, context);
+            if (machine.Service.MistakeOf(call) is { } mistake) throw new InvalidRequestException(mistake);
+        }
+
+        DEngineException? cause = await engine.ExplainRefusalAsync(call.Encode(machine.Prefix).Span.ToArray(), refused.Outcome, cancellationToken).ConfigureAwait(false);
+        return cause is null ? new ServiceAnswer.Result(default) : throw cause;
+    }
+}

@@ -1,0 +1,85 @@
+using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
+using DEngine.Core.Service;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Services;
+using DEngine.Protocol.Wire.Frames;
+
+namespace DEngine.Network.Clients;
+
+/// <content>
+/// Wire version 4: questions about the application's services. They are confirmed like other reads, and then answered beside the writing task, because they
+/// run the application's code or wait for an event.
+/// </content>
+[SuppressMessage("Design", "CA1001", Justification = "The source of the token has no timer and no handle.")]
+internal sealed partial class ClientConnection
+{
+    /// <summary>Only the login is checked before the read is confirmed. The right is checked with the answer.</summary>
+    private static readonly StoreRequest AnyServiceRead = StoreRequest.OfUser("service");
+
+    /// <summary>Ends the waits for events with the connection. The writing task makes it.</summary>
+    private CancellationTokenSource? _serviceReads;
+
+    private int _serviceReadsUnderWay;
+
+    private bool OnServiceRead(in ClientQuery message, ReadOnlySpan<byte> bytes)
+    {
+        if (_services.AnswerServiceRead is null || ServiceRead.TryRead(bytes.ToArray()) is not { } asked) return false;
+        _answers.OnRequest();
+        ClientRead read = RentRead(message.Id, ClientRead.QueryLimit, bytes, default);
+        if (asked.Confirmation is { } confirmation)
+        {
+            read.Consistency = confirmation;
+            PauseFor(_service.BeginRead(read));
+        }
+        else
+        {
+            Begin(read, message.Consistency);
+        }
+
+        return true;
+    }
+
+    /// <summary>Null: the read is served again when its answer is there.</summary>
+    private ReadStatus? ServeServiceRead(ClientRead read, FrameBuffer frames)
+    {
+        if (!read.Answer.IsEmpty)
+        {
+            _attachment.Write(read.Answer.Span);
+            return WriteWithAttachment(frames, new ClientAnswer(read.Id, ReadStatus.Ready), hasRoom: false);
+        }
+
+        // Readers that wait for events leave half of the connection's places to its commands.
+        if (Volatile.Read(ref _serviceReadsUnderWay) > _options.ClientRequestsInFlightMax / 2) return ReadStatus.Overloaded;
+        Interlocked.Increment(ref _serviceReadsUnderWay);
+        CancellationToken closing = (_serviceReads ??= new CancellationTokenSource()).Token;
+        _ = Task.Run(async () =>
+        {
+            ReadStatus status = await AnswerServiceReadAsync(read, closing).ConfigureAwait(false);
+            Interlocked.Decrement(ref _serviceReadsUnderWay);
+            DecideHere(read, status);
+        }, CancellationToken.None);
+        return null;
+    }
+
+    private async Task<ReadStatus> AnswerServiceReadAsync(ClientRead read, CancellationToken closing)
+    {
+        try
+        {
+            ReadOnlyMemory<byte> answer = (await _services.AnswerServiceRead!(Caller, ServiceRead.TryRead(read.Bytes)!, closing).ConfigureAwait(false)).Encode();
+            lock (_readsGate)
+            {
+                // The answer counts until it is written, so a client that stops reading cannot fill the node's memory.
+                if (_answers.IsClosed || !_readMemory.TryHold(ref _readShare, _readBytes + answer.Length)) return ReadStatus.Overloaded;
+                (_readBytes, read.Answer) = (_readBytes + answer.Length, answer);
+            }
+
+            return ReadStatus.Ready;
+        }
+        catch (Exception error) when (error is DEngineException or OperationCanceledException)
+        {
+            // The client acts on these statuses: it logs in again, or goes to another node.
+            return error is UnauthenticatedException ? ReadStatus.Unauthenticated : error is NoLeaderException ? ReadStatus.NoLeader : ReadStatus.Stopping;
+        }
+    }
+}
