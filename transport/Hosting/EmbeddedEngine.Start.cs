@@ -97,6 +97,7 @@ public sealed partial class EmbeddedEngine
                 KeyBytesMax = options.Limits.MaxKeyBytes,
                 OnUnreadable = observer.OnUnreadable,
                 StoreService = Service,
+                AnswerServiceRead = Gateway.AnswerNativeAsync,
             },
             IsMember = (peer, directory) => _loop.Counters.Members.Find(peer) is { Identity: var known } && (known.IsNone || known == directory),
             Observer = observer,
