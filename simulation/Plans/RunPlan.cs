@@ -67,7 +67,7 @@ public sealed record RunPlan
 
     internal FeatureLevel OldLevel { get; init; } = FeatureLevel.First;
 
-    /// <summary>Only the newest program has pages.</summary>
+    /// <summary>Programs have pages from feature level 0.3 on.</summary>
     internal PagePlan Pages { get; init; }
 
     /// <summary>Takes the place of the phases in which everything heals. It needs a client.</summary>

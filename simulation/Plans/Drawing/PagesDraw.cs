@@ -1,10 +1,9 @@
 using DEngine.Core.Scrub;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Plans.Drawing;
 
-/// <summary>Draws in which runs the store has pages. They reach feature level 0.3, and their old programs may be release 0.2.0.</summary>
+/// <summary>Draws in which runs the store has pages. They raise the feature level, because checkpoints need 0.3.</summary>
 internal static class PagesDraw
 {
     private const double Share = 0.5, RotShare = 0.3;
@@ -21,7 +20,6 @@ internal static class PagesDraw
         return plan with
         {
             Pages = new PagePlan(pageBytes, CacheBytes: random.Chance(0.5) ? 0 : 256 << (int)random.Next(6), InMemory: random.Chance(0.25) ? 0.3 : 0),
-            OldLevel = random.Chance(0.6) ? FeatureLevel.Second : FeatureLevel.First,
             Faults = plan is { IsForming: false, Faults.Updates: Updates.None } ? plan.Faults with { Updates = Updates.Upgrade } : plan.Faults,
         };
     }

@@ -1,3 +1,4 @@
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Plans.Drawing;
@@ -9,7 +10,14 @@ internal static class ProgramsDraw
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Programs);
         if (random.Chance(0.25) && !plan.Faults.SparesProcesses)
-            return plan with { OldNodes = (int)random.Between(1, plan.NodeCount), Faults = plan.Faults with { Updates = Updates.Rolling } };
+        {
+            return plan with
+            {
+                OldNodes = (int)random.Between(1, plan.NodeCount),
+                OldLevel = random.Chance(0.4) ? FeatureLevel.Third : random.Chance(0.5) ? FeatureLevel.Second : FeatureLevel.First,
+                Faults = plan.Faults with { Updates = Updates.Rolling },
+            };
+        }
 
         // Witnesses and own state machines behave differently at each level.
         bool isRaised = (plan.Witnesses > 0 || plan.Machine is not null) && !plan.IsForming && random.Chance(0.7);

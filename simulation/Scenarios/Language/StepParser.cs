@@ -396,7 +396,8 @@ internal sealed class StepParser(RunPlan plan)
         words.Skip($"{FeatureLevel.First}") ? FeatureLevel.First
         : words.Skip($"{FeatureLevel.Second}") ? FeatureLevel.Second
         : words.Skip($"{FeatureLevel.Third}") ? FeatureLevel.Third
-        : throw words.Wrong($"'{words.Peek}' is no feature level; {FeatureLevel.First}, {FeatureLevel.Second} and {FeatureLevel.Third} are");
+        : words.Skip($"{FeatureLevel.Fourth}") ? FeatureLevel.Fourth
+        : throw words.Wrong($"'{words.Peek}' is no feature level; the levels are {FeatureLevel.First} to {FeatureLevel.Newest}");
 
     public static MessageKind? ReadKind(Words words)
     {

@@ -190,7 +190,7 @@ internal sealed partial class SimulatedNode
         _effectsUntilCrash = long.MaxValue;
         _passes.AsSpan().Clear();
         (_wasLogHurt, _readsReported, Faults.FailedReads) = (false, 0, 0);
-        bool hasPages = _plan.Pages.PageBytes > 0 && Program.Level == FeatureLevel.Newest && !_draws.Of(Concern.Pages, Position, Life).Chance(_plan.Pages.InMemory);
+        bool hasPages = _plan.Pages.PageBytes > 0 && Program.Level >= FeatureLevel.Third && !_draws.Of(Concern.Pages, Position, Life).Chance(_plan.Pages.InMemory);
         _hitPages.IntersectWith(PageCopies.In(Disk).Concat(new NamedPages(Disk).All));
 
         // A store without pages reads every value at its start, and the oracle knows only what one with pages reads.

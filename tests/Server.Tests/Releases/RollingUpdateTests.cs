@@ -69,7 +69,7 @@ public sealed class RollingUpdateTests
             await AssertKeyExpiresAsync(worker, "jobs/mixed");
             await AssertEveryNodeKnowsAsync();
 
-            await (level == Newest ? UpgradeAndGoBackAsync(cluster) : UpgradeForGoodAsync(cluster, level));
+            await UpgradeForGoodAsync(cluster, level);
         });
 
         await AssertEveryNodeKnowsAsync();
@@ -102,6 +102,7 @@ public sealed class RollingUpdateTests
     [ReleasedTheory]
     [InlineData("0.1.0")]
     [InlineData("0.2.0")]
+    [InlineData("0.3.0")]
     public async Task The_released_program_takes_neither_a_backup_of_a_new_cluster_nor_a_place_in_it(string release)
     {
         using var cluster = new MixedCluster(release);
@@ -127,17 +128,21 @@ public sealed class RollingUpdateTests
 
     [ReleasedTheory]
     [InlineData("0.3.0")]
-    public async Task A_release_of_the_same_feature_level_restores_a_backup_of_a_new_cluster(string release)
+    public async Task The_released_program_restores_a_backup_of_an_updated_node_until_the_upgrade(string release)
     {
-        using RealCluster source = await RealCluster.StartAsync(nodes: 1), restored = new(nodes: 1);
-        string backup = source.DataOf(1) + ".backup";
+        using RealCluster source = new(nodes: 1), restored = new(nodes: 1);
+        string program = ReleasedTheoryAttribute.ProgramOf(release), backup = source.DataOf(1) + ".backup";
+        source.StartOther(1, program);
+        await source.PutAsync("first", "1");
+        source[1].Dispose();
+        source.Start(1);
+        await source.PutAsync("second", "2");
         Assert.Equal(0, (await source.Run("snapshot", "save", backup)).ExitCode);
 
-        string program = ReleasedTheoryAttribute.ProgramOf(release);
         using RealNode restore = RealNode.Run(program, "snapshot", "restore", backup, "--data-dir", restored.DataOf(1));
         Assert.Equal(0, await restore.WaitForExitAsync());
         restored.StartOther(1, program);
-        Assert.Equal("1", (await restored.Run("get", "first")).Out.Trim());
+        Assert.Equal("2", (await restored.Run("get", "second")).Out.Trim());
     }
 
     /// <summary>Updates all nodes, and takes node 3 back to the release. Each version leads the other, and an upgrade changes nothing.</summary>
@@ -150,17 +155,8 @@ public sealed class RollingUpdateTests
         await cluster.RunAsync("transfer", "1");
         string answer = await cluster.RunAsync("upgrade");
         Assert.Contains($"feature level {level}", answer, StringComparison.Ordinal);
-        Assert.Equal(level != Newest, answer.Contains("update it", StringComparison.Ordinal));
-        if (level == Newest) return;
+        Assert.Contains("update it", answer, StringComparison.Ordinal);
         await RealCluster.UntilAsync(() => Task.FromResult(cluster.Nodes.HasLogged(1, "node 3 runs a program") || cluster.Nodes.HasLogged(2, "node 3 runs a program")));
-    }
-
-    /// <summary>For a release of today's feature level: an upgrade with all nodes updated leaves the way back open.</summary>
-    private static async Task UpgradeAndGoBackAsync(MixedCluster cluster)
-    {
-        await cluster.RestartAsync(3, isReleased: false);
-        Assert.Contains($"feature level {Newest}", await cluster.RunAsync("upgrade"), StringComparison.Ordinal);
-        await cluster.RestartAsync(3, isReleased: true);
     }
 
     /// <summary>Updates node 3 again and upgrades. The release then refuses that node's directory, and leaves it as it is.</summary>

@@ -28,7 +28,7 @@ public sealed class ConditionTests
         ("wipe n3 for 1ms; wait 1s", "n3 replaced", "n2 replaced"),
         ("send n1>n2 IdentityNotice term 1 life 9; wait 1ms", "n2 older-image", "n3 older-image"),
         ("", "n1 members n1 n2 n3", "n1 members n1 n2 (n3)"),
-        ("upgrade n1; wait 100ms", "n1 level 0.3", "n1 level 0.1"),
+        ("upgrade n1; wait 100ms", "n1 level 0.4", "n1 level 0.1"),
         ("upgrade n1; wait 100ms; install n3 0.1; stop n3 for 10ms; wait 1s", "n3 outdated", "n2 outdated"),
         ("", "n1 log 1", "n1 log empty"),
         ("c0 put x 1; wait 50ms", "n2 holds x 1", "n2 holds x nothing"),
