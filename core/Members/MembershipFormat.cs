@@ -3,6 +3,7 @@ using System.ComponentModel;
 using System.Text;
 using System.Text.Unicode;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire.Bodies;
 
@@ -13,11 +14,12 @@ namespace DEngine.Core.Members;
 /// [u64 branch]</c>, the three of the history (Z6), and for each member, by ascending id, <c>[u32 id][u8 role][u8 attributes][u64 identity][u32 starts]
 /// [u32 nonce][u16 feature level][u16 bytes][address in UTF-8]</c>; then the accepted losses (<see cref="AcceptedLosses"/>), and the removed
 /// nodes as <c>[u8 nodes][u32 id]…</c>; empty lists at the end are left out. Version and feature level stay where they are in every later version.
+/// Version 4 is the same with the date at its end (<see cref="EntryDate"/>). Entries have it from feature level 0.4 on.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class MembershipFormat
 {
-    private const byte Version = 3;
+    private const byte Version = 3, DatedVersion = 4;
     private const int LevelAt = 1;
     private const int CountAt = LevelAt + sizeof(ushort);
     private const int HistoryAt = CountAt + sizeof(ushort);
@@ -61,7 +63,9 @@ public static class MembershipFormat
     /// <summary>Reads what <see cref="Write(Membership)"/> wrote; null: these are not such bytes. Total.</summary>
     public static Membership? TryRead(ReadOnlySpan<byte> bytes)
     {
-        if (bytes.Length < HeaderBytes || bytes[0] != Version || LevelOf(bytes).IsNewer) return null;
+        if (HasDate(bytes)) bytes = bytes[..^EntryDate.Bytes];
+        else if (bytes.Length < HeaderBytes || bytes[0] != Version) return null;
+        if (LevelOf(bytes).IsNewer) return null;
         int count = BinaryPrimitives.ReadUInt16LittleEndian(bytes[CountAt..]);
         var members = new List<Member>(Math.Min(count, bytes.Length / MemberBytes));
         ReadOnlySpan<byte> rest = bytes[HeaderBytes..];
@@ -81,6 +85,17 @@ public static class MembershipFormat
         return TryRead(rest, out AcceptedLosses losses, out NodeId[] removed) && hasVoters
             ? new Membership(members, history: history, level: LevelOf(bytes), losses: losses, removed: removed)
             : null;
+    }
+
+    internal static bool HasDate(ReadOnlySpan<byte> bytes) =>
+        bytes.Length >= HeaderBytes + EntryDate.Bytes && bytes[0] == DatedVersion && LevelOf(bytes) >= FeatureLevel.Fourth;
+
+    /// <summary>A copy of what <see cref="Write(Membership)"/> wrote, with a date.</summary>
+    internal static byte[] WithDate(ReadOnlySpan<byte> bytes, long dateMs)
+    {
+        byte[] dated = EntryDate.Append(bytes, dateMs);
+        dated[0] = DatedVersion;
+        return dated;
     }
 
     private static bool TryRead(ReadOnlySpan<byte> rest, out AcceptedLosses losses, out NodeId[] removed)

@@ -360,7 +360,7 @@ public sealed partial class Node
         ConfirmedDigestIndex = 0;
         _bytesInSnapshot = _appliedBytes;
         using (_timer.Time(nameof(IStateMachine.Restore), received.Snapshot.Last.Index)) _applier.Restore(received.Restore, received.Snapshot.Last);
-        _raft.FollowTime(_applier.Time, now);
+        _raft.OnStateRestored(_applier.Applied, _applier.Time, _applier.Date, now);
         _storeKeeper?.OnRestored(ages: default, _applier.Time);
     }
 }

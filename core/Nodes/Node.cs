@@ -86,10 +86,11 @@ public sealed partial class Node
         if (start.Restore is { } restore) _applier.Restore(restore, start.Snapshot.Last);
         _raft = new RaftNode(
             start.Id, start.Restore?.Membership ?? start.Membership, start.Options.Raft, start.HardState, start.Log, random, now, start.Snapshot,
-            start.Options.Snapshots, start.Recovery, start.Directory, start.Listed ?? start.Membership, start.Committed);
+            start.Options.Snapshots, start.Recovery, start.Directory, start.Listed ?? start.Membership, start.Committed)
+        { DateMsAt = ports.DateMsAt };
         _backlog = new OperationBacklog(_raft, _ownSession, _options, _timer.Slice, RefuseOperation);
         _raft.LacksData |= _applier.LacksData;
-        _raft.FollowTime(_applier.Time, now);
+        _raft.OnStateRestored(_applier.Applied, _applier.Time, _applier.Date, now);
         _addresses = new AddressBook(_raft, ports.Network, guestTime: _options.Raft.ElectionTimeoutMax * 10);
         _addresses.Refresh(now);
         _sender = new MessageSender(_raft, ports.Network, _addresses);
@@ -185,6 +186,9 @@ public sealed partial class Node
         }
     }
 
+    /// <summary>Only the application's state machines depend on elapsed time across a restart. Without one, an idle cluster writes nothing.</summary>
+    private bool RunsOwnStateMachine => !_applier.HasStore || Machines is { Set.Replicas.IsEmpty: false };
+
     private bool HasEntriesToApply => AppliedIndex < _raft.CommitIndex && !WaitsForValues;
 
     /// <summary>A peer has greeted this node, or answered its greeting, and may have been refused, or have refused this node.</summary>
@@ -230,6 +234,7 @@ public sealed partial class Node
         _now = now;
         _raft.SetSaving(_isSaving, now);
         _raft.Tick(now);
+        if (_raft.IsLeader && !_stopping && !IsInDoubt && !IsUnwritable) _raft.RecordTimes(whenIdle: RunsOwnStateMachine && !IsGrowthBlocked(0), now);
         CheckWaiting(now);
         _ownSession.Tick(now);
 
@@ -328,6 +333,9 @@ public readonly record struct NodePorts(
     /// commands in time for heartbeats, and refuses a backlog. Null: applying counts as free.
     /// </summary>
     public Func<TimeSpan>? Clock { get; init; }
+
+    /// <summary>What the wall clock showed at the monotonic instant of the present pass, in milliseconds since 1970. Null: the node has no wall clock.</summary>
+    internal Func<TimeSpan, long>? DateMsAt { get; init; }
 
     /// <summary>Needs a <see cref="Clock"/>.</summary>
     internal IMachineCallWatcher? CallWatcher { get; init; }

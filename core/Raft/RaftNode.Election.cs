@@ -33,7 +33,7 @@ public sealed partial class RaftNode
         Explain(from, request.Term, request.LastLog, isPreVote: true, granted, isProtecting: ProtectsLeader());
         bool isShorter = request.LastLog < Log.Last && request.LastLog >= MembershipPosition;
         if (isShorter && !ProtectsLeader() && IsAddressed(request.Voter)) _election.OnShorterCandidate();
-        Effects.Outbox.Send(from, new PreVoteResponse(granted ? request.Term : Term, granted, request.Candidate));
+        Effects.Outbox.Send(from, new PreVoteResponse(granted ? request.Term : Term, granted, request.Candidate) { Clocks = ClocksFor(from) });
         if (IsWitness && request.LastLog < Log.Last && !ProtectsLeader()) AnswerShorterCandidate(from, request.LastLog);
         if (!granted) TellIfNoMember(from, request.Candidate);
         else GiveWayIfSuspecting(from, request.LastLog);
@@ -42,6 +42,7 @@ public sealed partial class RaftNode
     public void OnPreVoteResponse(NodeId from, in PreVoteResponse response, TimeSpan now)
     {
         AdvanceTo(now);
+        OnVoterClocks(from, response.Clocks);
         if (!response.Granted)
         {
             if (response.Term > Term) BecomeFollower(response.Term, NodeId.None);
@@ -76,12 +77,13 @@ public sealed partial class RaftNode
 
         SetHardState(new HardState(Term, from));
         ResetElectionTimer();
-        Effects.AfterPersist.Send(from, new VoteResponse(Term, Granted: true, request.Candidate, Identity, _recovery.GivenUpTerm));
+        Effects.AfterPersist.Send(from, new VoteResponse(Term, Granted: true, request.Candidate, Identity, _recovery.GivenUpTerm) { Clocks = ClocksFor(from) });
     }
 
     public void OnVoteResponse(NodeId from, in VoteResponse response, TimeSpan now)
     {
         AdvanceTo(now);
+        OnVoterClocks(from, response.Clocks);
         if (response.Term > Term)
         {
             BecomeFollower(response.Term, NodeId.None);
@@ -149,6 +151,7 @@ public sealed partial class RaftNode
         if (before != Role.PreCandidate) _asksSince = _now;
         Role = Role.PreCandidate;
         Leader = NodeId.None;
+        _votesAskedAt = _now;
         _election.BeginPreVote();
         TellIfForming();
         Effects.Events.Add(new RoleChange(before, Role.PreCandidate, Term, NodeId.None));
@@ -172,6 +175,7 @@ public sealed partial class RaftNode
         SetHardState(new HardState(Term + 1, Id));
         Role = Role.Candidate;
         Leader = NodeId.None;
+        _votesAskedAt = _now;
         _election.Begin(_recovery.GivenUpTerm);
         ResetElectionTimer();
         Effects.Events.Add(new RoleChange(before, Role.Candidate, Term, NodeId.None));

@@ -33,6 +33,7 @@ public sealed partial class RaftNode
         if (status != MembershipStatus.Proposed) return status;
         FeatureLevel newest = Membership.LevelOf(known.Members);
         if (newest <= level) return MembershipStatus.Unchanged;
+        if (level < FeatureLevel.Fourth && newest >= FeatureLevel.Fourth && LacksVoterDate) return MembershipStatus.NotReady;
         AppendMembership(known.With(newest));
         level = newest;
         return status;

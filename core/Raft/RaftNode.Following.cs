@@ -51,12 +51,13 @@ public sealed partial class RaftNode
     public void OnHeartbeat(NodeId from, in Heartbeat heartbeat, TimeSpan now)
     {
         if (!FollowLeader(from, heartbeat.Term, now) || TellsIfAbandoned()) return;
+        if (Log.Last.Term == Term) _clusterClock.Follow(Term, heartbeat.Time, now);
         _match.OnRound(Term, heartbeat.Round);
         long commitIndex = Believable(heartbeat.CommitIndex);
         _commitment.Follow(commitIndex);
         RequestRecovery();
         EndRecoveryIfDone();
-        if (heartbeat.Round != 0) Confirmations.Send(from, new HeartbeatResponse(Term, Confirmable(heartbeat.Round), Identity));
+        if (heartbeat.Round != 0) Confirmations.Send(from, new HeartbeatResponse(Term, Confirmable(heartbeat.Round), Identity) { DateMs = DateMsFor(from) });
     }
 
     /// <summary>
@@ -78,6 +79,7 @@ public sealed partial class RaftNode
 
         if (RefusesLeader(from, term)) return false;
         if (term > Term || Role != Role.Follower || Leader != from) BecomeFollower(term, from);
+        _voterDates.Clear();
         _election.OnLeaderContact(now);
         ResetElectionTimer();
         return true;

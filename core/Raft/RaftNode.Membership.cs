@@ -117,7 +117,7 @@ public sealed partial class RaftNode
     /// <summary>An entry has been added to the log, by this leader or by another one.</summary>
     private void OnAppended(in Entry entry)
     {
-        _clusterClock.Follow(entry.Stamp.Time, _now);
+        FollowTimes(entry);
         LacksData |= entry.Kind == EntryKind.Omitted;
         if (entry.Kind != EntryKind.Membership) return;
         _memberships.Append(entry);

@@ -14,7 +14,6 @@ public sealed partial class RaftNode
     /// <summary>An append may have so many bytes beyond what its peer has accepted lately. On a thin link a longer one would look like a stall (E6).</summary>
     private const int AppendBytesUnproven = 64 << 10;
 
-    private readonly ClusterClock _clusterClock;
     private readonly ProgressTracker _progress;
     private readonly Commitment _commitment;
     private readonly SpareFollowers _appendSpares, _roundSpares;
@@ -80,7 +79,12 @@ public sealed partial class RaftNode
     public void OnHeartbeatResponse(NodeId from, in HeartbeatResponse response, TimeSpan now)
     {
         if (!AcceptFromPeer(from, response.Term, response.Round, response.Follower, now, out PeerProgress? peer)) return;
-        if (_rounds.TryGetStart(Math.Abs(response.Round), out TimeSpan sentAt)) peer.RoundTrip = now - sentAt;
+        if (_rounds.TryGetStart(Math.Abs(response.Round), out TimeSpan sentAt))
+        {
+            peer.RoundTrip = now - sentAt;
+            OnDate(from, response.DateMs, sentAt);
+        }
+
         peer.RetryProbe(now, _options.HeartbeatInterval);
         peer.Transfer?.AskIfSilent(now, _snapshots.Patience);
         if (response.Round > 0) SendRecoveryTarget(peer);
@@ -104,20 +108,11 @@ public sealed partial class RaftNode
         OnLeaderCommitted();
     }
 
-    /// <summary>The cluster's time, as far as it is known here.</summary>
-    internal TimeSpan ClusterTime => _clusterClock.Stamp(_now);
-
-    /// <summary>What an entry that is proposed at an instant is stamped with.</summary>
-    internal TimeSpan ClusterTimeAt(TimeSpan now) => _clusterClock.Stamp(now);
-
-    /// <summary>What has been applied, or is in a snapshot, is of this time: a leader's entries are not older.</summary>
-    internal void FollowTime(TimeSpan applied, TimeSpan now) => _clusterClock.Follow(applied, now);
-
     private LogPosition AppendToLog(EntryKind kind, ReadOnlyMemory<byte> payload) => AppendToLog(kind, payload, Membership.Level);
 
     private LogPosition AppendToLog(EntryKind kind, ReadOnlyMemory<byte> payload, FeatureLevel level)
     {
-        var entry = new Entry(new LogPosition(Term, Log.LastIndex + 1), kind, payload, new EntryStamp(_clusterClock.Stamp(_now), level));
+        var entry = new Entry(new LogPosition(Term, Log.LastIndex + 1), kind, WithDate(kind, payload, level), new EntryStamp(ClusterTime, level));
         bool isLater = Log.LastIndex == Log.Base.Index || entry.Stamp.Time >= Log[Log.LastIndex].Stamp.Time;
         Invariant.Holds(isLater, "time never goes back along a log (L1)", entry.Stamp, Log.Last);
         Log.Append(entry);
@@ -248,7 +243,7 @@ public sealed partial class RaftNode
     {
         long commit = CommitFor(peer);
         peer.CommitSent = Math.Max(peer.CommitSent, commit);
-        Effects.Outbox.Send(peer.Id, new Heartbeat(Term, commit, round));
+        Effects.Outbox.Send(peer.Id, new Heartbeat(Term, commit, round) { Time = TimeForHeartbeat(peer.Id) });
         if (round == 0) return;
         peer.Rounds.IsHeld = false;
         peer.Rounds.Lag.OnSent(round, _now);

@@ -95,7 +95,7 @@ public sealed partial class RaftNode
         {
             if (log[index].Kind == EntryKind.Membership) _memberships.Append(log[index]);
             LacksData |= log[index].Kind == EntryKind.Omitted;
-            _clusterClock.Follow(log[index].Stamp.Time, now);
+            FollowTimes(log[index]);
         }
 
         UpdatePeers();

@@ -46,6 +46,9 @@ public sealed class SnapshotCapture : IDisposable
     /// <summary>Position of the last entry whose effect is in it.</summary>
     public LogPosition Last { get; }
 
+    /// <inheritdoc cref="SnapshotDigest.DateMs"/>
+    internal long DateMs { get; init; }
+
     /// <summary>See <see cref="AccessSection"/>.</summary>
     internal ReadOnlyMemory<byte> Access { get; init; }
 
@@ -81,7 +84,7 @@ public sealed class SnapshotCapture : IDisposable
         if (_state is not null && _state.WriteNext(output)) return true;
         if (_hasEnded) return false;
         section = SnapshotSection.Digest;
-        new SnapshotDigest(_applied, _stateDigest, _sessionsHash.Value(), _time).Write(output);
+        new SnapshotDigest(_applied, _stateDigest, _sessionsHash.Value(), _time) { DateMs = DateMs }.Write(output);
         _hasEnded = true;
         return true;
     }

@@ -16,6 +16,9 @@ public readonly record struct SnapshotDigest(ulong Applied, ulong State, ulong S
 {
     private const int Size = 4 * sizeof(ulong);
 
+    /// <summary>The date at its end, from feature level 0.4 on; 0: it has none, and the piece is 8 bytes shorter.</summary>
+    internal long DateMs { get; init; }
+
     internal void Write(IBufferWriter<byte> output)
     {
         Span<byte> bytes = output.GetSpan(Size);
@@ -24,20 +27,22 @@ public readonly record struct SnapshotDigest(ulong Applied, ulong State, ulong S
         BinaryPrimitives.WriteUInt64LittleEndian(bytes[(2 * sizeof(ulong))..], Sessions);
         BinaryPrimitives.WriteInt64LittleEndian(bytes[(3 * sizeof(ulong))..], Time.Ticks / TimeSpan.TicksPerMillisecond);
         output.Advance(Size);
+        if (DateMs != 0) output.Write(EntryDate.Append([], DateMs));
     }
 
     /// <exception cref="InvalidDataException">Its time is none that an entry can have.</exception>
     internal static bool TryRead(ReadOnlySpan<byte> piece, out SnapshotDigest digest)
     {
         digest = default;
-        if (piece.Length != Size) return false;
+        if (piece.Length is not (Size or Size + EntryDate.Bytes)) return false;
         long milliseconds = BinaryPrimitives.ReadInt64LittleEndian(piece[(3 * sizeof(ulong))..]);
         if (milliseconds < 0 || milliseconds > EntryStamp.TimeMax.Ticks / TimeSpan.TicksPerMillisecond)
             throw new InvalidDataException($"A snapshot gives its time as {milliseconds} ms, which no entry has: it is damaged. Use an older snapshot or a backup.");
         digest = new SnapshotDigest(
             BinaryPrimitives.ReadUInt64LittleEndian(piece), BinaryPrimitives.ReadUInt64LittleEndian(piece[sizeof(ulong)..]),
             BinaryPrimitives.ReadUInt64LittleEndian(piece[(2 * sizeof(ulong))..]),
-            TimeSpan.FromMilliseconds(milliseconds));
+            TimeSpan.FromMilliseconds(milliseconds))
+        { DateMs = piece.Length == Size ? 0 : EntryDate.ReadLast(piece) };
         return true;
     }
 }

@@ -121,7 +121,7 @@ public sealed class SnapshotRestore : IDisposable
 
     private void ReadDigest(ReadOnlySpan<byte> piece)
     {
-        if (!SnapshotDigest.TryRead(piece, out SnapshotDigest digest)) throw new InvalidDataException("A snapshot's digest is not 32 bytes long: another version wrote it.");
+        if (!SnapshotDigest.TryRead(piece, out SnapshotDigest digest)) throw new InvalidDataException("A snapshot's digest is not 32 or 40 bytes long: another version wrote it.");
         if (digest.State != State.StateDigest && !LacksData)
         {
             throw new InvalidDataException(

@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.ComponentModel;
 using DEngine.Core.Divergence;
 using DEngine.Core.Members;
+using DEngine.Core.Replication;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine.Access;
 using DEngine.Core.StateMachine.KeyValue;
@@ -60,6 +61,12 @@ public sealed class Applier
     /// <summary>The cluster's time as of the newest entry applied: the one clock that the state may depend on. It never goes back (L1).</summary>
     public TimeSpan Time { get; private set; }
 
+    /// <summary>What the applied entries have recorded of the date (L5); null: nothing.</summary>
+    internal RecordedDate? Date { get; private set; }
+
+    /// <summary>The date of the newest entry applied, in milliseconds since 1970; 0: it has none.</summary>
+    internal long DateMs => Date?.DateMsAt(Time) ?? 0;
+
     /// <summary>The cluster's feature level as of the newest entry applied.</summary>
     internal FeatureLevel Level { get; private set; }
 
@@ -97,6 +104,7 @@ public sealed class Applier
         Invariant.Holds(entry.Index == AppliedIndex + 1, "entries are applied in order, without gaps, each once (X3)", entry.Index, AppliedIndex);
         Applied = entry.Position;
         if (entry.Stamp.Time > Time) Time = entry.Stamp.Time;
+        if (RecordedDate.In(entry) is { } date) Date = date;
         if (entry.Stamp.Level > Level) OnFirstOfLevel(entry);
         _reply.ResetWrittenCount();
         ApplyStatus status = Execute(entry, out reply);
@@ -117,7 +125,8 @@ public sealed class Applier
     /// <summary>Without a store, any bytes may be a command of the application's.</summary>
     private bool HasAccessControl => HasStore && Level >= FeatureLevel.Second;
 
-    private ApplyContext Context => new(Applied.Index, Applied.Term, Time) { Level = Level, History = Level >= FeatureLevel.Fourth ? _sessions.Branch : 0 };
+    private ApplyContext Context =>
+        new(Applied.Index, Applied.Term, Time) { Level = Level, DateMs = DateMs, History = Level >= FeatureLevel.Fourth ? _sessions.Branch : 0 };
 
     /// <summary>From feature level 0.2 on each named state machine has a comparison of its own, so that its fault stops nothing else (U5).</summary>
     private bool IsComparedApart(in Entry entry)
@@ -184,6 +193,7 @@ public sealed class Applier
         new(Applied, membership, _sessions.Capture(), _stateMachine.Capture(), _digests.Newest, _stateMachine.StateDigest, Time)
         {
             Level = membership?.Level ?? level,
+            DateMs = DateMs,
             Access = AccessSection.Write(Access.State, _sessions),
         };
 
@@ -208,6 +218,7 @@ public sealed class Applier
         Applied = last;
         LacksData = restore.LacksData;
         Time = digest.Time;
+        Date = RecordedDate.Of(digest.DateMs, digest.Time);
         _digests.Restart(last.Index, digest.Applied);
     }
 

@@ -118,7 +118,7 @@ public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan T
 
     private InvalidOperationException NeedsFourthLevel(string member) => new(Level < FeatureLevel.Fourth && Level != FeatureLevel.None
         ? $"{member} needs feature level {FeatureLevel.Fourth}, and entry {Index} was written at {Level}. Update every node, then say `dengine upgrade` (UpgradeAsync)."
-        : $"{member} is not known, because entry {Index} has no date.");
+        : $"{member} is not known, because entry {Index} has no date. A RawNode needs RawNodeOptions.WallClock for one, and a test sets {member} in its context.");
 
     /// <summary>The compiler's own would read <see cref="UtcNow"/>, which may throw.</summary>
     private bool PrintMembers(StringBuilder builder)

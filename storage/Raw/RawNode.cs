@@ -76,7 +76,8 @@ public sealed class RawNode : IDisposable
             _snapshotWork = new SnapshotWork(_snapshots, SnapshotWork.RetainCount, () => _node!.BeginRestore());
             _ports = new RawPorts(options, _logWork, _snapshotWork);
             var voters = new Membership(options.Voters.Select(voter => new Member(new NodeId(voter), MembershipRole.Voter)), isInitial: true);
-            _node = new Node(found.Begin(id, voters, settings, stateMachine, life.Stamp), new NodePorts(_ports, _ports, _ports, _ports, _ports), random, now);
+            var ports = new NodePorts(_ports, _ports, _ports, _ports, _ports) { DateMsAt = options.DateMsAt };
+            _node = new Node(found.Begin(id, voters, settings, stateMachine, life.Stamp), ports, random, now);
         }
         catch
         {

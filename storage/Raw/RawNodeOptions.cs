@@ -24,6 +24,16 @@ public sealed record RawNodeOptions
     /// <summary>After so many entries the node writes a snapshot and shortens its log. 1 and up.</summary>
     public long EntriesPerSnapshot { get; init; } = 100_000;
 
+#pragma warning disable RS0030 // The host reads the clock.
+    /// <summary>
+    /// The host's wall clock, such as <c>() => DateTimeOffset.UtcNow</c>. The voters' clocks give commands their <c>ApplyContext.UtcNow</c>, which throws if no
+    /// voter has ever had a clock.
+    /// </summary>
+    public Func<DateTimeOffset>? WallClock { get; init; }
+
+    internal Func<TimeSpan, long>? DateMsAt => WallClock is { } clock ? _ => clock().ToUnixTimeMilliseconds() : null;
+#pragma warning restore RS0030
+
     /// <summary>Makes the storage of the log, term and vote, not opened yet; the node disposes of it. Null: the write-ahead log on the node's disk.</summary>
     public Func<DirectoryLife, ILogStorage>? LogStorage { get; init; }
 

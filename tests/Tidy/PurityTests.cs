@@ -65,6 +65,7 @@ public sealed class PurityTests
     [Fact]
     public void Storage_is_pure_but_for_the_real_disk() => MustBePure(
         "DEngine.Storage",
+        new Excepted("System.DateTimeOffset", "RawNodeOptions: the host hands in its wall clock"),
         new Excepted("System.IO.Directory", OfRealDisk),
         new Excepted("System.IO.DirectoryInfo", OfRealDisk),
         new Excepted("System.IO.DirectoryNotFoundException", OfRealDisk),

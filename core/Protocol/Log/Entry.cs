@@ -8,7 +8,7 @@ namespace DEngine.Protocol.Log;
 /// </summary>
 /// <param name="Position">Term and index.</param>
 /// <param name="Kind">What <paramref name="Payload"/> means.</param>
-/// <param name="Payload">Immutable from here on; empty for <see cref="EntryKind.Noop"/>.</param>
+/// <param name="Payload">Immutable from here on; empty or a date for <see cref="EntryKind.Noop"/>.</param>
 /// <param name="Stamp">The leader's time, and the feature level that a reader has to know.</param>
 public readonly record struct Entry(LogPosition Position, EntryKind Kind, ReadOnlyMemory<byte> Payload, EntryStamp Stamp = default)
 {

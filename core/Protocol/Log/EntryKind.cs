@@ -5,7 +5,10 @@ namespace DEngine.Protocol.Log;
 /// <summary>What a log entry carries. The numbers are on disk and on the wire: never renumber.</summary>
 public enum EntryKind : byte
 {
-    /// <summary>Empty: what a leader appends first in its term so that it can commit by counting (Raft §5.4.2, §8).</summary>
+    /// <summary>
+    /// What a leader appends first in its term so that it can commit by counting (Raft §5.4.2, §8). From feature level 0.4 on it holds the date, and a leader
+    /// also appends it to record the time.
+    /// </summary>
     Noop = 1,
 
     /// <summary>A client's command for the state machine, wrapped with its session (<see cref="SessionEnvelope"/>).</summary>

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
 
@@ -16,9 +17,23 @@ public readonly record struct Heartbeat(long Term, long CommitIndex, long Round)
 
     public TermRule SentIn => TermRule.From(Term);
 
-    public static Heartbeat Read(ref BodyReader body) => new(body.Term(), body.Int64(min: 0), body.Int64(min: 0));
+    /// <summary>The leader's elapsed time, from feature level 0.4 on; zero: not said.</summary>
+    internal TimeSpan Time { get; init; }
 
-    public void Write(ref BodyWriter body) => body.Int64(Term).Int64(CommitIndex).Int64(Round);
+    public static Heartbeat Read(ref BodyReader body)
+    {
+        var message = new Heartbeat(body.Term(), body.Int64(min: 0), body.Int64(min: 0));
+        if (body.Remaining != sizeof(long)) return message;
+        TimeSpan time = body.Time();
+        body.Require(time != TimeSpan.Zero);
+        return message with { Time = time };
+    }
+
+    public void Write(ref BodyWriter body)
+    {
+        body.Int64(Term).Int64(CommitIndex).Int64(Round);
+        if (Time != TimeSpan.Zero) body.Time(Time);
+    }
 
     public string Describe() => $"term {Term}, commit {CommitIndex}, round {Round}";
 }
@@ -34,9 +49,23 @@ public readonly record struct HeartbeatResponse(long Term, long Round, NodeIdent
 
     public TermRule SentIn => TermRule.From(Term);
 
-    public static HeartbeatResponse Read(ref BodyReader body) => new(body.Term(), body.Int64(min: -BodyReader.NumberMax), body.Identity());
+    /// <summary>The follower's wall clock, for a leader that knows feature level 0.4; 0: not said.</summary>
+    internal long DateMs { get; init; }
 
-    public void Write(ref BodyWriter body) => body.Int64(Term).Int64(Round).Identity(Follower);
+    public static HeartbeatResponse Read(ref BodyReader body)
+    {
+        var message = new HeartbeatResponse(body.Term(), body.Int64(min: -BodyReader.NumberMax), body.Identity());
+        if (body.Remaining != EntryDate.Bytes) return message;
+        long dateMs = body.Int64(min: 1);
+        body.Require(dateMs <= EntryDate.MsMax);
+        return message with { DateMs = dateMs };
+    }
+
+    public void Write(ref BodyWriter body)
+    {
+        body.Int64(Term).Int64(Round).Identity(Follower);
+        if (DateMs != 0) body.Int64(DateMs);
+    }
 
     public string Describe() => $"term {Term}, round {Round}";
 }

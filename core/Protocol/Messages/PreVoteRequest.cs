@@ -45,9 +45,15 @@ public readonly record struct PreVoteResponse(long Term, bool Granted, NodeIdent
 
     public TermRule SentIn => TermRule.Any;
 
-    public static PreVoteResponse Read(ref BodyReader body) => new(body.Term(min: 0), body.Boolean(), body.Identity());
+    internal VoterClocks Clocks { get; init; }
 
-    public void Write(ref BodyWriter body) => body.Int64(Term).Boolean(Granted).Identity(Candidate);
+    public static PreVoteResponse Read(ref BodyReader body) => new(body.Term(min: 0), body.Boolean(), body.Identity()) { Clocks = VoterClocks.Read(ref body) };
+
+    public void Write(ref BodyWriter body)
+    {
+        body.Int64(Term).Boolean(Granted).Identity(Candidate);
+        Clocks.Write(ref body);
+    }
 
     public string Describe() => $"term {Term}, {(Granted ? "granted" : "refused")}";
 }

@@ -50,16 +50,19 @@ public readonly record struct VoteResponse(
 
     public TermRule SentIn => TermRule.Only(Term);
 
+    internal VoterClocks Clocks { get; init; }
+
     public static VoteResponse Read(ref BodyReader body)
     {
         var message = new VoteResponse(body.Term(min: 0), body.Boolean(), body.Identity(), body.Identity());
-        return body.Boolean() ? message with { GivenUpTerm = body.Term(min: 0) } : message;
+        return message with { GivenUpTerm = body.Boolean() ? body.Term(min: 0) : null, Clocks = VoterClocks.Read(ref body) };
     }
 
     public void Write(ref BodyWriter body)
     {
         body.Int64(Term).Boolean(Granted).Identity(Candidate).Identity(Voter).Boolean(GivenUpTerm is not null);
         if (GivenUpTerm is { } givenUp) body.Int64(givenUp);
+        Clocks.Write(ref body);
     }
 
     public string Describe() => $"term {Term}, {(Granted ? "granted" : "refused")}";

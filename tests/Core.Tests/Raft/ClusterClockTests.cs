@@ -21,10 +21,21 @@ public sealed class ClusterClockTests
         for (int i = 0; i < 5000; i++)
         {
             now += TimeSpan.FromMicroseconds(microseconds);
-            clock.Follow(clock.Stamp(now), now);
+            clock.Follow(term: 1, clock.Stamp(now), now);
         }
 
         Assert.InRange(clock.Stamp(now), now - TimeSpan.FromMilliseconds(1), now);
+    }
+
+    /// <summary>The leader of term 2 has lost a minute. A node that took it back later would fire that term's timers a minute early.</summary>
+    [Fact]
+    public void Time_that_a_leader_has_lost_is_not_regained_from_an_earlier_term()
+    {
+        var clock = new ClusterClock(TimeSpan.Zero);
+        clock.Follow(term: 1, TimeSpan.FromSeconds(100), TimeSpan.Zero);
+        clock.Follow(term: 2, TimeSpan.FromSeconds(40), TimeSpan.Zero);
+        clock.OnVoter(term: 1, TimeSpan.FromSeconds(100), TimeSpan.Zero);
+        Assert.Equal(TimeSpan.FromSeconds(41), clock.Stamp(TimeSpan.FromSeconds(1)));
     }
 
     /// <summary>By one machine that is at fault no other one ends, and the cluster goes on.</summary>

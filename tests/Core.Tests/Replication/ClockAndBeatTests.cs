@@ -13,8 +13,8 @@ public sealed class ClockAndBeatTests
     public void Only_a_newer_stamp_sets_the_clock_of_the_cluster(int stamp, int next)
     {
         var clock = new ClusterClock(TimeSpan.Zero);
-        clock.Follow(Ms(500), Ms(10));
-        clock.Follow(Ms(stamp), Ms(110));
+        clock.Follow(term: 1, Ms(500), Ms(10));
+        clock.Follow(term: 1, Ms(stamp), Ms(110));
         Assert.Equal(Ms(next), clock.Stamp(Ms(110)));
     }
 

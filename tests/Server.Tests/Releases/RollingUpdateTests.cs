@@ -134,7 +134,7 @@ public sealed class RollingUpdateTests
         string program = ReleasedTheoryAttribute.ProgramOf(release), backup = source.DataOf(1) + ".backup";
         source.StartOther(1, program);
         await source.PutAsync("first", "1");
-        source[1].Dispose();
+        Assert.Equal(0, await source[1].TerminateAsync());
         source.Start(1);
         await source.PutAsync("second", "2");
         Assert.Equal(0, (await source.Run("snapshot", "save", backup)).ExitCode);

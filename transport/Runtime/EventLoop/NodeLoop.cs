@@ -80,6 +80,9 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
         var node = new NodePorts(ports.Network, _disk, _snapshots, replies, ports.Observer, new PublishedPermit())
         {
             Clock = () => _clock.Now,
+
+            // The pass may have begun long ago, if the process was paused since.
+            DateMsAt = now => (DateTimeOffset.UtcNow - (_clock.Now - now)).ToUnixTimeMilliseconds(),
             CallWatcher = this,
         };
         _node = new Node(start, node, new DeterministicRandom(seed), ports.Clock.Now);

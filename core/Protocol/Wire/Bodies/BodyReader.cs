@@ -153,6 +153,14 @@ public ref struct BodyReader
         return term;
     }
 
+    /// <summary>Elapsed time in milliseconds, no later than the receiver allows.</summary>
+    internal TimeSpan Time()
+    {
+        long milliseconds = Int64(min: 0);
+        Require(milliseconds < NumberMax && milliseconds <= _timeMax.Ticks / TimeSpan.TicksPerMillisecond);
+        return Failed ? TimeSpan.Zero : new TimeSpan(milliseconds * TimeSpan.TicksPerMillisecond);
+    }
+
     /// <summary>The origin, or term and index both 1 and up.</summary>
     internal LogPosition Position()
     {

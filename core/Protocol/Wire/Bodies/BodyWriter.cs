@@ -62,6 +62,9 @@ public ref struct BodyWriter
     internal ref BodyWriter Int64(long value) => ref UInt64((ulong)value);
 
     [UnscopedRef]
+    internal ref BodyWriter Time(TimeSpan time) => ref Int64(time.Ticks / TimeSpan.TicksPerMillisecond);
+
+    [UnscopedRef]
     internal ref BodyWriter Position(LogPosition position) => ref Int64(position.Term).Int64(position.Index);
 
     [UnscopedRef]

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 
@@ -7,6 +8,8 @@ namespace DEngine.Protocol.Wire.Bodies;
 /// <summary>What stands for an entry in a message, <see cref="Entry.HeaderSize"/> bytes each. The payloads of all entries follow the last one.</summary>
 internal readonly record struct EntryHeader(LogPosition Position, uint PayloadBytes, uint Kind, EntryStamp Stamp)
 {
+    private bool IsDatedNoop => (EntryKind)Kind == EntryKind.Noop && PayloadBytes == EntryDate.Bytes && Stamp.Level >= FeatureLevel.Fourth;
+
     /// <summary>Callers have made sure of <see cref="Entry.HeaderSize"/> bytes.</summary>
     public static EntryHeader Read(ReadOnlySpan<byte> bytes) => new(
         new LogPosition(BinaryPrimitives.ReadInt64LittleEndian(bytes), BinaryPrimitives.ReadInt64LittleEndian(bytes[8..])),
@@ -29,7 +32,7 @@ internal readonly record struct EntryHeader(LogPosition Position, uint PayloadBy
             if (header.Stamp.Time > timeMax) return DecodeError.InvalidField;
             if (header.Stamp.Time < time) return DecodeError.EntriesOutOfOrder;
             if (header.Kind > byte.MaxValue || !Enum.IsDefined((EntryKind)header.Kind)) return DecodeError.InvalidField;
-            if ((EntryKind)header.Kind is EntryKind.Noop or EntryKind.Omitted && header.PayloadBytes != 0) return DecodeError.InvalidField;
+            if ((EntryKind)header.Kind is EntryKind.Noop or EntryKind.Omitted && header.PayloadBytes != 0 && !header.IsDatedNoop) return DecodeError.InvalidField;
             remaining -= header.PayloadBytes;
             if (remaining < 0) return DecodeError.Truncated;
             last = header.Position;

@@ -1,0 +1,31 @@
+using DEngine.Core.Members;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
+
+namespace DEngine.Core.Replication;
+
+/// <summary>
+/// The date that the log has recorded last, as its distance from elapsed time. An entry's date is its own elapsed time plus that distance, so commands carry
+/// no date. From feature level 0.4 on, no-ops and configurations record it (L5).
+/// </summary>
+/// <param name="OffsetMs">The date less the elapsed time.</param>
+internal readonly record struct RecordedDate(long OffsetMs)
+{
+    /// <summary>Null: the date is 0, which stands for none.</summary>
+    public static RecordedDate? Of(long dateMs, TimeSpan time) => dateMs == 0 ? null : new RecordedDate(dateMs - (time.Ticks / TimeSpan.TicksPerMillisecond));
+
+    /// <summary>Null: the entry records no date.</summary>
+    public static RecordedDate? In(in Entry entry)
+    {
+        if (entry.Kind is not (EntryKind.Noop or EntryKind.Membership) || entry.Stamp.Level < FeatureLevel.Fourth) return null;
+        ReadOnlySpan<byte> payload = entry.Payload.Span;
+        bool isDated = entry.Kind == EntryKind.Noop ? payload.Length == EntryDate.Bytes : MembershipFormat.HasDate(payload);
+        return isDated ? Of(EntryDate.ReadLast(payload), entry.Stamp.Time) : null;
+    }
+
+    /// <summary>The payload of a no-op or a configuration that also records this date, for an entry of the given time.</summary>
+    public byte[] AddTo(EntryKind kind, ReadOnlySpan<byte> payload, TimeSpan time) =>
+        kind == EntryKind.Noop ? EntryDate.Append(payload, DateMsAt(time)) : MembershipFormat.WithDate(payload, DateMsAt(time));
+
+    public long DateMsAt(TimeSpan time) => EntryDate.Clamp(OffsetMs + (time.Ticks / TimeSpan.TicksPerMillisecond));
+}

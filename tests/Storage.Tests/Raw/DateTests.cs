@@ -1,0 +1,92 @@
+namespace DEngine.Storage.Tests.Raw;
+
+/// <summary>The date that a state machine is given when wall clocks are wrong (L5).</summary>
+public sealed class DateTests
+{
+    private static readonly TimeSpan Year = TimeSpan.FromDays(365), Tolerance = TimeSpan.FromMilliseconds(150);
+
+    [Theory]
+    [InlineData(1u, 1)]
+    [InlineData(1u, -1)]
+    [InlineData(2u, 1)]
+    [InlineData(2u, -1)]
+    [InlineData(3u, 1)]
+    [InlineData(3u, -1)]
+    public void One_wrong_clock_of_three_changes_nothing_for_the_first_command_of_any_term(uint wrong, int years)
+    {
+        using var cluster = new ClockedCluster(3);
+        cluster.ClockErrors[wrong] = Year * years;
+        cluster.Start(1, 2, 3);
+        cluster.Elect(1);
+        AssertDate(cluster);
+
+        cluster.Kill(1);
+        cluster.Elect(2);
+        AssertDate(cluster);
+        cluster.Run(TimeSpan.FromSeconds(10));
+        AssertDate(cluster);
+
+        cluster.Kill(2, 3);
+        cluster.Run(TimeSpan.FromSeconds(60));
+        cluster.Start(1, 2, 3);
+        cluster.Elect(3);
+        AssertDate(cluster);
+    }
+
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(2, 1)]
+    [InlineData(3, 2)]
+    public void The_date_follows_when_most_clocks_or_the_leader_of_fewer_than_three_are_set_and_elapsed_time_does_not(int nodes, int set)
+    {
+        using var cluster = new ClockedCluster(nodes);
+        cluster.Start([.. Enumerable.Range(1, nodes).Select(id => (uint)id)]);
+        cluster.Elect(1);
+        TimeSpan asked = cluster.Now, before = cluster.Ask().Elapsed;
+        for (int id = 1; id <= set; id++) cluster.ClockErrors[id] = -Year;
+        cluster.Run(ClockedCluster.Heartbeat * 3);
+        AssertDate(cluster, error: -Year);
+        Assert.InRange(cluster.Ask().Elapsed - before, ClockedCluster.Heartbeat * 3, cluster.Now - asked);
+    }
+
+    [Fact]
+    public void Slow_answers_and_small_differences_of_clocks_do_not_move_the_date()
+    {
+        using var cluster = new ClockedCluster(3);
+        cluster.Start(1, 2, 3);
+        cluster.Elect(1);
+        ClockedCluster.Times first = cluster.Ask();
+        cluster.ClockErrors[2] = cluster.ClockErrors[3] = TimeSpan.FromMilliseconds(-50);
+        cluster.Delay = TimeSpan.FromMilliseconds(400);
+        cluster.Run(TimeSpan.FromSeconds(5));
+        ClockedCluster.Times later = cluster.Ask();
+        Assert.Equal(later.Elapsed - first.Elapsed, later.Date - first.Date);
+    }
+
+    [Fact]
+    public void A_node_that_has_started_from_a_snapshot_gives_later_commands_the_date_that_the_others_give()
+    {
+        using var cluster = new ClockedCluster(3) { EntriesPerSnapshot = 20 };
+        cluster.Start(1, 2, 3);
+        cluster.Elect(1);
+        cluster.Kill(3);
+        for (int i = 0; i < 50; i++) cluster.Ask();
+        cluster.Start(3);
+
+        // The commands follow one another too closely for the entry of an idle leader, which would bring the date too.
+        for (int i = 0; i < 10; i++)
+        {
+            ClockedCluster.Times times = cluster.Ask();
+            cluster.RunUntil(() => cluster[3].AppliedIndex == cluster[1].AppliedIndex);
+            Assert.Equal(times, cluster.TimesAt(3));
+        }
+
+        Assert.True(cluster[3].SnapshotIndex > 20);
+    }
+
+    private static void AssertDate(ClockedCluster cluster, TimeSpan error = default)
+    {
+        DateTimeOffset asked = cluster.TrueDate + error;
+        Assert.InRange(cluster.Ask().Date, asked - Tolerance, cluster.TrueDate + error + Tolerance);
+    }
+}

@@ -1,0 +1,64 @@
+namespace DEngine.Storage.Tests.Raw;
+
+/// <summary>What a state machine sees of the time in which its cluster was idle (L4).</summary>
+public sealed class ElapsedTimeTests
+{
+    /// <summary>It ends long after the last entry that an idle leader writes, so that the log alone does not have it all.</summary>
+    private static readonly TimeSpan Idle = TimeSpan.FromSeconds(21.9);
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void A_kill_of_all_nodes_loses_little_more_than_two_seconds_of_the_time_with_a_leader(int nodes)
+    {
+        uint[] all = [.. Enumerable.Range(1, nodes).Select(id => (uint)id)];
+        using var cluster = new ClockedCluster(nodes);
+        cluster.Start(all);
+        cluster.Elect(1);
+        TimeSpan asked = cluster.Now, before = cluster.Ask().Elapsed;
+        cluster.Run(Idle);
+        cluster.Kill(all);
+        cluster.Run(TimeSpan.FromSeconds(10));
+
+        TimeSpan restarted = cluster.Now;
+        cluster.Start(all);
+        cluster.Elect(1);
+        TimeSpan elapsed = cluster.Ask().Elapsed - before;
+        Assert.InRange(elapsed, Idle + (cluster.Now - restarted) - TimeSpan.FromSeconds(2.3), cluster.Now - asked);
+    }
+
+    /// <summary>The leader dies before the follower is back, so only the third node can tell the follower the time.</summary>
+    [Fact]
+    public void A_follower_that_restarts_and_leads_loses_no_time_in_which_there_was_a_leader()
+    {
+        using var cluster = new ClockedCluster(3);
+        cluster.Start(1, 2, 3);
+        cluster.Elect(1);
+        TimeSpan asked = cluster.Now, before = cluster.Ask().Elapsed;
+        cluster.Run(Idle);
+        cluster.Kill(1, 2);
+        cluster.Start(2);
+        cluster.Elect(2);
+        Assert.InRange(cluster.Ask().Elapsed - before, Idle - ClockedCluster.Heartbeat, cluster.Now - asked);
+    }
+
+    [Fact]
+    public void A_follower_that_has_caught_up_on_old_entries_and_leads_loses_no_time()
+    {
+        using var cluster = new ClockedCluster(3);
+        cluster.Start(1, 2, 3);
+        cluster.Elect(1);
+        cluster.Kill(2);
+        TimeSpan asked = cluster.Now, before = cluster.Ask().Elapsed, answered = cluster.Now;
+        cluster.Run(Idle - TimeSpan.FromSeconds(0.7));
+        cluster.Start(2);
+        cluster.Run(TimeSpan.FromSeconds(0.5));
+
+        // The other voter forgets what it has heard.
+        cluster.Kill(1, 3);
+        cluster.Start(3);
+        cluster.Elect(2);
+        TimeSpan between = cluster.Now - answered;
+        Assert.InRange(cluster.Ask().Elapsed - before, between - ClockedCluster.Heartbeat, cluster.Now - asked);
+    }
+}
