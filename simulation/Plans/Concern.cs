@@ -209,4 +209,7 @@ internal enum Concern
 
     /// <summary>The plan of a run with a hardship, the lengths of its values, and where the hardship strikes.</summary>
     Hardship = 3900,
+
+    /// <summary>Which wall clocks are wrong; and, by node and ordinal, by how much.</summary>
+    WallClocks = 4100,
 }

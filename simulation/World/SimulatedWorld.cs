@@ -76,6 +76,8 @@ internal sealed partial class SimulatedWorld
         _told = new Membership(members.Select(member => member with { Identity = default, Incarnation = default }), isInitial: true);
         Checker = new SafetyChecker(plan.NodeCount, Branches, Commands, Excuses, plan.IsForming ? null : _formed);
         Levels = new LevelChecker(Checker);
+        WallClocks = new WallClocks(plan);
+        Times = new TimeChecker(this, plan);
         Accounts = new AccountChecker(Checker);
         Limits = new LimitsChecker(plan);
         Passes = new PassChecker(plan);
@@ -107,6 +109,10 @@ internal sealed partial class SimulatedWorld
     public SimulatedWires Wires { get; }
 
     public PeerDials Dials { get; }
+
+    public WallClocks WallClocks { get; }
+
+    public TimeChecker Times { get; }
 
     public SimulatedAddresses Addresses { get; }
 

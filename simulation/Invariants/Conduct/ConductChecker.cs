@@ -73,6 +73,9 @@ internal sealed class ConductChecker
 
     public DeadlineChecker Deadlines { get; }
 
+    /// <summary>See <see cref="Heard.IsValid"/>.</summary>
+    public bool WasFrameValid { get; private set; }
+
     /// <summary>An input or a pass begins.</summary>
     public void Begin(TimeSpan now)
     {
@@ -105,6 +108,7 @@ internal sealed class ConductChecker
     {
         // When a node believes a new life of a peer is judged with the directories.
         var heard = new Heard(from, frame, sender, !isForged && _isExpected && _raft.SaidBy(from) == sender);
+        WasFrameValid = heard.IsValid;
         Stance before = _stance;
         _campaigns.OnFrame(heard, before, _now);
         _reign.OnFrame(heard, before, _now);

@@ -86,6 +86,7 @@ internal sealed partial class SimulatedNode : IPassPort
         if (Running.Raft.HoldsLeaseAt(now)) _leasedAt = began;
         if (Faults.AreReadsFailing) _conduct.OnReadsFailing();
         _conduct.OnPass();
+        Home.Times.Look(this, began);
         _administration.OnPass();
         if (mustCampaign && Running.Raft.Role == Role.Follower)
             throw new ViolationException($"LIVE {Id} lets its election timeout pass, and may be the only node that can be elected; the members are {Running.Raft.Membership}");
@@ -119,6 +120,7 @@ internal sealed partial class SimulatedNode : IPassPort
     private void OnInput()
     {
         _conduct!.OnInput(Now);
+        Home.Times.Look(this, _world.Queue.Now);
         _world.Passes.OnInput(Position);
         SchedulePump();
     }

@@ -97,6 +97,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         // Like a forged frame, one that is refused for a program's age obliges the node to nothing.
         bool isOutdated = Running.Raft.Effects.Events.FindIndex(told, happened => happened is OutdatedProgram) >= 0;
         _conduct.AfterFrame(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, sent.IsForged || isOutdated);
+        if (FrameFormat.KindOf(sent.Bytes) == MessageKind.Heartbeat && _conduct.WasFrameValid) Home.Times.OnHeartbeat(this, Heard.Read<Heartbeat>(sent.Bytes));
         OnInput();
     }
 
@@ -346,6 +347,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         Home.Promises.OnSend(Running, Position, target, frame, Now);
         _conduct!.OnSent(target, frame);
         _administration!.OnSent(target, frame);
+        if (FrameFormat.KindOf(frame) == MessageKind.VoteResponse) Home.Times.OnVote(this, target, Heard.Read<VoteResponse>(frame));
         if (FrameFormat.KindOf(frame) == MessageKind.IdentityNotice)
             ClaimChecker.OnNotice(Running.Raft, _world.Nodes[(int)target.Value - 1], Heard.Read<IdentityNotice>(frame));
         if (_world.Addresses.Reaches(Position, (int)target.Value - 1)) _world.Network.Send(Position, (int)target.Value - 1, _sendsFrom!, frame, isAhead);

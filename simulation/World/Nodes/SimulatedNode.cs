@@ -232,7 +232,8 @@ internal sealed partial class SimulatedNode
         _world.Levels.OnStarted(Id, life.Incarnation, Program.Level);
         NodeStart start = recovery.Begin(Id, membership, OptionsOfProgram(), machine, life.Stamp with { Logins = _world.Administrators.RememberedBy(life.Directory) }) with { Listed = _world.FileOf(this) };
         _worker.Start(watched);
-        Node = new Node(start, new NodePorts(this, this, this, this, this), _draws.Of(Concern.Node, Position, Life), Now);
+        var ports = new NodePorts(this, this, this, this, this) { DateMsAt = now => _world.WallClocks.DateMsAt(Position, _world.Queue.Now - ((Now - now) / Clock.NominalRate)) };
+        Node = new Node(start, ports, _draws.Of(Concern.Node, Position, Life), Now);
         Pages?.HasStarted = true;
         var reads = new ReadIndexChecker(Node, () => Home.States.Last, IsStillCommitted);
         _conduct = new ConductChecker(

@@ -1,0 +1,130 @@
+using DEngine.Core.Raft;
+using DEngine.Core.Replication;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.World;
+using DEngine.Simulation.World.Nodes;
+
+namespace DEngine.Simulation.Invariants;
+
+/// <summary>
+/// Holds the times of new entries against the simulator's true time. Between any two entries of a log no more time elapses than truly has, and a new leader has
+/// lost none up to the last heartbeat that it or its voters have heard (L4). Every entry of level 0.4 has a date, and one wrong clock among three or more voters
+/// never moves that away from the true date (L5). Elapsed time is as true as the monotonic clocks, so it is judged only while they keep to their drift.
+/// </summary>
+internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
+{
+    /// <summary>Stamps are whole milliseconds, so each change of leader may round by so much.</summary>
+    private const double RoundingMs = 2;
+
+    private readonly Dictionary<LogPosition, Written> _entries = [];
+    private readonly Dictionary<long, Reign> _reigns = [];
+    private readonly Heard[] _heard = new Heard[plan.NodeCount];
+
+    /// <summary>By the term of an election, the least that a voter for a candidate had heard.</summary>
+    private readonly Dictionary<(long Term, NodeId Candidate), Heard> _votes = [];
+
+    /// <summary>After an input or a pass of a node.</summary>
+    /// <param name="node">A node that runs.</param>
+    /// <param name="at">The true instant at which it read its clock.</param>
+    public void Look(SimulatedNode node, TimeSpan at)
+    {
+        RaftNode raft = node.Node!.Raft;
+        if (!raft.IsLeader) return;
+        if (!_reigns.TryGetValue(raft.Term, out Reign? reign) || reign.Leader != (node.Position, node.Life))
+        {
+            long first = raft.Log.LastIndex;
+            while (first > raft.Log.FirstIndex && raft.Log[first - 1].Term == raft.Term) first--;
+            _reigns[raft.Term] = reign = new Reign((node.Position, node.Life), raft.Log[first].Stamp.Time, at) { NextIndex = first };
+        }
+
+        reign.RoundStarts.TryAdd(raft.Round, at);
+        for (; reign.NextIndex <= raft.Log.LastIndex; reign.NextIndex++) JudgeEntry(node, raft.Log[reign.NextIndex], at);
+    }
+
+    /// <summary>A node has taken in a heartbeat.</summary>
+    public void OnHeartbeat(SimulatedNode node, in Heartbeat heartbeat)
+    {
+        RaftNode raft = node.Node!.Raft;
+        bool isFollowed = raft.Term == heartbeat.Term && raft.Log.Last.Term == heartbeat.Term && raft.Membership.Level >= FeatureLevel.Fourth;
+        if (!isFollowed || heartbeat.Time == TimeSpan.Zero || heartbeat.Round == 0) return;
+        if (_reigns.TryGetValue(heartbeat.Term, out Reign? reign) && reign.RoundStarts.TryGetValue(heartbeat.Round, out TimeSpan sentAt))
+            _heard[node.Position] = new Heard(node.Life, heartbeat.Term, sentAt);
+    }
+
+    /// <summary>A node sends its vote.</summary>
+    public void OnVote(SimulatedNode voter, NodeId candidate, in VoteResponse vote)
+    {
+        if (!vote.Granted) return;
+        Heard heard = HeardBy(voter, voter.Node!.Raft.Log.Last.Term);
+        if (_votes.TryGetValue((vote.Term, candidate), out Heard other)) heard = other.Term != heard.Term ? default : other.SentAt < heard.SentAt ? other : heard;
+        _votes[(vote.Term, candidate)] = heard;
+    }
+
+    private Heard HeardBy(SimulatedNode node, long term) => _heard[node.Position] is var heard && heard.Life == node.Life && heard.Term == term ? heard : default;
+
+    private void JudgeEntry(SimulatedNode leader, in Entry entry, TimeSpan at)
+    {
+        leader.Node!.Raft.Log.TryTermAt(entry.Index - 1, out long previousTerm);
+        bool isFirst = previousTerm != entry.Term, isKnown = _entries.TryGetValue(new LogPosition(previousTerm, entry.Index - 1), out Written previous);
+        double leadMs = entry.Stamp.Time.TotalMilliseconds - (at.TotalMilliseconds * (1 + plan.Clocks.Drift));
+        double leadMsMax = isKnown ? previous.LeadMs + (isFirst ? RoundingMs : 0) : leadMs;
+        if (leadMs > leadMsMax + RoundingMs && AreClocksSound())
+            throw new ViolationException($"TIME {leader.Id} stamps {entry.Position} {leadMs - leadMsMax:0} ms ahead of the time that has truly elapsed since an earlier entry");
+        if (isFirst) JudgeLoss(leader, entry, previousTerm);
+
+        RecordedDate? recorded = RecordedDate.In(entry);
+        if (recorded is null && entry.Stamp.Level >= FeatureLevel.Fourth && (isFirst || (isKnown && previous.Date is null)))
+            throw new ViolationException($"TIME {leader.Id} appends {entry} without a date");
+        if (recorded is { } date && (isKnown || entry.Index == 1)) JudgeDate(leader, entry, date, previous.Date, at);
+        _entries[entry.Position] = new Written(Math.Min(leadMs, leadMsMax), recorded ?? previous.Date);
+    }
+
+    private void JudgeLoss(SimulatedNode leader, in Entry first, long previousTerm)
+    {
+        Heard own = HeardBy(leader, previousTerm), voted = _votes.GetValueOrDefault((first.Term, leader.Id));
+        Heard heard = voted.Term == previousTerm && voted.SentAt > own.SentAt ? voted : own;
+        if (heard.Term == 0) return;
+        Reign before = _reigns[previousTerm];
+        TimeSpan lost = before.FirstStamp + ((heard.SentAt - before.BeganAt) * (1 - plan.Clocks.Drift)) - first.Stamp.Time;
+        if (lost.TotalMilliseconds > RoundingMs && first.Stamp.Time < EntryStamp.TimeMax && AreClocksSound())
+            throw new ViolationException($"TIME {leader.Id} begins term {first.Term} without {lost.TotalMilliseconds:0} ms in which term {previousTerm} had a leader");
+    }
+
+    private void JudgeDate(SimulatedNode leader, in Entry entry, RecordedDate date, RecordedDate? before, TimeSpan at)
+    {
+        long dateMs = date.DateMsAt(entry.Stamp.Time), trueMs = WallClocks.TrueDateMsAt(at);
+        if (leader.Node!.Raft.MembershipAt(entry.Index - 1).Voters.Length < 3)
+        {
+            long offMs = Math.Abs(dateMs - world.WallClocks.DateMsAt(leader.Position, at));
+            if (offMs > RaftNode.DateToleranceMs + RoundingMs && AreClocksSound())
+                throw new ViolationException($"TIME {leader.Id} has fewer than three voters, and records a date in {entry.Position} that is {offMs} ms off its own clock");
+            return;
+        }
+
+        // A reading may have been on its way since the run began. Wrong clocks are off by hours.
+        double allowedMs = Math.Abs((before?.DateMsAt(entry.Stamp.Time) ?? trueMs) - trueMs) + at.TotalMilliseconds + RaftNode.DateToleranceMs + WallClocks.SkewMsMax;
+        if (Math.Abs(dateMs - trueMs) > allowedMs && world.WallClocks.WrongCount <= 1 && AreClocksSound())
+            throw new ViolationException($"TIME {leader.Id} records a date in {entry.Position} that is {dateMs - trueMs} ms off, though only one clock is wrong");
+    }
+
+    /// <summary>A scenario may set any clock, whatever its plan says.</summary>
+    private bool AreClocksSound() => plan.Clocks.IsBounded && world.Nodes.ToArray().All(node => !node.Clock.HasBeenSet);
+
+    /// <param name="LeadMs">The least by which this entry or an earlier one of its log was ahead of the fastest sound clock.</param>
+    /// <param name="Date">What the log has recorded up to here.</param>
+    private readonly record struct Written(double LeadMs, RecordedDate? Date);
+
+    /// <summary>The last heartbeat that a node has heard in a life, and the true instant at which its round began.</summary>
+    private readonly record struct Heard(int Life, long Term, TimeSpan SentAt);
+
+    private sealed record Reign((int Position, int Life) Leader, TimeSpan FirstStamp, TimeSpan BeganAt)
+    {
+        public long NextIndex { get; set; }
+
+        public Dictionary<long, TimeSpan> RoundStarts { get; } = [];
+    }
+}
