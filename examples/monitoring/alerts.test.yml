@@ -194,3 +194,20 @@ tests:
         expr: *firing
         exp_samples:
           - { labels: '{alertname="DEngineRecovering"}', value: 1 }
+
+  - name: A stuck event handler alerts if it lasts, also across a change of the leader
+    interval: 1m
+    input_series:
+      - { series: 'dengine_stuck_event_handlers{job="dengine",instance="a"}', values: '1 0x9 1 1 1 0x30' }
+      - { series: 'dengine_stuck_event_handlers{job="dengine",instance="b"}', values: '0x14 1x5 0x20' }
+    promql_expr_test:
+      - eval_time: 6m
+        expr: *firing
+        exp_samples: []
+      - eval_time: 17m
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="DEngineEventHandlerStuck"}', value: 1 }
+      - eval_time: 25m
+        expr: *firing
+        exp_samples: []

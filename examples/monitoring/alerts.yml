@@ -144,6 +144,15 @@ groups:
           summary: "A state machine has halted at {{ $labels.instance }}."
           description: "GET /machines names it and the cause. See docs/guides/releases.md."
 
+      # Only the leader reports it, so the alert is of the job and outlasts a change of the leader.
+      - alert: DEngineEventHandlerStuck
+        expr: max by (job) (max_over_time(dengine_stuck_event_handlers[2m])) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "An event handler of {{ $labels.job }} keeps failing, hangs, or is missing from the leader's program."
+          description: "The leader's log names it. When its events reach their bound, its service refuses commands. See docs/guides/services.md."
+
       # A certificate that lives for a day is renewed when a third of it is left. Nodes of 0.2.0 report no lifetime, and go by the two weeks.
       - alert: DEngineCertificateExpires
         expr: dengine_tls_expiry_seconds < 14 * 86400 unless dengine_tls_expiry_seconds > dengine_tls_lifetime_seconds / 5

@@ -9,6 +9,7 @@ using DEngine.Core.Service;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Engine;
 using DEngine.Engine.Texts;
+using DEngine.Events;
 using DEngine.Network;
 using DEngine.Network.Access;
 using DEngine.Network.Clients;
@@ -36,6 +37,7 @@ public sealed partial class EmbeddedEngine
         _storage = storage;
         _http = http;
         _log = loggers.CreateLogger(EngineLog.EngineCategory);
+        Handlers = new NodeHandlers(this, services, storage.Machines);
         storage.WaitForDescriptors(new DescriptorWait(_log, options.Cluster.NodeId));
         _board = new ClusterBoard(AddressOf);
         Metrics = new EngineMetrics(NodeId);
@@ -111,6 +113,7 @@ public sealed partial class EmbeddedEngine
         }, transport);
         SetDirectory(_loop.Directory);
         Metrics.ObserveWatches(() => WatchCount);
+        Metrics.ObserveHandlers(Handlers);
         Metrics.Attach(_loop, () => _network.DroppedFrames, _port, transport.ConnectionsMax);
     }
 
@@ -248,6 +251,7 @@ public sealed partial class EmbeddedEngine
         _network.Start();
         _loop.Start();
         _port.Start();
+        Handlers.Start(_services.HandlerStopTimeout, OnFatal);
     }
 
     private string DataDirectory => EngineStorage.DirectoryOf(_options);

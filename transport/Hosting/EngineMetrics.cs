@@ -8,6 +8,7 @@ using DEngine.Core.Raft;
 using DEngine.Core.Recovery;
 using DEngine.Core.Scrub;
 using DEngine.Core.Snapshots;
+using DEngine.Events;
 using DEngine.Network;
 using DEngine.Protocol.Messages;
 using DEngine.Runtime.EventLoop;
@@ -35,6 +36,7 @@ public sealed partial class EngineMetrics : IDisposable
     private NodeLoop? _loop;
     private Func<long>? _droppedFrames;
     private TcpPort? _port;
+    private NodeHandlers? _handlers;
     private long _leaderChanges;
     private long _ledTerm;
     private int _recovery;
@@ -134,6 +136,9 @@ public sealed partial class EngineMetrics : IDisposable
     /// <summary>How many of the application's state machines have halted on this node: see <see cref="EmbeddedEngine.GetStateMachinesAsync"/>.</summary>
     public long HaltedStateMachines => Of(NodeNumber.HaltedStateMachines);
 
+    /// <summary>While this node leads: how many event handlers keep failing, hang, or are missing from its program. Its log says which, and what to do.</summary>
+    public int StuckEventHandlers => _handlers?.Problems.Count() ?? 0;
+
     /// <summary>How often this node and another were found to differ, since the start.</summary>
     public long StateDifferences => Interlocked.Read(ref _stateDifferences);
 
@@ -223,6 +228,14 @@ public sealed partial class EngineMetrics : IDisposable
     }
 
     internal void ObserveWatches(Func<long> count) => _meter.CreateObservableGauge("dengine_store_watches", count, null, "Open watches on this node");
+
+    internal void ObserveHandlers(NodeHandlers handlers)
+    {
+        _handlers = handlers;
+        _ = _meter.CreateObservableGauge(
+            "dengine_stuck_event_handlers", () => StuckEventHandlers, null, "At the leader: event handlers that keep failing, hang, or are missing from its program");
+        ServiceInstruments.AddTo(_meter, handlers.Machines);
+    }
 
     /// <summary>By consistency; the node's service counts.</summary>
     internal long[] ReadCounts => _reads;

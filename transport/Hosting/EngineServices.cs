@@ -17,6 +17,12 @@ public sealed record EngineServices
     /// </summary>
     public IDictionary<string, Func<IStateMachine>> StateMachines { get; init; } = new Dictionary<string, Func<IStateMachine>>();
 
+    /// <summary>The handlers and the bound of stored events, by the name of their state machine. See docs/guides/services.md.</summary>
+    public IDictionary<string, StoredEventOptions> Events { get; init; } = new Dictionary<string, StoredEventOptions>();
+
+    /// <summary>A host sets it to its <see cref="LeaderServiceOptions.StopTimeout"/>.</summary>
+    internal TimeSpan HandlerStopTimeout { get; init; } = new LeaderServiceOptions().StopTimeout;
+
     /// <summary>
     /// Makes the storage of the log, term and vote at each start, not opened yet; the engine disposes of it. Identity and snapshots stay in the data directory.
     /// Null: the one that <c>storage.log</c> names. See docs/guides/testing.md.

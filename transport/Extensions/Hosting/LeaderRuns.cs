@@ -39,18 +39,31 @@ internal sealed partial class LeaderRuns(Type type, Func<IServiceProvider, Backg
         $"The leader service {service} has not ended after its token was cancelled, and cannot run here until it does. Restart this process.";
 
     /// <summary>Completes when the tenure is over, and the service and its cancellation callbacks have ended.</summary>
-    public async Call<bool> RunUntilAsync(Task tenure, Fence fence)
+    public static async Call<bool> RunUntilAsync(Task tenure, Func<CancellationToken, Task> service)
     {
         using var stopping = new CancellationTokenSource();
-        Task running = Task.Run(() => RunAsync(fence, stopping.Token));
+        Task running = Task.Run(() => service(stopping.Token));
         await Call.After(tenure);
         return await Call.After(Task.WhenAll(OwnThread.RunAsync(stopping.Cancel), running));
     }
 
+    /// <summary>A scope whose clients are fenced. The fence stays with the calling async method, and with all that this starts.</summary>
+    public static AsyncServiceScope CreateScope(IServiceProvider root, Fence fence)
+    {
+        root.GetRequiredService<ServiceFences>().Enter(fence);
+        AsyncServiceScope scope = root.CreateAsyncScope();
+        scope.ServiceProvider.GetRequiredService<Leadership>().FencingNumber = fence.Number;
+        return scope;
+    }
+
+    /// <inheritdoc cref="RunUntilAsync(Task, Func{CancellationToken, Task})"/>
+    public Call<bool> RunUntilAsync(Task tenure, Fence fence) => RunUntilAsync(tenure, stopping => RunAsync(fence, stopping));
+
     [LoggerMessage(88, LogLevel.Error, "{Service} has failed; it starts again in a second if this instance still leads")]
     private static partial void LogFailed(ILogger logger, Exception failure, string service);
 
-    private async Task RunAsync(Fence fence, CancellationToken tenure)
+    /// <summary>Creates and runs the service, again after each failure, until it returns or the token is cancelled.</summary>
+    public async Task RunAsync(Fence fence, CancellationToken tenure)
     {
         while (!tenure.IsCancellationRequested)
         {
@@ -70,11 +83,9 @@ internal sealed partial class LeaderRuns(Type type, Func<IServiceProvider, Backg
 
     private async Task RunOnceAsync(Fence fence, CancellationToken tenure)
     {
-        root.GetRequiredService<ServiceFences>().Enter(fence);
-        AsyncServiceScope scope = root.CreateAsyncScope();
+        AsyncServiceScope scope = CreateScope(root, fence);
         await using (scope.ConfigureAwait(false))
         {
-            scope.ServiceProvider.GetRequiredService<Leadership>().FencingNumber = fence.Number;
             using BackgroundService service = create(scope.ServiceProvider);
             tenure.ThrowIfCancellationRequested();
             await service.StartAsync(tenure).ConfigureAwait(false);

@@ -6,6 +6,7 @@ using DEngine.Configuration;
 using DEngine.Configuration.Section;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Named;
+using DEngine.Core.StateMachine.Services;
 using DEngine.DependencyInjection;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -103,6 +104,24 @@ public static class DEngineServiceCollectionExtensions
         services.AddSingleton(new MachineRegistration(name, typeof(TStateMachine)));
         services.TryAddTransient(provider => HostedReplicated<TStateMachine>.For(provider, null));
         return services.AddKeyedTransient(name, (provider, _) => HostedReplicated<TStateMachine>.For(provider, name));
+    }
+
+    /// <summary>
+    /// Adds a service to the engine of <c>AddDEngine</c>. Its <see cref="IServiceClient"/> can be injected by <c>[FromKeyedServices(name)]</c>, even before the start.
+    /// See docs/guides/services.md.
+    /// </summary>
+    /// <typeparam name="TService">A <see cref="ReplicatedService{TState}"/>, or a <see cref="JsonStateMachine{TState, TCommand, TReply}"/> that stores events.</typeparam>
+    /// <inheritdoc cref="AddDEngineStateMachine" path="/param"/>
+    /// <returns>Takes the handlers of its events.</returns>
+    /// <exception cref="ArgumentException">The type is neither, or the name is not valid.</exception>
+    public static DEngineServiceBuilder AddDEngineService<[DynamicallyAccessedMembers(Constructors)] TService>(this IServiceCollection services, string name)
+        where TService : class, IStateMachine
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        if (!typeof(TService).IsAssignableTo(typeof(IServiceHolder)))
+            throw new ArgumentException($"{typeof(TService).Name} is neither a ReplicatedService nor a JsonStateMachine. Add it with AddDEngineStateMachine.");
+        services.AddDEngineStateMachine<TService>(name).AddKeyedTransient(name, (provider, _) => HostedServiceClient.For(provider, name));
+        return new DEngineServiceBuilder(services, name);
     }
 
     private static IServiceCollection Add(IServiceCollection services)

@@ -2,7 +2,10 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace DEngine.DependencyInjection;
 
-/// <summary>Healthy while this node is ready, see <see cref="EmbeddedEngine.GetReadinessAsync(CancellationToken)"/>, and no leader service hangs.</summary>
+/// <summary>
+/// Healthy while this node is ready, see <see cref="EmbeddedEngine.GetReadinessAsync(CancellationToken)"/>, and no leader service hangs. Degraded while a state
+/// machine is halted or an event handler is stuck.
+/// </summary>
 internal sealed class EngineHealthCheck(EngineHost host) : IHealthCheck
 {
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
@@ -18,11 +21,12 @@ internal sealed class EngineHealthCheck(EngineHost host) : IHealthCheck
             ["applied_index"] = engine.Metrics.AppliedIndex,
         };
         if (engine.LeaderServices.Hung is { } hung) return new HealthCheckResult(context.Registration.FailureStatus, LeaderRuns.ProblemOfHung(hung), null, data);
-        if (readiness.IsReady && engine.Metrics.HaltedStateMachines > 0)
+        string[] stuck = [.. engine.Handlers.Problems];
+        if (readiness.IsReady && (engine.Metrics.HaltedStateMachines > 0 || stuck.Length > 0))
         {
             // Not unhealthy: the store goes on, and an orchestrator would restart every node in vain.
             IReadOnlyList<StateMachineStatus> machines = await engine.GetStateMachinesAsync(cancellationToken).ConfigureAwait(false);
-            return HealthCheckResult.Degraded(string.Join(' ', machines.Select(machine => machine.Problem).OfType<string>()), data: data);
+            return HealthCheckResult.Degraded(string.Join(' ', machines.Select(machine => machine.Problem).OfType<string>().Concat(stuck)), data: data);
         }
 
         return readiness.IsReady

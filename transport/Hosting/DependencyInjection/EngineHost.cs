@@ -26,13 +26,15 @@ internal sealed class EngineHost(IServiceProvider provider) : IHostedLifecycleSe
 
     public bool IsStarted => Volatile.Read(ref _starting) is { IsCompletedSuccessfully: true };
 
+    private TimeSpan StopTimeout => provider.GetRequiredService<IOptions<LeaderServiceOptions>>().Value.StopTimeout;
+
     /// <summary>The host makes all hosted services before it starts one, and a constructor may ask for the engine. Blocks.</summary>
     public EmbeddedEngine StartNow() => StartOnceAsync(CancellationToken.None).GetAwaiter().GetResult();
 
     public IHealthCheck CreateHealthCheck() => new EngineHealthCheck(this);
 
     public Task SuperviseAsync(LeaderRuns service, CancellationToken stoppingToken) =>
-        new LeaderService(this, service, provider.GetRequiredService<IOptions<LeaderServiceOptions>>().Value.StopTimeout).RunAsync(stoppingToken);
+        new LeaderService(Engine, service.Type.Name, (term, tenure) => service.RunAsync(new Fence(term), tenure), StopTimeout).RunAsync(stoppingToken);
 
     public Task StartingAsync(CancellationToken cancellationToken)
     {
@@ -103,7 +105,14 @@ internal sealed class EngineHost(IServiceProvider provider) : IHostedLifecycleSe
                 throw new InvalidOperationException($"Two state machines are named \"{registered.Name}\".");
         }
 
-        given = given with { HttpApi = given.HttpApi ?? provider.GetService<DEngine.Engine.HttpApiFactory>() };
+        Dictionary<string, StoredEventOptions> events = given.Events.ToDictionary(named => named.Key, named => named.Value.Copy());
+        foreach (EventRegistration registered in provider.GetServices<EventRegistration>())
+        {
+            _ = events.TryAdd(registered.Machine, new StoredEventOptions());
+            registered.Configure(events[registered.Machine], provider);
+        }
+
+        given = given with { HttpApi = given.HttpApi ?? provider.GetService<DEngine.Engine.HttpApiFactory>(), Events = events, HandlerStopTimeout = StopTimeout };
         return given with { LoggerFactory = given.LoggerFactory ?? provider.GetService<ILoggerFactory>(), StateMachines = machines };
     }
 }
@@ -114,3 +123,8 @@ internal sealed record MachineRegistration(
     [param: DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)]
     [property: DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)]
     Type Type);
+
+/// <summary>A handler or an option that the application has added to the events of a state machine.</summary>
+/// <param name="Machine">Its name.</param>
+/// <param name="Configure">Gets the application's root provider too.</param>
+internal sealed record EventRegistration(string Machine, Action<StoredEventOptions, IServiceProvider> Configure);

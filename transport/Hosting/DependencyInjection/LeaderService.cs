@@ -6,31 +6,44 @@ namespace DEngine.DependencyInjection;
 /// Runs a service while this node has a tenure (E5). A timer cancels it at the tenure's end, so a loop that hangs cannot keep it running. Neither that nor the
 /// renewals need the pool.
 /// </summary>
-internal sealed class LeaderService(EngineHost host, LeaderRuns service, TimeSpan stopTimeout)
+/// <param name="engine">The node.</param>
+/// <param name="name">Of the service, for the log and the health check.</param>
+/// <param name="run">Runs the service in a term, until its token is cancelled.</param>
+/// <param name="stopTimeout">See <see cref="LeaderServiceOptions.StopTimeout"/>.</param>
+internal sealed class LeaderService(EmbeddedEngine engine, string name, Func<long, CancellationToken, Task> run, TimeSpan stopTimeout)
 {
     /// <summary>If the service hangs on every node, leadership goes round no faster than this in the end.</summary>
     private static readonly TimeSpan GiveAwayPauseMax = TimeSpan.FromMinutes(1);
 
     private readonly MonotonicClock _clock = new();
 
-    private string Name => service.Type.Name;
-
-    private EmbeddedEngine Engine => host.Engine;
-
-    private TimeSpan Pause => TimeSpan.FromMilliseconds(Math.Max(1, Engine.Options.Replication.HeartbeatIntervalMs / 4));
+    private TimeSpan Pause => TimeSpan.FromMilliseconds(Math.Max(1, engine.Options.Replication.HeartbeatIntervalMs / 4));
 
     public async Task RunAsync(CancellationToken stoppingToken)
     {
-        Engine.LeaderServices.StopTimeout = stopTimeout;
-        while (!IsOver(stoppingToken))
+        engine.LeaderServices.StopTimeout = stopTimeout;
+        try
         {
-            if (Engine.LeaderServices.IsClosed) await Engine.StepDownAsync(stoppingToken).ConfigureAwait(false);
-            else if (Engine.IsLeader && await LeadAsync(stoppingToken).ConfigureAwait(false) is { } hung) await OutlastAsync(hung, stoppingToken).ConfigureAwait(false);
+            await foreach (LeaderChange _ in engine.LeaderChanges.WithCancellation(stoppingToken).ConfigureAwait(false))
+                await RunWhileLeaderAsync(stoppingToken).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
+        {
+            // The host stops.
+        }
+    }
+
+    private async Task RunWhileLeaderAsync(CancellationToken stoppingToken)
+    {
+        while (engine.IsLeader && !IsOver(stoppingToken))
+        {
+            if (engine.LeaderServices.IsClosed) await engine.StepDownAsync(stoppingToken).ConfigureAwait(false);
+            else if (await LeadAsync(stoppingToken).ConfigureAwait(false) is { } hung) await OutlastAsync(hung, stoppingToken).ConfigureAwait(false);
             await Task.Delay(Pause, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    private bool IsOver(CancellationToken stoppingToken) => stoppingToken.IsCancellationRequested || Engine.Completion.IsCompleted;
+    private bool IsOver(CancellationToken stoppingToken) => stoppingToken.IsCancellationRequested || engine.Completion.IsCompleted;
 
     /// <summary>Runs the service for one tenure, if there is one.</summary>
     /// <returns>The run, if it has not ended in time.</returns>
@@ -41,19 +54,19 @@ internal sealed class LeaderService(EngineHost host, LeaderRuns service, TimeSpa
         using CancellationTokenRegistration stopping = stoppingToken.Register(tenure.Cancel);
         try
         {
-            if (await RenewAsync(tenure, term: null).ConfigureAwait(false) is not { } term || !Engine.LeaderServices.TryAdd(over.Task)) return null;
+            if (await RenewAsync(tenure, term: null).ConfigureAwait(false) is not { } term || !engine.LeaderServices.TryAdd(over.Task)) return null;
             Task kept = KeepAsync(tenure, term).AsTask();
-            Task ended = service.RunUntilAsync(kept, new Fence(term)).AsTask();
+            Task ended = LeaderRuns.RunUntilAsync(kept, ending => run(term, ending)).AsTask();
             await kept.ConfigureAwait(false);
             await ended.WaitAsync(stopTimeout, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (ended.IsCompleted) return null;
-            Engine.LeaderServices.AddHung(Name);
-            LeaderServiceLog.Hangs(Engine.Log, Engine.NodeId, Name, stopTimeout.TotalSeconds);
+            engine.LeaderServices.AddHung(name);
+            LeaderServiceLog.Hangs(engine.Log, engine.NodeId, name, stopTimeout.TotalSeconds);
             return ended;
         }
         finally
         {
-            Engine.OnServiceEnded(this);
+            engine.OnServiceEnded(this);
             over.SetResult();
         }
     }
@@ -72,7 +85,7 @@ internal sealed class LeaderService(EngineHost host, LeaderRuns service, TimeSpa
     /// <returns>The term; null: there is no tenure, or it is of another term than the one that is named.</returns>
     private async Call<long?> RenewAsync(CancellationTokenSource tenure, long? term)
     {
-        if (await Engine.RenewServiceAsync(this, tenure.Token) is not { } held || held.Term != (term ?? held.Term)) return null;
+        if (await engine.RenewServiceAsync(this, tenure.Token) is not { } held || held.Term != (term ?? held.Term)) return null;
         tenure.CancelAfter(held.Left);
         return held.Term;
     }
@@ -84,10 +97,10 @@ internal sealed class LeaderService(EngineHost host, LeaderRuns service, TimeSpa
         TimeSpan nextAt = TimeSpan.Zero;
         while (!hung.IsCompleted && !IsOver(stoppingToken))
         {
-            if (Engine.IsLeader && _clock.Now >= nextAt && await IsDueAsync(stoppingToken).ConfigureAwait(false))
+            if (engine.IsLeader && _clock.Now >= nextAt && await IsDueAsync(stoppingToken).ConfigureAwait(false))
             {
-                LeaderServiceLog.GivesAway(Engine.Log, Engine.NodeId, Name);
-                await Engine.StepDownAsync(stoppingToken).ConfigureAwait(false);
+                LeaderServiceLog.GivesAway(engine.Log, engine.NodeId, name);
+                await engine.StepDownAsync(stoppingToken).ConfigureAwait(false);
                 nextAt = _clock.Now + pause;
                 pause = pause * 2 < GiveAwayPauseMax ? pause * 2 : GiveAwayPauseMax;
             }
@@ -97,14 +110,14 @@ internal sealed class LeaderService(EngineHost host, LeaderRuns service, TimeSpa
 
         // A host that stops waits for it as for any hosted service, within its shutdown timeout.
         await hung.ConfigureAwait(false);
-        Engine.LeaderServices.RemoveHung(Name);
-        LeaderServiceLog.EndedLate(Engine.Log, Engine.NodeId, Name);
+        engine.LeaderServices.RemoveHung(name);
+        LeaderServiceLog.EndedLate(engine.Log, engine.NodeId, name);
     }
 
     private async Task<bool> IsDueAsync(CancellationToken stoppingToken)
     {
-        bool isDue = await Engine.RenewServiceAsync(this, stoppingToken).ConfigureAwait(false) is not null;
-        Engine.OnServiceEnded(this);
+        bool isDue = await engine.RenewServiceAsync(this, stoppingToken).ConfigureAwait(false) is not null;
+        engine.OnServiceEnded(this);
         return isDue;
     }
 }

@@ -1,0 +1,85 @@
+using DEngine.Core.StateMachine.Services;
+using DEngine.Protocol.Services;
+using DEngine.Threads;
+using Microsoft.Extensions.Logging;
+
+namespace DEngine.Events;
+
+/// <summary>What the log, the health check and the metrics say about one handler on this node. Its runner writes, and any thread reads.</summary>
+internal sealed partial class HandlerMonitor(string machine, HandlerId id, uint node, ILogger log)
+{
+    /// <summary>Fewer failures in a row are usual when another system restarts.</summary>
+    private const int StuckFailures = 5;
+
+    private const int ErrorLengthMax = 1000;
+
+    private static readonly TimeSpan WarningPause = TimeSpan.FromMinutes(1);
+
+    private readonly MonotonicClock _clock = new();
+    private volatile HandlerFailure? _lastFailure;
+    private volatile Problem? _problem;
+    private EventPosition? _current;
+    private TimeSpan _quietUntil;
+    private long _failures;
+
+    /// <summary>Since the node's start.</summary>
+    public long Failures => Interlocked.Read(ref _failures);
+
+    /// <summary>Null: there is none, or the log says that the handler is past that event.</summary>
+    public HandlerFailure? LastFailureAt(HandlerPosition recorded) => _lastFailure is { } failure && failure.Position.Number > recorded.Handled ? failure : null;
+
+    /// <summary>Why the handler is stuck, and what to do; null: it is not, or the log says that it is past that event.</summary>
+    public string? ProblemAt(HandlerPosition recorded) => _problem is { } problem && problem.Position.Number > recorded.Handled ? problem.Text : null;
+
+    /// <summary>The handler is at this event; null: it has none left.</summary>
+    public void OnCurrent(EventPosition? position)
+    {
+        if (position == _current) return;
+        if (_problem is not null) GoesOn(log, node, id, machine);
+        (_current, _problem) = (position, null);
+    }
+
+    public void OnFailed(int attempts, Exception failure)
+    {
+        string message = failure.Message ?? "";
+        _lastFailure = new HandlerFailure(
+            _current!.Value, attempts, $"{failure.GetType().Name}: {message[..Math.Min(message.Length, ErrorLengthMax)]}", TimeProvider.System.GetUtcNow());
+        Interlocked.Increment(ref _failures);
+        if (attempts >= StuckFailures && _problem is null) OnStuck($"keeps failing with {failure.GetType().Name}", failure);
+        else if (_clock.Now >= _quietUntil) Failed(log, failure, node, id, machine, _current.Value, attempts);
+        else return;
+        _quietUntil = _clock.Now + WarningPause;
+    }
+
+    public void OnSlow(TimeSpan taken)
+    {
+        if (_problem is null) OnStuck($"has had a call that did not return within {taken.TotalSeconds:0.###} s", failure: null);
+    }
+
+    public void OnAbandoned() => Abandoned(log, node, id, machine, _current!.Value);
+
+    private void OnStuck(string how, Exception? failure)
+    {
+        string problem = $"The event handler {id} of \"{machine}\" is stuck at event {_current}: it {how}. Later events wait. "
+            + $"Mend the cause, or give that event up: `dengine machine skip-event {machine} {id} {_current}` (SkipEventAsync).";
+        Stuck(log, failure, node, problem);
+        _problem = new Problem(_current!.Value, problem);
+    }
+
+    private sealed record Problem(EventPosition Position, string Text);
+
+    [LoggerMessage(720, LogLevel.Warning,
+        "[Node {Node}] The event handler {Handler} of \"{Machine}\" has failed on event {Position} (attempt {Attempt}), and gets it again. This is said once a minute at most")]
+    private static partial void Failed(ILogger logger, Exception failure, uint node, HandlerId handler, string machine, EventPosition position, int attempt);
+
+    [LoggerMessage(721, LogLevel.Error, "[Node {Node}] {Problem}")]
+    private static partial void Stuck(ILogger logger, Exception? failure, uint node, string problem);
+
+    [LoggerMessage(722, LogLevel.Information, "[Node {Node}] The event handler {Handler} of \"{Machine}\" is no longer stuck")]
+    private static partial void GoesOn(ILogger logger, uint node, HandlerId handler, string machine);
+
+    [LoggerMessage(723, LogLevel.Warning,
+        "[Node {Node}] The event handler {Handler} of \"{Machine}\" has not ended its cancelled call for event {Position}, so later events are handled beside that call. "
+        + "Pass the token to all that the handler waits for")]
+    private static partial void Abandoned(ILogger logger, uint node, HandlerId handler, string machine, EventPosition position);
+}

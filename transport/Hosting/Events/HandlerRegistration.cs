@@ -1,0 +1,45 @@
+using DEngine.Core.StateMachine.Json;
+using DEngine.Core.StateMachine.Services;
+using DEngine.Protocol.Services;
+
+namespace DEngine.Events;
+
+/// <summary>Gives one event to the application's code.</summary>
+/// <param name="happened">The event.</param>
+/// <param name="context">Of this delivery.</param>
+/// <param name="term">In which this node leads. It fences the clients that the handler injects.</param>
+/// <param name="cancellationToken">For the handler.</param>
+internal delegate Task HandlerCall<in TEvent>(TEvent happened, EventContext context, long term, CancellationToken cancellationToken);
+
+/// <summary>A handler that the application has added. Several engines may share it.</summary>
+internal abstract class HandlerRegistration(HandlerId id)
+{
+    public HandlerId Id => id;
+
+    /// <summary>Makes the call that reads an event as the state machine has written it. Call it before the node starts.</summary>
+    /// <exception cref="InvalidOperationException">The state machine would never emit an event under that name.</exception>
+    public abstract HandlerCall<StoredEvent> Bind(ServiceCore service);
+}
+
+internal sealed class HandlerRegistration<TEvent>(string name, HandlerCall<TEvent> call) : HandlerRegistration(IdOf(name))
+    where TEvent : IEvent
+{
+    public override HandlerCall<StoredEvent> Bind(ServiceCore service)
+    {
+        if (typeof(TEvent).IsAbstract && service.Messages.Find(typeof(TEvent)) is null)
+        {
+            throw new InvalidOperationException(
+                $"The handler {Id} would get no events: they are stored under their own types, and {typeof(TEvent).Name} is abstract. Add a handler for each type.");
+        }
+
+        MessageFormat<TEvent> format = service.FormatOf<TEvent>(JsonStrictness.Loose);
+        return (stored, context, term, cancellationToken) => call(format.Stored.Read(stored.Json.Span, "The event"), context, term, cancellationToken);
+    }
+
+    private static HandlerId IdOf(string name)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        return NamePrefix.IsValid(name) ? new HandlerId(name, NamePrefix.OfMessage(typeof(TEvent))) : throw new ArgumentException(
+            $"The name of an event handler is 1 to {NamePrefix.NameLengthMax} letters, digits, '_', '-' and '.', not \"{name}\". Pass a name when you add it.", nameof(name));
+    }
+}

@@ -1,0 +1,175 @@
+using System.Diagnostics.CodeAnalysis;
+using DEngine.Core.StateMachine.Services;
+using DEngine.Protocol.Services;
+using DEngine.StateMachines;
+using DEngine.Threads;
+
+namespace DEngine.Events;
+
+/// <summary>
+/// Runs one handler while this node has a tenure. A <see cref="HandlerCursor"/> decides (U11); this class makes the calls, and writes their progress into the log
+/// beside them. The cursor outlives a tenure, so a node that leads again repeats nothing that it has handled.
+/// </summary>
+internal sealed class HandlerRunner
+{
+    private const ConfigureAwaitOptions Quietly = ConfigureAwaitOptions.SuppressThrowing;
+
+    private static readonly TimeSpan PauseAfterFailedWrite = TimeSpan.FromMilliseconds(250);
+
+    private readonly Lock _gate = new();
+    private readonly MonotonicClock _clock = new();
+    private readonly AsyncSignal<RealThreads> _progressed = new();
+    private readonly EmbeddedEngine _engine;
+    private readonly HostedMachine _machine;
+    private readonly HandlerCursor _cursor;
+    private readonly HandlerCall<StoredEvent> _call;
+    private readonly TimeSpan _stuckAfter;
+
+    public HandlerRunner(EmbeddedEngine engine, HostedMachine machine, ServiceCore service, HandlerRegistration handler, TimeSpan stuckAfter)
+    {
+        (_engine, _machine, _stuckAfter, Id) = (engine, machine, stuckAfter, handler.Id);
+        _cursor = new HandlerCursor(service, Id);
+        _call = handler.Bind(service);
+        Monitor = new HandlerMonitor(machine.Name, Id, engine.NodeId, engine.Log);
+    }
+
+    public HandlerId Id { get; }
+
+    public HandlerMonitor Monitor { get; }
+
+    private bool IsHalted => _machine.Now.Outage is not null;
+
+    private TimeSpan StopTimeout => _engine.LeaderServices.StopTimeout;
+
+    /// <summary>Completes when the tenure is over, the last call has ended, and its progress is in the log or cannot get there.</summary>
+    public async Task RunAsync(long term, CancellationToken tenure)
+    {
+        using var giveUp = new CancellationTokenSource();
+        Task handling = HandleAllAsync(term, tenure);
+        Task recording = RecordAsync(handling, term, giveUp.Token);
+        await handling.ConfigureAwait(Quietly);
+        _progressed.Set();
+
+        // A leader that has lost its majority gets no answer, and must not count as hung for that.
+        giveUp.CancelAfter(StopTimeout / 2);
+        await Task.WhenAll(handling, recording).ConfigureAwait(false);
+    }
+
+    private async Task HandleAllAsync(long term, CancellationToken tenure)
+    {
+        while (!tenure.IsCancellationRequested)
+        {
+            Task changed = _machine.NextEvents;
+            (StoredEvent? next, int failures, TimeSpan pause) = (null, 0, TimeSpan.Zero);
+            if (!IsHalted)
+            {
+                lock (_gate) (next, failures, pause) = (_cursor.Next(), _cursor.Failures, _cursor.RetryAt - _clock.Now);
+                Monitor.OnCurrent(next?.Position);
+            }
+
+            if (next is null) await changed.WaitAsync(tenure).ConfigureAwait(Quietly);
+            else if (pause > TimeSpan.Zero) await changed.WaitAsync(WholeMilliseconds(pause), tenure).ConfigureAwait(Quietly);
+            else await HandleAsync(next, failures + 1, term, tenure).ConfigureAwait(false);
+        }
+    }
+
+    private async Task HandleAsync(StoredEvent stored, int attempt, long term, CancellationToken tenure)
+    {
+        var context = new EventContext
+        {
+            IdempotencyKey = stored.KeyIn(_machine.Name),
+            Position = stored.Position,
+            Date = DateTimeOffset.FromUnixTimeMilliseconds(stored.DateMs),
+            Attempt = attempt,
+        };
+        using var cancel = CancellationTokenSource.CreateLinkedTokenSource(tenure);
+        CancellationToken token = cancel.Token;
+
+        // A task of its own, so that a handler that blocks can be reported and skipped too.
+        Task<Exception?> call = Task.Run(() => CallAsync(stored, context, term, token), CancellationToken.None);
+        if (!await WaitWhileCurrentAsync(call, stored).ConfigureAwait(false))
+        {
+            await Task.WhenAll(cancel.CancelAsync(), call).WaitAsync(StopTimeout, CancellationToken.None).ConfigureAwait(Quietly);
+            if (!call.IsCompleted) Monitor.OnAbandoned();
+        }
+        else if (await call.ConfigureAwait(false) is not { } failure)
+        {
+            lock (_gate) _cursor.OnHandled();
+            _progressed.Set();
+        }
+        else if (!tenure.IsCancellationRequested)
+        {
+            lock (_gate) _cursor.OnFailed(_clock.Now);
+            Monitor.OnFailed(attempt, failure);
+        }
+    }
+
+    /// <returns>What the handler has thrown; null: it has succeeded.</returns>
+    [SuppressMessage("Design", "CA1031", Justification = "No fault of the application's code may end the node.")]
+    private async Task<Exception?> CallAsync(StoredEvent stored, EventContext context, long term, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await _call(stored, context, term, cancellationToken).ConfigureAwait(false);
+            return null;
+        }
+        catch (Exception failure)
+        {
+            return failure;
+        }
+    }
+
+    /// <returns>Whether the call has ended. False: its event has been skipped, or the next leader has handled it.</returns>
+    private async Task<bool> WaitWhileCurrentAsync(Task call, StoredEvent stored)
+    {
+        for (TimeSpan stuckAt = _clock.Now + _stuckAfter; !call.IsCompleted;)
+        {
+            Task changed = _machine.NextEvents;
+            lock (_gate)
+            {
+                if (!IsHalted && _cursor.Next()?.Position != stored.Position) return false;
+            }
+
+            TimeSpan left = stuckAt - _clock.Now;
+            if (left <= TimeSpan.Zero) Monitor.OnSlow(_stuckAfter);
+            await ((Task)Task.WhenAny(call, changed).WaitAsync(left > TimeSpan.Zero ? WholeMilliseconds(left) : Timeout.InfiniteTimeSpan)).ConfigureAwait(Quietly);
+        }
+
+        return true;
+    }
+
+    /// <summary>Has one entry on its way at a time. It covers all events that were handled when it left, so a fast handler needs far fewer entries than events.</summary>
+    private async Task RecordAsync(Task handling, long term, CancellationToken giveUp)
+    {
+        for (bool isLast = false; !isLast;)
+        {
+            isLast = handling.IsCompleted;
+            ServiceCommand.Handled? progress;
+            lock (_gate) progress = _cursor.Progress;
+            if (progress is null)
+            {
+                if (!isLast) await _progressed.WaitAsync().ConfigureAwait(false);
+            }
+            else if (!await TryWriteAsync(progress, term, giveUp).ConfigureAwait(false))
+            {
+                await handling.WaitAsync(PauseAfterFailedWrite, CancellationToken.None).ConfigureAwait(Quietly);
+            }
+        }
+    }
+
+    private async Task<bool> TryWriteAsync(ServiceCommand.Handled progress, long term, CancellationToken giveUp)
+    {
+        try
+        {
+            await _engine.WriteForHandlerAsync(_machine.Name, progress, term, giveUp).ConfigureAwait(false);
+            return true;
+        }
+        catch (Exception failure) when (failure is DEngineException or OperationCanceledException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Rounds up. A timer cuts off the rest, and would end at once again and again.</summary>
+    private static TimeSpan WholeMilliseconds(TimeSpan time) => TimeSpan.FromMilliseconds(Math.Ceiling(time.TotalMilliseconds));
+}
