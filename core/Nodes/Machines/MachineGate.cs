@@ -83,7 +83,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, RaftNode
         ServiceData data = service.Applied;
         if (raft.IsLeader && raft.Membership.Level >= FeatureLevel.Fourth && !data.Events.Has(service.Setup))
             return new($"The event handlers of \"{Name}\" are not in the log yet, and would miss the command's events.", IsHalt: false, MayPass: true);
-        if (data.Events.Blocker is { } handler)
+        if (data.Events.Blocker is { } handler && !(isOfService && ServiceCommand.IsCallOfHandler(command)))
         {
             string reason = $"The events of \"{Name}\" have reached their bound of {data.Events.BytesMax} bytes, because the handler {handler.Id} has not handled "
                 + $"{handler.Pending} of them. Nothing was written. `dengine machine show {Name}` says how to go on.";

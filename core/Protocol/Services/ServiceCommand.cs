@@ -19,6 +19,9 @@ internal enum ServiceCommandKind : byte
     Configure = 4,
     Handled = 5,
     RemoveHandler = 6,
+
+    /// <summary>A local call by a handler of the service's own events.</summary>
+    HandlerCall = 7,
 }
 
 /// <summary>
@@ -52,7 +55,10 @@ internal abstract record ServiceCommand
     public static bool IsOfNode(ReadOnlySpan<byte> command) =>
         TryFind(command, out ReadOnlySpan<byte> named) && NamePrefix.After(named) is [not (byte)ServiceCommandKind.RemoteCall, ..];
 
-    public static bool IsCall(ReadOnlySpan<byte> body) => body is [(byte)ServiceCommandKind.RemoteCall or (byte)ServiceCommandKind.LocalCall, ..];
+    public static bool IsCall(ReadOnlySpan<byte> body) => body is [(byte)ServiceCommandKind.RemoteCall or (byte)ServiceCommandKind.LocalCall, ..] || IsCallOfHandler(body);
+
+    /// <inheritdoc cref="Call.IsOfHandler"/>
+    public static bool IsCallOfHandler(ReadOnlySpan<byte> body) => body is [(byte)ServiceCommandKind.HandlerCall, ..];
 
     /// <summary>Whether a text can be a key: it is not empty, not too long, and comes back from UTF-8 unchanged.</summary>
     public static bool IsKey(string key) =>
@@ -64,8 +70,11 @@ internal abstract record ServiceCommand
         var fields = new FieldReader(body);
         ServiceCommand? read = (ServiceCommandKind)fields.Byte() switch
         {
-            (ServiceCommandKind.RemoteCall or ServiceCommandKind.LocalCall) and var kind =>
-                new Call(ReadText(fields), IdempotencyKey: ReadText(fields), fields.Bytes(), IsRemote: kind == ServiceCommandKind.RemoteCall),
+            (ServiceCommandKind.RemoteCall or ServiceCommandKind.LocalCall or ServiceCommandKind.HandlerCall) and var kind =>
+                new Call(ReadText(fields), IdempotencyKey: ReadText(fields), fields.Bytes(), IsRemote: kind == ServiceCommandKind.RemoteCall)
+                {
+                    IsOfHandler = kind == ServiceCommandKind.HandlerCall,
+                },
             ServiceCommandKind.Fire => new Fire(),
             ServiceCommandKind.Configure => new Configure(fields.Number(min: 1), fields.List(HandlersMax, static fields => new HandlerId(ReadText(fields), ReadText(fields)))),
             ServiceCommandKind.Handled => new Handled(ReadText(fields), fields.Number(min: 0)),
@@ -103,7 +112,10 @@ internal abstract record ServiceCommand
     /// <param name="IsRemote">It has come over the network, so the service must expose it.</param>
     internal sealed record Call(string Message, string IdempotencyKey, ReadOnlyMemory<byte> Json, bool IsRemote) : ServiceCommand
     {
-        protected override ServiceCommandKind Kind => IsRemote ? ServiceCommandKind.RemoteCall : ServiceCommandKind.LocalCall;
+        /// <summary>A handler of the service's events sends it. It passes the bound of stored events, or the handler that has to make room could never finish.</summary>
+        public bool IsOfHandler { get; init; }
+
+        protected override ServiceCommandKind Kind => IsRemote ? ServiceCommandKind.RemoteCall : IsOfHandler ? ServiceCommandKind.HandlerCall : ServiceCommandKind.LocalCall;
 
         protected override void Write(FieldWriter fields) => WriteText(WriteText(fields, Message), IdempotencyKey).Bytes(Json.Span);
     }

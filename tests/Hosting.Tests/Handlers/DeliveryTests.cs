@@ -78,6 +78,19 @@ public sealed class DeliveryTests
     }
 
     [Fact]
+    public async Task A_handler_that_answers_its_service_with_a_command_gets_past_the_bound()
+    {
+        await using var cluster = new TheatreCluster { BytesMax = 2000, OnMail = _ => throw new IOException("The bank is down.") };
+        await cluster.StartAsync(1);
+        await Assert.ThrowsAsync<StorageFullException>(() => cluster.BuyAsync([.. Enumerable.Range(1, 20)]));
+        IReadOnlyList<int> sold = await cluster.Seats.QueryAsync(new Sales());
+
+        cluster.OnMail = mail => mail.Seat < 100 ? cluster.Seats.SendAsync(new Buy(mail.Seat + 100), mail.Context.IdempotencyKey, mail.Token).AsTask() : Task.CompletedTask;
+        await cluster.UntilRecordedAsync();
+        Assert.Equal([.. sold, .. sold.Select(seat => seat + 100)], await cluster.Seats.QueryAsync(new Sales()));
+    }
+
+    [Fact]
     public async Task A_handler_waits_while_its_state_machine_is_halted()
     {
         var sent = new TaskCompletionSource();

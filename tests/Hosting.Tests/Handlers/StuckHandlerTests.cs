@@ -1,3 +1,4 @@
+using DEngine.Hosting.Tests.Access;
 using static DEngine.Hosting.Tests.Handlers.TheatreCluster;
 
 namespace DEngine.Hosting.Tests.Handlers;
@@ -10,6 +11,7 @@ public sealed class StuckHandlerTests
     {
         await using var cluster = new TheatreCluster { OnMail = mail => mail.Seat is 2 or 3 ? throw new FormatException("No such address.") : Task.CompletedTask };
         await cluster.StartAsync(3);
+        await SecuredCluster.SecureAsync(cluster.Any);
         await cluster.BuyAsync(1, 2, 3, 4);
         EventPosition stuck = (await cluster.UntilCalledAsync(2)).Context.Position;
         await Waiting.UntilAsync(() => cluster.Nodes.Running.Any(engine => engine.Metrics.StuckEventHandlers == 1));

@@ -110,6 +110,7 @@ internal sealed class HandlerRunner
     {
         try
         {
+            using var flow = new HandlerFlow(_machine.Name);
             await _call(stored, context, term, cancellationToken).ConfigureAwait(false);
             return null;
         }
