@@ -32,7 +32,7 @@ export PATH := $(PATH):$(CURDIR)/artifacts/tools/usr/bin:$(CURDIR)/artifacts/too
 .DEFAULT_GOAL := build
 # Two targets would compile the same libraries at once.
 .NOTPARALLEL:
-.PHONY: build server simulator dist packages test release-check test-long test-store test-etcd test-kubernetes test-update test-platforms coverage tidy api format bench bench-etcd bench-large bench-flat bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants rounds limits soak fuzz clean help
+.PHONY: build server simulator dist packages test release-check test-long test-store test-etcd test-kubernetes test-update test-platforms coverage tidy api format bench bench-etcd bench-services bench-large bench-flat bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants rounds limits soak fuzz clean help
 .PHONY: start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean-log-db perf-cluster console-cluster tokio-console-cluster
 
 build: ## the server and the simulator: dist/dengine, dist/dengine-sim; NATIVE=no is quicker, and needs the runtime
@@ -128,6 +128,10 @@ bench-etcd: server ## three nodes beside three of etcd, by turns: artifacts/benc
 	@$(if $(RELEASE),releases=$$(.ci/build-released.sh --bench $(RELEASE)) &&) \
 	dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- etcd dist/dengine artifacts/bench \
 		$(if $(RELEASE),--release "$$releases/$(RELEASE)-bench") $(ETCD_BENCH)
+
+bench-services: ## a service's commands beside puts, 100,000 timers, and a JsonStateMachine beside RELEASE=0.3.0; four minutes
+	@releases=$$(.ci/build-released.sh $(or $(RELEASE),0.3.0)) && \
+	dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- services "$$releases/$(or $(RELEASE),0.3.0)"
 
 bench-large: server ## 1 GB on one node: memory, disk, start; LARGE="--data-mb 4000 --heap-mib 384", "--etcd etcd" or "--cluster"
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- large dist/dengine artifacts/bench $(LARGE)

@@ -6,6 +6,7 @@ using DEngine.Bench.Etcd;
 using DEngine.Bench.Etcd.Systems;
 using DEngine.Bench.Large;
 using DEngine.Bench.Micro;
+using DEngine.Bench.Services;
 using DEngine.Bench.Snapshots;
 
 switch (args)
@@ -42,6 +43,8 @@ switch (args)
         return await ClusterCommand.UntilInterruptedAsync(stop => RestartCommand.RunAsync(executable, 1_000_000, stop));
     case ["restart", string executable, string entries] when int.TryParse(entries, NumberStyles.None, CultureInfo.InvariantCulture, out int count) && count > 0:
         return await ClusterCommand.UntilInterruptedAsync(stop => RestartCommand.RunAsync(executable, count, stop));
+    case ["services", .. string[] release] when release.Length <= 1:
+        return await ClusterCommand.UntilInterruptedAsync(stop => ServicesCommand.RunAsync(release.FirstOrDefault(), stop));
     case ["state"]:
         return StateCommand.Execute(keys: 1_000_000, valueBytes: 100, memoryBytes: 64L << 20);
     case ["strategies"]:
@@ -68,6 +71,7 @@ switch (args)
             profile EXECUTABLE DIRECTORY SECONDS
                                           records three servers under load with dotnet-trace, as speedscope files
             restart EXECUTABLE [ENTRIES]  how long nodes take to serve again with so many entries (1,000,000) behind their snapshot
+            services [RELEASE_DIRECTORY]  a service's commands beside puts, 100,000 timers at rest and due at once, and a JsonStateMachine beside that release's
             state                         what a key costs the two key-value stores, in bytes of memory and in time
             strategies                    puts by turns with DiskFirst and MemFirst, by flush policy: medians and their ratio
             sync                          one entry and a sync in both logs by turns: medians and their ratio

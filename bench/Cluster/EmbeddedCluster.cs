@@ -15,15 +15,20 @@ internal sealed class EmbeddedCluster : IAsyncDisposable
     }
 
     /// <summary>Of each engine, the leader's first.</summary>
-    public IReadOnlyList<IKeyValueClient> Clients => [.. _engines.OrderByDescending(engine => engine.IsLeader).Select(engine => engine.Client)];
+    public IReadOnlyList<IKeyValueClient> Clients => [.. Engines.Select(engine => engine.Client)];
 
-    public static async Task<EmbeddedCluster> StartAsync(CancellationToken cancellationToken)
+    /// <summary>The leader first.</summary>
+    public IReadOnlyList<EmbeddedEngine> Engines => [.. _engines.OrderByDescending(engine => engine.IsLeader)];
+
+    public static Task<EmbeddedCluster> StartAsync(CancellationToken cancellationToken) => StartAsync(services: null, cancellationToken);
+
+    public static async Task<EmbeddedCluster> StartAsync(EngineServices? services, CancellationToken cancellationToken)
     {
         var cluster = new EmbeddedCluster();
         try
         {
             int[] ports = FreePorts.Take(Nodes);
-            for (int i = 0; i < Nodes; i++) cluster._engines.Add(await EmbeddedEngine.StartAsync(cluster.OptionsOf(i, ports), null, cancellationToken));
+            for (int i = 0; i < Nodes; i++) cluster._engines.Add(await EmbeddedEngine.StartAsync(cluster.OptionsOf(i, ports), services, cancellationToken));
             foreach (EmbeddedEngine engine in cluster._engines) await engine.WaitReadyAsync(cancellationToken);
             return cluster;
         }

@@ -1,0 +1,46 @@
+using System.Collections.Immutable;
+using System.Reflection;
+using System.Runtime.Loader;
+using DEngine.Bench.Cluster;
+using DEngine.Core.StateMachine;
+
+namespace DEngine.Bench.Services;
+
+/// <summary>Embedded callers of a <see cref="JsonStateMachine{TState, TCommand, TReply}"/>. It uses only released API, so it also runs on a release's libraries.</summary>
+internal static class MachineLoad
+{
+    /// <summary>Starts a cluster on the DEngine libraries of a directory. The result measures commands a second, and stops the cluster.</summary>
+    public static Task<(Func<Task<double>> Measure, IAsyncDisposable Cluster)> StartOnAsync(string directory, CancellationToken cancellationToken)
+    {
+        Assembly bench = new Libraries(directory).LoadFromAssemblyPath(typeof(MachineLoad).Assembly.Location);
+        MethodInfo start = bench.GetType(typeof(MachineLoad).FullName!)!.GetMethod(nameof(StartAsync))!;
+        return (Task<(Func<Task<double>>, IAsyncDisposable)>)start.Invoke(null, [cancellationToken])!;
+    }
+
+    public static async Task<(Func<Task<double>> Measure, IAsyncDisposable Cluster)> StartAsync(CancellationToken cancellationToken)
+    {
+        EmbeddedCluster cluster = await EmbeddedCluster.StartAsync(new EngineServices { StateMachines = { ["values"] = () => new Values() } }, cancellationToken);
+        return (() => Turns.RateOfAsync(RequestOf, cancellationToken), cluster);
+
+        Request RequestOf(int caller)
+        {
+            IReplicated<Values> values = cluster.Engines[0].StateMachine<Values>();
+            return key => values.ProposeAsync(new SetValue(Keys.Default.Texts[key], Keys.Default.ValueText)).AsTask();
+        }
+    }
+
+    private sealed record SetValue(string Key, string Value);
+
+    private sealed class Values() : JsonStateMachine<ImmutableSortedDictionary<string, string>, SetValue, bool>(
+        ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal), version: 1)
+    {
+        protected override (ImmutableSortedDictionary<string, string>, bool) Apply(ImmutableSortedDictionary<string, string> values, SetValue set, ApplyContext context) =>
+            (values.SetItem(set.Key, set.Value), true);
+    }
+
+    private sealed class Libraries(string directory) : AssemblyLoadContext
+    {
+        protected override Assembly? Load(AssemblyName name) =>
+            name.Name!.StartsWith("DEngine", StringComparison.Ordinal) ? LoadFromAssemblyPath(Path.GetFullPath($"{name.Name}.dll", Path.GetFullPath(directory))) : null;
+    }
+}

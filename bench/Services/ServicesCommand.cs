@@ -1,0 +1,86 @@
+using System.Diagnostics;
+using DEngine.Bench.Cluster;
+using DEngine.Bench.Etcd.Systems;
+
+namespace DEngine.Bench.Services;
+
+/// <summary>The figures of services, on three engines in this process. docs/reference/benchmarks.md has the method.</summary>
+internal static class ServicesCommand
+{
+    private const string Name = "values";
+    private const int Timers = 100_000, TimersPerCommand = 500, Connections = 10;
+
+    /// <summary>0 if every timer has fired without an election, else 1.</summary>
+    /// <param name="release">The directory of a release's libraries; null: none is compared.</param>
+    /// <param name="cancellationToken">Ends the run.</param>
+    public static async Task<int> RunAsync(string? release, CancellationToken cancellationToken)
+    {
+        if (release is not null) await CompareMachinesAsync(release, cancellationToken);
+        await using (EmbeddedCluster loaded = await StartAsync(cancellationToken)) await CompareWithPutsAsync(loaded, cancellationToken);
+        await using EmbeddedCluster cluster = await StartAsync(cancellationToken);
+        IServiceClient service = cluster.Engines[0].Service(Name);
+        await Turns.CompareAsync(
+            $"CPU at rest in ms a second, with {Timers:N0} pending timers over without", warmUps: 1, rounds: 3,
+            () => RestAfterAsync(first => service.SendAsync(new SetTimers(first, TimersPerCommand, TimeSpan.FromDays(1)), cancellationToken).AsTask(), cancellationToken),
+            () => RestAfterAsync(first => service.SendAsync(new CancelTimers(first, TimersPerCommand), cancellationToken).AsTask(), cancellationToken));
+        return await FireAllAsync(cluster, service, cancellationToken) ? 0 : 1;
+    }
+
+    private static Task<EmbeddedCluster> StartAsync(CancellationToken cancellationToken) =>
+        EmbeddedCluster.StartAsync(new EngineServices { StateMachines = { [Name] = () => new ValueService() } }, cancellationToken);
+
+    private static async Task CompareMachinesAsync(string release, CancellationToken cancellationToken)
+    {
+        (Func<Task<double>> ours, IAsyncDisposable ourCluster) = await MachineLoad.StartOnAsync(AppContext.BaseDirectory, cancellationToken);
+        await using IAsyncDisposable stopsOurs = ourCluster;
+        (Func<Task<double>> theirs, IAsyncDisposable theirCluster) = await MachineLoad.StartOnAsync(release, cancellationToken);
+        await using IAsyncDisposable stopsTheirs = theirCluster;
+        await Turns.CompareAsync("A JsonStateMachine's commands a second, today's over the release's", warmUps: 3, rounds: 11, ours, theirs);
+    }
+
+    private static async Task CompareWithPutsAsync(EmbeddedCluster cluster, CancellationToken cancellationToken)
+    {
+        DEngineClient[] clients = [.. Enumerable.Range(0, Connections).Select(_ => Callers.OpenClient(cluster.Engines[0].Options.Cluster.ListenAddress))];
+        try
+        {
+            await Turns.CompareAsync(
+                "A service's commands a second by the native client, over its puts", warmUps: 2, rounds: 7,
+                () => Turns.RateOfAsync(CommandOf, cancellationToken), () => Turns.RateOfAsync(new KeyValueTarget(clients).Put, cancellationToken));
+        }
+        finally
+        {
+            foreach (DEngineClient client in clients) await client.DisposeAsync();
+        }
+
+        Request CommandOf(int caller)
+        {
+            IServiceClient service = clients[caller % Connections].Service(Name);
+            return key => service.SendAsync(new Set(Keys.Default.Texts[key], Keys.Default.ValueText)).AsTask();
+        }
+    }
+
+    /// <summary>Changes all timers, lets the replicas compare their states, and then measures.</summary>
+    private static async Task<double> RestAfterAsync(Func<int, Task> changeFrom, CancellationToken cancellationToken)
+    {
+        for (int first = 0; first < Timers; first += TimersPerCommand) await changeFrom(first);
+        await Task.Delay(TimeSpan.FromSeconds(6), cancellationToken);
+        (TimeSpan before, long begun) = (Environment.CpuUsage.TotalTime, Stopwatch.GetTimestamp());
+        await Task.Delay(TimeSpan.FromSeconds(4), cancellationToken);
+        return (Environment.CpuUsage.TotalTime - before).TotalMilliseconds / Stopwatch.GetElapsedTime(begun).TotalSeconds;
+    }
+
+    private static async Task<bool> FireAllAsync(EmbeddedCluster cluster, IServiceClient service, CancellationToken cancellationToken)
+    {
+        EmbeddedEngine leader = cluster.Engines[0];
+        long term = (await leader.GetStatusAsync(cancellationToken)).Term;
+        TimeSpan dueAt = await service.SendAsync(new SetTimers(0, 0, default), cancellationToken) + TimeSpan.FromSeconds(8);
+        for (int first = 0; first < Timers; first += TimersPerCommand) await service.SendAsync(new SetTimers(first, TimersPerCommand, dueAt), cancellationToken);
+
+        ValueService local = leader.StateMachine<ValueService>().Local;
+        for (var clock = Stopwatch.StartNew(); local.State.Rings < Timers && clock.Elapsed < TimeSpan.FromMinutes(1);) await Task.Delay(100, cancellationToken);
+        long elections = (await leader.GetStatusAsync(cancellationToken)).Term - term;
+        Console.WriteLine($"Of {Timers:N0} timers that were due in one second, {local.State.Rings:N0} have fired, the last "
+            + $"{(local.State.LastRingAt - dueAt).TotalSeconds:0.0} s after that second began, with {elections} elections.");
+        return local.State.Rings == Timers && elections == 0;
+    }
+}
