@@ -13,7 +13,7 @@ namespace DEngine.Simulation.Invariants;
 /// <summary>
 /// Holds the times of new entries against the simulator's true time. Between any two entries of a log no more time elapses than truly has, and a new leader has
 /// lost none up to the last heartbeat that it or its voters have heard (L4). Every entry of level 0.4 has a date, and one wrong clock among three or more voters
-/// never moves that away from the true date (L5). Elapsed time is as true as the monotonic clocks, so it is judged only while they keep to their drift.
+/// never moves that away from the true date (L5). Both times rest on the monotonic clocks, so they are judged only until one of those jumps or races.
 /// </summary>
 internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
 {
@@ -72,7 +72,7 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
         bool isFirst = previousTerm != entry.Term, isKnown = _entries.TryGetValue(new LogPosition(previousTerm, entry.Index - 1), out Written previous);
         double leadMs = entry.Stamp.Time.TotalMilliseconds - (at.TotalMilliseconds * (1 + plan.Clocks.Drift));
         double leadMsMax = isKnown ? previous.LeadMs + (isFirst ? RoundingMs : 0) : leadMs;
-        if (leadMs > leadMsMax + RoundingMs && AreClocksSound())
+        if (leadMs > leadMsMax + RoundingMs && !world.HasClockFault)
             throw new ViolationException($"TIME {leader.Id} stamps {entry.Position} {leadMs - leadMsMax:0} ms ahead of the time that has truly elapsed since an earlier entry");
         if (isFirst) JudgeLoss(leader, entry, previousTerm);
 
@@ -90,7 +90,7 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
         if (heard.Term == 0) return;
         Reign before = _reigns[previousTerm];
         TimeSpan lost = before.FirstStamp + ((heard.SentAt - before.BeganAt) * (1 - plan.Clocks.Drift)) - first.Stamp.Time;
-        if (lost.TotalMilliseconds > RoundingMs && first.Stamp.Time < EntryStamp.TimeMax && AreClocksSound())
+        if (lost.TotalMilliseconds > RoundingMs && first.Stamp.Time < EntryStamp.TimeMax && !world.HasClockFault)
             throw new ViolationException($"TIME {leader.Id} begins term {first.Term} without {lost.TotalMilliseconds:0} ms in which term {previousTerm} had a leader");
     }
 
@@ -100,19 +100,16 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
         if (leader.Node!.Raft.MembershipAt(entry.Index - 1).Voters.Length < 3)
         {
             long offMs = Math.Abs(dateMs - world.WallClocks.DateMsAt(leader.Position, at));
-            if (offMs > RaftNode.DateToleranceMs + RoundingMs && AreClocksSound())
+            if (offMs > RaftNode.DateToleranceMs + RoundingMs && !world.HasClockFault)
                 throw new ViolationException($"TIME {leader.Id} has fewer than three voters, and records a date in {entry.Position} that is {offMs} ms off its own clock");
             return;
         }
 
         // A reading may have been on its way since the run began. Wrong clocks are off by hours.
         double allowedMs = Math.Abs((before?.DateMsAt(entry.Stamp.Time) ?? trueMs) - trueMs) + at.TotalMilliseconds + RaftNode.DateToleranceMs + WallClocks.SkewMsMax;
-        if (Math.Abs(dateMs - trueMs) > allowedMs && world.WallClocks.WrongCount <= 1 && AreClocksSound())
+        if (Math.Abs(dateMs - trueMs) > allowedMs && world.WallClocks.WrongCount <= 1 && !world.HasClockFault)
             throw new ViolationException($"TIME {leader.Id} records a date in {entry.Position} that is {dateMs - trueMs} ms off, though only one clock is wrong");
     }
-
-    /// <summary>A scenario may set any clock, whatever its plan says.</summary>
-    private bool AreClocksSound() => plan.Clocks.IsBounded && world.Nodes.ToArray().All(node => !node.Clock.HasBeenSet);
 
     /// <param name="LeadMs">The least by which this entry or an earlier one of its log was ahead of the fastest sound clock.</param>
     /// <param name="Date">What the log has recorded up to here.</param>

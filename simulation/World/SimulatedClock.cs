@@ -19,9 +19,6 @@ internal sealed class SimulatedClock(double nominalRate)
     /// <summary>The fastest that it has run.</summary>
     public double RateMax { get; private set; } = nominalRate;
 
-    /// <summary>It has jumped, or run at another rate than its own.</summary>
-    public bool HasBeenSet { get; private set; }
-
     /// <summary>Its jumps from a true instant on, together.</summary>
     public double JumpedMsSince(TimeSpan trueTime) => _jumps.Where(jump => jump.At >= trueTime).Sum(jump => jump.By.TotalMilliseconds);
 
@@ -44,13 +41,11 @@ internal sealed class SimulatedClock(double nominalRate)
     {
         Restart(now, ToLocal(now) + by);
         _jumps.Add((now, by));
-        HasBeenSet = true;
     }
 
     public void SetRate(TimeSpan now, double rate)
     {
         Restart(now, ToLocal(now));
         (Rate, RateMax) = (rate, Math.Max(RateMax, rate));
-        HasBeenSet |= rate != NominalRate;
     }
 }

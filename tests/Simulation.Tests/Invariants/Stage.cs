@@ -24,9 +24,10 @@ internal sealed class Stage
 
     /// <param name="lines">With ';' between them. Before them n1 is elected in term 1, and all commit entry 1.</param>
     /// <param name="settings">Of the scenario.</param>
-    public Stage(string lines = "", string settings = "")
+    /// <param name="election">How n1 is elected. The usual way makes clocks jump.</param>
+    public Stage(string lines = "", string settings = "", string election = "elect n1")
     {
-        Scenario scenario = ScenarioParser.Read("stage", $"{settings}; elect n1; wait 50ms; {lines}".Replace(';', '\n'));
+        Scenario scenario = ScenarioParser.Read("stage", $"{settings}; {election}; wait 50ms; {lines}".Replace(';', '\n'));
         var run = new ScenarioRun(scenario, watcher: null, faultWatcher: null);
         run.Do();
         (World, Plan) = (run.World, scenario.Plan);

@@ -1,0 +1,74 @@
+using DEngine.Core.Raft;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Invariants;
+using DEngine.Simulation.World;
+using static DEngine.Simulation.Tests.Invariants.Stage;
+
+namespace DEngine.Simulation.Tests.Invariants;
+
+public sealed class TimeCheckerTests
+{
+    private const long HourMs = 3_600_000;
+
+    [Fact]
+    public void No_more_time_elapses_than_truly_has()
+    {
+        Append(Formed(), EntryKind.Command);
+        Red("TIME", "ahead of the time", () => Append(Formed(), EntryKind.Command, ahead: Ms(10)));
+    }
+
+    [Fact]
+    public void A_new_leader_has_the_time_of_the_last_heartbeat()
+    {
+        ElectSecond(lost: TimeSpan.Zero);
+        Red("TIME", "in which term 1 had a leader", () => ElectSecond(lost: Ms(500)));
+    }
+
+    [Fact]
+    public void An_entry_of_the_fourth_level_has_a_date() => Red("TIME", "without a date", () => Append(new Stage(), EntryKind.Command));
+
+    [Theory]
+    [InlineData("nodes 3", "only one clock is wrong")]
+    [InlineData("nodes 2", "off its own clock")]
+    public void The_date_is_that_of_the_clocks(string settings, string reason)
+    {
+        Append(Formed(settings), EntryKind.Noop);
+        Red("TIME", reason, () => Append(Formed(settings), EntryKind.Noop, dateErrorMs: -HourMs));
+    }
+
+    private static Stage Formed(string settings = "nodes 3") => new("wait 1s", $"{settings}, forming yes", election: "until n1 leads");
+
+    private static void Append(Stage stage, EntryKind kind, TimeSpan ahead = default, long dateErrorMs = 0)
+    {
+        RaftNode leader = stage.Raft(1);
+        byte[] payload = EntryDate.Append([], WallClocks.TrueDateMsAt(stage.World.Queue.Now) + dateErrorMs);
+        var stamp = new EntryStamp(leader.ClusterTimeAt(stage[1].Now) + ahead, FeatureLevel.Fourth);
+        leader.Log.Append(new Entry(new LogPosition(1, leader.Log.LastIndex + 1), kind, payload, stamp));
+        Look(stage, 1);
+    }
+
+    private static void ElectSecond(TimeSpan lost)
+    {
+        Stage stage = Formed();
+        (RaftNode raft, TimeSpan now) = (stage.Raft(2), stage[2].Now);
+        raft.OnTimeoutNow(N1, new TimeoutNow(1), now);
+        raft.SealPersist();
+        raft.OnPersisted(raft.LastTicket, now);
+        raft.OnVoteResponse(N3, new VoteResponse(2, Granted: true, raft.Identity, stage.Raft(3).Identity), now);
+        Assert.True(raft.IsLeader);
+
+        Entry first = raft.Log[raft.Log.LastIndex];
+        raft.Log.TruncateFrom(first.Index);
+        raft.Log.Append(first with { Stamp = new EntryStamp(first.Stamp.Time - lost, first.Stamp.Level) });
+        Look(stage, 2);
+    }
+
+    private static void Look(Stage stage, int node)
+    {
+        TimeChecker checker = stage.World.Times;
+        checker.Look(stage[node], stage.World.Queue.Now);
+    }
+}
