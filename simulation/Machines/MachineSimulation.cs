@@ -250,7 +250,11 @@ public sealed class MachineSimulation
     {
         try
         {
-            return ScenarioParser.Read("scenario", text).With(_own with { TimeSkipMax = TimeSkipMax });
+            Scenario scenario = ScenarioParser.Read("scenario", text).With(_own with { TimeSkipMax = TimeSkipMax });
+
+            // A cluster that is formed already begins at the first feature level, which refuses every call.
+            if (_own.IsService) scenario.Plan = scenario.Plan with { IsForming = true };
+            return scenario;
         }
         catch (ScenarioSyntaxException wrong)
         {

@@ -29,6 +29,40 @@ public sealed class StateMachineConformanceTests
         Assert.DoesNotContain("The same commands give the same replies", message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_state_machine_may_use_the_date_ids_and_random_numbers_of_its_context() =>
+        Assert.Equal(StateMachineConformance.Cases.Count, StateMachineConformance.RunAll(() => new StampingFixture()));
+
+    private sealed class StampingFixture : StateMachineFixture
+    {
+        public override IStateMachine Create() => new StampingMachine();
+
+        public override byte[] MakeCommand(ref DeterministicRandom random) => [(byte)random.Next(256)];
+    }
+
+    /// <summary>Keeps under each command what it has drawn for it.</summary>
+    private sealed class StampingMachine : IStateMachine
+    {
+        private readonly IStateMachine _store = new KeyValueStore();
+
+        public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
+        {
+            byte[] stamp = [.. context.NewGuid().ToByteArray(), (byte)context.NextRandom(256), (byte)context.UtcNow.Second];
+            KeyValueCommand put = KeyValueCommand.Put((byte[])[1, .. command], stamp);
+            var bytes = new byte[put.Size];
+            put.Write(bytes);
+            _store.Apply(context, bytes, reply);
+        }
+
+        public void Publish(long appliedIndex) => _store.Publish(appliedIndex);
+
+        public IStateCapture Capture() => _store.Capture();
+
+        public IStateRestore BeginRestore() => _store.BeginRestore();
+
+        public void Restore(IStateRestore restore, long appliedIndex) => _store.Restore(restore, appliedIndex);
+    }
+
     private sealed class StoreFixture : StateMachineFixture
     {
         public override IReadOnlyList<byte[]> MalformedCommands { get; } = [[], [0], [99, 1, 2, 3], [(byte)KeyValueOperation.Put, 255, 255, 255, 255]];

@@ -3,10 +3,13 @@ using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Services;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Services;
+using DEngine.Simulation.Contents;
 using DEngine.Simulation.Machines;
 using DEngine.Simulation.Machines.Services;
 using DEngine.Simulation.Plans;
+using DEngine.Simulation.Runs;
 using DEngine.Simulation.Scenarios;
+using DEngine.Simulation.Scenarios.Language;
 using DEngine.Simulation.Tests.Invariants;
 using DEngine.Simulation.World;
 using static DEngine.Simulation.Machines.Services.AlarmService;
@@ -125,6 +128,22 @@ public sealed class ServiceCheckerTests
         foreach ((int i, ServiceCommand entry) in entries.Index())
             books.OnApplying(new MachineStep(StepKind.Service, Context with { Index = 1 + i }, entry.Encode([]).Span[1..].ToArray()));
         Red("LIVE", reason, ServiceJudge.FindUndone(world, Ms(100)));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_run_of_the_service_fires_handles_and_reads_and_its_scenario_is_the_same_run(bool hasFaults)
+    {
+        RunPlan plain = PlainPlan.Create();
+        WorkloadPlan load = plain.Workload.With(ClientFunction.Add, 4 * plain.Workload.TotalWeight) with { CounterCount = 1, OperationsMax = 200 };
+        RunPlan plan = plain with { Machine = hasFaults ? Faults : Plain, IsForming = true, Workload = load, SafetyPhase = Ms(2_000) };
+        var recording = new RunScript();
+        RunResult drawn = Simulator.Run(plan, new RunOptions { Recording = recording });
+
+        Assert.Equal("passed", drawn.Describe());
+        Assert.All([Quantity.FiredTimers, Quantity.HandledEvents, Quantity.EventPages], quantity => Assert.NotEqual(0, drawn.Contents![quantity]));
+        Assert.Equal(drawn.Summary, ScenarioRunner.Run("service", ScenarioWriter.Write(plan, [], recording, [])).Run.Summary);
     }
 
     private static TimerChecker WithBell()

@@ -56,7 +56,7 @@ public sealed class ServiceSimulationTests(ITestOutputHelper output)
     {
         var simulation = MachineSimulation.OfService(() => new Library(cancelsTimers: false), (dice, _) => dice.Pick<object>(new Borrow(1), new GiveBack(1)));
         simulation.ShrinkEffort = 150;
-        SimulationFailedException found = Assert.Throws<SimulationFailedException>(() => simulation.Sweep(seeds: 3));
+        SimulationFailedException found = Assert.Throws<SimulationFailedException>(() => simulation.Sweep(seeds: 3, first: 2));
         output.WriteLine(found.Message);
         SimulationFailedException replayed = Assert.Throws<SimulationFailedException>(() => simulation.Replay(found.Scenario));
 
@@ -64,6 +64,24 @@ public sealed class ServiceSimulationTests(ITestOutputHelper output)
         Assert.All([found, replayed], failure =>
             Assert.Contains("Library.TakeBack(", Assert.IsType<KeyNotFoundException>(failure.InnerException).StackTrace, StringComparison.Ordinal));
         MachineSimulation.OfService(() => new Library(), Workload).Replay(found.Scenario);
+    }
+
+    [Fact]
+    public void A_scenario_by_hand_fires_a_timer_by_a_skip_and_the_date_moves_too()
+    {
+        List<ServiceStep<Shelf>> steps = [];
+        MachineSimulation.OfService(() => new Library(), Workload, () => steps.Add).Replay("""
+            own-machine application
+            until somebody leads
+            wait 1s
+            c0 add count0 proposing Borrow:{"Book":7}
+            until c0 ok
+            c0 add count0 skipping 3600s
+            wait 1s
+            """);
+
+        Assert.Equal([new Borrow(7), new Recall(7)], steps.Select(step => step.Command));
+        Assert.InRange(steps[1].Context.UtcNow - steps[0].Context.UtcNow, TimeSpan.FromMinutes(60), TimeSpan.FromMinutes(61));
     }
 
     [Fact]
@@ -97,7 +115,7 @@ public sealed class ServiceSimulationTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void An_own_state_machine_has_ids_and_random_numbers_that_all_nodes_agree_on()
+    public void An_own_state_machine_has_ids_random_numbers_and_a_date_that_all_nodes_agree_on()
     {
         HashSet<string> replies = [];
         var simulation = MachineSimulation.OfBytes(() => new Lottery(), _ => [1], () => step => replies.Add(Convert.ToHexString(Assert.Single(step.Events).Data.Span)));
@@ -171,7 +189,7 @@ public sealed class ServiceSimulationTests(ITestOutputHelper output)
         private readonly Ledger _ledger = new();
 
         public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply) =>
-            _ledger.Apply(context, [.. context.NewGuid().ToByteArray(), (byte)context.NextRandom(256)], reply);
+            _ledger.Apply(context, [.. context.NewGuid().ToByteArray(), (byte)context.NextRandom(256), (byte)context.UtcNow.Second], reply);
 
         public void Publish(long appliedIndex) => _ledger.Publish(appliedIndex);
 
