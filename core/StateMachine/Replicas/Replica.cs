@@ -51,6 +51,9 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
     /// <summary>The node should write a snapshot, so that no restart takes the old steps again.</summary>
     public bool WantsSnapshot { get; set; }
 
+    /// <summary>While it is halted, they end with the last command that it has executed.</summary>
+    public RecentCommands Recent { get; } = new();
+
     /// <summary>Why it serves no reads; null: it does.</summary>
     public string? Outage => !IsRunning ? Fault?.Describe(name, set.Node) ?? $"The state machine \"{name}\" is catching up on node {set.Node.Value}."
         : Record.Comparison.DisputedIndex == 0 ? null
@@ -98,20 +101,22 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
 
     private void Execute(in MachineStep step, IBufferWriter<byte>? reply)
     {
+        Recent.OnExecuting(step, code?.Service);
         if (HaltsAsOutdated(step.Context.Version, step.Index)) return;
         try
         {
             switch (step.Kind)
             {
                 case StepKind.Command or StepKind.Service:
-                    if (!_skipped.Contains(step.Index)) Apply(step, reply);
-                    else if (step.Kind == StepKind.Service) code!.Service?.Skip(step.Context, step.Bytes);
+                    if (_skipped.Contains(step.Index)) Skip(step);
+                    else Apply(step, reply);
                     break;
                 case StepKind.Begin:
                     code!.Begin(Fields.Read(step.Bytes.Span, reader => reader.ReadList(reader.ReadBlock)), step.Index - 1);
                     break;
                 case StepKind.Version:
-                    if (!_skipped.Contains(step.Index)) code!.OnVersionRaised(step, isReplay: !IsRunning);
+                    if (_skipped.Contains(step.Index)) Skip(step);
+                    else RaiseVersion(step);
                     WantsSnapshot = true;
                     break;
                 case StepKind.Check:
@@ -141,6 +146,18 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
         }
     }
 
+    private void Skip(in MachineStep step)
+    {
+        if (step.Kind == StepKind.Service) code!.Service?.Skip(step.Context, step.Bytes);
+        Recent.OnSkipped();
+    }
+
+    private void RaiseVersion(in MachineStep step)
+    {
+        code!.OnVersionRaised(step, isReplay: !IsRunning);
+        Recent.OnApplied([]);
+    }
+
     private void Apply(in MachineStep step, IBufferWriter<byte>? reply)
     {
         ReadOnlySpan<byte> answer = code!.Apply(step, isReplay: !IsRunning);
@@ -154,6 +171,8 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
             _replies = chain.Value();
         }
 
+        if (code.Service is null) Recent.OnApplied(answer);
+        else Recent.OnAnswered(step.Kind, answer, code.Failure);
         if (step.Kind == StepKind.Service) code.WriteServiceReply(reply);
         else code.WriteReply(reply, withFailure: set.IsIsolating);
     }

@@ -1,0 +1,184 @@
+using System.Text;
+using System.Text.Unicode;
+using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Services;
+using DEngine.Protocol.Services;
+
+namespace DEngine.Core.StateMachine.Replicas;
+
+/// <summary>
+/// The last commands that one replica has executed, for an operator. They are not replicated or saved. The start of each is copied into a slot that is used
+/// again, so once the ring has gone round a command allocates nothing, and no frame of the log is kept alive. Loop thread only.
+/// </summary>
+internal sealed class RecentCommands
+{
+    public const int CountMax = 100;
+    public const int CommandBytesMax = 512;
+    public const int AnswerBytesMax = 256;
+
+    private const int KeyBytesMax = 128;
+
+    private readonly Slot?[] _slots = new Slot?[CountMax];
+    private int _next;
+    private int _count;
+
+    /// <summary>The slot of the step under way; null: that step is not kept.</summary>
+    private Slot? _current;
+
+    /// <summary>Oldest first.</summary>
+    public RecentCommand[] ToArray() => [.. Enumerable.Range(0, _count).Select(place => FromEnd(_count - place).Copy())];
+
+    /// <summary>
+    /// Notes a step before it is executed. It counts as the cause of a halt until its outcome is told. The engine's own steps are left out, because the progress
+    /// of event handlers would crowd out the commands.
+    /// </summary>
+    /// <param name="step">Of any kind.</param>
+    /// <param name="service">Null: the state machine is the application's own, or this program lacks it.</param>
+    public void OnExecuting(in MachineStep step, ServiceCore? service)
+    {
+        _current = null;
+        ReadOnlySpan<byte> bytes = step.Bytes.Span;
+        switch (step.Kind)
+        {
+            case StepKind.Command:
+                // The command of a JSON state machine ends with its checksum.
+                Begin(step, RecentKind.Command).Command.Set(service is not null && bytes.Length > sizeof(uint) ? bytes[..^sizeof(uint)] : bytes);
+                break;
+            case StepKind.Service when ServiceCommand.IsCall(bytes):
+                Slot call = Begin(step, RecentKind.Command);
+                bytes = bytes[1..];
+                call.Message.Set(TakeField(ref bytes));
+                call.Key.Set(TakeField(ref bytes));
+                call.Command.Set(TakeField(ref bytes));
+                break;
+            case StepKind.Service when bytes is [(byte)ServiceCommandKind.Fire] && service?.Applied.Timers.Earliest is { } due && due.IsDueAt(step.Context.Time):
+                Slot timer = Begin(step, RecentKind.Timer);
+                timer.Message.Append(due.Message);
+                timer.Key.Append(due.Key);
+                timer.Command.Set(due.Json);
+                break;
+            case StepKind.Version:
+                _ = Begin(step, RecentKind.Version);
+                break;
+        }
+    }
+
+    public void OnSkipped() => _current?.Outcome = RecentOutcome.Skipped;
+
+    public void OnApplied(ReadOnlySpan<byte> reply)
+    {
+        _current?.Outcome = RecentOutcome.Applied;
+        _current?.Answer.Set(reply);
+    }
+
+    /// <summary>Tells the outcome of a command of a service or a JSON state machine, whose replies say whether it has failed.</summary>
+    /// <param name="kind">Of the step.</param>
+    /// <param name="answer">A <see cref="ServiceReply"/>, or the reply of a JSON state machine.</param>
+    /// <param name="failure">What the command has thrown; null: nothing, or it is not known.</param>
+    public void OnAnswered(StepKind kind, ReadOnlySpan<byte> answer, Exception? failure)
+    {
+        if (kind == StepKind.Command)
+        {
+            if (answer is [(byte)'!', .. var name]) OnFailed(name, failure);
+            else OnApplied(answer);
+        }
+        else if (answer is [_, var status, .. var body])
+        {
+            if (status == (byte)ServiceStatus.Ok) OnApplied(body);
+            else OnFailed(status == (byte)ServiceStatus.KeyReused ? "The idempotency key was used for another command."u8 : body, failure);
+        }
+    }
+
+    /// <summary>Takes one field of a <see cref="ServiceCommand.Call"/>. <see cref="ServiceCommand.TryRead"/> would allocate.</summary>
+    private static ReadOnlySpan<byte> TakeField(scoped ref ReadOnlySpan<byte> rest)
+    {
+        long length = 0;
+        int at = 0;
+        for (bool goesOn = true; goesOn && at < Math.Min(rest.Length, 5); at++)
+        {
+            length |= (long)(rest[at] & 0x7F) << (7 * at);
+            goesOn = rest[at] >= 0x80;
+        }
+
+        ReadOnlySpan<byte> field = rest.Slice(at, (int)Math.Min(length, rest.Length - at));
+        rest = rest[(at + field.Length)..];
+        return field;
+    }
+
+    private void OnFailed(ReadOnlySpan<byte> name, Exception? failure)
+    {
+        if (_current is not { } slot) return;
+        slot.Outcome = RecentOutcome.Failed;
+        slot.Answer.Set(name);
+        if (failure?.Message is not { } message) return;
+        slot.Answer.Append(": ");
+        slot.Answer.Append(message);
+    }
+
+    private Slot FromEnd(int place) => _slots[(_next - place + CountMax) % CountMax]!;
+
+    private Slot Begin(in MachineStep step, RecentKind kind)
+    {
+        // A replica that recovers from a halt takes its steps again, and the new outcome replaces the old.
+        while (_count > 0 && FromEnd(1).Index >= step.Index) (_next, _count) = ((_next + CountMax - 1) % CountMax, _count - 1);
+        Slot slot = _current = _slots[_next] ??= new Slot();
+        (_next, _count) = ((_next + 1) % CountMax, Math.Min(_count + 1, CountMax));
+        slot.Reset(step.Context, kind);
+        return slot;
+    }
+
+    private sealed class Slot
+    {
+        private long _dateMs;
+        private string? _caller;
+        private RecentKind _kind;
+
+        public long Index { get; private set; }
+
+        public RecentOutcome Outcome { get; set; }
+
+        public Field Message { get; } = new(NamePrefix.NameLengthMax);
+
+        public Field Key { get; } = new(KeyBytesMax);
+
+        public Field Command { get; } = new(CommandBytesMax);
+
+        public Field Answer { get; } = new(AnswerBytesMax);
+
+        public void Reset(in ApplyContext context, RecentKind kind)
+        {
+            (Index, _dateMs, _caller, _kind, Outcome) = (context.Index, context.DateMs, context.Caller, kind, RecentOutcome.Halted);
+            Message.Clear();
+            Key.Clear();
+            Command.Clear();
+            Answer.Clear();
+        }
+
+        public RecentCommand Copy() =>
+            new(Index, _dateMs, _caller, _kind, Outcome, Encoding.UTF8.GetString(Message.Copy().Start), Key.Copy(), Command.Copy(), Answer.Copy());
+    }
+
+    /// <summary>Keeps the first bytes of what it is given, and the length of the whole.</summary>
+    private sealed class Field(int bytesMax)
+    {
+        private readonly byte[] _start = new byte[bytesMax];
+        private int _kept;
+        private int _length;
+
+        public void Clear() => _kept = _length = 0;
+
+        public void Set(ReadOnlySpan<byte> bytes)
+        {
+            (_kept, _length) = (Math.Min(bytes.Length, _start.Length), bytes.Length);
+            bytes[.._kept].CopyTo(_start);
+        }
+
+        public void Append(string text)
+        {
+            _ = Utf8.FromUtf16(text, _start.AsSpan(_kept), out _, out int written);
+            (_kept, _length) = (_kept + written, _length + Encoding.UTF8.GetByteCount(text));
+        }
+
+        public Excerpt Copy() => new(_start[.._kept], _length);
+    }
+}
