@@ -1,8 +1,10 @@
 using System.Text;
-using DEngine.Core.StateMachine.Named;
+using DEngine.Engine.Texts;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
+using DEngine.Server.CommandLine.Shared;
+using DEngine.Server.Http;
 using DEngine.Storage.Wal;
 
 namespace DEngine.Server.CommandLine.KeyValue;
@@ -12,6 +14,9 @@ internal sealed class RecordText(TextWriter output, long fromIndex)
 {
     /// <summary>Characters of a key or value that are shown.</summary>
     private const int ShownMax = 60;
+
+    /// <summary>Bytes of a command's JSON that are shown.</summary>
+    private const int JsonShownMax = 512;
 
     private string _file = "";
 
@@ -37,7 +42,7 @@ internal sealed class RecordText(TextWriter output, long fromIndex)
 
     private static string Command(ReadOnlySpan<byte> bytes)
     {
-        if (MachineName.Of(bytes) is { } name) return $"a command of {bytes.Length} bytes for {name}";
+        if (MachineEntryText.Of(bytes) is { } entry) return ScreenText.Show(Encoding.UTF8.GetBytes(entry.Summary)) + ShownJson(entry.Json.Span);
         if (!KeyValueCommand.TryRead(bytes, out KeyValueCommand command)) return $"a command of {bytes.Length} bytes";
         return command.Operation switch
         {
@@ -46,6 +51,10 @@ internal sealed class RecordText(TextWriter output, long fromIndex)
             _ => $"cas {Shown(command.Key)} from {(command.ExpectsAbsent ? "nothing" : Shown(command.Expected))} to {Shown(command.Value)}",
         };
     }
+
+    private static string ShownJson(ReadOnlySpan<byte> json) => json.IsEmpty ? ""
+        : json.Length <= JsonShownMax ? $": {ScreenText.Show(json)}"
+        : $": {ScreenText.Show(ExcerptJson.WithoutBrokenEnd(json[..JsonShownMax]))}... ({json.Length} bytes)";
 
     /// <summary>As text where it is text, on one line and not too long; else in hexadecimal.</summary>
     private static string Shown(ReadOnlySpan<byte> bytes)

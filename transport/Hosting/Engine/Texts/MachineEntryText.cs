@@ -1,0 +1,37 @@
+using System.Buffers.Binary;
+using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Services;
+
+namespace DEngine.Engine.Texts;
+
+/// <summary>What a command in the log asks of one of the application's state machines. It is read without the application's code.</summary>
+/// <param name="Summary">The kind of the command, and the state machine. The name of a handler in it is the application's text.</param>
+/// <param name="Json">Empty: the command has none.</param>
+internal readonly record struct MachineEntryText(string Summary, ReadOnlyMemory<byte> Json = default)
+{
+    /// <summary>Null: it is a command for the store.</summary>
+    /// <param name="command">Without its session.</param>
+    public static MachineEntryText? Of(ReadOnlySpan<byte> command)
+    {
+        bool isOfService = ServiceCommand.TryFind(command, out ReadOnlySpan<byte> named);
+        if (!NamePrefix.IsIn(named)) return null;
+        string name = NamePrefix.NameIn(named);
+        ReadOnlySpan<byte> body = NamePrefix.After(named);
+        var unknown = new MachineEntryText($"a command of {command.Length} bytes for {name}");
+        if (!isOfService) return IsOfJsonMachine(body) ? new($"a command for {name}", body[..^sizeof(uint)].ToArray()) : unknown;
+        return ServiceCommand.TryRead(body.ToArray()) switch
+        {
+            ServiceCommand.Call call => new($"a {(call.IsRemote ? "remote" : "local")} call of {call.Message} for {name}", call.Json),
+            ServiceCommand.Fire => new($"fires the next timer of {name}"),
+            ServiceCommand.Configure setup =>
+                new($"configures {name}: {setup.EventBytesMax} bytes of events, handlers [{string.Join(", ", setup.Handlers.AsEnumerable())}]"),
+            ServiceCommand.Handled progress => new($"{progress.Handler} of {name} is past event {progress.Number}"),
+            ServiceCommand.RemoveHandler removal => new($"removes the handler {removal.Handler} of {name}"),
+            _ => unknown,
+        };
+    }
+
+    /// <summary>A JSON state machine puts the checksum of the JSON behind it.</summary>
+    private static bool IsOfJsonMachine(ReadOnlySpan<byte> body) =>
+        body.Length > sizeof(uint) && BinaryPrimitives.ReadUInt32LittleEndian(body[^sizeof(uint)..]) == Crc32C.Compute(body[..^sizeof(uint)]);
+}
