@@ -5,6 +5,8 @@ namespace DEngine.Server.Http;
 /// <summary>The application's state machines: how they are, and an operator's orders about them.</summary>
 internal sealed class MachinesApi(NodeHandle node, RequestLimits limits)
 {
+    private const int TextsBytesMax = 8 << 10;
+
     public async Task ListAsync(HttpContext context)
     {
         IReadOnlyList<StateMachineStatus> machines = await node.Require().GetStateMachinesAsync(context.RequestAborted).ConfigureAwait(false);
@@ -12,7 +14,11 @@ internal sealed class MachinesApi(NodeHandle node, RequestLimits limits)
         {
             json.WriteStartArray("machines"u8);
             foreach (StateMachineStatus machine in machines)
-                Write(json, machine);
+            {
+                json.WriteStartObject();
+                WriteFields(json, machine);
+                json.WriteEndObject();
+            }
             json.WriteEndArray();
         }).ConfigureAwait(false);
     }
@@ -38,9 +44,24 @@ internal sealed class MachinesApi(NodeHandle node, RequestLimits limits)
         await ApiResponse.WriteAsync(context, body.NodeId, static (json, id) => json.WriteNumber("node_id"u8, id)).ConfigureAwait(false);
     }
 
-    private static void Write(Utf8JsonWriter json, StateMachineStatus machine)
+    public async Task SkipEventAsync(HttpContext context)
     {
-        json.WriteStartObject();
+        string[] fields = await ReadTextsAsync(context, ["name", "handler", "position"]).ConfigureAwait(false);
+        if (!EventPosition.TryParse(fields[2], out EventPosition position))
+            throw new ApiException(ApiError.InvalidRequest("position must be as `dengine machine show` prints it, such as 12-9f3a6c01d2e47b58, or its number alone"));
+        bool isSkipped = await node.Require().SkipEventAsync(Callers.AdministratorOf(context), fields[0], fields[1], position, context.RequestAborted).ConfigureAwait(false);
+        await ApiResponse.WriteAsync(context, isSkipped, static (json, isSkipped) => json.WriteBoolean("changed"u8, isSkipped)).ConfigureAwait(false);
+    }
+
+    public async Task RemoveHandlerAsync(HttpContext context)
+    {
+        string[] fields = await ReadTextsAsync(context, ["name", "handler"]).ConfigureAwait(false);
+        bool isRemoved = await node.Require().RemoveEventHandlerAsync(Callers.AdministratorOf(context), fields[0], fields[1], context.RequestAborted).ConfigureAwait(false);
+        await ApiResponse.WriteAsync(context, isRemoved, static (json, isRemoved) => json.WriteBoolean("changed"u8, isRemoved)).ConfigureAwait(false);
+    }
+
+    public static void WriteFields(Utf8JsonWriter json, StateMachineStatus machine)
+    {
         json.WriteString("name"u8, machine.Name);
         json.WriteNumber("version"u8, machine.Version);
         json.WriteNumber("compared_index"u8, machine.ComparedIndex);
@@ -58,8 +79,22 @@ internal sealed class MachinesApi(NodeHandle node, RequestLimits limits)
             json.WriteEndObject();
         }
         json.WriteEndArray();
-        json.WriteEndObject();
     }
+
+    /// <summary>Reads a body that has exactly these fields, all of them strings.</summary>
+    private ValueTask<string[]> ReadTextsAsync(HttpContext context, string[] names) => RequestReader.ReadAsync(context, limits, TextsBytesMax, names, static (json, _, names) =>
+    {
+        try
+        {
+            using JsonDocument document = JsonDocument.Parse(RequestReader.WithoutMark(json));
+            JsonFields body = new(document.RootElement, path: "", outer: null, names);
+            return Array.ConvertAll(names, name => body.FindText(name) ?? throw body.Mistake(name, "is missing"));
+        }
+        catch (Exception e) when (e is JsonException or InvalidOperationException)
+        {
+            throw RequestReader.Malformed(e, $"{{\"{string.Join("\", \"", names)}\"}}");
+        }
+    });
 
     private ValueTask<RequestBody> ReadAsync(HttpContext context, RequestFields fields) =>
         RequestReader.ReadAsync(context, fields, fields, limits, limits.BodyBytesMax);

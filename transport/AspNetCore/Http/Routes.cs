@@ -14,6 +14,7 @@ internal static class Routes
         LeaseApi leases = new(limits);
         ClusterApi cluster = new(node, limits);
         MachinesApi machines = new(node, limits);
+        InspectionApi inspection = new(node);
         ServiceApi services = new(node, limits);
         bool IsCrowded() => node.Engine?.Metrics is { } numbers && numbers.ClientConnections >= numbers.ClientConnectionsMax / 2;
         RouteTable routes = new(node);
@@ -44,6 +45,12 @@ internal static class Routes
         routes.ForRoot("/promote", Order(cluster.PromoteAsync));
         routes.ForRoot("/remove", Order(cluster.RemoveAsync));
         routes.ForRoot("/machines", Get(machines.ListAsync));
+        routes.ForUsers("/machines/show", Get(inspection.ShowAsync));
+        routes.ForUsers("/machines/state", Get(inspection.StateAsync));
+        routes.ForUsers("/machines/log", Get(inspection.LogAsync));
+        routes.ForUsers("/machines/handlers", Get(inspection.HandlersAsync));
+        routes.ForRoot("/machines/skip-event", Order(machines.SkipEventAsync));
+        routes.ForRoot("/machines/remove-handler", Order(machines.RemoveHandlerAsync));
         routes.ForRoot("/machines/raise", Order(machines.RaiseAsync));
         routes.ForRoot("/machines/skip", Order(machines.SkipAsync));
         routes.ForRoot("/machines/adopt", Order(machines.AdoptAsync));

@@ -42,6 +42,7 @@ internal sealed record AcceptLossRequest(uint[] GiveUp, bool? EmptyStore, bool? 
 [JsonSerializable(typeof(AcceptLossAnswer))]
 [JsonSerializable(typeof(UpgradeAnswer))]
 [JsonSerializable(typeof(MachinesAnswer))]
+[JsonSerializable(typeof(MachineMemberAnswer[]))]
 [JsonSerializable(typeof(MachineOrder))]
 [JsonSerializable(typeof(MachineOrderAnswer))]
 [JsonSerializable(typeof(ErrorAnswer))]

@@ -9,6 +9,7 @@ using DEngine.Network.Limits;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Primitives;
 using DEngine.Server.CommandLine.Cluster;
+using DEngine.Server.CommandLine.Shared;
 using DEngine.Server.Http;
 using DEngine.Tls;
 
@@ -74,13 +75,18 @@ internal sealed partial class ClusterClient : IDisposable
     /// <summary>The history in which a watch has begun.</summary>
     private string? WatchedHistory { get; set; }
 
+    /// <summary>Goes with every request that has a body, but the login; null: none does.</summary>
+    public string? IdempotencyKey { get; set; }
+
     public ConnectionOptions Dialing { get; init; } = new();
 
     /// <summary>The last one; null before the first request.</summary>
     public ClusterSurvey? Survey { get; private set; }
 
     /// <summary>What is true of a request that ends now without an answer.</summary>
-    public string Outcome => MayHaveChanged ? "It may or may not have happened." : "Nothing was changed.";
+    public string Outcome => !MayHaveChanged ? "Nothing was changed."
+        : IdempotencyKey is null ? "It may or may not have happened."
+        : $"It may or may not have happened. To have it applied once, repeat it with --idempotency-key {ScreenText.Quote(IdempotencyKey)}.";
 
     /// <summary>A request that changes something has left, and was not refused.</summary>
     public bool MayHaveChanged { get; private set; }
@@ -184,7 +190,8 @@ internal sealed partial class ClusterClient : IDisposable
     {
         if (!await survey.IsWorthAskingAsync(endpoint).ConfigureAwait(false))
             return TimeSpan.Zero;
-        bool isLocal = path is "/cluster" or "/accept-loss" or LoginPath || path.Contains("consistency=eventual", StringComparison.OrdinalIgnoreCase);
+        bool isLocal = path.Split('?')[0] is "/cluster" or "/accept-loss" or LoginPath or "/machines/show" or "/machines/state" or "/machines/log"
+            || path.Contains("consistency=eventual", StringComparison.OrdinalIgnoreCase);
         if (isLocal || !await survey.LacksLeaderAsync(endpoint).ConfigureAwait(false))
             return _timeout;
         return path.Split('?')[0] is "/get" or "/scan" ? Pause * 2 : TimeSpan.Zero;
@@ -234,6 +241,8 @@ internal sealed partial class ClusterClient : IDisposable
             request.Headers.ExpectContinue = json?.Length > ByteBudget.FreeBytes;
             if (_token is not null)
                 request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", _token);
+            if (IdempotencyKey is not null && json is not null && path != LoginPath)
+                request.Headers.Add("Idempotency-Key", IdempotencyKey);
             if (NeedsLeader(path))
                 request.Headers.Add(LeaderRelay.Header, "leader");
             if (path.StartsWith("/snapshot", StringComparison.Ordinal))

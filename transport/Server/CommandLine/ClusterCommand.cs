@@ -94,7 +94,7 @@ internal abstract class ClusterCommand(Terminal terminal, bool oneNode = false)
         {
             (ErrorCodes.KeyNotFound or ErrorCodes.LeaseNotFound, _) => ExitCode.No,
             (ErrorCodes.Unauthenticated or ErrorCodes.PermissionDenied, _) => ExitCode.WrongUse,
-            (_, HttpStatusCode.Conflict or HttpStatusCode.Gone) => ExitCode.No,
+            (_, HttpStatusCode.Conflict or HttpStatusCode.Gone or HttpStatusCode.UnprocessableEntity) => ExitCode.No,
             (_, HttpStatusCode.GatewayTimeout or HttpStatusCode.InsufficientStorage or HttpStatusCode.InternalServerError) => ExitCode.Unreachable,
             ("unexpected", _) => ExitCode.Unreachable,
             _ => ExitCode.WrongUse,

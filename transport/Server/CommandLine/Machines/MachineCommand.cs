@@ -6,24 +6,50 @@ namespace DEngine.Server.CommandLine.Machines;
 
 internal sealed record MachinesAnswer(MachineAnswer[] Machines);
 
-internal sealed record MachineAnswer(string Name, int Version, long ComparedIndex, string? Problem, MachineMemberAnswer[] Members);
+internal sealed record MachineAnswer(string Name, int Version, long ComparedIndex, string? Problem, MachineMemberAnswer[] Members)
+{
+    public bool HasProblem => Problem is not null || Members.Any(member => member.Problem is not null);
+}
 
 internal sealed record MachineMemberAnswer(uint Id, int? Version, long? HaltedAt, string? Problem);
 
-internal sealed record MachineOrder(string Name, long? Index = null, uint? NodeId = null);
+internal sealed record MachineOrder(string Name, long? Index = null, uint? NodeId = null, string? Handler = null, string? Position = null);
 
-internal sealed record MachineOrderAnswer(int? Version);
+internal sealed record MachineOrderAnswer(int? Version, bool? Changed);
 
 /// <summary><c>machine</c>: the state machines of an application that embeds the engine.</summary>
 internal static class MachineCommand
 {
-    public static Command Build(Terminal terminal) => new("machine", "Look at an application's state machines, release a version, get past a halt")
+    public static Command Build(Terminal terminal) => new("machine", "Look into an application's state machines, call a service, release a version, get past a halt")
     {
         new List(terminal).Build(),
+        new ShowMachineCommand(terminal).Build(),
+        new MachineLogCommand(terminal).Build(),
+        new CallMachineCommand(terminal).Build(),
         new Raise(terminal).Build(),
         new Skip(terminal).Build(),
         new Adopt(terminal).Build(),
+        new SkipEvent(terminal).Build(),
+        new RemoveHandler(terminal).Build(),
     };
+
+    public static Argument<string> NameArgument() => new("NAME") { Description = "The state machine, as `dengine machine list` shows it" };
+
+    /// <summary>Prints its version, its members, and why it has halted.</summary>
+    public static void Print(TextWriter output, MachineAnswer machine)
+    {
+        string state = machine.Problem is null ? "" : "; serves nothing at the node that was asked";
+        output.WriteLine($"{machine.Name}: version {machine.Version}, compared up to entry {machine.ComparedIndex}{state}");
+        foreach (MachineMemberAnswer member in machine.Members)
+        {
+            string code = member.Version is { } version ? $"has version {version}" : "has not announced it";
+            output.WriteLine($"  node {member.Id} {code}{(member.HaltedAt is { } index ? $", halted at entry {index}" : "")}");
+        }
+        foreach (string problem in machine.Members.Select(member => member.Problem).Prepend(machine.Problem).OfType<string>().Distinct())
+            output.WriteLine($"  {problem}");
+    }
+
+    private static Argument<string> HandlerArgument() => new("HANDLER") { Description = "The handler, as `dengine machine show` names it, such as Mailer:Sold" };
 
     private sealed class List(Terminal terminal) : ClusterCommand(terminal)
     {
@@ -38,34 +64,25 @@ internal static class MachineCommand
             if (machines.Length == 0)
                 Terminal.Out.WriteLine("this node has no state machine but the store");
             foreach (MachineAnswer machine in machines)
-            {
-                string state = machine.Problem is null ? "" : "; serves nothing at the node that was asked";
-                Terminal.Out.WriteLine($"{machine.Name}: version {machine.Version}, compared up to entry {machine.ComparedIndex}{state}");
-                foreach (MachineMemberAnswer member in machine.Members)
-                {
-                    string code = member.Version is { } version ? $"has version {version}" : "has not announced it";
-                    Terminal.Out.WriteLine($"  node {member.Id} {code}{(member.HaltedAt is { } index ? $", halted at entry {index}" : "")}");
-                }
-                foreach (string problem in machine.Members.Select(member => member.Problem).Prepend(machine.Problem).OfType<string>().Distinct())
-                    Terminal.Out.WriteLine($"  {problem}");
-            }
+                MachineCommand.Print(Terminal.Out, machine);
             return Judge(body);
         }
 
-        protected override int Judge(byte[] body) =>
-            Read(body).Any(machine => machine.Problem is not null || machine.Members.Any(member => member.Problem is not null)) ? ExitCode.No : ExitCode.Done;
+        protected override int Judge(byte[] body) => Read(body).Any(machine => machine.HasProblem) ? ExitCode.No : ExitCode.Done;
 
         private static MachineAnswer[] Read(byte[] body) => JsonSerializer.Deserialize(body, ApiJson.Default.MachinesAnswer)!.Machines;
     }
 
     private abstract class Order(Terminal terminal, string path) : ClusterCommand(terminal)
     {
-        protected Argument<string> Name { get; } = new("NAME") { Description = "The state machine, as `dengine machine list` shows it" };
+        protected Argument<string> Name { get; } = NameArgument();
 
         protected abstract MachineOrder OrderOf(ParseResult parsed);
 
         protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
             cluster.PostAsync(path, JsonSerializer.SerializeToUtf8Bytes(OrderOf(parsed), ApiJson.Default.MachineOrder), cancellationToken);
+
+        protected static bool HasChanged(byte[] body) => JsonSerializer.Deserialize(body, ApiJson.Default.MachineOrderAnswer)!.Changed == true;
 
         protected int Say(string line)
         {
@@ -104,5 +121,33 @@ internal static class MachineCommand
         protected override MachineOrder OrderOf(ParseResult parsed) => new(parsed.GetValue(Name)!, NodeId: parsed.GetValue(_node));
 
         protected override int Show(ParseResult parsed, byte[] body) => Say($"{parsed.GetValue(Name)} goes on with the state of node {parsed.GetValue(_node)}");
+    }
+
+    private sealed class SkipEvent(Terminal terminal) : Order(terminal, "/machines/skip-event")
+    {
+        private readonly Argument<string> _handler = HandlerArgument();
+        private readonly Argument<string> _position = new("POSITION") { Description = "The event that the handler is at" };
+
+        protected override Command Define() => new("skip-event", "Have an event handler go on without the event on which it keeps failing") { Name, _handler, _position };
+
+        protected override MachineOrder OrderOf(ParseResult parsed) => new(parsed.GetValue(Name)!, Handler: parsed.GetValue(_handler), Position: parsed.GetValue(_position));
+
+        protected override int Show(ParseResult parsed, byte[] body) =>
+            Say($"{parsed.GetValue(_handler)} of {parsed.GetValue(Name)} {(HasChanged(body) ? "goes on without" : "is already past")} event {parsed.GetValue(_position)}");
+    }
+
+    private sealed class RemoveHandler(Terminal terminal) : Order(terminal, "/machines/remove-handler")
+    {
+        private readonly Argument<string> _handler = HandlerArgument();
+
+        protected override Command Define() => new("remove-handler", "Give up the events that are kept for a handler that the application no longer has") { Name, _handler };
+
+        protected override MachineOrder OrderOf(ParseResult parsed) => new(parsed.GetValue(Name)!, Handler: parsed.GetValue(_handler));
+
+        protected override int Show(ParseResult parsed, byte[] body) => HasChanged(body)
+            ? Say($"{parsed.GetValue(Name)} has given up the events of {parsed.GetValue(_handler)}")
+            : Terminal.Fail(ExitCode.No, $"{parsed.GetValue(Name)} has no such handler; `dengine machine show {parsed.GetValue(Name)}` names those that it has");
+
+        protected override int Judge(byte[] body) => HasChanged(body) ? ExitCode.Done : ExitCode.No;
     }
 }

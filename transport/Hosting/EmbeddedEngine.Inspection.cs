@@ -1,0 +1,89 @@
+using DEngine.Core.Nodes;
+using DEngine.Core.Service;
+using DEngine.Core.StateMachine.Replicas;
+using DEngine.Network.Access;
+using DEngine.Protocol.Services;
+using DEngine.StateMachines;
+
+namespace DEngine;
+
+/// <content>Looks into one state machine: see docs/reference/command-line.md. Each call first waits two seconds at most for the node to catch up.</content>
+public sealed partial class EmbeddedEngine
+{
+    /// <summary>A state machine as this node holds it: the start of its state, its timers, its events and their handlers. It works while it is halted too.</summary>
+    /// <param name="name">Of the state machine.</param>
+    /// <param name="timersMax">So many timers are listed; all are counted.</param>
+    /// <param name="cancellationToken">Stops the waiting.</param>
+    /// <exception cref="InvalidRequestException">There is no state machine of that name.</exception>
+    public Task<StateMachineDetails> GetStateMachineAsync(string name, int timersMax = 10, CancellationToken cancellationToken = default) =>
+        GetStateMachineAsync(Caller.Trusted, name, timersMax, cancellationToken);
+
+    /// <summary>The last 100 commands and timers that this node has given to a state machine since it started, oldest first.</summary>
+    /// <param name="name">Of the state machine.</param>
+    /// <param name="cancellationToken">Stops the waiting.</param>
+    /// <exception cref="InvalidRequestException">There is no state machine of that name.</exception>
+    public async Task<IReadOnlyList<StateMachineCommand>> GetRecentCommandsAsync(string name, CancellationToken cancellationToken = default) =>
+        (await GetRecentLogAsync(Caller.Trusted, name, cancellationToken).ConfigureAwait(false)).Commands;
+
+    /// <summary>Writes the whole state of a service or a JSON state machine, as of one entry, as JSON. Commands go on meanwhile.</summary>
+    /// <param name="name">Of the state machine.</param>
+    /// <param name="destination">Stays open.</param>
+    /// <param name="cancellationToken">Stops the writing.</param>
+    /// <exception cref="InvalidRequestException">There is no state machine of that name, or this node cannot show its state.</exception>
+    public Task WriteStateAsync(string name, Stream destination, CancellationToken cancellationToken = default) =>
+        WriteStateAsync(Caller.Trusted, name, destination, cancellationToken);
+
+    internal async Task<StateMachineDetails> GetStateMachineAsync(Caller caller, string name, int timersMax, CancellationToken cancellationToken)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(timersMax);
+        (MachineView view, bool isCurrent) = await InspectAsync(caller, name, "machine show", ViewOf, cancellationToken).ConfigureAwait(false);
+        return view.Describe(isCurrent, timersMax, handler => (IsLeader ? LastFailureOf(name, handler) : null, ProblemOfHandler(name, handler) is not null));
+    }
+
+    internal async Task<RecentLog> GetRecentLogAsync(Caller caller, string name, CancellationToken cancellationToken) =>
+        (await InspectAsync(caller, name, "machine log", static (replica, _, _) => RecentLog.Of(replica), cancellationToken).ConfigureAwait(false)).Found;
+
+    internal async Task WriteStateAsync(Caller caller, string name, Stream destination, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(destination);
+        (MachineView view, _) = await InspectAsync(caller, name, "machine state", ViewOf, cancellationToken).ConfigureAwait(false);
+        await view.WriteStateAsync(destination, cancellationToken).ConfigureAwait(false);
+    }
+
+    private static MachineView ViewOf(Replica replica, Node node, TimeSpan now) =>
+        new(replica, StatusOf(replica, node), node.AppliedIndex, node.Raft.ClusterTimeAt(now));
+
+    /// <summary>Admits a caller, and looks at a replica on the loop. Without the right to inspect, only a caller who may take a backup gets in.</summary>
+    private async Task<(T Found, bool IsCurrent)> InspectAsync<T>(
+        Caller caller, string name, string operation, Func<Replica, Node, TimeSpan, T> look, CancellationToken cancellationToken)
+        where T : class
+    {
+        ArgumentNullException.ThrowIfNull(name);
+
+        // A refusal and its line in the audit log quote the name.
+        if (!NamePrefix.IsValid(name)) throw new InvalidRequestException($"The name of a state machine is 1 to {NamePrefix.NameLengthMax} letters, digits, '_', '-' and '.'.");
+        bool isCurrent = await Access.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+        bool isRemote = caller != Caller.Trusted;
+
+        // A node that lags may have missed that logins were turned on.
+        if (isRemote && !isCurrent && !Access.IsEnabled)
+            _ = await Access.DemandRootAsync(caller, operation, isJudgedAgain: false, cancellationToken).ConfigureAwait(false);
+
+        (T? found, string[] names) = await AskLoopAsync(
+            (node, now) => node.Machines!.Set.Find(name) is { } replica
+                ? (look(replica, node, now), [])
+                : ((T?)null, node.Machines.Set.Replicas.ToArray().Select(static other => other.Name).ToArray()),
+            cancellationToken).ConfigureAwait(false);
+
+        // The rights are taken after the state, so that they are never the older of the two.
+        if (isRemote && Access.IsEnabled)
+        {
+            _ = Access.Demand(caller, StoreRequest.OfService(name, ServiceAccess.Inspect, message: ""));
+            Access.Audit.OnAdministration(caller.Origin, UserOf(caller), operation);
+        }
+
+        if (found is not null) return (found, isCurrent);
+        string others = isRemote && Access.IsEnabled ? "`dengine machine list` shows them" : $"It has: [{string.Join(", ", names)}]";
+        throw new InvalidRequestException($"This node has no state machine of that name. {others}.") { IsConfidential = true };
+    }
+}

@@ -1,0 +1,147 @@
+using System.Buffers;
+using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Replicas;
+using DEngine.Core.StateMachine.Services;
+using DEngine.Engine.Texts;
+using DEngine.Events;
+using DEngine.Protocol.Services;
+
+namespace DEngine.StateMachines;
+
+/// <summary>
+/// A replica at one instant. The loop makes it by taking references to immutable values, and runs none of the application's code for it. One other thread then
+/// reads it while commands go on.
+/// </summary>
+internal sealed class MachineView
+{
+    private const int StateBytesMax = 64 << 10;
+    private const int PieceBytes = 64 << 10;
+
+    private readonly StateMachineStatus _status;
+    private readonly long _appliedIndex;
+    private readonly TimeSpan _time;
+
+    /// <summary>Null: there is no state to show.</summary>
+    private readonly ServiceData? _data;
+    private readonly HandlerId[] _registered = [];
+    private readonly IEnumerable<ReadOnlyMemory<byte>> _state = [];
+    private readonly string? _whyNoState;
+
+    /// <param name="replica">Is not kept.</param>
+    /// <param name="status">Of the replica.</param>
+    /// <param name="appliedIndex">Of the node.</param>
+    /// <param name="time">The cluster's elapsed time, by which timers are due.</param>
+    public MachineView(Replica replica, StateMachineStatus status, long appliedIndex, TimeSpan time)
+    {
+        (_status, _appliedIndex, _time) = (status, appliedIndex, time);
+
+        // These halts leave an initial or outdated state in memory, which must not pass for the cluster's.
+        if (replica.Code is null || (!replica.IsRunning && replica.Fault?.Kind is null or HaltKind.Restore or HaltKind.Outdated))
+            _whyNoState = $"This node does not hold the state of \"{replica.Name}\" now. Ask another node.";
+        else if (replica.Code.Service is { } service)
+            (_data, _registered, _state) = (service.Applied, service.Setup.Handlers, service.CaptureJson());
+        else
+            _whyNoState = $"\"{replica.Name}\" is an IStateMachine of the application's own, and only the application can read its state.";
+    }
+
+    /// <param name="isCurrent">See <see cref="StateMachineDetails.IsCurrent"/>.</param>
+    /// <param name="timersMax">So many timers are listed.</param>
+    /// <param name="healthOf">What this node knows of a handler beside the log, by its name.</param>
+    public StateMachineDetails Describe(bool isCurrent, int timersMax, Func<string, (HandlerFailure? Failure, bool IsStuck)> healthOf)
+    {
+        var details = new StateMachineDetails { Status = _status, AppliedIndex = _appliedIndex, IsCurrent = isCurrent, StateProblem = _whyNoState };
+        if (_data is not { Timers: var timers, Events: var log }) return details;
+        details = details with
+        {
+            TimerCount = timers.Count,
+            Timers = new PrintableList<StateMachineTimer>(timers.All.Take(timersMax).Select(
+                timer => new StateMachineTimer(timer.Key, timer.Due - _time, timer.Message is "" ? null : timer.Message, Cut(timer.Json)))),
+            Events = log.Events.IsEmpty ? new(0, null, null, 0, log.BytesMax) : new(log.Events.Count, log.Events[0].Position, log.Newest, log.Bytes, log.BytesMax),
+            Handlers = new PrintableList<EventHandlerProgress>(log.Handlers.Select(handler => Describe(handler, log, healthOf(handler.Id.ToString())))),
+        };
+        try
+        {
+            return details with { State = StartOfState() };
+        }
+        catch (NotSupportedException unfit)
+        {
+            return details with { StateProblem = unfit.Message };
+        }
+    }
+
+    /// <summary>Holds one piece at a time, and one batch of the serializer.</summary>
+    /// <exception cref="InvalidRequestException">There is no state to show, or it cannot be written as JSON.</exception>
+    public async Task WriteStateAsync(Stream destination, CancellationToken cancellationToken)
+    {
+        if (_whyNoState is not null) throw new InvalidRequestException(_whyNoState) { IsConfidential = true };
+        var piece = new ArrayBufferWriter<byte>(PieceBytes);
+        foreach (ReadOnlyMemory<byte> part in Parts())
+        {
+            for (ReadOnlyMemory<byte> rest = part; !rest.IsEmpty;)
+            {
+                int count = Math.Min(rest.Length, PieceBytes - piece.WrittenCount);
+                piece.Write(rest.Span[..count]);
+                rest = rest[count..];
+                if (piece.WrittenCount < PieceBytes) continue;
+                await destination.WriteAsync(piece.WrittenMemory, cancellationToken).ConfigureAwait(false);
+                piece.ResetWrittenCount();
+            }
+        }
+
+        await destination.WriteAsync(piece.WrittenMemory, cancellationToken).ConfigureAwait(false);
+    }
+
+    private static ByteExcerpt Cut(ReadOnlyMemory<byte> json) => new(json[..Math.Min(json.Length, RecentCommands.CommandBytesMax)].ToArray(), json.Length);
+
+    /// <summary>Tells a state that cannot be written from a destination that cannot, which throws the same type.</summary>
+    private IEnumerable<ReadOnlyMemory<byte>> Parts()
+    {
+        using IEnumerator<ReadOnlyMemory<byte>> parts = _state.GetEnumerator();
+        while (true)
+        {
+            try
+            {
+                if (!parts.MoveNext()) yield break;
+            }
+            catch (NotSupportedException unfit)
+            {
+                throw new InvalidRequestException(unfit.Message) { IsConfidential = true };
+            }
+
+            yield return parts.Current;
+        }
+    }
+
+    private ByteExcerpt StartOfState()
+    {
+        var start = new ArrayBufferWriter<byte>();
+        foreach (ReadOnlyMemory<byte> part in _state)
+        {
+            int room = StateBytesMax - start.WrittenCount;
+            start.Write(part.Span[..Math.Min(part.Length, room)]);
+            if (part.Length > room) return new ByteExcerpt(start.WrittenMemory, Length: null);
+        }
+
+        return new ByteExcerpt(start.WrittenMemory, start.WrittenCount);
+    }
+
+    private EventHandlerProgress Describe(HandlerPosition handler, EventLog log, (HandlerFailure? Failure, bool IsStuck) health)
+    {
+        // The handler may be a few events ahead of what the log records.
+        long past = Math.Max(handler.Handled, health.Failure?.Position.Number - 1 ?? 0);
+        StoredEvent? current = handler.Pending == 0 ? null : log.After(past).FirstOrDefault(handler.Needs);
+        HandlerFailure? failure = health.Failure?.Position == current?.Position ? health.Failure : null;
+        return new EventHandlerProgress
+        {
+            Name = handler.Id.ToString(),
+            Pending = handler.Pending,
+            IsRegistered = _registered.Contains(handler.Id),
+            IsBlocking = log.Blocker == handler,
+            Position = current?.Position,
+            Event = current is null ? null : Cut(current.Json),
+            IsStuck = health.IsStuck,
+            Failures = failure?.Attempts ?? 0,
+            LastFailure = failure?.Error,
+        };
+    }
+}

@@ -1,0 +1,39 @@
+using System.Text;
+using System.Text.Json;
+using DEngine.Server.CommandLine.Shared;
+using DEngine.Server.Http;
+
+namespace DEngine.Server.CommandLine.Machines;
+
+/// <summary>Reads an answer that holds the application's own JSON. Whatever a user may have written comes out as one line that a terminal does not obey.</summary>
+internal readonly struct AnswerFields(JsonElement element)
+{
+    public static AnswerFields Parse(byte[] body) => new(JsonElement.Parse(body, new JsonDocumentOptions { MaxDepth = ExcerptJson.AnswerDepthMax }));
+
+    public long Number(string name) => element.GetProperty(name).GetInt64();
+
+    public bool Is(string name) => element.TryGetProperty(name, out JsonElement flag) && flag.ValueKind == JsonValueKind.True;
+
+    public AnswerFields? Object(string name) => element.TryGetProperty(name, out JsonElement inner) ? new AnswerFields(inner) : null;
+
+    public AnswerFields[] List(string name) => [.. element.GetProperty(name).EnumerateArray().Select(static item => new AnswerFields(item))];
+
+    /// <summary>As it came; null: there is none.</summary>
+    public string? RawText(string name) => element.TryGetProperty(name, out JsonElement text) ? text.GetString() : null;
+
+    /// <summary>Null: there is none.</summary>
+    public string? Text(string name) => RawText(name) is { } text ? ScreenText.Show(Encoding.UTF8.GetBytes(text)) : null;
+
+    public MachineAnswer AsMachine() => new(
+        RawText("name")!, (int)Number("version"), Number("compared_index"), RawText("problem"),
+        element.GetProperty("members").Deserialize(ApiJson.Default.MachineMemberAnswerArray)!);
+
+    /// <summary>What <see cref="ExcerptJson"/> has written; null: there is none.</summary>
+    public string? Excerpt(string name)
+    {
+        string? shown = element.TryGetProperty(name, out JsonElement json) ? json.GetRawText()
+            : element.TryGetProperty($"{name}_base64", out JsonElement bytes) ? $"0x{Convert.ToHexStringLower(bytes.GetBytesFromBase64())}"
+            : Text($"{name}_text");
+        return !Is($"{name}_is_cut") ? shown : element.TryGetProperty($"{name}_bytes", out JsonElement length) ? $"{shown}… ({length} bytes)" : $"{shown}…";
+    }
+}

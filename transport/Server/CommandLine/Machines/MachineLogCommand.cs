@@ -1,0 +1,55 @@
+using System.CommandLine;
+using System.Globalization;
+using DEngine.Server.CommandLine.Shared;
+
+namespace DEngine.Server.CommandLine.Machines;
+
+/// <summary><c>machine log NAME</c>: the last commands that one node has given to a state machine, a line each.</summary>
+internal sealed class MachineLogCommand(Terminal terminal) : ClusterCommand(terminal)
+{
+    private readonly Argument<string> _name = MachineCommand.NameArgument();
+    private readonly Option<int> _limit = new("--limit")
+    {
+        Description = "Only the last so many; a node keeps 100",
+        HelpName = "COUNT",
+        DefaultValueFactory = _ => 100,
+        CustomParser = WholeNumber.From(1),
+    };
+
+    protected override Command Define() => new("log", "Show a state machine's recent commands and timers, with their replies; exit code 1 if it has halted") { _name, _limit };
+
+    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
+        cluster.GetAsync($"/machines/log?name={Uri.EscapeDataString(parsed.GetRequiredValue(_name))}&limit={parsed.GetValue(_limit)}", cancellationToken);
+
+    protected override int Show(ParseResult parsed, byte[] body)
+    {
+        var answer = AnswerFields.Parse(body);
+        AnswerFields[] commands = answer.List("commands");
+        foreach (AnswerFields command in commands) Terminal.Out.WriteLine(LineOf(command));
+        if (commands.Length == 0) Terminal.Warn($"node {answer.Number("node_id")} has given it no command since the node started");
+        if (answer.Text("problem") is { } problem) Terminal.Warn(problem);
+        return Judge(body);
+    }
+
+    protected override int Judge(byte[] body) => AnswerFields.Parse(body).RawText("problem") is null ? ExitCode.Done : ExitCode.No;
+
+    private static string LineOf(AnswerFields command)
+    {
+        string date = command.RawText("date") is { } text
+            ? DateTimeOffset.Parse(text, CultureInfo.InvariantCulture).UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture)
+            : "-";
+        string message = $"{command.Text("message")} {command.Excerpt("command")}".TrimStart();
+        string what = command.RawText("kind") switch
+        {
+            "timer" => $"(timer {command.Text("key")})  {message}",
+            "version" => "-  the version is raised",
+            _ => $"{command.Text("caller") ?? "-"}  {message}{(command.Text("key") is { } key ? $"  (key {key})" : "")}",
+        };
+        string outcome = command.Text("outcome") switch
+        {
+            "applied" => command.Excerpt("reply") ?? "done",
+            var other => command.Text("failure") is { } failure ? $"{other}: {failure}" : $"{other}",
+        };
+        return $"{command.Number("index")}  {date}  {what}  -> {outcome}";
+    }
+}
