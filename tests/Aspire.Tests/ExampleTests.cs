@@ -76,7 +76,7 @@ public sealed class ExampleTests : IDisposable
     }
 
     [Fact]
-    public async Task A_run_deletes_the_temporary_data_of_ended_runs_and_of_no_other()
+    public async Task A_run_deletes_its_own_temporary_data_and_that_of_ended_runs_and_no_other()
     {
         string ended = MakeDirectory("owner"), running = MakeDirectory("owner"), foreign = MakeDirectory("notes");
         using (File.Open(Path.Combine(running, "owner"), FileMode.Open, FileAccess.ReadWrite, FileShare.None))
@@ -87,6 +87,14 @@ public sealed class ExampleTests : IDisposable
             await using DistributedApplication app = await builder.BuildAsync(_patience.Token);
             await app.StartAsync(_patience.Token);
             await app.ResourceNotifications.WaitForResourceHealthyAsync("next", _patience.Token);
+            Assert.True(app.ResourceNotifications.TryGetCurrentState("next-1", out ResourceEvent? node));
+            var arguments = (IEnumerable<string>)node.Snapshot.Properties.Single(property => property.Name == "executable.args").Value!;
+            string own = Path.GetDirectoryName(arguments.Last())!;
+            Assert.True(Directory.Exists(own));
+
+            // After SIGTERM an app host stops, and does not dispose of its services.
+            await app.StopAsync(_patience.Token);
+            Assert.False(Directory.Exists(own));
         }
 
         Assert.Equal((false, true, true), (Directory.Exists(ended), Directory.Exists(running), Directory.Exists(foreign)));

@@ -21,6 +21,9 @@ internal sealed class ClusterLayout(string name, int nodes, int? firstPort) : ID
 
     public IReadOnlyList<int> Ports { get; private set; } = firstPort is { } first ? [.. Enumerable.Range(first, nodes)] : FreePorts(nodes);
 
+    /// <param name="field">Such as <c>store.max_bytes</c>.</param>
+    public static string VariableOf(string field) => $"DENGINE__{field.Replace(".", "__", StringComparison.Ordinal).ToUpperInvariant()}";
+
     /// <exception cref="DistributedApplicationException">The directory is that of a cluster with other nodes or ports.</exception>
     public void KeepIn(string directory)
     {
@@ -41,27 +44,36 @@ internal sealed class ClusterLayout(string name, int nodes, int? firstPort) : ID
     /// <returns>The path of the file.</returns>
     public string WriteConfiguration(int node)
     {
-        lock (_gate)
-        {
-            string directory = _keptDirectory ?? (_temporary ??= new RunDirectory()).Path;
-            Directory.CreateDirectory(directory);
-            if (!File.Exists(Path.Combine(directory, PortsFile))) File.WriteAllLines(Path.Combine(directory, PortsFile), Ports.Select(static port => port.ToString(CultureInfo.InvariantCulture)));
-            string path = Path.Combine(directory, $"n{node}.toml");
-            File.WriteAllText(path, $"""
-                # The app host writes this file at each start.
-                [cluster]
-                node_id = {node}
-                listen_address = "{Host}:{Ports[node - 1]}"
-                initial_cluster = [{string.Join(", ", Ports.Select(static (port, at) => $"{{ id = {at + 1}, address = \"{Host}:{port}\" }}"))}]
-                db_root_dir = {Quoted(Path.Combine(directory, "db"))}
-                log_dir = {Quoted(Path.Combine(directory, "logs"))}
-
-                """);
-            return path;
-        }
+        string path = Path.Combine(PrepareDirectory(), $"n{node}.toml");
+        File.WriteAllLines(path, ["# The app host writes this file at each start.", "[cluster]", .. FieldsOf(node, Quoted).Select(static field => $"{field.Name} = {field.Value}")]);
+        return path;
     }
 
+    /// <summary>The same settings as environment variables, for a project that embeds a node.</summary>
+    public IEnumerable<(string Name, string Value)> VariablesOf(int node) =>
+        FieldsOf(node, static text => text).Select(static field => (VariableOf($"cluster.{field.Name}"), field.Value));
+
     public void Dispose() => _temporary?.Dispose();
+
+    private (string Name, string Value)[] FieldsOf(int node, Func<string, string> quote) =>
+    [
+        ("node_id", $"{node}"),
+        ("listen_address", quote($"{Host}:{Ports[node - 1]}")),
+        ("initial_cluster", $"[{string.Join(", ", Ports.Select(static (port, at) => $"{{ id = {at + 1}, address = \"{Host}:{port}\" }}"))}]"),
+        ("db_root_dir", quote(Path.Combine(PrepareDirectory(), "db"))),
+        ("log_dir", quote(Path.Combine(PrepareDirectory(), "logs"))),
+    ];
+
+    private string PrepareDirectory()
+    {
+        lock (_gate)
+        {
+            string directory = _keptDirectory ?? (_temporary ??= new RunDirectory()).Path, ports = Path.Combine(directory, PortsFile);
+            Directory.CreateDirectory(directory);
+            if (!File.Exists(ports)) File.WriteAllLines(ports, Ports.Select(static port => port.ToString(CultureInfo.InvariantCulture)));
+            return directory;
+        }
+    }
 
     private static string Quoted(string text) => $"\"{string.Concat(text.Select(static letter => letter is '"' or '\\' or < ' ' ? $"\\u{(int)letter:X4}" : $"{letter}"))}\"";
 

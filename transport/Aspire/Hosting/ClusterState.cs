@@ -7,12 +7,12 @@ namespace DEngine.Aspire;
 internal sealed class ClusterState(DEngineResource cluster, ResourceNotificationService notifications) : IHealthCheck
 {
     private IEnumerable<CustomResourceSnapshot> Nodes =>
-        cluster.Nodes.Select(node => notifications.TryGetCurrentState(node.Name, out ResourceEvent? seen) ? seen.Snapshot : null).OfType<CustomResourceSnapshot>();
+        cluster.Processes.Select(node => notifications.TryGetCurrentState(node.Name, out ResourceEvent? seen) ? seen.Snapshot : null).OfType<CustomResourceSnapshot>();
 
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         int ready = Nodes.Count(static node => IsRunning(node) && node.HealthStatus == HealthStatus.Healthy);
-        return Task.FromResult(new HealthCheckResult(ready > 0 ? HealthStatus.Healthy : HealthStatus.Unhealthy, $"{ready} of {cluster.Nodes.Count} nodes are ready."));
+        return Task.FromResult(new HealthCheckResult(ready > 0 ? HealthStatus.Healthy : HealthStatus.Unhealthy, $"{ready} of {cluster.Processes.Count} nodes are ready."));
     }
 
     /// <summary>Ends with the application.</summary>
@@ -22,10 +22,10 @@ internal sealed class ClusterState(DEngineResource cluster, ResourceNotification
         bool hasRun = false;
         await foreach (ResourceEvent change in notifications.WatchAsync(cancellationToken).ConfigureAwait(false))
         {
-            if (!cluster.Nodes.Contains(change.Resource)) continue;
+            if (!cluster.Processes.Contains(change.Resource)) continue;
             CustomResourceSnapshot[] nodes = [.. Nodes];
             string state = nodes.Any(IsRunning) ? KnownResourceStates.Running
-                : nodes.Length < cluster.Nodes.Count || !nodes.All(static node => KnownResourceStates.TerminalStates.Contains(node.State?.Text)) ? KnownResourceStates.Starting
+                : nodes.Length < cluster.Processes.Count || !nodes.All(static node => KnownResourceStates.TerminalStates.Contains(node.State?.Text)) ? KnownResourceStates.Starting
                 : hasRun ? KnownResourceStates.Finished
                 : KnownResourceStates.FailedToStart;
             if (state == published) continue;

@@ -5,13 +5,16 @@ namespace Aspire.Hosting.ApplicationModel;
 /// <summary>A DEngine cluster. Its connection string names all its nodes, and it is healthy while one of them is ready, which takes a majority.</summary>
 public sealed class DEngineResource : Resource, IResourceWithConnectionString
 {
-    internal const string EndpointName = "http";
+    internal const string ServerEndpointName = "http", ProjectEndpointName = "dengine";
 
-    internal DEngineResource(string name, ClusterLayout layout)
-        : base(name) => Layout = layout;
+    internal DEngineResource(string name, ClusterLayout layout, string endpointName)
+        : base(name) => (Layout, EndpointName) = (layout, endpointName);
 
-    /// <summary>The processes, named NAME-1 and up. Each can be stopped and started by itself.</summary>
-    public IReadOnlyList<ExecutableResource> Nodes => [.. NodeBuilders.Select(static node => node.Resource)];
+    /// <summary>The servers of <c>AddDEngine</c>, named NAME-1 and up. Each can be stopped and started by itself.</summary>
+    public IReadOnlyList<ExecutableResource> Nodes => [.. Processes.OfType<ExecutableResource>()];
+
+    /// <summary>The instances of <c>AddDEngineProject</c>, named NAME-1 and up. Each can be stopped and started by itself.</summary>
+    public IReadOnlyList<ProjectResource> Instances => [.. Processes.OfType<ProjectResource>()];
 
     /// <inheritdoc/>
     public ReferenceExpression ConnectionStringExpression
@@ -20,7 +23,7 @@ public sealed class DEngineResource : Resource, IResourceWithConnectionString
         {
             if (Published is not null) return ReferenceExpression.Create($"{Published}");
             var endpoints = new ReferenceExpressionBuilder();
-            foreach (ExecutableResource node in Nodes)
+            foreach (IResourceWithEndpoints node in Processes)
             {
                 if (!endpoints.IsEmpty) endpoints.AppendLiteral(",");
                 endpoints.Append($"{node.GetEndpoint(EndpointName).Property(EndpointProperty.HostAndPort)}");
@@ -35,5 +38,11 @@ public sealed class DEngineResource : Resource, IResourceWithConnectionString
 
     internal ClusterLayout Layout { get; }
 
-    internal List<IResourceBuilder<ExecutableResource>> NodeBuilders { get; } = [];
+    /// <summary>Of the node's port in each process. A project keeps the name "http" for its own web server.</summary>
+    internal string EndpointName { get; }
+
+    internal List<IResourceBuilder<IResourceWithEndpoints>> NodeBuilders { get; } = [];
+
+    /// <summary>Its servers or its instances.</summary>
+    internal IReadOnlyList<IResourceWithEndpoints> Processes => [.. NodeBuilders.Select(static node => node.Resource)];
 }

@@ -1,6 +1,6 @@
 namespace DEngine.Aspire;
 
-/// <summary>A temporary directory for the data of one run. An app host often ends without disposing of anything, so each run also deletes those of ended ones.</summary>
+/// <summary>A temporary directory for the data of one run. An app host that is killed, or stopped during its start, leaves it behind, so each run also deletes those of ended ones.</summary>
 internal sealed class RunDirectory : IDisposable
 {
     private const string Prefix = "dengine-aspire-", OwnerFile = "owner";
