@@ -36,7 +36,7 @@ else
     # The analyzers would double the time. `dotnet build` and CI run them.
     build dotnet build DEngine.sln -c Release --nologo -v quiet -p:RunAnalyzers="${ANALYZERS:-false}"
   fi
-  projects=(tests/*.Tests/*.csproj)
+  projects=(tests/*.Tests/*.csproj examples/*/Tests/*.csproj)
   # Tidy and the published server would see, or lack, coverlet's instrumentation.
   if [ -z "${COVERAGE:-}" ]; then
     projects+=(tests/Tidy/*.csproj)

@@ -1,0 +1,68 @@
+using DEngine.Simulation.Machines;
+using Xunit;
+
+namespace Tickets.Tests;
+
+public sealed class BoxOfficeTests
+{
+    [Fact]
+    public void Each_seat_is_sold_once_and_each_hold_lasts_its_time_whatever_fails()
+    {
+        var simulation = MachineSimulation.OfService(() => new BoxOffice(), NextCommand, () => new Model().Check);
+        simulation.Sweep(seeds: 5);
+
+        // A sweep proves nothing about what it has never reached.
+        Assert.All(["Held", "Sold", "Released", "Expired"], name => Assert.Contains(name, simulation.Coverage.Events));
+        Assert.All(["Hold: null", "Confirm: False"], reply => Assert.Contains(reply, simulation.Coverage.Replies));
+    }
+
+    /// <summary>A guest who has got a hold confirms it, gives it back, or walks away.</summary>
+    private static object NextCommand(Dice dice, ClientView<Hall, object, object?> guest)
+    {
+        var next = new Hold(1 + dice.Next(60), dice.Pick("ada", "bob"));
+        return guest.Replies is [.., (Hold hold, Reservation reservation)]
+            ? dice.Pick<object>(new Confirm(hold.Seat, reservation.Id), new Release(hold.Seat, reservation.Id), next)
+            : next;
+    }
+
+    /// <summary>Knows only what guests were told, and never looks at the service's state.</summary>
+    private sealed class Model
+    {
+        private readonly Dictionary<int, (string Guest, Guid Id, TimeSpan Until)> _held = [];
+        private readonly HashSet<int> _sold = [];
+
+        public void Check(ServiceStep<Hall> step)
+        {
+            switch (step.Command, step.Reply)
+            {
+                case (Hold hold, Reservation reservation):
+                    Assert.DoesNotContain(hold.Seat, _sold);
+                    Assert.True(_held.TryAdd(hold.Seat, (hold.Guest, reservation.Id, step.Context.Time + TimeSpan.FromSeconds(hold.Seconds))), "The seat is held twice.");
+                    break;
+                case (Hold hold, null):
+                    Assert.True(_held.ContainsKey(hold.Seat) || _sold.Contains(hold.Seat), "A free seat is refused.");
+                    break;
+                case (Confirm confirm, bool isSold):
+                    Assert.Equal(IsHeld(confirm.Seat, confirm.ReservationId), isSold);
+                    Assert.Equal(isSold ? [new Sold(confirm.Seat, EndHold(confirm.Seat))] : [], step.Events);
+                    if (isSold) _sold.Add(confirm.Seat);
+                    break;
+                case (Release release, bool isReleased):
+                    Assert.Equal(IsHeld(release.Seat, release.ReservationId), isReleased);
+                    Assert.Equal(isReleased ? [new Released(release.Seat, EndHold(release.Seat))] : [], step.Events);
+                    break;
+                case (Expire expire, _):
+                    Assert.True(_held[expire.Seat].Until <= step.Context.Time, "The hold has expired early.");
+                    Assert.Equal([new Expired(expire.Seat, EndHold(expire.Seat))], step.Events);
+                    break;
+            }
+
+            // Every hold has a timer, so none lasts for ever.
+            Assert.Equal(_held.Values.Select(hold => hold.Until).Order(), step.Timers.Select(timer => timer.Due));
+        }
+
+        private bool IsHeld(int seat, Guid id) => _held.TryGetValue(seat, out var hold) && hold.Id == id;
+
+        private string EndHold(int seat) => _held.Remove(seat, out var hold) ? hold.Guest : throw new InvalidOperationException($"Seat {seat} is not held.");
+    }
+}
