@@ -9,8 +9,20 @@ using IHost host = builder.Build();
 await host.StartAsync();
 
 IReplicated<JobQueue> queue = host.Services.GetRequiredService<IReplicated<JobQueue>>();
+IServiceClient feed = host.Services.GetRequiredService<EmbeddedEngine>().Service(nameof(JobQueue));
 await queue.ProposeAsync(new Enqueue("send the invoice"));
 await queue.ProposeAsync(new Enqueue("water the plants"));
+
+// Bob takes a job for a second, and never finishes it.
+EventPosition before = await feed.GetNewestPositionAsync();
+await queue.ProposeAsync(new Claim("bob", TimeSpan.FromSeconds(1)));
+await foreach (ServiceEvent happened in feed.ReadEventsAsync(before))
+{
+    if (!happened.Is(out JobOverdue? overdue)) continue;
+    Console.WriteLine($"{overdue.Worker} is late with job {overdue.Id}");
+    break;
+}
+
 if (await queue.ProposeAsync(new Claim("ada", TimeSpan.FromSeconds(30))) is { } job)
 {
     Console.WriteLine($"ada does job {job.Id}: {job.Text}");

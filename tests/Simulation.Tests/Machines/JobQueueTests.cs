@@ -21,9 +21,10 @@ public sealed class JobQueueTests(ITestOutputHelper output)
         simulation.Sweep(seeds: 8);
         output.WriteLine(simulation.Coverage.ToString());
 
-        // Workers have finished jobs, and some have come too late, when another worker had the job.
+        // Workers have finished jobs, and some have come too late, when a timer had taken the job back.
         Assert.Contains("Finish: Job", simulation.Coverage.Replies);
         Assert.Contains("Finish: null", simulation.Coverage.Replies);
+        Assert.Contains("TakeBack", simulation.Coverage.Timers);
     }
 
     [Fact]
@@ -60,12 +61,22 @@ public sealed class JobQueueTests(ITestOutputHelper output)
         Dictionary<int, (string Worker, TimeSpan Until)> lent = [];
         return step =>
         {
-            if (step.Reply is not { Id: var id }) return;
-            if (step.Command is Finish) Assert.Equal($"job {id} is done", Assert.Single(step.Events).Text);
-            if (step.Command is Finish finish) Assert.True(lent.Remove(id, out var last) && last.Worker == finish.Worker, $"job {id} is not this worker's");
-            if (step.Command is not Claim claim) return;
-            Assert.True(lent.GetValueOrDefault(id).Until <= step.Context.Time, $"job {id} is still lent");
-            lent[id] = (claim.Worker, step.Context.Time + claim.Duration);
+            switch (step.Command, step.Reply)
+            {
+                case (Claim claim, { Id: var id }):
+                    Assert.True(lent.TryAdd(id, (claim.Worker, step.Context.Time + claim.Duration)), $"job {id} is lent twice");
+                    break;
+                case (Finish finish, { Id: var id }):
+                    Assert.True(lent.Remove(id, out var last) && last.Worker == finish.Worker, $"job {id} is not this worker's");
+                    Assert.Equal(new JobDone(id, finish.Worker), Assert.Single(step.StoredEvents));
+                    break;
+                case (TakeBack(var id), _):
+                    Assert.True(lent.Remove(id, out var late) && late.Until <= step.Context.Time, $"job {id} is still lent");
+                    Assert.Equal(new JobOverdue(id, late.Worker), Assert.Single(step.StoredEvents));
+                    break;
+            }
+
+            Assert.True(lent.Count == step.Timers.Count, "a lent job has no timer, or a finished one still has");
         };
     }
 
@@ -81,7 +92,7 @@ public sealed class JobQueueTests(ITestOutputHelper output)
     private sealed class HastyQueue : JobQueue
     {
         protected override (Backlog, Job?) Apply(Backlog state, JobCommand command, ApplyContext context) =>
-            base.Apply(state, command, context with { Time = context.Time * 2 });
+            base.Apply(state, command is Claim claim ? claim with { Duration = claim.Duration / 2 } : command, context);
     }
 
     private sealed class QueueFixture : StateMachineFixture
