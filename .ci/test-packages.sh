@@ -60,13 +60,17 @@ printf '<configuration><packageSources><add key="packed" value="packages" /></pa
 usual_cache=$(dotnet nuget locals global-packages --list | sed 's/^global-packages: //')
 export NUGET_PACKAGES=$work/cache
 
+# code_block PAGE NUMBER
+code_block() { awk -v block="$2" '/^```/ { if (inside) exit; inside = /^```csharp/ && ++seen == block; next } inside' "$root/$1"; }
+
 # The first program of a page, into a project of its own that refers to the packages named: program NAME PAGE SDK PACKAGE=VERSION ...
+# $block chooses another block as the program, and $types one with the types that it uses.
 program() {
   local name=$1 page=$2 sdk=$3 reference
   shift 3
   mkdir -p "$work/$name"
-  awk -v block="${block:-1}" '/^```/ { if (inside) exit; inside = /^```csharp/ && ++seen == block; next } inside' "$root/$page" \
-    | sed "s/127\.0\.0\.1:908[0-9]/127.0.0.1:$port/g; ${edit:-}" >"$work/$name/Program.cs"
+  [ -z "${types:-}" ] || code_block "$page" "$types" >"$work/$name/Types.cs"
+  code_block "$page" "${block:-1}" | sed "s/127\.0\.0\.1:908[0-9]/127.0.0.1:$port/g; ${edit:-}" >"$work/$name/Program.cs"
   [ -s "$work/$name/Program.cs" ] || fail "$page has no program"
   # What .NET has for IAsyncEnumerable stays without a rival.
   echo 'internal static class Rivals { public static ValueTask<int> Count(IAsyncEnumerable<int> some) => some.Select(x => x + 1).CountAsync(); }' \
@@ -154,8 +158,9 @@ set +m
 
 for hosting in "${hostings[@]}"; do
   # C# 12 ignores OverloadResolutionPriority, as F# does: no call may depend on it.
-  language=12 program "beside-$hosting" README.md Microsoft.NET.Sdk "DEngine=$version" "Microsoft.Extensions.Hosting=$hosting"
+  language=12 types=1 block=2 program "beside-$hosting" README.md Microsoft.NET.Sdk "DEngine=$version" "Microsoft.Extensions.Hosting=$hosting"
   says "beside-$hosting" hello
+  grep -qx 'seat 7 is held' "$work/beside-$hosting/said" || fail "the service of README.md has not held the seat"
   echo "packages: beside Microsoft.Extensions.Hosting $hosting: ok"
 done
 program testing storage/Testing/README.md Microsoft.NET.Sdk "DEngine.Testing=$version"
@@ -163,6 +168,9 @@ says testing '[1-9][0-9]* promises kept'
 
 program store docs/guides/store.md Microsoft.NET.Sdk "DEngine=$version"
 says store 'offer: Delete'
+
+types=1 block=2 program service docs/guides/services.md Microsoft.NET.Sdk "DEngine=$version" "Microsoft.Extensions.Hosting=$newest_hosting"
+says service 'book 7 is overdue, ada has it'
 
 program machine docs/guides/state-machines.md Microsoft.NET.Sdk "DEngine=$version" "Microsoft.Extensions.Hosting=$newest_hosting"
 says machine 'bob: False, seat 7: ada'
