@@ -52,7 +52,7 @@ public sealed class MachineSimulation
     /// <summary>What the latest <see cref="Sweep"/> has reached, also if it has failed.</summary>
     public MachineCoverage Coverage { get; private set; } = new(kindOf: null);
 
-    /// <summary>A simulation of a <see cref="ReplicatedService{TState}"/>. Its timers fire as in production. Its queries and the host's event handlers do not run.</summary>
+    /// <summary>A simulation of a <see cref="ReplicatedService{TState}"/>. Its timers fire; its queries and the host's event handlers do not run.</summary>
     /// <param name="create">Makes an empty service.</param>
     /// <param name="workload">Draws a client's next command, from its arguments alone. It sees the state, and the replies that this client has received.</param>
     /// <param name="model">Makes the judge of one run, which sees each command and each fired timer; null: the nodes are only compared with each other.</param>

@@ -88,7 +88,8 @@ public sealed class ServiceSimulationTests(ITestOutputHelper output)
     public void A_workload_that_draws_no_command_of_the_service_is_told_so()
     {
         var simulation = MachineSimulation.OfService(() => new Library(), (_, _) => new Recall(1));
-        Assert.Contains("Recall is no command of the service", Assert.Throws<SimulationFailedException>(() => simulation.Sweep(seeds: 1)).Message, StringComparison.Ordinal);
+        string message = Assert.Throws<SimulationFailedException>(() => simulation.Sweep(seeds: 1)).Message;
+        Assert.Contains("Recall is no command of the service", message, StringComparison.Ordinal);
     }
 
     [Fact]
