@@ -9,7 +9,7 @@ namespace DEngine.Analyzers.Determinism;
 public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
 {
     public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics =>
-        ImmutableArray.Create(Rules.Clock, Rules.Random, Rules.HashOrder, Rules.Culture, Rules.Outside, Rules.ChangingField, Rules.Doubt);
+        ImmutableArray.Create(Rules.Clock, Rules.Random, Rules.HashOrder, Rules.Culture, Rules.Outside, Rules.ChangingField, Rules.Doubt, Rules.NeverAdded);
 
     public override void Initialize(AnalysisContext context)
     {
@@ -23,7 +23,8 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
         var project = new ProjectIndex(context.Compilation, context.CancellationToken);
         IEnumerable<Diagnostic> diagnostics = EntryPoints.In(project)
             .GroupBy(static entryPoint => entryPoint.Kind, static entryPoint => entryPoint.Method)
-            .SelectMany(entryPoints => Check(project, entryPoints.Key, entryPoints, HasCultures(context.Options)));
+            .SelectMany(entryPoints => Check(project, entryPoints.Key, entryPoints, HasCultures(context.Options)))
+            .Concat(ServiceHandlers.NeverAdded(project));
 
         // One mistake often takes several operations, as in TimeProvider.System.GetUtcNow(). A line gets each warning once.
         HashSet<(string Id, SyntaxTree? File, int Line)> reported = [];

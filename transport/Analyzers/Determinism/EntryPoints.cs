@@ -12,7 +12,7 @@ internal enum MachineKind
     /// <summary>A JsonStateMachine without a version. Its fields are not state.</summary>
     Json,
 
-    /// <summary>A JsonStateMachine with a version, which also runs under the invariant culture.</summary>
+    /// <summary>A ReplicatedService, or a JsonStateMachine with a version. It also runs under the invariant culture.</summary>
     VersionedJson,
 }
 
@@ -21,33 +21,42 @@ internal static class EntryPoints
 {
     public static IEnumerable<(IMethodSymbol Method, MachineKind Kind)> In(ProjectIndex project)
     {
-        if (project.Compilation.GetTypeByMetadataName(Symbols.StateMachine)?.GetMembers("Apply").FirstOrDefault() is not { } apply) yield break;
+        ISymbol[] slots = [.. MembersOf(Symbols.StateMachine, "Apply"), .. MembersOf(Symbols.VersionedStateMachine, "OnVersionRaised")];
+        if (slots.Length == 0) yield break;
+        foreach (IMethodSymbol handler in ServiceHandlers.Replicated(project)) yield return (handler, MachineKind.VersionedJson);
         foreach (INamedTypeSymbol machine in project.Types.Where(Symbols.IsStateMachine))
         {
             MachineKind kind = KindOf(machine, project);
-            if (machine.FindImplementationForInterfaceMember(apply) is IMethodSymbol own && own.IsInSource(project.Compilation)) yield return (own, kind);
+            foreach (IMethodSymbol own in slots.Select(machine.FindImplementationForInterfaceMember).OfType<IMethodSymbol>())
+            {
+                if (own.IsInSource(project.Compilation)) yield return (own, kind);
+            }
+
             foreach (IMethodSymbol method in machine.GetMembers().OfType<IMethodSymbol>())
             {
                 if (IsCalledByBase(method, kind, project.Compilation)) yield return (method, kind);
             }
         }
+
+        IEnumerable<ISymbol> MembersOf(string type, string name) => project.Compilation.GetTypeByMetadataName(type)?.GetMembers(name) ?? Enumerable.Empty<ISymbol>();
     }
 
     /// <summary>
     /// Picks the overrides that a state machine of another assembly calls while it applies. That code cannot be read, so the signature decides: the method
-    /// takes the context, or it is a protected member of a JsonStateMachine, whose only job is to apply.
+    /// takes the context, or it is a protected member of a JsonStateMachine, whose job is to apply. Only the leader asks Shrinks.
     /// </summary>
     private static bool IsCalledByBase(IMethodSymbol method, MachineKind kind, Compilation compilation)
     {
         IMethodSymbol first = method;
         while (first.OverriddenMethod is { } overridden) first = overridden;
         if (first.IsInSource(compilation) || !first.ContainingType.IsStateMachine()) return false;
-        return method.TakesContext() || (kind != MachineKind.Custom && method.DeclaredAccessibility == Accessibility.Protected);
+        return method.TakesContext() || (method.Name != "Shrinks" && kind != MachineKind.Custom && method.DeclaredAccessibility == Accessibility.Protected);
     }
 
     /// <summary>A version that is no constant, or that another assembly passes, counts as declared.</summary>
     private static MachineKind KindOf(INamedTypeSymbol machine, ProjectIndex project)
     {
+        if (machine.DerivesFrom(Symbols.Service)) return MachineKind.VersionedJson;
         if (machine.AndBases().FirstOrDefault(static type => type.BaseType.IsNamed(Symbols.JsonStateMachine)) is not { } heir) return MachineKind.Custom;
         bool lacksVersion = heir.InstanceConstructors
             .Select(constructor => (project.CodeOf(constructor) as IConstructorBodyOperation)?.Initializer)

@@ -6,12 +6,14 @@ namespace DEngine.Analyzers.Determinism;
 internal sealed class Hazard
 {
     public static readonly Hazard Clock = new(
-        Rules.Clock, "reads the clock of one node", "Use context.Time for deadlines and durations, and put a date into the command");
+        Rules.Clock, "reads the clock of one node", "Use context.UtcNow for the date, context.Time for durations, and context.Schedule for a deadline");
 
-    public static readonly Hazard RandomNumber = new(
-        Rules.Random, "gives each node other numbers", "Draw the number before you propose, and put it into the command");
+    public static readonly Hazard Waiting = new(
+        Rules.Clock, "waits by the clock of one node, and again after a restart", "Use context.Schedule, which applies a command after a delay");
 
-    public static readonly Hazard RandomId = new(Rules.Random, "gives each node another id", "Use context.Index as the id, or put the id into the command");
+    public static readonly Hazard RandomNumber = new(Rules.Random, "gives each node other numbers", "Use context.NextRandom(), or put a secret number into the command");
+
+    public static readonly Hazard RandomId = new(Rules.Random, "gives each node another id", "Use context.NewGuid(), or put a secret id into the command");
 
     public static readonly Hazard HashCode = new(
         Rules.HashOrder, "differs from process to process", "Hash the value's bytes with a fixed algorithm, such as SHA256.HashData");
@@ -41,10 +43,13 @@ internal sealed class Hazard
     public static readonly Hazard InputOutput = new(
         Rules.Outside,
         "does I/O on every node, and again after a restart",
-        "Read before you propose, and put the result into the command. Write after ProposeAsync has returned");
+        "Call context.Emit with an event, and do the I/O in an event handler. Put what has to be read into the command");
 
     public static readonly Hazard ChangingField = new(
         Rules.ChangingField, "changes while the program runs, and no snapshot holds it", "Keep the value in the state, or put it into the command");
+
+    public static readonly Hazard PublishedState = new(
+        Rules.ChangingField, "is what this node has published for readers, and may lack the last commands", "Use the state that is passed as a parameter");
 
     private Hazard(DiagnosticDescriptor rule, string problem, string advice) => (Rule, Problem, Advice) = (rule, problem, advice);
 

@@ -11,6 +11,7 @@ internal static class NodeLocalCalls
     {
         (Hazard.Clock, "System", "DateTime.Now DateTime.UtcNow DateTime.Today DateTimeOffset.Now DateTimeOffset.UtcNow TimeProvider Diagnostics.Stopwatch"),
         (Hazard.Clock, "System.Environment", "TickCount TickCount64"),
+        (Hazard.Waiting, "System", "Threading.Tasks.Task.Delay Threading.Thread.Sleep Threading.Timer Threading.PeriodicTimer Timers.Timer"),
         (Hazard.RandomNumber, "System", "Random.Shared Security.Cryptography.RandomNumberGenerator Linq.Enumerable.Shuffle"),
         (Hazard.RandomId, "System", "Guid.NewGuid Guid.CreateVersion7 IO.Path.GetRandomFileName"),
         (Hazard.TimeZone, "System", "TimeZoneInfo.Local DateTime.ToLocalTime DateTimeOffset.ToLocalTime DateTimeOffset.LocalDateTime"),
@@ -23,7 +24,8 @@ internal static class NodeLocalCalls
         (Hazard.InputOutput, "System", "Console.Read Console.ReadLine Console.ReadKey Console.In Diagnostics.Process.Start"),
         (Hazard.InputOutput, "System.Data", "IDbConnection IDbCommand Common.DbConnection Common.DbCommand"),
         (Hazard.InputOutput, "Microsoft.EntityFrameworkCore", "DbContext DbSet"),
-        (Hazard.InputOutput, "DEngine", "DEngineClient IKeyValueClient EmbeddedEngine IReplicated"),
+        (Hazard.InputOutput, "DEngine", "DEngineClient IKeyValueClient EmbeddedEngine IReplicated IServiceClient"),
+        (Hazard.PublishedState, "DEngine", "ReplicatedService.State Core.StateMachine.JsonStateMachine.State"),
         (null, "System", "Environment.NewLine Environment.FailFast GC.KeepAlive GC.SuppressFinalize GC.Collect GC.AllocateArray GC.AllocateUninitializedArray"),
     }.SelectMany(static row => row.Names.Split(' '), static (row, name) => (Name: $"{row.Prefix}.{name}", row.Hazard))
         .ToDictionary(static row => row.Name, static row => row.Hazard);
@@ -39,6 +41,7 @@ internal static class NodeLocalCalls
         if (operation is IObjectCreationOperation { Arguments: var arguments })
         {
             if (type.IsNamed("System.Random")) return arguments.IsEmpty ? Hazard.RandomNumber : null;
+            if (Hazards.TryGetValue(type.FullName(), out Hazard? ofTimer) && ofTimer == Hazard.Waiting) return ofTimer;
             bool takesPath = arguments.FirstOrDefault()?.Parameter?.Name == "path";
             return takesPath && type.IsIn("System.IO") ? Hazard.InputOutput : null;
         }

@@ -15,6 +15,15 @@ internal static class Rules
     /// <summary>Takes the place of any other rule where the code is often right. A suggestion fails no build.</summary>
     public static readonly DiagnosticDescriptor Doubt = Create("DENGINE010", "A state machine may not be deterministic", DiagnosticSeverity.Info);
 
+    public static readonly DiagnosticDescriptor NeverAdded = new(
+        "DENGINE011",
+        "A service has a handler that it never adds",
+        "{0} is never added, so the service refuses {1}. Call {2} in its constructor.",
+        "Reliability",
+        DiagnosticSeverity.Warning,
+        isEnabledByDefault: true,
+        customTags: WellKnownDiagnosticTags.CompilationEnd);
+
     private static DiagnosticDescriptor Create(string id, string title, DiagnosticSeverity severity = DiagnosticSeverity.Warning) =>
         new(id, title, "{0} {1}. {2}. {3}.", "Reliability", severity, isEnabledByDefault: true, customTags: WellKnownDiagnosticTags.CompilationEnd);
 }

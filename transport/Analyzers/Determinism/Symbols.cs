@@ -6,6 +6,8 @@ namespace DEngine.Analyzers.Determinism;
 internal static class Symbols
 {
     public const string StateMachine = "DEngine.Core.StateMachine.IStateMachine";
+    public const string VersionedStateMachine = "DEngine.Core.StateMachine.IVersionedStateMachine";
+    public const string Service = "DEngine.ReplicatedService";
     public const string JsonStateMachine = "DEngine.Core.StateMachine.JsonStateMachine";
     public const string ApplyContext = "DEngine.Core.StateMachine.ApplyContext";
 
@@ -18,6 +20,8 @@ internal static class Symbols
     {
         IMethodSymbol { MethodKind: MethodKind.Constructor } => $"new {member.ContainingType.Name}",
         IMethodSymbol { MethodKind: MethodKind.LocalFunction } or IParameterSymbol => member.Name,
+        IMethodSymbol { MethodKind: MethodKind.AnonymousFunction, Parameters.Length: > 1 } lambda =>
+            $"{member.ContainingType.Name}'s handler of {lambda.Parameters[1].Type.Name}",
         IMethodSymbol { AssociatedSymbol: { } property } => property.ShortName(),
 
         // The name of an explicit implementation begins with that of its interface.

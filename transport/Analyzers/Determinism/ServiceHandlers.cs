@@ -1,0 +1,48 @@
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.Operations;
+
+namespace DEngine.Analyzers.Determinism;
+
+/// <summary>Finds the handlers that a project's services add, and those that they forget to add.</summary>
+internal static class ServiceHandlers
+{
+    /// <summary>The methods and lambdas that are given to AddCommand and AddTimer. A query runs on one node, so its handler may do as it likes.</summary>
+    public static IEnumerable<IMethodSymbol> Replicated(ProjectIndex project)
+    {
+        if (project.Compilation.GetTypeByMetadataName(Symbols.Service + "`1") is not { } service || !project.SubtypesOf(service).Any()) return [];
+        return service.GetMembers().Where(static member => member.Name is "AddCommand" or "AddTimer")
+            .SelectMany(project.UsesOf)
+            .SelectMany(static call => call.PassedArguments())
+            .SelectMany(static argument => argument.Walk(static inner => inner is IBlockOperation))
+            .Select(static handler => (handler as IAnonymousFunctionOperation)?.Symbol ?? (handler as IMethodReferenceOperation)?.Method)
+            .OfType<IMethodSymbol>()
+            .Where(handler => handler.IsInSource(project.Compilation));
+    }
+
+    /// <summary>Warns of each method that has the signature of a handler, and that nothing in the project uses.</summary>
+    public static IEnumerable<Diagnostic> NeverAdded(ProjectIndex project) =>
+        from type in project.Types
+        let state = type.AndBases().FirstOrDefault(static ancestor => ancestor.IsNamed(Symbols.Service)).FirstTypeArgument()
+        where state is not null
+        from method in type.GetMembers().OfType<IMethodSymbol>()
+
+        // A subclass in another project may add what it inherits.
+        where method is { MethodKind: MethodKind.Ordinary, IsOverride: false } && (method.DeclaredAccessibility == Accessibility.Private || !type.IsAbstract)
+        let call = CallThatAdds(method, state)
+        where call is not null && !project.UsesOf(method).Any()
+        select Diagnostic.Create(Rules.NeverAdded, method.Locations[0], method.ShortName(), method.Parameters[1].Type.Name, $"{call}({method.Name})");
+
+    /// <summary>Null: the method is no handler.</summary>
+    private static string? CallThatAdds(IMethodSymbol method, ITypeSymbol state)
+    {
+        if (method.Parameters.Length < 2 || !SymbolEqualityComparer.Default.Equals(method.Parameters[0].Type, state)) return null;
+        ITypeSymbol message = method.Parameters[1].Type;
+        if (method.Parameters.Length == 2) return AnswerOf("DEngine.IQuery") is { } result ? $"AddQuery<{message.Name}, {result}>" : null;
+        if (method.Parameters.Length > 3 || !method.TakesContext()) return null;
+        if (SymbolEqualityComparer.Default.Equals(method.ReturnType, state)) return $"AddTimer<{message.Name}>";
+        return method.ReturnType.IsTupleType && AnswerOf("DEngine.ICommand") is { } reply ? $"AddCommand<{message.Name}, {reply}>" : null;
+
+        string? AnswerOf(string contract) =>
+            message.AllInterfaces.FirstOrDefault(face => face.IsNamed(contract)).FirstTypeArgument()?.ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat);
+    }
+}
