@@ -127,7 +127,7 @@ public sealed partial class Node
         // The client asks again, and is told the cause as soon as its node has caught up.
         if (IsStrangersSession(kind, payload)) return CommandStatus.NoLeader;
         if (HasNoRoomFor(kind, payload)) return CommandStatus.StorageFull;
-        if (RefusalByMachines(payload) is { } byMachines) return byMachines;
+        if (RefusalByMachines(payload) is { } byMachines) return new Refusal(byMachines, IsOfMemory: byMachines == CommandStatus.StorageFull);
         if (IsBacklogged(payload, waited)) return CommandStatus.Overloaded;
         if (NeedsUpgrade(payload) || !_timer.CanApply(_applier, payload)) return CommandStatus.Malformed;
         if (!_raft.TakesProposals || !IsConnectedToQuorum) return CommandStatus.NoLeader;

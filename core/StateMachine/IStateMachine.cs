@@ -20,6 +20,9 @@ public interface IStateMachine
     /// <summary>Asked by a leader before a command enters the log; false refuses it. It must not depend on the state.</summary>
     bool CanApply(ReadOnlySpan<byte> command) => true;
 
+    /// <summary>Whether a command makes the state no larger. Such a command is accepted when memory is so short that others are refused.</summary>
+    bool Shrinks(ReadOnlySpan<byte> command) => false;
+
     /// <summary>
     /// Ends a run of <see cref="Apply"/> calls: from now on readers may see everything up to <paramref name="appliedIndex"/>. Also called for entries that
     /// change nothing here (a leader's no-op), so that the index readers see keeps up with the log.

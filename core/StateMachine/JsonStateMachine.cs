@@ -146,6 +146,10 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
 
     void IVersionedStateMachine.OnVersionRaised(in ApplyContext context) => _service.OnVersionRaised(context, OnVersionRaised);
 
+    bool IStateMachine.Shrinks(ReadOnlySpan<byte> command) => IsWhole(command) && Shrinks(Decode(command));
+
+    MemberDefaults IDescribedStateMachine.FindDefaults() => new(_service.Format.First, _service);
+
     internal TCommand Decode(ReadOnlySpan<byte> command) => _commandJson.Read(command[..^sizeof(uint)], "A command in the log");
 
     /// <summary>
@@ -159,6 +163,9 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
     /// <see cref="ApplyContext.Version"/> gives, and never for the version with which a cluster began. If it throws, the state machine halts.
     /// </summary>
     protected virtual TState OnVersionRaised(TState state, ApplyContext context) => state;
+
+    /// <inheritdoc cref="IStateMachine.Shrinks"/>
+    protected virtual bool Shrinks(TCommand command) => false;
 
     /// <summary>The checksum tells garbage, which is answered, from a command of another version, which must not be skipped.</summary>
     private static bool IsWhole(ReadOnlySpan<byte> command) =>

@@ -66,6 +66,8 @@ public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescr
 
     void IVersionedStateMachine.OnVersionRaised(in ApplyContext context) => _service.OnVersionRaised(context, OnVersionRaised);
 
+    MemberDefaults IDescribedStateMachine.FindDefaults() => new(_service.Format.First, _service);
+
     /// <summary>Adds a command. If its handler throws, the command changes, schedules and emits nothing, and its caller gets an error.</summary>
     /// <param name="handler">Gives the next state and the reply, which has less than 32 KiB as JSON.</param>
     protected CommandRegistration AddCommand<TCommand, TReply>(Func<TState, TCommand, ApplyContext, (TState State, TReply Reply)> handler)

@@ -31,8 +31,8 @@ public sealed class StateMachineHaltedException(string message) : DEngineExcepti
 public sealed class StorageFullException(string message) : DEngineException(ErrorCodes.StorageFull, message)
 {
     internal static StorageFullException Of(bool isMemory) => new(isMemory
-        ? "The store has used up a voter's memory budget (the leader's log names it): nothing was written. Reads, deletions and renewals go on. "
-            + "Delete keys, or give that node more memory."
+        ? "A voter's memory budget is used up: nothing was written. Reads, deletions and renewals go on. The leader's log names the node, and says whether "
+            + "keys or a state machine take its memory. Free some of that, or give the node more memory."
         : "The disk of the leader, or of a majority, is full: nothing was written. Reads go on, and so do deletions while the reserve for them lasts. "
             + "Make room: delete keys, or free space on the volume of the data directory (the node's log names it). It needs no restart.");
 }

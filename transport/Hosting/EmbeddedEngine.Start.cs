@@ -114,6 +114,7 @@ public sealed partial class EmbeddedEngine
         SetDirectory(_loop.Directory);
         Metrics.ObserveWatches(() => WatchCount);
         Metrics.ObserveHandlers(Handlers);
+        if (storage.Machines.Named.Count > 0) Metrics.ObserveMachines(storage.Machines.Named);
         Metrics.Attach(_loop, () => _network.DroppedFrames, _port, transport.ConnectionsMax);
     }
 

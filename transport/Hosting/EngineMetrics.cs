@@ -8,6 +8,7 @@ using DEngine.Core.Raft;
 using DEngine.Core.Recovery;
 using DEngine.Core.Scrub;
 using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine.Named;
 using DEngine.Events;
 using DEngine.Network;
 using DEngine.Protocol.Messages;
@@ -228,6 +229,11 @@ public sealed partial class EngineMetrics : IDisposable
     }
 
     internal void ObserveWatches(Func<long> count) => _meter.CreateObservableGauge("dengine_store_watches", count, null, "Open watches on this node");
+
+    internal void ObserveMachines(IReadOnlyList<NamedStateMachine> machines) => _meter.CreateObservableGauge(
+        "dengine_state_machine_bytes",
+        () => machines.Select(static machine => new Measurement<long>(machine.Bytes, new KeyValuePair<string, object?>("machine", machine.Name))),
+        "By", "Size of a state machine when it was last saved or compared, with its timers and stored events");
 
     internal void ObserveHandlers(NodeHandlers handlers)
     {

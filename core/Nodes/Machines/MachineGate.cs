@@ -48,6 +48,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, RaftNode
         // A handler's progress is what makes room, so only callers' commands are held back.
         if (isOfService && !ServiceCommand.IsCall(command)) return null;
         if (code.Service is { } service && OfRoom(service, command, isOfService, now) is { } ofRoom) return ofRoom;
+        if (OfMemory(code, command, isOfService, now) is { } ofMemory) return ofMemory;
         if (_changes != set.Changes) Refresh(code);
         if (_unknown.Count > 0 && UnknownWordIn(code.Commands!, command, isOfService) is { } word) return new(_unknown[word], IsHalt: false, MayPass: false);
         if (code.Commands is null && !isOfService && code.Version > _version && code.CanApply(command, out int needed) && needed > _version)
@@ -93,6 +94,23 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, RaftNode
         if (!isOfService || !data.Calls.IsFullAt(raft.ClusterTimeAt(now)) || CallIn(command) is not { IdempotencyKey: not "" }) return null;
         string full = $"The idempotency keys of the last minute have taken the {RememberedCalls.BytesMax} bytes that \"{Name}\" keeps for them. Try again later.";
         return new(full, IsHalt: false, MayPass: false) { Status = CommandStatus.Overloaded };
+    }
+
+    /// <summary>Members announce a full heap in the log, so every node knows the reason. As for the store, only the voters in reach count.</summary>
+    private MachineRefusal? OfMemory(NamedStateMachine code, ReadOnlySpan<byte> command, bool isOfService, TimeSpan now)
+    {
+        foreach (NodeId voter in set.Registry.Voters)
+        {
+            if (set.Registry.CodeOf(voter, Name) is not { Shortage: { HeapBytes: > 0 } shortage } || (voter != raft.Id && !IsHeard(voter, now))) continue;
+            if (code.Shrinks(command, isOfService)) return null;
+            if (!shortage.IsCertain)
+                return new($"The heap of node {voter.Value} is nearly full, and it is measuring the state of \"{Name}\".", IsHalt: false, MayPass: true);
+            string reason = $"The state machine \"{Name}\" has no room to grow on node {voter.Value}, whose heap of {shortage.HeapBytes >> 20} MiB is nearly full. "
+                + "Nothing was written. Send commands that are declared to shrink the state (Shrinks), or give that node more memory. Reads and timers go on.";
+            return new(reason, IsHalt: false, MayPass: false) { Status = CommandStatus.StorageFull };
+        }
+
+        return null;
     }
 
     private MachineRefusal? OfHalt(TimeSpan now)

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using DEngine.Core.Output;
 using DEngine.Core.Raft;
 using DEngine.Core.Snapshots;
@@ -26,9 +27,12 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     /// <summary>Hashing a state takes at most this part of the snapshots' thread's time.</summary>
     private const int StateCheckShare = 10;
 
+    /// <summary>A state of this part of the heap can fill it: a small number takes 2 bytes as JSON, and some 50 in an immutable collection.</summary>
+    private const int LargeStateShare = 64;
+
     private readonly Dictionary<Replica, Care> _cares = [];
     private readonly Action<NodeEvent> _observer = ports.Observer.OnEvent;
-    private readonly Announcement _program = new(raft.Incarnation.Starts, set.Program);
+    private Announcement _program = new(raft.Incarnation.Starts, set.Program);
     private Announcement? _announced;
     private TimeSpan _announceAt;
     private int _announcements;
@@ -38,6 +42,28 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     private TimeSpan _handOverAt = TimeSpan.MaxValue;
 
     public StateMachineSet Set => set;
+
+    /// <summary>The limit of the heap while that is nearly used up; else 0. The host measures it.</summary>
+    public long FullHeapBytes
+    {
+        get;
+        set
+        {
+            Set.HasNews |= field != value;
+            field = value;
+        }
+    }
+
+    /// <summary>The largest <see cref="NamedStateMachine.Bytes"/> on this node.</summary>
+    public long LargestBytes
+    {
+        get
+        {
+            long largest = 0;
+            foreach (Replica replica in set.Replicas) largest = Math.Max(largest, replica.Code?.Bytes ?? 0);
+            return largest;
+        }
+    }
 
     /// <summary>Null: there is nothing to look after.</summary>
     public TimeSpan? NextDeadline => !IsActive ? null : set.HasNews || NextToCatchUp is not null ? TimeSpan.Zero : _nextTickAt;
@@ -101,6 +127,26 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
 
     private TimeSpan Patience => options.Raft.ElectionTimeoutMax;
 
+    /// <summary>Whether a state may be what fills a heap of this size.</summary>
+    public bool MayHaveLargeState(long heapBytes)
+    {
+        foreach (Replica replica in set.Replicas)
+        {
+            if (MayBeLarge(replica, heapBytes)) return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>Has the states measured that were not large when they were last seen. One of them may be why the heap has grown.</summary>
+    public void MeasureSmallStates(long heapBytes)
+    {
+        foreach (Replica replica in set.Replicas)
+        {
+            if (replica is { Code: not null, Record.IsUsed: true } && !IsLarge(replica, heapBytes)) replica.WantsSize = set.HasNews = true;
+        }
+    }
+
     /// <summary>Why the leader would not take a command; null: it would, as far as this node knows.</summary>
     public MachineRefusal? RefusalOf(ReadOnlySpan<byte> command, TimeSpan now)
     {
@@ -121,6 +167,8 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     /// <summary>At the end of a pass, when everything applied is published.</summary>
     public void Tick(LogPosition applied, TimeSpan now)
     {
+        // A node announces its program at once, or a first command or a raise would go by what it ran before its restart.
+        set.HasNews |= _appliedTerm != applied.Term && IsActive;
         _appliedTerm = applied.Term;
         if (raft.Snapshot.Last.Index <= applied.Index)
         {
@@ -197,11 +245,33 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         set.HasNews |= replica.IsRecovering;
     }
 
+    /// <summary>A smaller state is never refused for memory that the rest of the application takes.</summary>
+    private static bool IsLarge(Replica replica, long heapBytes) => replica.Code?.Bytes >= heapBytes / LargeStateShare;
+
+    private static bool MayBeLarge(Replica replica, long heapBytes) => replica.IsBeingSized || IsLarge(replica, heapBytes);
+
     private Care CareOf(Replica replica) => _cares.TryGetValue(replica, out Care? care) ? care : _cares[replica] = new Care(
         new MachineGate(set, replica, raft, ports.Network, options), new StateTransfer(replica, raft, sender, ports.Network, options));
 
+    /// <summary>Adds to this node's announcement what only programs of feature level 0.4 can read: its defaults, and which state machines lack memory.</summary>
+    private void RenewProgram()
+    {
+        foreach (Replica replica in set.Replicas)
+        {
+            if (replica.Code is not { } code) continue;
+            MachineCode old = _program.Machines[replica.Name];
+            ImmutableSortedDictionary<string, string> defaults = code.Defaults?.Declared ?? old.Defaults;
+            MemoryShortage shortage = FullHeapBytes > 0 && MayBeLarge(replica, FullHeapBytes) ? new(FullHeapBytes, IsLarge(replica, FullHeapBytes)) : default;
+            if (defaults.Count == old.Defaults.Count && shortage == old.Shortage) continue;
+            MachineCode renewed = old with { Defaults = defaults, Shortage = shortage };
+            _program = _program with { Machines = new(_program.Machines, StringComparer.Ordinal) { [replica.Name] = renewed } };
+            (_announced, _announceAt, _announcements) = (null, default, 0);
+        }
+    }
+
     private void Announce(TimeSpan now)
     {
+        if (set.Level >= FeatureLevel.Fourth) RenewProgram();
         Announcement? logged = set.Registry.Programs.GetValueOrDefault(raft.Id.Value);
         if (logged is not null && (ReferenceEquals(logged, _announced) || logged.IsSameAs(_program)))
         {

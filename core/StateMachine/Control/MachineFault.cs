@@ -22,6 +22,9 @@ internal enum HaltKind : byte
 
     /// <summary>An operator has chosen a state that this replica does not have.</summary>
     Overruled = 6,
+
+    /// <summary>The program gives a stored member another default than the cluster's. From feature level 0.4 on.</summary>
+    ChangedDefault = 7,
 }
 
 /// <summary>Why a replica has halted.</summary>
@@ -36,6 +39,11 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
     public const string WhereToLook =
         "Look at the application's code: an Apply that uses a clock, random numbers or fields, or an Apply or initial state that was changed without a new "
         + "version. Suspect a machine's memory last.";
+
+    /// <summary>Why a default must stay, and what to write instead.</summary>
+    public const string KeepDefaults =
+        "A member that has its default is not stored, so another default would change stored data. Put the old default back. "
+        + "For another value, set the member in your code, such as in OnVersionRaised.";
 
     public static MachineFault Read(BinaryReader reader) => new(reader.ReadEnum<HaltKind>(), reader.ReadInt64(), reader.ReadString());
 
@@ -64,6 +72,7 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
         HaltKind.Restore => "Nothing is lost: run a version of the application that can read it. A new member of a JSON state needs a default value.",
         HaltKind.Outdated => "Nothing is lost: run a version of the application that has it.",
         HaltKind.Overruled => "The node takes the state from a member that runs.",
+        HaltKind.ChangedDefault => $"Nothing is lost. {KeepDefaults}",
         _ => throw new InvariantViolationException($"unknown fault {Kind}"),
     };
 }

@@ -6,7 +6,7 @@ internal sealed class MachineRecord
     /// <summary>It has had a command.</summary>
     public bool IsUsed { get; set; }
 
-    /// <summary>The cluster's version, with the words that its commands may use.</summary>
+    /// <summary>The cluster's version, with the words that its commands may use, and the defaults of all its versions so far.</summary>
     public MachineCode Code { get; set; } = MachineCode.None;
 
     /// <summary>Of all its commands so far.</summary>
@@ -22,6 +22,9 @@ internal sealed class MachineRecord
 
     /// <summary>There is nothing to keep in a snapshot (U2).</summary>
     public bool IsBlank => !IsUsed && Halts.Count == 0;
+
+    /// <summary>Takes the version and the words of a member's code. The defaults stay, because data that was stored with them may still be there.</summary>
+    public void TakeVersion(MachineCode code) => Code = new MachineCode(code.Version, code.Words, []) { Defaults = Code.Defaults };
 
     public static MachineRecord Read(BinaryReader reader)
     {

@@ -74,7 +74,9 @@ internal sealed class MachineRegistry
         MachineRecord record = RecordOf(name);
         Invariant.Holds(!record.IsUsed, "a state machine's version and initial state are fixed once (U9)", name, context.Index);
         MachineCode oldest = OldestOf(name);
-        (record.IsUsed, record.Code) = (true, oldest with { Initial = [] });
+        record.IsUsed = true;
+        record.TakeVersion(oldest);
+        KeepDefaults(name, record);
         if (oldest.Initial.Count == 0) return null;
         byte[] pieces = Fields.Write([], writer => writer.WriteList(oldest.Initial, piece => writer.WriteBlock(piece)));
         return new MachineStep(StepKind.Begin, context with { Version = oldest.Version }, pieces);
@@ -96,7 +98,11 @@ internal sealed class MachineRegistry
     {
         if (!_members.Contains(announce.Node) || Programs.GetValueOrDefault(announce.Node.Value)?.IsSameAs(announce.Program) == true) return;
         Programs[announce.Node.Value] = announce.Program;
-        foreach (MachineRecord record in Records.Values.Where(record => record.IsUsed)) record.Comparison.OnChanged();
+        foreach ((string name, MachineRecord record) in Records.Where(record => record.Value.IsUsed))
+        {
+            record.Comparison.OnChanged();
+            KeepDefaults(name, record);
+        }
     }
 
     /// <summary>Applies a command about one state machine, and adds what its replica has to do to <paramref name="steps"/>.</summary>
@@ -142,6 +148,37 @@ internal sealed class MachineRegistry
         steps.Add(step);
     }
 
+    /// <summary>
+    /// The first default that a program of the cluster's version announces for a member is the cluster's for good. A newer program fixes none, so a release that
+    /// is rolled back leaves no trace.
+    /// </summary>
+    private void KeepDefaults(string name, MachineRecord record)
+    {
+        foreach (NodeId member in _members)
+        {
+            if (CodeOf(member, name) is { Defaults.IsEmpty: false } code && code.Version == record.Code.Version)
+                record.Code = record.Code with { Defaults = code.Defaults.SetItems(record.Code.Defaults) };
+        }
+    }
+
+    /// <summary>Why a raise would leave a member halted, with no way back to its old code; null: all defaults agree.</summary>
+    private string? ChangedDefaultOf(string name, MachineRecord record)
+    {
+        var known = record.Code.Defaults.ToBuilder();
+        foreach (NodeId member in _members)
+        {
+            if (record.Halts.GetValueOrDefault(member.Value)?.Fault is { Kind: HaltKind.ChangedDefault } fault) return fault.Describe(name, member);
+            foreach ((string path, string own) in CodeOf(member, name)!.Defaults)
+            {
+                if (known.TryAdd(path, own) || known[path] == own) continue;
+                return $"In the state machine \"{name}\", {path} has the default {own} on node {member.Value}, and {known[path]} in the cluster. "
+                    + MachineFault.KeepDefaults;
+            }
+        }
+
+        return null;
+    }
+
     private void OnReport(MachineRecord record, MachineControl.Report report)
     {
         if (!_members.Contains(report.Node)) return;
@@ -162,7 +199,9 @@ internal sealed class MachineRegistry
         int version = record.IsUsed ? record.Code.Version : oldest.Version;
         if (oldest.Version > version)
         {
-            record.Code = oldest with { Initial = [] };
+            if (ChangedDefaultOf(name, record) is { } refusal) return new ControlReply(version, refusal);
+            record.TakeVersion(oldest);
+            KeepDefaults(name, record);
             steps.Add(new MachineStep(StepKind.Version, context with { Version = oldest.Version }, Subject: version + 1L));
 
             // The application's hook may change the state.
@@ -193,6 +232,6 @@ internal sealed class MachineRegistry
             return $"The state machine \"{adopt.Name}\" is not halted, so no state is adopted.";
         if (CodeOf(adopt.Node, adopt.Name) is not { } code || code.Version < record.Code.Version)
             return $"Node {adopt.Node.Value} is no member that runs the state machine \"{adopt.Name}\" in the cluster's version.";
-        return "";
+        return record.Halts.GetValueOrDefault(adopt.Node.Value)?.Fault is { Kind: HaltKind.ChangedDefault } fault ? fault.Describe(adopt.Name, adopt.Node) : "";
     }
 }

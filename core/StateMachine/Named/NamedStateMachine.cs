@@ -60,6 +60,12 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
 
     internal Vocabulary? Commands => (machine as IDescribedStateMachine)?.Commands;
 
+    /// <summary>Null: it is the application's own <see cref="IStateMachine"/>, or <see cref="Describe"/> has not been called yet.</summary>
+    internal MemberDefaults? Defaults { get; private set; }
+
+    /// <summary>The bytes of its state when that was last saved, hashed or restored, timers and events included. Any thread may read it.</summary>
+    internal long Bytes { get; set; }
+
     /// <summary>The state before the first command; no pieces: what an empty restore gives.</summary>
     internal IReadOnlyList<byte[]> InitialPieces => _initial ?? [];
 
@@ -102,6 +108,7 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     internal MachineCode Describe()
     {
         if (Version > 0) KeepInitial();
+        Defaults = (machine as IDescribedStateMachine)?.FindDefaults();
         List<byte[]> initial = InitialPieces.Sum(piece => piece.Length) <= AnnouncedBytesMax ? [.. InitialPieces] : [];
         return new MachineCode(Version, [.. (Commands?.Words ?? []).Select(Vocabulary.HashOf).Distinct().Order()], initial);
     }
@@ -154,6 +161,21 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     /// <summary>The same for the body of a <see cref="ServiceCommand"/>.</summary>
     internal bool CanApplyToService(ReadOnlySpan<byte> body) => Service is { } service && ServiceCommand.TryRead(body.ToArray()) is { } command
         && (command is not ServiceCommand.Call call || service.MistakeOf(call) is null);
+
+    /// <summary>Whether the application declares that a command makes the state no larger.</summary>
+    [SuppressMessage("Design", "CA1031", Justification = "No fault of the application's code may end the node.")]
+    internal bool Shrinks(ReadOnlySpan<byte> command, bool isOfService)
+    {
+        try
+        {
+            return !isOfService ? machine.Shrinks(command)
+                : ServiceCommand.TryRead(command.ToArray()) is ServiceCommand.Call call && Service?.Messages.Find(call.Message)?.IsShrinking == true;
+        }
+        catch (Exception)
+        {
+            return false;
+        }
+    }
 
     internal ulong ComputeDigest() => _isUsed ? machine.ComputeDigest() : 0;
 

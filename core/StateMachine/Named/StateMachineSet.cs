@@ -68,6 +68,9 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
     /// <summary>The log has reached feature level 0.2, so a state machine's faults stay its own.</summary>
     internal bool IsIsolating { get; private set; }
 
+    /// <summary>Of the newest entry applied.</summary>
+    internal FeatureLevel Level => _level;
+
     /// <summary>The node that it runs on; none: a tool works on it.</summary>
     internal NodeId Node { get; set; }
 
@@ -203,7 +206,9 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
         if (!replica.Record.IsUsed)
         {
             Changes++;
-            if (Registry.OnFirstCommand(replica.Name, context) is { } first) replica.Take(first);
+            MachineStep? begin = Registry.OnFirstCommand(replica.Name, context);
+            _ = replica.HaltsForChangedDefault(context.Index);
+            if (begin is { } first) replica.Take(first);
         }
 
         command = command[replica.Prefix.Length..];
@@ -215,17 +220,29 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
     {
         HasNews = true;
         if (control is MachineControl.Announce or MachineControl.Raise or MachineControl.Report) Changes++;
-        if (control is MachineControl.Announce announce) Registry.OnAnnounce(announce);
+        if (control is MachineControl.Announce announce) OnAnnounce(announce, context.Index);
         if (control is not MachineControl.OfMachine ofMachine) return;
 
         Replica replica = ReplicaOf(ofMachine.Name);
         bool wasDisputed = replica.Record.Comparison.DisputedIndex > 0;
         _steps.Clear();
         reply.Write(Registry.Apply(ofMachine, context, _steps).ToBytes());
+        if (control is MachineControl.Raise) _ = replica.HaltsForChangedDefault(context.Index);
         foreach (MachineStep step in _steps) replica.Take(step);
         if (wasDisputed == replica.Record.Comparison.DisputedIndex > 0 || !replica.IsRunning) return;
         Tell(wasDisputed ? new MachineResumed(replica.Name, context.Index) : new MachineHalted(replica.Name, replica.Outage!, null));
         replica.TellOutage();
+    }
+
+    private void OnAnnounce(MachineControl.Announce announce, long index)
+    {
+        int[] known = Array.ConvertAll(_replicas, replica => replica.Record.Code.Defaults.Count);
+        Registry.OnAnnounce(announce);
+        foreach ((Replica replica, int before) in _replicas.Zip(known))
+        {
+            // With the new defaults in a snapshot, a later program meets them before it replays the commands that came earlier.
+            if (replica.Record.Code.Defaults.Count > before && !replica.HaltsForChangedDefault(index)) replica.WantsSnapshot = true;
+        }
     }
 
     private static InvalidDataException Missing(string what, ReadOnlySpan<byte> bytes) => new(MachineName.Of(bytes) is { } name

@@ -11,6 +11,9 @@ internal interface IDescribedStateMachine
 {
     Vocabulary Commands { get; }
 
+    /// <summary>Call it when all messages have been added.</summary>
+    MemberDefaults FindDefaults();
+
     /// <summary>Equal for two programs only if they write equal states as equal snapshots; never 0.</summary>
     uint Shape { get; }
 }

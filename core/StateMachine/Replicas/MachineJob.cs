@@ -53,6 +53,8 @@ internal abstract class MachineJob : IDisposable
 
         public ulong Hash => _hash.Value();
 
+        public long Bytes { get; private set; }
+
         public override void Dispose() => Quietly.Dispose(capture);
 
         protected override bool StepOnce(ISnapshotStorage storage)
@@ -60,6 +62,7 @@ internal abstract class MachineJob : IDisposable
             _piece.ResetWrittenCount();
             if (!capture.WriteNext(_piece)) return false;
             _hash.Add(_piece.WrittenSpan);
+            Bytes += _piece.WrittenCount;
             if (keepsPieces) Image.Pieces.Add(_piece.WrittenSpan.ToArray());
             return true;
         }

@@ -15,6 +15,9 @@ internal sealed class PartRestore(IStateMachine? machine, ImageHeader header, bo
 
     public Exception? Failure { get; private set; }
 
+    /// <summary>Of the pieces so far.</summary>
+    public long Bytes { get; private set; }
+
     public void Begin()
     {
         try
@@ -29,6 +32,7 @@ internal sealed class PartRestore(IStateMachine? machine, ImageHeader header, bo
 
     public void Read(ReadOnlySpan<byte> piece)
     {
+        Bytes += piece.Length;
         try
         {
             State?.Read(piece);

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using DEngine.Core.StateMachine.Control;
 
 namespace DEngine.Core.StateMachine.Replicas;
@@ -10,6 +11,7 @@ internal sealed partial class Replica
     /// <summary>The newest check whose state a majority has agreed on, while this replica has not begun to hash its own.</summary>
     private OwnCheck? _agreed;
     private OwnCheck? _hashing;
+    private MachineJob.Read? _sizing;
 
     /// <summary>The answer to the newest check; null: it has none, or none yet. It gives none before it is known to have what was agreed earlier.</summary>
     public CheckResult? Answer => IsRunning && IsVerified && _newest is { Capture: null } check && check != _hashing
@@ -17,6 +19,12 @@ internal sealed partial class Replica
 
     /// <summary>Whether its state can be compared at all, beside its replies.</summary>
     public bool HasShape => code is { Shape: not 0 };
+
+    /// <summary>Its size should be found out now, without waiting for a check or a snapshot.</summary>
+    public bool WantsSize { get; set; }
+
+    /// <summary>Its state may have outgrown the size that is known. A state can grow faster than it is measured.</summary>
+    public bool IsBeingSized => IsRunning && Record.IsUsed && (WantsSize || (_job is not null && _job == _sizing));
 
     private bool IsVerified => _agreed is null && _hashing?.AgreedState is null;
 
@@ -61,6 +69,21 @@ internal sealed partial class Replica
         if ((_agreed ?? (IsRunning ? _newest : null)) is not { Capture: { } capture } check) return null;
         (_hashing, _agreed, check.Capture) = (check, null, null);
         return new MachineJob.Read(capture, new ImageHeader(check.Index), keepsPieces: false);
+    }
+
+    [SuppressMessage("Design", "CA1031", Justification = "A state that cannot be captured halts the state machine at its next snapshot.")]
+    private MachineJob.Read? BeginSizing()
+    {
+        if (!WantsSize || !IsRunning || !Record.IsUsed) return null;
+        WantsSize = false;
+        try
+        {
+            return _sizing = new MachineJob.Read(code!.Machine.Capture(), default, keepsPieces: false);
+        }
+        catch (Exception)
+        {
+            return null;
+        }
     }
 
     private void OnHashed(MachineJob.Read job)

@@ -15,6 +15,7 @@ internal sealed partial class Replica
     private MachineImage? _fetched;
     private MachineJob? _job;
     private bool _wantsRebuild;
+    private bool _hasChangedDefault;
     private int _next;
 
     /// <summary>What was agreed before this entry no longer binds this replica: an operator has chosen its state.</summary>
@@ -31,16 +32,25 @@ internal sealed partial class Replica
 
     public bool HasStepsToTake => _phase == Phase.CatchingUp && (_next < _journal.Count || IsVerified);
 
-    private bool CanRun => code is not null && code.Version >= Record.Code.Version;
+    private bool CanRun => code is not null && code.Version >= Record.Code.Version && !_hasChangedDefault;
+
+    /// <summary>Halts it if this program gives a member another default than the cluster. Call it when the cluster's defaults may have grown.</summary>
+    public bool HaltsForChangedDefault(long index)
+    {
+        // Code that is too old halts for that reason.
+        string? difference = code?.Version >= Record.Code.Version ? code.Defaults?.DifferenceFrom(Record.Code.Defaults) : null;
+        if (difference is not null) Halt(HaltKind.ChangedDefault, index, difference);
+        return _hasChangedDefault = difference is not null;
+    }
 
     /// <summary>The next work for the snapshots' thread; null: there is none, or one is under way.</summary>
     /// <param name="snapshot">The node's newest; none: it has none, or must not read it now.</param>
     public MachineJob? BeginJob(SnapshotId snapshot)
     {
         if (_job is not null) return null;
-        if (_phase != Phase.Halted) return _job = BeginHash() ?? BeginOffer();
+        if (_phase != Phase.Halted) return _job = BeginHash() ?? BeginOffer() ?? BeginSizing();
         if (_image is null && (!Record.IsUsed || _journalAfter == 0)) _image = MachineImage.Initial(_journalAfter);
-        if (_fetched is { } fetched && fetched.Index <= set.PublishedIndex)
+        if (_fetched is { } fetched && !_hasChangedDefault && fetched.Index <= set.PublishedIndex)
         {
             _fetched = null;
             return _job = new MachineJob.Build(code!, fetched);
@@ -56,7 +66,8 @@ internal sealed partial class Replica
     public bool OnJobDone(MachineJob job)
     {
         if (job != _job) return false;
-        _job = null;
+        _job = _sizing = null;
+        if (job is MachineJob.Read { Failure: null } read) code!.Bytes = read.Bytes;
         switch (job)
         {
             case MachineJob.Read { KeepsPieces: true } offer:
@@ -69,7 +80,7 @@ internal sealed partial class Replica
                 _journal.InsertRange(0, recall.Steps);
                 (_image, _journalAfter) = (recall.Image, recall.Image.Index);
                 break;
-            case MachineJob.Build build when build.Image.Index >= _journalAfter:
+            case MachineJob.Build build when build.Image.Index >= _journalAfter && !_hasChangedDefault:
                 OnBuilt(build);
                 break;
         }

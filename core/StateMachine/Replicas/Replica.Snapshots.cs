@@ -39,6 +39,7 @@ internal sealed partial class Replica
         (PartCapture? part, _saving) = (_saving, null);
         if (part is null || !IsRunning) return false;
         if (part.Failure is null && part.Index >= _image?.Index) _image = null;
+        if (part.IsWhole) code!.Bytes = part.Bytes;
         _saveFailures = part.Failure is null ? 0 : _saveFailures + 1;
         if (part.Failure is null || (_saveFailures < SaveFailuresMax && !code!.IsLasting(part.Failure))) return false;
         HaltUnsaved(part.Index, part.Failure);
@@ -75,9 +76,10 @@ internal sealed partial class Replica
         DropOffer();
         (_journalAfter, _replies, _adoptedAt) = (index, part?.Header.Replies ?? 0, 0);
         (_image, _fetched, _job, _saving, _wantsRebuild) = (null, null, null, null, false);
-        if (part is not null && HaltsAsOutdated(Record.Code.Version, index))
+        code?.Bytes = part?.Bytes ?? 0;
+        if (HaltsForChangedDefault(index) || (part is not null && HaltsAsOutdated(Record.Code.Version, index)))
         {
-            part.Dispose();
+            part?.Dispose();
         }
         else if (part is { HasSteps: true })
         {
@@ -131,6 +133,11 @@ internal sealed partial class Replica
 
         public Exception? Failure { get; private set; }
 
+        /// <summary>Of the state's pieces so far.</summary>
+        public long Bytes { get; private set; }
+
+        public bool IsWhole { get; private set; }
+
         public bool WriteNext(IBufferWriter<byte> output)
         {
             if (!_hasBegun)
@@ -142,13 +149,15 @@ internal sealed partial class Replica
             try
             {
                 _piece.ResetWrittenCount();
-                if (!state.WriteNext(_piece)) return false;
+                IsWhole = !state.WriteNext(_piece);
+                if (IsWhole) return false;
             }
             catch (Exception failure)
             {
                 throw new CaptureFailedException($"The state machine \"{name}\" cannot save its state. {failure.Message}", Failure = failure);
             }
 
+            Bytes += _piece.WrittenCount;
             output.Write(prefix);
             output.Write(_piece.WrittenSpan);
             return true;

@@ -23,8 +23,19 @@ internal sealed partial class QuotaLog(ILogger logger, uint node, long startInde
         if (!(byQuota || byMemory) || now < _silentUntil) return;
         _silentUntil = now + Pause;
         if (byQuota) Refuses(logger, node, counters[NodeNumber.StoreQuotaBytes], counters[NodeNumber.StoreLiveBytes]);
-        if (byMemory) MemoryIsFull(logger, node, counters[NodeNumber.MemoryFullNode], counters[NodeNumber.MemoryDataBytes]);
+        if (!byMemory) return;
+        (long fullNode, long dataBytes) = (counters[NodeNumber.MemoryFullNode], counters[NodeNumber.MemoryDataBytes]);
+        long machineBytes = counters[NodeNumber.LargestMachineBytes];
+
+        // A state takes at least twice as much memory as its JSON has bytes.
+        if (2 * machineBytes > dataBytes) MachineHasMemory(logger, node, fullNode, machineBytes, dataBytes);
+        else MemoryIsFull(logger, node, fullNode, dataBytes);
     }
+
+    [LoggerMessage(362, LogLevel.Warning,
+        "[Node {Node}] New data is refused, because it would exceed the memory budget of node {FullNode}: a state machine of the application has {MachineBytes} bytes "
+        + "when saved, and the store takes {DataBytes}. Shrink that state machine (dengine_state_machine_bytes names it), or give that node more memory")]
+    private static partial void MachineHasMemory(ILogger logger, uint node, long fullNode, long machineBytes, long dataBytes);
 
     [LoggerMessage(361, LogLevel.Warning,
         "[Node {Node}] New data is refused, because it would exceed the memory budget of node {FullNode}: the store takes {DataBytes} bytes. "

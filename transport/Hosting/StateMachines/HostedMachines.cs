@@ -21,11 +21,15 @@ internal sealed class HostedMachines
         _all = [.. services?.StateMachines.Select(named => new HostedMachine(named.Key, named.Value, log)) ?? []];
         if (Array.Find(_all, hosted => !Taken.TryAdd(hosted.Machine, hosted.Name)) is { } used)
             throw new InvalidOperationException($"The state machine \"{used.Name}\" has been used before: its function must make a new instance each time.");
+        Named = Array.ConvertAll(_all, hosted => new NamedStateMachine(hosted.Name, hosted.Machine, hosted));
     }
 
     public IReadOnlyList<HostedMachine> All => _all;
 
-    public StateMachineSet Beside(IStateMachine? store) => new(store, _all.Select(hosted => new NamedStateMachine(hosted.Name, hosted.Machine, hosted)));
+    /// <summary>The same as the core sees them.</summary>
+    public IReadOnlyList<NamedStateMachine> Named { get; }
+
+    public StateMachineSet Beside(IStateMachine? store) => new(store, Named);
 
     public HostedMachine Find<TMachine>(string? name) =>
         Array.FindAll(_all, hosted => hosted.Machine is TMachine && (name is null || hosted.Name == name)) is [var only] ? only

@@ -199,11 +199,13 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
             using ITimer lookingAtCalls = TimerThread.Shared.CreateTimer(_ => _stalls.Look(_clock.Now), null, LookInterval, LookInterval);
             using ITimer lookingAtPool = TimerThread.Shared.CreateTimer(_ => pool.Look(_clock.Now), null, LookInterval, LookInterval);
             using SharedHeap? heap = _options.SharesHeap && _node.Memory.Configured is { } budget ? new SharedHeap(_node.Memory, budget) : null;
+            HeapWatch? watch = _node.Machines is { Set.Program.Count: > 0 } machines ? new HeapWatch(machines) : null;
             _stalls.Reset();
             while (!_endRequested)
             {
                 _body.RunPass();
                 heap?.OnPass(_body.PassBeganAt);
+                watch?.OnPass(_body.PassBeganAt);
                 Counters.Update(_node);
                 _stalls.OnPass(_body.PassDueAt, _body.PassBeganAt, _clock.Now);
             }

@@ -120,6 +120,9 @@ public sealed class NodeNumber
     internal static readonly NodeNumber MemoryDataLimitBytes = new(
         "memory_data_limit_bytes", "Memory of data beyond which new data is refused", static node => node.Memory.RefusedFromBytes, unit: "By");
 
+    internal static readonly NodeNumber LargestMachineBytes = new(
+        "largest_state_machine_bytes", "Saved size of the application's largest state machine", static node => node.Machines?.LargestBytes ?? 0, unit: "By");
+
     internal static readonly NodeNumber MemoryRefusals = new(
         "memory_refusals", "Writes that this node has refused as leader, because a voter's memory was full", static node => node.Memory.Refusals,
         metric: "memory_refusals_total", counterScale: 1);

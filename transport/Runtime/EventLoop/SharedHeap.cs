@@ -40,6 +40,14 @@ internal sealed class SharedHeap : IDisposable
 
     private bool IsCrowdedOut => _memory.Budget!.DataBytes is var limit && limit < _whole.DataBytes && limit - _memory.DataBytes < RoomBytesMin;
 
+    public static GCMemoryInfo LastFullCollection()
+    {
+        GCMemoryInfo blocking = GC.GetGCMemoryInfo(GCKind.FullBlocking), background = GC.GetGCMemoryInfo(GCKind.Background);
+        return blocking.Index > background.Index ? blocking : background;
+    }
+
+    public static void BeginFullCollection() => ThreadPool.UnsafeQueueUserWorkItem(static _ => GC.Collect(Oldest, GCCollectionMode.Forced, blocking: false), null);
+
     public void Dispose() => Interlocked.Decrement(ref _nodes);
 
     public void OnPass(TimeSpan now)
@@ -51,13 +59,12 @@ internal sealed class SharedHeap : IDisposable
 
         // The application may have let go of its memory, and only a collection shows that. Without refusals there is less and less hurry.
         (_forcedAt, _pause) = (now, _pause * 2 < PauseMax ? _pause * 2 : PauseMax);
-        ThreadPool.UnsafeQueueUserWorkItem(static _ => GC.Collect(Oldest, GCCollectionMode.Forced, blocking: false), null);
+        BeginFullCollection();
     }
 
     private bool TryMeasure(long dataBytes)
     {
-        GCMemoryInfo blocking = GC.GetGCMemoryInfo(GCKind.FullBlocking), background = GC.GetGCMemoryInfo(GCKind.Background);
-        GCMemoryInfo full = blocking.Index > background.Index ? blocking : background;
+        GCMemoryInfo full = LastFullCollection();
         if (_lastFull == (_lastFull = full.Index)) return false;
         MemoryBudget measured = _whole with
         {

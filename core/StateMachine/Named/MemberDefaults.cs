@@ -1,0 +1,98 @@
+using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Json;
+using DEngine.Core.StateMachine.Services;
+
+namespace DEngine.Core.StateMachine.Named;
+
+/// <summary>
+/// The default values of the members that a program stores. A member that has its default is left out of the JSON, so the default is part of the stored data.
+/// A member is named by its path in the JSON, such as <c>state.Items[].Price</c>, so that its type may be renamed.
+/// </summary>
+internal sealed class MemberDefaults
+{
+    /// <summary>A recursive type has endless paths. The shortest few are enough, because all paths lead to the same defaults.</summary>
+    private const int PathsOfTypeMax = 4;
+
+    /// <summary>By path; null: the member has no default.</summary>
+    private readonly SortedDictionary<string, string?> _members = new(StringComparer.Ordinal);
+
+    /// <param name="state">How the state is stored.</param>
+    /// <param name="service">Has the commands, timers and events.</param>
+    public MemberDefaults(JsonTypeInfo state, ServiceCore service)
+    {
+        // A converter of the application may name the values of an enum by the culture.
+        using var culture = new InvariantCultureScope(isWanted: true);
+        Add("state", state);
+        if (service.Unnamed is { } command) Add("command", command.Format.Contract);
+        foreach (MessageType message in service.Messages.All.Where(message => message.Role != MessageRole.Query)) Add(message.Name, message.Format.Contract);
+        Declared = MachineCode.NoDefaults.AddRange(_members.Where(member => member.Value is not null).Select(member => KeyValuePair.Create(member.Key, member.Value!)));
+    }
+
+    /// <summary>The members that have a default, with its text.</summary>
+    public ImmutableSortedDictionary<string, string> Declared { get; }
+
+    /// <summary>A clause about the member with the shortest path to which this program gives another default than the cluster, or none; null: all agree.</summary>
+    public string? DifferenceFrom(ImmutableSortedDictionary<string, string> cluster)
+    {
+        foreach ((string path, string stored) in cluster.OrderBy(member => member.Key.Length))
+        {
+            if (_members.TryGetValue(path, out string? own) && own != stored)
+                return $"{path} has {(own is null ? "no default" : $"the default {own}")} in this program, and was stored with the default {stored}";
+        }
+
+        return null;
+    }
+
+    /// <summary>The text is the same in every culture, and by reflection as by a source-generated context.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = "The type is a struct, and no constructor is called.")]
+    private static string? DefaultOf(JsonPropertyInfo property)
+    {
+        if (property.IsRequired || property.AssociatedParameter is not { HasDefaultValue: true } optional) return null;
+        Type type = JsonOptions.Unwrap(property.PropertyType);
+        bool isStruct = property.PropertyType == type && type is { IsValueType: true, IsByRefLike: false };
+        string text = (optional.DefaultValue ?? (isStruct ? RuntimeHelpers.GetUninitializedObject(property.PropertyType) : null)) switch
+        {
+            null => "null",
+            string given => $"\"{given}\"",
+            { } number when type.IsEnum => TextOf(Enum.ToObject(type, number), property),
+            IConvertible plain => plain.ToString(CultureInfo.InvariantCulture),
+            _ => "default",
+        };
+        return string.Concat(text.Select(sign => char.IsControl(sign) || char.IsSurrogate(sign) ? $"\\u{(int)sign:x4}" : $"{sign}"));
+    }
+
+    /// <summary>An enum that is stored by name may be numbered anew, and one that is stored by number may be renamed.</summary>
+    private static string TextOf(object value, JsonPropertyInfo property) =>
+        !Enum.IsDefined(value.GetType(), value) ? ((Enum)value).ToString("D")
+        : property.CustomConverter is null && property.Options.TryGetTypeInfo(value.GetType(), out JsonTypeInfo? json) ? JsonSerializer.Serialize(value, json)
+        : $"\"{value}\"";
+
+    private void Add(string name, JsonTypeInfo root)
+    {
+        Dictionary<Type, int> visits = [];
+        Queue<(string Path, Type Type)> pending = new([(name, root.Type)]);
+        while (pending.TryDequeue(out (string Path, Type Type) next))
+        {
+            Type type = JsonOptions.Unwrap(next.Type);
+            if ((visits[type] = visits.GetValueOrDefault(type) + 1) > PathsOfTypeMax || !root.Options.TryGetTypeInfo(type, out JsonTypeInfo? json)) continue;
+            if (json.ElementType is { } item) pending.Enqueue(($"{next.Path}[]", item));
+            foreach (JsonDerivedType derived in json.PolymorphismOptions?.DerivedTypes ?? [])
+            {
+                if (derived.TypeDiscriminator is { } kind) pending.Enqueue(($"{next.Path}({kind})", derived.DerivedType));
+            }
+
+            foreach (JsonPropertyInfo property in json.Properties.Where(property => property.Get is not null))
+            {
+                string path = $"{next.Path}.{property.Name}";
+                _members[path] = DefaultOf(property);
+                if (property.CustomConverter is null) pending.Enqueue((path, property.PropertyType));
+            }
+        }
+    }
+}

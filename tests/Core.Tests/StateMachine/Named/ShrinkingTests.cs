@@ -1,0 +1,51 @@
+using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Named;
+using DEngine.Protocol.Services;
+
+namespace DEngine.Core.Tests.StateMachine.Named;
+
+/// <summary>Which commands are accepted when memory is short.</summary>
+public sealed class ShrinkingTests
+{
+    [Theory]
+    [InlineData("Clear", true)]
+    [InlineData("Add", false)]
+    public void A_command_of_a_service_shrinks_if_its_registration_says_so(string message, bool shrinks)
+    {
+        var named = new NamedStateMachine("list", new Service());
+        var call = new ServiceCommand.Call(message, "", "{}"u8.ToArray(), IsRemote: false);
+        Assert.True(ServiceCommand.TryFind(call.Encode(named.Prefix).Span, out ReadOnlySpan<byte> command));
+        Assert.Equal(shrinks, named.Shrinks(command[named.Prefix.Length..], isOfService: true));
+    }
+
+    [Theory]
+    [InlineData(-1, true)]
+    [InlineData(1, false)]
+    [InlineData(0, false)]
+    public void A_command_of_a_JSON_state_machine_shrinks_if_its_method_says_so_without_throwing(int change, bool shrinks)
+    {
+        var sum = new Sum();
+        Assert.Equal(shrinks, new NamedStateMachine("sum", sum).Shrinks(sum.Encode(change), isOfService: false));
+    }
+
+    private sealed record Add : ICommand<int>;
+
+    private sealed record Clear : ICommand<int>;
+
+    private sealed class Service : ReplicatedService<int>
+    {
+        public Service()
+            : base(0)
+        {
+            AddCommand<Add, int>((count, _, _) => (count + 1, 0));
+            AddCommand<Clear, int>((_, _, _) => (0, 0)).Shrinks();
+        }
+    }
+
+    private sealed class Sum() : JsonStateMachine<int, int, int>(0)
+    {
+        protected override (int, int) Apply(int sum, int change, ApplyContext context) => (sum + change, 0);
+
+        protected override bool Shrinks(int change) => 1 / change < 0;
+    }
+}
