@@ -46,7 +46,8 @@ public sealed partial class EmbeddedEngine
         {
             EventLog events = await ReadEventLogAsync(by, name, cancellationToken).ConfigureAwait(false);
             HandlerPosition known = FindHandler(events, name, handler) ?? throw new InvalidRequestException(
-                $"The log has no such event handler of \"{name}\". It has: [{string.Join(", ", events.Handlers.Select(other => other.Id))}].") { IsConfidential = true };
+                $"The log has no such event handler of \"{name}\". It has: [{string.Join(", ", events.Handlers.Select(other => other.Id))}].")
+            { IsConfidential = true };
             StoredEvent? named = position.Number > events.Dropped.Number ? events.After(position.Number - 1).FirstOrDefault() : null;
             if (position.Number <= 0 || position.Number > events.Newest.Number || (named is not null && position.History != 0 && named.Position != position))
                 throw new InvalidRequestException($"\"{name}\" has no event {position}. Nothing was skipped. `dengine machine show {name}` says where each handler is.");
@@ -103,7 +104,8 @@ public sealed partial class EmbeddedEngine
             [] => null,
             [var only] => only,
             var several => throw new InvalidRequestException(
-                $"\"{name}\" has several handlers of that name. Name one of: [{string.Join(", ", several.Select(known => known.Id))}].") { IsConfidential = true },
+                $"\"{name}\" has several handlers of that name. Name one of: [{string.Join(", ", several.Select(known => known.Id))}].")
+            { IsConfidential = true },
         };
 
     private async Task OrderForHandlerAsync(string name, ServiceCommand order, CancellationToken cancellationToken)
@@ -121,10 +123,8 @@ public sealed partial class EmbeddedEngine
         _ = await Service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
         (EventLog? events, string? outage) = await AskLoopAsync(by, (node, _) => Read(node.Machines!.Set.Find(name)), cancellationToken).ConfigureAwait(false);
         if (events is not null) return outage is null ? events : throw new StateMachineHaltedException(outage);
-        throw new InvalidRequestException($"This node has no state machine of that name with stored events. It has: [{string.Join(", ", Handlers.Machines.Select(machine => machine.Name))}].")
-        {
-            IsConfidential = true,
-        };
+        string names = string.Join(", ", Handlers.Machines.Select(machine => machine.Name));
+        throw new InvalidRequestException($"This node has no state machine of that name with stored events. It has: [{names}].") { IsConfidential = true };
 
         static (EventLog?, string?) Read(Replica? replica) => (replica?.Code?.Service?.Applied.Events, replica?.Outage);
     }

@@ -22,6 +22,7 @@ public sealed class DeliveryTests
         Assert.Equal(Enumerable.Range(1, 40), calls.Select(mail => mail.Seat).Distinct());
         Assert.Equal(40, calls.DistinctBy(mail => mail.Context.IdempotencyKey).Count());
         Assert.Equal(40, calls.DistinctBy(mail => (mail.Seat, mail.Context.IdempotencyKey, mail.Context.Position, mail.Context.Date)).Count());
+        Assert.InRange(calls[0].Context.Date, DateTimeOffset.UtcNow.AddMinutes(-10), DateTimeOffset.UtcNow.AddSeconds(1));
     }
 
     [Fact]

@@ -65,6 +65,25 @@ public sealed class StuckHandlerTests
     }
 
     [Fact]
+    public async Task A_call_that_ignores_its_token_does_not_keep_the_next_leader_from_its_event_nor_its_own_node_from_later_ones()
+    {
+        await using var cluster = new TheatreCluster { StopTimeout = TimeSpan.FromMilliseconds(200) };
+        cluster.OnMail = _ => cluster.Calls.Length == 1 ? new TaskCompletionSource().Task : Task.CompletedTask;
+        await cluster.StartAsync(2);
+        await cluster.BuyAsync(1, 2);
+        await cluster.UntilCalledAsync(1);
+        EmbeddedEngine first = await cluster.Nodes.WaitForLeaderAsync();
+        await first.TransferLeadershipAsync();
+        await cluster.UntilCalledAsync(2);
+
+        await Waiting.UntilAsync(() => cluster.LinesWith("has ended at last").Length > 0);
+        await first.TransferLeadershipAsync(first.NodeId);
+        await cluster.BuyAsync(3);
+        await cluster.UntilCalledAsync(3);
+        Assert.Null(first.LeaderServices.Hung);
+    }
+
+    [Fact]
     public async Task A_handler_that_a_release_has_dropped_is_reported_and_holds_its_events_until_it_is_removed()
     {
         await using var cluster = new TheatreCluster { BytesMax = 2000 };
