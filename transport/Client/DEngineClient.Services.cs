@@ -19,8 +19,8 @@ public sealed partial class DEngineClient
 
     private sealed class ServiceChannel(DEngineClient client, string name) : IServiceChannel
     {
-        /// <summary>The caller has waited for its refusal already, so it waits only briefly for the cause.</summary>
-        private static readonly TimeSpan CausePatience = TimeSpan.FromSeconds(3);
+        /// <summary>A caller that has found no leader has used up its time, so it waits only briefly for the cause.</summary>
+        private static readonly TimeSpan LateCausePatience = TimeSpan.FromSeconds(1);
 
         private readonly byte[] _prefix = NamePrefix.Of(name);
 
@@ -64,7 +64,7 @@ public sealed partial class DEngineClient
 
             // The time that a reader waits for an event says nothing about the cluster's speed, so it is neither measured nor traced.
             _ = await (read is ServiceRead.Events events ? client.ReadUntracedAsync(remote, client._options.RequestTimeout + events.Wait, cancellationToken)
-                : read is ServiceRead.Refusal ? client.ReadUntracedAsync(remote, CausePatience, cancellationToken)
+                : read is ServiceRead.Refusal { Outcome: OperationOutcome.NoLeader } ? client.ReadUntracedAsync(remote, LateCausePatience, cancellationToken)
                 : client.ReadAsync(remote, cancellationToken));
             return remote.ServiceAnswer!;
         }

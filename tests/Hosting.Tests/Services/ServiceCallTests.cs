@@ -126,6 +126,32 @@ public sealed partial class ServiceCallTests
     }
 
     [Fact]
+    public async Task A_command_that_a_stuck_handler_holds_back_names_the_handler()
+    {
+        StoredEventOptions events = new StoredEventOptions { BytesMax = 2000 }.AddHandler<Bought>("Mailer", (_, _, token) => Task.Delay(Timeout.Infinite, token));
+        var services = new EngineServices { StateMachines = { ["shop"] = () => new Shop() }, Events = { ["shop"] = events }, RequestTimeout = EngineCluster.Patience };
+        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(1, services);
+        await using DEngineClient client = DEngineClient.Connect($"{cluster.Endpoints[0]},requestTimeout=60000");
+        await client.Service("shop").SendAsync(new Buy("tea", Paper: 3000));
+        await RefusedAsync(client.Service("shop").SendAsync(new Buy("jam")), ErrorCodes.StorageFull, "Mailer:Bought");
+        await RefusedAsync(cluster[1].Service("shop").SendAsync(new Buy("jam")), ErrorCodes.StorageFull, "Mailer:Bought");
+    }
+
+    [Fact]
+    public async Task A_slow_handler_is_never_taken_for_a_full_disk()
+    {
+        StoredEventOptions events = new StoredEventOptions { BytesMax = 2000 }.AddHandler<Bought>("Mailer", (_, _, _) => Task.CompletedTask);
+        var services = new EngineServices { StateMachines = { ["shop"] = () => new Shop() }, Events = { ["shop"] = events }, RequestTimeout = EngineCluster.Patience };
+        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(1, services);
+        for (int refusals = 0, sent = 0; refusals < 20 && sent < 2000; sent++)
+        {
+            if (await Record.ExceptionAsync(async () => await cluster[1].Service("shop").SendAsync(new Buy("tea", Paper: 1800))) is not { } refusal) continue;
+            Assert.Contains("bound of 2000 bytes", Assert.IsType<StorageFullException>(refusal).Message, StringComparison.Ordinal);
+            refusals++;
+        }
+    }
+
+    [Fact]
     public async Task A_witness_sends_callers_elsewhere()
     {
         await using EngineCluster cluster = await StartAsync(3, options => options.Cluster.InitialCluster[2].Witness = true);

@@ -15,6 +15,7 @@ internal sealed record FuzzTarget(string Name, Func<IEnumerable<byte[]>> Samples
         new("messages", WireTargets.MessageSamples, WireTargets.ParseMessage) { HasOwnPropertyTest = true },
         new("handshake", WireTargets.HelloSamples, WireTargets.ParseHello) { HasOwnPropertyTest = true },
         new("login", WireTargets.LoginSamples, WireTargets.ParseLogin),
+        new("service-reads", WireTargets.ServiceReadSamples, WireTargets.ParseServiceRead),
         new("token", RequestTargets.TokenSamples, RequestTargets.ParseToken),
         new("http-query", RequestTargets.QuerySamples, RequestTargets.ParseQuery),
         new("http-body", RequestTargets.BodySamples, RequestTargets.ParseBody),

@@ -1,6 +1,8 @@
 using System.Buffers.Binary;
+using DEngine.Protocol.Client;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Services;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
 using DEngine.Protocol.Wire.Frames;
@@ -49,6 +51,25 @@ internal static class WireTargets
     public static IEnumerable<byte[]> LoginSamples() => [ClientLogin.Encode("worker", "pässword"), ClientLogin.Encode("", "")];
 
     public static bool ParseLogin(byte[] input) => ClientLogin.TryRead(input, out _, out _);
+
+    public static IEnumerable<byte[]> ServiceReadSamples()
+    {
+        var position = new EventPosition(12, ulong.MaxValue);
+        byte[] json = """{"Seat":7}"""u8.ToArray();
+        ServiceRead[] reads =
+        [
+            new ServiceRead.Query("seats", "ClaimOf", json), new ServiceRead.Events("seats", position, TimeSpan.FromSeconds(1)), new ServiceRead.Newest("seats"),
+            new ServiceRead.Refusal("seats", "Hold", HasKey: true, json, OperationOutcome.Malformed),
+        ];
+        ServiceAnswer[] answers =
+        [
+            new ServiceAnswer.Result(json), new ServiceAnswer.Failure(ErrorCodes.Halted, "It has halted.", IsOfThisNode: true),
+            new ServiceAnswer.Events(new EventPage(EventPageStatus.Ok, [new StoredEvent(position, 40, 1_700_000_000_000, "Sold", json)], position, position)),
+        ];
+        return [.. reads.Select(read => read.Encode().ToArray()), .. answers.Select(answer => answer.Encode().ToArray())];
+    }
+
+    public static bool ParseServiceRead(byte[] input) => ServiceRead.TryRead(input) is not null | ServiceAnswer.TryRead(input) is not null;
 
     private static IEnumerable<byte[]> Golden(bool hellos)
     {

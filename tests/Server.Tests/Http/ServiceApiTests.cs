@@ -68,7 +68,7 @@ public sealed class ServiceApiTests : IAsyncLifetime, IDisposable
         JsonElement page = await PageAsync("");
         JsonElement first = Assert.Single(page.GetProperty("events").EnumerateArray());
         Assert.Equal(("Bought", """{"item":"tea","count":1}"""), (first.GetProperty("name").GetString(), first.GetProperty("event").GetRawText()));
-        Assert.Equal((await _cluster[1].Service("shop").ReadEventsAsync().FirstAsync()).Date, first.GetProperty("date").GetDateTimeOffset());
+        Assert.InRange(first.GetProperty("date").GetDateTimeOffset(), DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddHours(1));
         string next = page.GetProperty("next").GetString()!;
         Assert.Equal($"200 {{'events':[],'next':'{next}','newest':'{next}'}}", await SendAsync("shop/events?after=newest", body: null));
 

@@ -18,6 +18,17 @@ internal static class Refusals
         _ => null,
     };
 
+    /// <summary>
+    /// A slow handler makes room at any moment, so the bound of events may be no obstacle any more when the caller's node looks. The caller must not be sent to
+    /// free a disk then. Null: the bound cannot have been the cause.
+    /// </summary>
+    public static StorageFullException? OfPassedBound(OperationOutcome outcome, HostedMachine machine) =>
+        outcome == OperationOutcome.StorageFull && machine.Service?.Published.Events is { Handlers.IsEmpty: false, Dropped.Number: > 0 } events
+            ? new StorageFullException(
+                $"Nothing was written: \"{machine.Name}\" had no room. Probably a handler was behind, and its events had reached their bound of {events.BytesMax} bytes. "
+                + "Try again. If this lasts, the leader's disk or a voter's memory may be full; the leader's log says which.")
+            : null;
+
     /// <summary>Null: the obstacle does not explain this outcome.</summary>
     public static DEngineException? Explain(OperationOutcome outcome, MachineRefusal obstacle) => (outcome, obstacle.Status) switch
     {

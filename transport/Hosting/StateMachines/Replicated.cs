@@ -31,7 +31,8 @@ internal sealed class Replicated<TMachine>(EmbeddedEngine engine, HostedMachine 
         }
         catch (DEngineException refused) when (Refusals.OutcomeOf(refused) is { } outcome and not OperationOutcome.Overloaded)
         {
-            if (await engine.ExplainRefusalAsync(buffer.Span.ToArray(), outcome, cancellationToken).ConfigureAwait(false) is { } cause) throw cause;
+            DEngineException? seen = await engine.ExplainRefusalAsync(buffer.Span.ToArray(), outcome, cancellationToken).ConfigureAwait(false);
+            if ((seen ?? Refusals.OfPassedBound(outcome, hosted)) is { } cause) throw cause;
             throw;
         }
 

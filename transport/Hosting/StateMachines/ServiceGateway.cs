@@ -5,6 +5,7 @@ using DEngine.Core.StateMachine.Services;
 using DEngine.Network.Access;
 using DEngine.Network.Service;
 using DEngine.Protocol.Client;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Services;
 using DEngine.Services;
@@ -226,6 +227,13 @@ internal sealed class ServiceGateway(EmbeddedEngine engine, HostedMachines machi
     /// <returns>An empty result: this node knows no cause.</returns>
     private async Task<ServiceAnswer> ThrowCauseAsync(RequestContext context, ServiceRead.Refusal refused, CancellationToken cancellationToken)
     {
+        if (refused.Outcome == OperationOutcome.Malformed && engine.Service.Loop.Counters.Members.Level < FeatureLevel.Fourth)
+        {
+            // A node that lags may not have heard of the upgrade.
+            _ = await Access.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+            if (engine.Service.Loop.Counters.Members.Level < FeatureLevel.Fourth) throw ServiceErrors.UpgradeRequired();
+        }
+
         HostedMachine machine = Find(refused.Service, context);
         var call = new ServiceCommand.Call(refused.Message, refused.HasKey ? "any" : "", refused.Json, context.IsRemote);
         if (refused.Outcome == OperationOutcome.Malformed)
@@ -236,7 +244,8 @@ internal sealed class ServiceGateway(EmbeddedEngine engine, HostedMachines machi
             if (machine.Service.MistakeOf(call) is { } mistake) throw new InvalidRequestException(mistake);
         }
 
-        DEngineException? cause = await engine.ExplainRefusalAsync(call.Encode(machine.Prefix).Span.ToArray(), refused.Outcome, cancellationToken).ConfigureAwait(false);
+        DEngineException? cause = await engine.ExplainRefusalAsync(call.Encode(machine.Prefix).Span.ToArray(), refused.Outcome, cancellationToken).ConfigureAwait(false)
+            ?? Refusals.OfPassedBound(refused.Outcome, machine);
         return cause is null ? new ServiceAnswer.Result(default) : throw cause;
     }
 }

@@ -76,6 +76,10 @@ internal sealed partial class ClientConnection
 
             return ReadStatus.Ready;
         }
+        catch (OutOfMemoryException)
+        {
+            return ReadStatus.Overloaded;
+        }
         catch (Exception error) when (error is DEngineException or OperationCanceledException)
         {
             // The client acts on these statuses: it logs in again, or goes to another node.
