@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.Unicode;
 using DEngine.Server.CommandLine.Shared;
+using DEngine.Store;
 
 namespace DEngine.Server.CommandLine.Access;
 
@@ -12,18 +13,26 @@ internal sealed class RoleCommand(Terminal terminal)
     public const string Root = "root";
 
     private readonly Argument<string> _name = new("ROLE") { Description = "The role" };
-    private readonly Argument<string> _access = new("ACCESS") { Description = "read, write or readwrite" };
-    private readonly Argument<string> _key = new("KEY") { Description = "The key, or the first of a range" };
+    private readonly Argument<string> _access = new("ACCESS") { Description = $"read, write or readwrite; with --service: {ServiceAccessText.Allowed}" };
+    private readonly Argument<string?> _key = new("KEY") { Description = "The key, or the first of a range", Arity = ArgumentArity.ZeroOrOne };
     private readonly Argument<string?> _end = new("END") { Description = "The first key behind the range", Arity = ArgumentArity.ZeroOrOne };
     private readonly Option<bool> _prefix = new("--prefix") { Description = "All keys that begin with KEY" };
     private readonly Option<bool> _fromKey = new("--from-key") { Description = "All keys from KEY on" };
+    private readonly Option<string?> _service = new("--service") { Description = "A service, in place of keys", HelpName = "NAME" };
+    private readonly Option<string?> _message = new("--message") { Description = "Only this command, query or event of the service", HelpName = "NAME" };
 
     public static AccessAnswer Describe(StoreRole role)
     {
         IReadOnlyList<KeyPermission> permissions = role.Name == Root ? [new KeyPermission(KeyRange.All, KeyAccess.ReadWrite)] : role.Permissions;
+        JsonObject json = new() { ["name"] = role.Name, ["permissions"] = new JsonArray([.. permissions.Select(JsonOf)]) };
+        if (role.ServicePermissions.Count > 0) json["service_permissions"] = new JsonArray([.. role.ServicePermissions.Select(JsonOf)]);
         return new(
-            [$"role: {role.Name}", .. permissions.Select(given => $"  {NameOf(given.Access)} {Show(given.Keys)}")],
-            new JsonObject { ["name"] = role.Name, ["permissions"] = new JsonArray([.. permissions.Select(JsonOf)]) });
+            [
+                $"role: {role.Name}",
+                .. permissions.Select(given => $"  {NameOf(given.Access)} {Show(given.Keys)}"),
+                .. role.ServicePermissions.Select(given => $"  {ServiceAccessText.Of(given.Access)} {Show(given.Service, given.Message)}"),
+            ],
+            json);
     }
 
     public Command Build() => new("role", "Add, show, change and delete roles")
@@ -42,14 +51,14 @@ internal sealed class RoleCommand(Terminal terminal)
             string[] names = [.. (await auth.ListRolesAsync(token).ConfigureAwait(false)).Select(role => role.Name)];
             return new(names, new JsonObject { ["roles"] = AccessAnswer.ArrayOf(names) });
         }),
-        AccessCommands.Change(
-            terminal, new("grant-permission", "Let a role read or write a key or a range") { _name, _access, _key, _end, _prefix, _fromKey },
-            (auth, parsed, token) => auth.GrantPermissionAsync(parsed.GetRequiredValue(_name), KeysOf(parsed), AccessOf(parsed), token),
-            parsed => $"{RoleOf(parsed)} has the permission {NameOf(AccessOf(parsed))} on {Show(KeysOf(parsed))}"),
-        AccessCommands.Change(
-            terminal, new("revoke-permission", "Take back the permission on exactly this key or range") { _name, _key, _end, _prefix, _fromKey },
-            (auth, parsed, token) => auth.RevokePermissionAsync(parsed.GetRequiredValue(_name), KeysOf(parsed), token),
-            parsed => $"{RoleOf(parsed)} no longer has the permission on {Show(KeysOf(parsed))}"),
+        AccessCommands.Define(
+            terminal,
+            new("grant-permission", "Let a role read or write a key or a range, or use a service") { _name, _access, _key, _end, _prefix, _fromKey, _service, _message },
+            GrantAsync),
+        AccessCommands.Define(
+            terminal,
+            new("revoke-permission", "Take back the permission on exactly this key, range, service or message") { _name, _key, _end, _prefix, _fromKey, _service, _message },
+            RevokeAsync),
     };
 
     private static string NameOf(KeyAccess access) => access == KeyAccess.Read ? "read" : access == KeyAccess.Write ? "write" : "readwrite";
@@ -66,6 +75,15 @@ internal sealed class RoleCommand(Terminal terminal)
             : $"keys from {start} to before {ScreenText.Show(keys.End.Span)}";
     }
 
+    private static string Show(string service, string? message) => string.IsNullOrEmpty(message) ? $"service {service}" : $"message {message} of service {service}";
+
+    private static JsonObject JsonOf(ServicePermission given)
+    {
+        JsonObject json = new() { ["access"] = ServiceAccessText.Of(given.Access), ["service"] = given.Service };
+        if (given.Message.Length > 0) json["message"] = given.Message;
+        return json;
+    }
+
     /// <summary>The keys have the fields of the HTTP API.</summary>
     private static JsonObject JsonOf(KeyPermission given)
     {
@@ -80,6 +98,38 @@ internal sealed class RoleCommand(Terminal terminal)
         string TextOf(ReadOnlyMemory<byte> key) => isText ? Encoding.UTF8.GetString(key.Span) : Convert.ToBase64String(key.Span);
     }
 
+    private async Task<AccessAnswer> GrantAsync(StoreAuth auth, ParseResult parsed, CancellationToken cancellationToken)
+    {
+        string role = parsed.GetRequiredValue(_name);
+        if (ServiceOf(parsed) is not { } service)
+        {
+            await auth.GrantPermissionAsync(role, KeysOf(parsed), AccessOf(parsed), cancellationToken).ConfigureAwait(false);
+            return AccessAnswer.Done($"{RoleOf(parsed)} has the permission {NameOf(AccessOf(parsed))} on {Show(KeysOf(parsed))}");
+        }
+
+        ServiceAccess access = ServiceAccessText.TryParse(parsed.GetRequiredValue(_access)) ?? throw new CommandFailedException(
+            ExitCode.WrongUse, $"ACCESS: found {ScreenText.Quote(parsed.GetRequiredValue(_access))}, allowed with --service: {ServiceAccessText.Allowed}");
+        await auth.GrantServicePermissionAsync(role, service, access, parsed.GetValue(_message), cancellationToken).ConfigureAwait(false);
+        return AccessAnswer.Done($"{RoleOf(parsed)} has the permission {ServiceAccessText.Of(access)} on {Show(service, parsed.GetValue(_message))}");
+    }
+
+    private async Task<AccessAnswer> RevokeAsync(StoreAuth auth, ParseResult parsed, CancellationToken cancellationToken)
+    {
+        (string role, string? service, string? message) = (parsed.GetRequiredValue(_name), ServiceOf(parsed), parsed.GetValue(_message));
+        if (service is null) await auth.RevokePermissionAsync(role, KeysOf(parsed), cancellationToken).ConfigureAwait(false);
+        else await auth.RevokeServicePermissionAsync(role, service, message, cancellationToken).ConfigureAwait(false);
+        return AccessAnswer.Done($"{RoleOf(parsed)} no longer has the permission on {(service is null ? Show(KeysOf(parsed)) : Show(service, message))}");
+    }
+
+    /// <summary>Null: the permission is on keys.</summary>
+    private string? ServiceOf(ParseResult parsed) => parsed.GetValue(_service) switch
+    {
+        null when parsed.GetValue(_message) is not null => throw new CommandFailedException(ExitCode.WrongUse, "--message needs --service"),
+        not null when parsed.GetValue(_key) is not null || parsed.GetValue(_prefix) || parsed.GetValue(_fromKey) =>
+            throw new CommandFailedException(ExitCode.WrongUse, "give keys or --service, not both"),
+        var service => service,
+    };
+
     private string RoleOf(ParseResult parsed) => $"role {ScreenText.Quote(parsed.GetRequiredValue(_name))}";
 
     private KeyAccess AccessOf(ParseResult parsed) => parsed.GetRequiredValue(_access).ToUpperInvariant() switch
@@ -92,7 +142,7 @@ internal sealed class RoleCommand(Terminal terminal)
 
     private KeyRange KeysOf(ParseResult parsed)
     {
-        string key = parsed.GetRequiredValue(_key);
+        string key = parsed.GetValue(_key) ?? throw new CommandFailedException(ExitCode.WrongUse, "give KEY, or --service NAME");
         return (parsed.GetValue(_end), parsed.GetValue(_prefix), parsed.GetValue(_fromKey)) switch
         {
             (null, false, false) => KeyRange.Key(key),
