@@ -79,6 +79,14 @@ internal sealed class LevelChecker(SafetyChecker checker)
             throw new ViolationException($"LVL {node} writes a snapshot of level {capture.Level} up to {capture.Last}, where the cluster is at {level}");
     }
 
+    private static bool ChangesServicePermission(ReadOnlySpan<byte> payload)
+    {
+        if (!SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)) return false;
+        ReadOnlySpan<byte> command = envelope.Command;
+        _ = CallerMark.Take(ref command);
+        return AccessCommand.TryRead(command) is { NamesService: true };
+    }
+
     private void JudgeNew(NodeId leader, in Entry entry)
     {
         FeatureLevel level = entry.Stamp.Level;
@@ -96,6 +104,8 @@ internal sealed class LevelChecker(SafetyChecker checker)
             throw new ViolationException($"LVL {leader} appends {entry} at level {level}, which has no such command of the store");
         }
 
+        if (level < FeatureLevel.Fourth && entry.Kind == EntryKind.Command && ChangesServicePermission(entry.Payload.Span))
+            throw new ViolationException($"LVL {leader} appends {entry} at level {level}, which has no permissions on services");
         if (members is null || level == before) return;
 
         // The voters alone form a cluster, at the newest level that all of them know.

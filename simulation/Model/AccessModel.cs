@@ -20,6 +20,9 @@ internal sealed class AccessModel
     private readonly HashSet<(string User, string Role)> _granted = [];
     private readonly Dictionary<(string Role, string Start, string End, bool IsKey), KeyAccess> _permissions = [];
 
+    /// <summary>The message is in upper case, or empty for all.</summary>
+    private readonly Dictionary<(string Role, string Service, string Message), ServiceAccess> _services = [];
+
     /// <summary>By user: the index of the entry that made it or last set its password.</summary>
     public Dictionary<string, long> Logins { get; } = [];
 
@@ -41,6 +44,11 @@ internal sealed class AccessModel
 
     public bool May(string user, KeyRange keys, KeyAccess access) => Has(user, Root) || Covers(user, keys, access);
 
+    /// <summary>For one kind of access. An empty message stands for any.</summary>
+    public bool May(string user, string service, ServiceAccess access, string message) => Has(user, Root) || _services.Any(given =>
+        Has(user, given.Key.Role) && given.Key.Service == service && given.Value.HasFlag(access)
+        && (message.Length == 0 || given.Key.Message.Length == 0 || given.Key.Message == message.ToUpperInvariant()));
+
     public bool Has(string user, string role) => _granted.Contains((user, role));
 
     public bool HasRole(string role) => _roles.Contains(role);
@@ -56,7 +64,8 @@ internal sealed class AccessModel
         if (IsEnabled && !isOfNode && caller.Kind != CallerKind.Trusted)
         {
             string? user = Logins.FirstOrDefault(login => login.Value == caller.Login).Key;
-            if (user is null || !(Has(user, Root) || Allows(user, store, command))) return [user is null ? (byte)4 : (byte)5, 0, .. BitConverter.GetBytes(store.Index)];
+            if (user is null || ServiceBodyOf(command) is [not 1, ..] || !(Has(user, Root) || Allows(user, store, command)))
+                return [user is null ? (byte)4 : (byte)5, 0, .. BitConverter.GetBytes(store.Index)];
         }
 
         if (AccessCommand.TryRead(command) is not { } change) return null;
@@ -69,7 +78,11 @@ internal sealed class AccessModel
         return bytes.WrittenSpan.ToArray();
     }
 
-    private static bool IsOfNode(ReadOnlySpan<byte> command) => command is [9, ..] or [0xFF, 0xFF, 0xFF, 0xFF, ..];
+    private static bool IsOfNode(ReadOnlySpan<byte> command) => command is [9, ..] or [0xFF, 0xFF, 0xFF, 0xFF, ..] || ServiceBodyOf(command) is [not 1, ..];
+
+    /// <summary>What follows the name in an entry for a service, beginning with its kind; empty for any other command. Kind 1 is a remote call.</summary>
+    private static ReadOnlySpan<byte> ServiceBodyOf(ReadOnlySpan<byte> command) =>
+        command is [12, 0xFF, 0xFF, 0xFF, 0xFF, var length, .. var rest] && rest.Length > length ? rest[length..] : [];
 
     private static (string Start, string End) BoundsOf(KeyRange keys) => (
         StoreModel.Text(keys.Start.Span), keys.IsSingleKey ? $"{StoreModel.Text(keys.Start.Span)}\0" : keys.End.IsEmpty ? NoEnd : StoreModel.Text(keys.End.Span));
@@ -89,6 +102,8 @@ internal sealed class AccessModel
 
     private bool Allows(string user, ModelState store, ReadOnlySpan<byte> command)
     {
+        if (ServiceBodyOf(command) is [1, var length, .. var call])
+            return May(user, StoreModel.Text(command.Slice(6, command[5])), ServiceAccess.Commands, StoreModel.Text(call[..length]));
         IEnumerable<(KeyRange Keys, KeyAccess Access)>? uses = KeyValueCommand.TryRead(command, out KeyValueCommand simple)
             ? [(simple.Key.ToArray(), simple.Operation == KeyValueOperation.CompareAndSwap ? KeyAccess.ReadWrite : KeyAccess.Write)]
             : StoreCommand.TryRead(command) switch
@@ -152,12 +167,18 @@ internal sealed class AccessModel
             case AccessAction.DeleteRole when _roles.Remove(role):
                 _granted.RemoveWhere(grant => grant.Role == role);
                 foreach ((string, string, string, bool) key in _permissions.Keys.Where(key => key.Role == role).ToArray()) _permissions.Remove(key);
+                foreach ((string, string, string) key in _services.Keys.Where(key => key.Role == role).ToArray()) _services.Remove(key);
                 return AccessStatus.Ok;
             case AccessAction.GrantPermission when _roles.Contains(role):
                 _permissions[(role, start, end, command.Keys.IsSingleKey)] = command.Access;
                 return AccessStatus.Ok;
             case AccessAction.RevokePermission when _roles.Contains(role):
                 return _permissions.Remove((role, start, end, command.Keys.IsSingleKey)) ? AccessStatus.Ok : AccessStatus.PermissionNotGranted;
+            case AccessAction.GrantServicePermission when _roles.Contains(role):
+                _services[(role, command.Service!.Service, command.Service.Message.ToUpperInvariant())] = command.Service.Access;
+                return AccessStatus.Ok;
+            case AccessAction.RevokeServicePermission when _roles.Contains(role):
+                return _services.Remove((role, command.Service!.Service, command.Service.Message.ToUpperInvariant())) ? AccessStatus.Ok : AccessStatus.PermissionNotGranted;
             default:
                 return AccessStatus.RoleNotFound;
         }

@@ -12,6 +12,12 @@ internal static class AccessDraw
     public static readonly KeyRange[] Ranges =
         [KeyRange.All, KeyRange.Prefix("k"), "k0", KeyRange.Between("k1", "s/1"), KeyRange.From("s/1"), KeyRange.Prefix(StoreDraw.Prefix), KeyRange.From("l")];
 
+    /// <summary>Two services, because the case of a service's name matters.</summary>
+    public static readonly string[] Services = ["shop", "Shop"];
+
+    /// <summary>All messages, one message in two spellings, and another.</summary>
+    public static readonly string[] Messages = ["", "Buy", "buy", "Sell"];
+
     private static readonly AccessCommand[] Withdrawals = [new(AccessAction.RevokeRole, User, Root), new(AccessAction.DeleteUser, User), new(AccessAction.ChangePassword, User)];
 
     /// <summary>First what is missing for a user with rights and a switch that is on, mostly; then anything.</summary>
@@ -32,13 +38,14 @@ internal static class AccessDraw
         AccessAction action = random.Chance(0.4) ? AccessAction.GrantPermission : random.Chance(0.4) ? AccessAction.RevokePermission
             : (AccessAction)random.Next((int)AccessAction.GrantPermission);
         var command = new AccessCommand(action);
-        return command with
+        command = command with
         {
             User = !command.NamesUser ? "" : random.Chance(0.8) ? User : Root,
             Role = !command.NamesRole ? "" : random.Chance(0.9) ? Role : Root,
             Keys = command.NamesKeys ? Ranges[random.Next(Ranges.Length)] : default,
             Access = action != AccessAction.GrantPermission ? KeyAccess.None : random.Chance(0.6) ? KeyAccess.ReadWrite : (KeyAccess)random.Between(1, 2),
         };
+        return command.NamesKeys && random.Chance(0.35) ? OnService(command, ref random) : command;
     }
 
     /// <summary>The command with a caller in front, as the node that serves it would put it there. Some have none, as from a node that lags.</summary>
@@ -48,5 +55,13 @@ internal static class AccessDraw
         string name = random.Chance(isChange ? 0.1 : 0.7) ? User : Root;
         CallerMark caller = random.Chance(0.8) && state.Logins.TryGetValue(name, out long login) ? new(CallerKind.User, login) : CallerMark.Trusted;
         return caller.Before(command).Span.ToArray();
+    }
+
+    private static AccessCommand OnService(AccessCommand onKeys, ref DeterministicRandom random)
+    {
+        var named = new ServicePermission(Services[random.Chance(0.8) ? 0 : 1], ServiceAccess.None, Messages[random.Next(Messages.Length)]);
+        if (onKeys.Action == AccessAction.RevokePermission) return new(AccessAction.RevokeServicePermission, Role: onKeys.Role) { Service = named };
+        ServiceAccess most = named.Message.Length == 0 ? ServiceAccess.All : ServiceAccess.All & ~ServiceAccess.Inspect;
+        return new(AccessAction.GrantServicePermission, Role: onKeys.Role) { Service = named with { Access = (ServiceAccess)(1 + random.Next((int)most)) } };
     }
 }

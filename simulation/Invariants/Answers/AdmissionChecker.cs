@@ -2,15 +2,17 @@ using DEngine.Core.Service;
 using DEngine.Core.StateMachine.Access;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Services;
 using DEngine.Simulation.Model;
 using DEngine.Simulation.Workload;
 
 namespace DEngine.Simulation.Invariants.Answers;
 
-/// <summary>The check above the loop admits to reads, writes and administration exactly those whom the model allows.</summary>
+/// <summary>The check above the loop admits to reads, writes, services and administration exactly those whom the model allows.</summary>
 internal static class AdmissionChecker
 {
     private static readonly string[] Callers = ["root", "user", "stranger"];
+    private static readonly ServiceAccess[] Kinds = [ServiceAccess.Commands, ServiceAccess.Queries, ServiceAccess.Events, ServiceAccess.Inspect];
 
     /// <summary>After each change of users or roles.</summary>
     public static void Judge(AccessState rights, AccessModel model)
@@ -24,6 +26,14 @@ internal static class AdmissionChecker
                 Compare(keys.IsSingleKey ? StoreRequest.Get(keys.Start) : StoreRequest.Showing(keys, "range"), model.May(user, keys, KeyAccess.Read));
                 byte[] delete = new StoreCommand.Transact(Txn.Do(Txn.Delete(keys))).Encode().Span.ToArray();
                 Compare(StoreRequest.Command(delete), model.May(user, keys, KeyAccess.Write));
+            }
+
+            foreach ((string service, string message) in AccessDraw.Services.SelectMany(static _ => AccessDraw.Messages, static (service, message) => (service, message)))
+            {
+                foreach (ServiceAccess kind in Kinds) Compare(StoreRequest.OfService(service, kind, message), model.May(user, service, kind, message));
+                if (message.Length == 0) continue;
+                byte[] call = new ServiceCommand.Call(message, "", default, IsRemote: true).Encode(NamePrefix.Of(service)).Span.ToArray();
+                Compare(StoreRequest.Command(call), model.May(user, service, ServiceAccess.Commands, message));
             }
 
             void Compare(in StoreRequest request, bool isAllowed)
