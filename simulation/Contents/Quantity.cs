@@ -183,4 +183,10 @@ internal enum Quantity : byte
 
     /// <summary>Reads of a service's events that have brought some.</summary>
     EventPages,
+
+    /// <summary>Calls of a service that a user without the role root has made by a permission.</summary>
+    GrantedCalls,
+
+    /// <summary>Calls of a service whose caller lacked the login or the right when their turn came.</summary>
+    RefusedCalls,
 }

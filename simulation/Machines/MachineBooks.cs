@@ -141,7 +141,7 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches)
             throw new ViolationException($"OWN the state of {node} at entry {index} differs from that of a replica that was never restored");
     }
 
-    /// <summary>At the end: each command was told the term and time of its entry.</summary>
+    /// <summary>At the end: each command was told the term and time of its entry, and a service its caller.</summary>
     public void JudgeContexts()
     {
         foreach (ApplyContext context in _steps.Values.Select(step => step.Context).OrderBy(PositionOf))
@@ -149,6 +149,7 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches)
             Entry entry = branches.Of(PositionOf(context)).EntryAt(context.Index);
             if ((context.Term, context.Time) != (entry.Term, Clock.TimeOf(entry.Index, entry.Stamp.Time)))
                 throw new ViolationException($"OWN {entry} of {entry.Stamp} was applied with {context}");
+            if (_steps[PositionOf(context)].Kind == StepKind.Service) CallerChecker.Judge(context, branches.Of(PositionOf(context)).At(context.Index));
         }
     }
 

@@ -19,6 +19,9 @@ internal sealed record OwnMachine(Func<IStateMachine> Create, Func<Dice, byte[]>
     /// <summary>It may use all that the newest feature level has, so its cluster must be formed at that level.</summary>
     public bool NeedsNewCluster { get; init; }
 
+    /// <summary>Some of its runs change users and roles, so its calls may be refused.</summary>
+    public bool MayRequireLogins { get; init; }
+
     /// <summary>Its code has faults, so replicas may halt.</summary>
     public bool MayFail { get; init; }
 

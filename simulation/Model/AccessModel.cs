@@ -42,12 +42,15 @@ internal sealed class AccessModel
     /// <summary>The users that have had it.</summary>
     public SortedSet<string> EverAdministrators { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The user of the last command; null: it had none.</summary>
+    public string? Caller { get; private set; }
+
     public bool May(string user, KeyRange keys, KeyAccess access) => Has(user, Root) || Covers(user, keys, access);
 
     /// <summary>For one kind of access. An empty message stands for any.</summary>
     public bool May(string user, string service, ServiceAccess access, string message) => Has(user, Root) || _services.Any(given =>
         Has(user, given.Key.Role) && given.Key.Service == service && given.Value.HasFlag(access)
-        && (message.Length == 0 || given.Key.Message.Length == 0 || given.Key.Message == message.ToUpperInvariant()));
+        && (message.Length == 0 || given.Key.Message.Length == 0 || given.Key.Message.Equals(message, StringComparison.OrdinalIgnoreCase)));
 
     public bool Has(string user, string role) => _granted.Contains((user, role));
 
@@ -60,19 +63,19 @@ internal sealed class AccessModel
     public byte[]? Apply(ModelState store, ref ReadOnlySpan<byte> command)
     {
         CallerMark caller = CallerMark.Take(ref command);
+        string? user = Caller = Logins.FirstOrDefault(login => login.Value == caller.Login).Key;
         bool isOfNode = caller == default && IsOfNode(command);
         if (IsEnabled && !isOfNode && caller.Kind != CallerKind.Trusted)
         {
-            string? user = Logins.FirstOrDefault(login => login.Value == caller.Login).Key;
             if (user is null || ServiceBodyOf(command) is [not 1, ..] || !(Has(user, Root) || Allows(user, store, command)))
                 return [user is null ? (byte)4 : (byte)5, 0, .. BitConverter.GetBytes(store.Index)];
         }
 
         if (AccessCommand.TryRead(command) is not { } change) return null;
         AccessStatus status = Change(change, store.Index);
-        string[] administrators = [.. Logins.Keys.Where(user => Has(user, Root))];
+        string[] administrators = [.. Logins.Keys.Where(name => Has(name, Root))];
         EverAdministrators.UnionWith(administrators);
-        Administrators = IsEnabled ? Array.ConvertAll(administrators, user => Logins[user]) : null;
+        Administrators = IsEnabled ? Array.ConvertAll(administrators, name => Logins[name]) : null;
         var bytes = new ArrayBufferWriter<byte>();
         new StoreReply(StoreStatus.Ok, status == AccessStatus.Ok, store.Index, 0, [(long)status]).Write(new FieldWriter(bytes));
         return bytes.WrittenSpan.ToArray();

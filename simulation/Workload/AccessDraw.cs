@@ -1,5 +1,7 @@
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Machines;
+using DEngine.Simulation.Machines.Services;
 using DEngine.Simulation.Model;
 
 namespace DEngine.Simulation.Workload;
@@ -13,15 +15,15 @@ internal static class AccessDraw
         [KeyRange.All, KeyRange.Prefix("k"), "k0", KeyRange.Between("k1", "s/1"), KeyRange.From("s/1"), KeyRange.Prefix(StoreDraw.Prefix), KeyRange.From("l")];
 
     /// <summary>Two services, because the case of a service's name matters.</summary>
-    public static readonly string[] Services = ["shop", "Shop"];
+    public static readonly string[] Services = [OwnMachine.Name, OwnMachine.Name.ToUpperInvariant()];
 
     /// <summary>All messages, one message in two spellings, and another.</summary>
-    public static readonly string[] Messages = ["", "Buy", "buy", "Sell"];
+    public static readonly string[] Messages = ["", nameof(AlarmService.Note), "NOTE", nameof(AlarmService.SetAlarm)];
 
     private static readonly AccessCommand[] Withdrawals = [new(AccessAction.RevokeRole, User, Root), new(AccessAction.DeleteUser, User), new(AccessAction.ChangePassword, User)];
 
     /// <summary>First what is missing for a user with rights and a switch that is on, mostly; then anything.</summary>
-    public static AccessCommand Change(AccessModel state, ref DeterministicRandom random)
+    public static AccessCommand Change(AccessModel state, bool hasService, ref DeterministicRandom random)
     {
         AccessCommand[] missing =
         [
@@ -30,7 +32,9 @@ internal static class AccessDraw
                 !state.Logins.ContainsKey(Root) ? new(AccessAction.AddUser, Root) : !state.Has(Root, Root) ? new(AccessAction.GrantRole, Root, Root)
                     : !state.IsEnabled ? new(AccessAction.Enable) : null,
                 !state.Logins.ContainsKey(User) ? new(AccessAction.AddUser, User) : !state.HasRole(Role) ? new(AccessAction.AddRole, Role: Role)
-                    : !state.Has(User, Role) ? new(AccessAction.GrantRole, User, Role) : null,
+                    : !state.Has(User, Role) ? new(AccessAction.GrantRole, User, Role)
+                    : hasService && !state.May(User, Services[0], ServiceAccess.Commands, "") && random.Chance(0.5)
+                        ? OnService(new(AccessAction.GrantPermission, Role: Role), ref random) : null,
             }.OfType<AccessCommand>(),
         ];
         if (missing.Length > 0 && random.Chance(0.85)) return missing[random.Next(missing.Length)];
@@ -45,7 +49,7 @@ internal static class AccessDraw
             Keys = command.NamesKeys ? Ranges[random.Next(Ranges.Length)] : default,
             Access = action != AccessAction.GrantPermission ? KeyAccess.None : random.Chance(0.6) ? KeyAccess.ReadWrite : (KeyAccess)random.Between(1, 2),
         };
-        return command.NamesKeys && random.Chance(0.35) ? OnService(command, ref random) : command;
+        return command.NamesKeys && random.Chance(hasService ? 0.8 : 0.25) ? OnService(command, ref random) : command;
     }
 
     /// <summary>The command with a caller in front, as the node that serves it would put it there. Some have none, as from a node that lags.</summary>

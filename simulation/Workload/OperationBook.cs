@@ -1,10 +1,12 @@
 using System.Globalization;
 using System.Text;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.Access;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Services;
 using DEngine.Simulation.Checking.Histories;
+using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Answers;
 using DEngine.Simulation.Machines;
@@ -32,7 +34,7 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
         {
             StoreAction.None when IsCall(operation) => BeginCall(operation),
             StoreAction.None => Note(operation, now),
-            StoreAction.Access => AccessDraw.Change(world.States.Access, ref random).Encode().Span.ToArray(),
+            StoreAction.Access => AccessDraw.Change(world.States.Access, hasService: plan.Machine is not null, ref random).Encode().Span.ToArray(),
             _ => _store.Begin(operation.Step),
         };
         return operation.Command = AccessDraw.WithCaller(command, operation.Step.Store == StoreAction.Access, world.States.Access, ref random);
@@ -41,9 +43,19 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
     /// <summary>A command has been applied. Gives the word for what came of it.</summary>
     public string Applied(ClientOperation operation, ReadOnlySpan<byte> reply, TimeSpan now)
     {
+        if (IsCall(operation) && KeyValueReply.TryRead(reply, out KeyValueReply refusal) && AccessRefusal.In(refusal) != AccessVerdict.Allowed)
+        {
+            _ = JudgeReply(operation, reply, refusal.Revision);
+            world.Contents.Add(Quantity.RefusedCalls);
+            return Failed(operation, now);
+        }
+
         if (IsCall(operation))
         {
-            world.Reads.OnAcknowledged(world.Machine!.OnCallAnswered(client, operation.Command, reply));
+            LogPosition position = world.Machine!.OnCallAnswered(client, operation.Command, reply);
+            world.Reads.OnAcknowledged(position);
+            if (world.Branches.Of(position).At(position.Index) is { Caller: not null } state && !state.IsAdministrator(LoginIn(operation.Command)))
+                world.Contents.Add(Quantity.GrantedCalls);
             return nameof(HistoryEventType.Ok);
         }
 
@@ -190,6 +202,8 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
         if (answer.HasMore) answer.View.Scan(Encoding.UTF8.GetBytes(prefix), _scanned[^1].Key.Span, int.MaxValue, _scanned);
         ReadPromises.JudgeScan(answer.Branch!, Client, prefix, answer.View.AppliedIndex, _scanned);
     }
+
+    private static long LoginIn(ReadOnlySpan<byte> command) => CallerMark.Take(ref command).Login;
 
     private static byte[] Encode(in KeyValueCommand command)
     {

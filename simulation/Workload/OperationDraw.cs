@@ -19,8 +19,9 @@ internal sealed class OperationDraw(RunPlan plan, int client, MachineBooks? book
     private readonly Draws _draws = new(plan.Seed);
     private readonly TimeSkipDraw _timeSkips = new(plan);
 
-    /// <summary>In a quarter of the runs. A refused command would hide what a state machine of the application is owed.</summary>
-    private readonly bool _changesRights = plan.Machine is null && new Draws(plan.Seed).Of(Concern.StorePlan, 1).Chance(0.25);
+    /// <summary>In a quarter of the runs, and most of those of the swarm's service. A refused command would hide what another state machine is owed.</summary>
+    private readonly bool _changesRights =
+        plan.Machine is null or { MayRequireLogins: true } && new Draws(plan.Seed).Of(Concern.StorePlan, 1).Chance(plan.Machine is null ? 0.25 : 0.75);
 
     private WorkloadPlan Load => plan.Workload;
 

@@ -24,6 +24,9 @@ internal sealed record CommittedState(ModelOutcome Outcome, ModelState Store, in
     /// <inheritdoc cref="AccessModel.Administrators"/>
     public long[]? Administrators { get; init; }
 
+    /// <inheritdoc cref="AccessModel.Caller"/>
+    public string? Caller { get; init; }
+
     public bool IsAdministrator(long login) => Administrators?.Contains(login) ?? true;
 
     public static ModelRecord? Of(KeyValueRecord? record) => record is null
@@ -112,7 +115,7 @@ internal sealed class CommittedStates
         };
         _entries.Add(entry);
         Positions.Add(entry.Position);
-        _states.Add(new CommittedState(outcome, _records.State, _sessions.Count) { Administrators = Access.Administrators });
+        _states.Add(new CommittedState(outcome, _records.State, _sessions.Count) { Administrators = Access.Administrators, Caller = Access.Caller });
         if (status.ToString() != outcome.Status || !reply.SequenceEqual(outcome.Reply))
             throw new ViolationException($"STORE entry {entry.Index} comes to {status} {Convert.ToHexString(reply)}; the model says {outcome}");
         JudgeHeader();

@@ -43,6 +43,7 @@ internal sealed class AlarmService : ReplicatedService<long>
     public static OwnMachine Plain { get; } = new(() => new AlarmService(2), dice => Draw(dice, mayHalt: false), CreateModel)
     {
         IsService = true,
+        MayRequireLogins = true,
         TimeSkipMax = TimeSpan.FromMinutes(1),
     };
 
@@ -94,7 +95,8 @@ internal sealed class AlarmService : ReplicatedService<long>
             if (decoded.Command is Snooze && applied.Context.Version < 2)
                 throw new InvalidOperationException($"a command of version 2 has entered the log under version {applied.Context.Version}");
             timers.OnApplied(applied.Context.Time, applied.TimerKey, decoded, applied.Timers);
-            if (CallText.Read(applied.Command).IdempotencyKey is [_, ..] key) calls.OnApplied(key, decoded, hasEmitted: applied.StoredEvents.Count > 0);
+            if (CallText.Read(applied.Command).IdempotencyKey is [_, ..] key)
+                calls.OnApplied($"{applied.Context.Caller}/{key}", decoded, hasEmitted: applied.StoredEvents.Count > 0);
         };
     }
 

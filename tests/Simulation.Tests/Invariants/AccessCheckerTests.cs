@@ -1,12 +1,16 @@
+using System.Buffers;
+using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Access;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Log;
 using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Machines.Services;
+using DEngine.Simulation.Model;
 using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Invariants;
 
-/// <summary>The checkers of admission and of logins, in a cluster that has just turned logins on.</summary>
+/// <summary>The checkers of admission, of callers and of logins, in a cluster that has just turned logins on.</summary>
 public sealed class AccessCheckerTests
 {
     private readonly Stage _stage = new("upgrade n1; wait 50ms");
@@ -23,6 +27,19 @@ public sealed class AccessCheckerTests
     {
         AdmissionChecker.Judge(_stage.Node(1).Access.State, _stage.World.States.Access);
         Red("AUTH", "is Allowed; the model says", () => AdmissionChecker.Judge(AccessState.Blank, _stage.World.States.Access));
+    }
+
+    [Fact]
+    public void A_service_gets_only_allowed_calls_and_the_name_of_their_user()
+    {
+        var allowed = new CommittedState(new(ModelOutcome.Applied, []), new ModelState(), Sessions: 0) { Caller = "user" };
+        var context = new ApplyContext(7) { Caller = "user" };
+        CallerChecker.Judge(context, allowed);
+        Red("AUTH", "is from root; the model says user", () => CallerChecker.Judge(context with { Caller = "root" }, allowed));
+
+        var denial = new ArrayBufferWriter<byte>();
+        AccessVerdict.Denied.ToReply(context.Index).Write(denial);
+        Red("AUTH", "the model says Denied", () => CallerChecker.Judge(context, allowed with { Outcome = new(ModelOutcome.Applied, denial.WrittenSpan.ToArray()) }));
     }
 
     [Fact]

@@ -1,0 +1,20 @@
+using DEngine.Core.StateMachine;
+using DEngine.Protocol.Access;
+using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Invariants.Answers;
+
+namespace DEngine.Simulation.Machines.Services;
+
+/// <summary>A service gets only the entries that the model of users and roles allows (A1), and is told the name of their user.</summary>
+internal static class CallerChecker
+{
+    /// <param name="context">With which a node has handed an entry to the service.</param>
+    /// <param name="model">What the model says of that entry.</param>
+    public static void Judge(in ApplyContext context, CommittedState model)
+    {
+        if (AccessRefusal.In(model.Outcome.Reply) is not AccessVerdict.Allowed and var verdict)
+            throw new ViolationException($"AUTH a service applies entry {context.Index}; the model says {verdict}");
+        if (context.Caller != model.Caller)
+            throw new ViolationException($"AUTH a service is told that entry {context.Index} is from {context.Caller ?? "no user"}; the model says {model.Caller ?? "no user"}");
+    }
+}
