@@ -1,0 +1,92 @@
+using DEngine.Server.CommandLine;
+using DEngine.Server.Tests.CommandLine;
+using DEngine.Server.Tests.Processes;
+using DEngine.Server.Tests.Releases;
+
+namespace DEngine.Server.Tests.Access;
+
+/// <summary>Granting, showing and revoking permissions on services, in each way that an operator has.</summary>
+public sealed class ServicePermissionTests(SecuredNode node) : IClassFixture<SecuredNode>
+{
+    private StoreAuth Auth => node.Engine.Client.Auth;
+
+    [Fact]
+    public async Task A_client_reads_what_was_granted_in_order_and_a_grant_replaces_the_one_before()
+    {
+        await SecuredNode.AddUserAsync(Auth, "native");
+        await using DEngineClient root = Connect("root"), user = Connect("native");
+        await root.Auth.GrantServicePermissionAsync("native", "seats", ServiceAccess.Queries, "hold");
+        await root.Auth.GrantServicePermissionAsync("native", "seats", ServiceAccess.Commands, "Hold");
+        await root.Auth.GrantServicePermissionAsync("native", "seats", ServiceAccess.Events);
+        await root.Auth.GrantServicePermissionAsync("native", "mail", ServiceAccess.All);
+
+        ServicePermission[] expected = [new("mail", ServiceAccess.All), new("seats", ServiceAccess.Events), new("seats", ServiceAccess.Commands, "Hold")];
+        foreach (StoreAuth reader in (StoreAuth[])[root.Auth, user.Auth, Auth]) Assert.Equal(expected, (await reader.GetRoleAsync("native"))!.ServicePermissions);
+        Assert.Equal(expected, (await root.Auth.ListRolesAsync()).Single(role => role.Name == "native").ServicePermissions);
+        await Assert.ThrowsAsync<PermissionDeniedException>(() => user.Auth.ListRolesAsync());
+        await Assert.ThrowsAsync<InvalidRequestException>(() => root.Auth.GrantServicePermissionAsync("native", "seats", ServiceAccess.Commands, message: ""));
+    }
+
+    [Fact]
+    public async Task The_command_line_grants_shows_and_revokes()
+    {
+        string[] steps =
+        [
+            "role add box", "role grant-permission box read k", "role grant-permission box queries,events --service seats",
+            "role grant-permission box commands --service seats --message Hold", "role grant-permission box all --service mail",
+        ];
+        foreach (string step in steps) Assert.Equal("", (await RunAsync(step)).Error);
+        Assert.Equal(
+            "role: box|  read key k|  all service mail|  queries,events service seats|  commands message Hold of service seats|",
+            (await RunAsync("role get box")).Out.ReplaceLineEndings("|"));
+
+        foreach (string service in (string[])["mail", "seats"]) Assert.Equal("", (await RunAsync($"role revoke-permission box --service {service}")).Error);
+        Assert.Equal(
+            """{"name":"box","permissions":[{"access":"read","key":"k"}],"service_permissions":[{"access":"commands","service":"seats","message":"Hold"}]}""",
+            (await RunAsync("role get box --json")).Out.Trim());
+        Assert.Equal(0, (await RunAsync("role revoke-permission box --service seats --message hold")).ExitCode);
+        Assert.Equal(1, (await RunAsync("role revoke-permission box --service seats --message hold")).ExitCode);
+    }
+
+    [Theory]
+    [InlineData("role grant-permission app read --service seats", "commands, queries")]
+    [InlineData("role grant-permission app all k --service seats", "not both")]
+    [InlineData("role grant-permission app read k --message Hold", "needs --service")]
+    [InlineData("role grant-permission app all --service seats --message Hold", "limited to one message")]
+    [InlineData("role grant-permission app all --service a/b", "letters, digits")]
+    [InlineData("role revoke-permission app", "give KEY")]
+    public async Task A_mistaken_command_says_why(string command, string reason)
+    {
+        Session refused = await RunAsync(command);
+        Assert.Equal(2, refused.ExitCode);
+        Assert.Contains(reason, refused.Error, StringComparison.Ordinal);
+    }
+
+    [ReleasedTheory]
+    [InlineData("0.3.0")]
+    public async Task A_released_client_still_reads_such_a_role(string release)
+    {
+        string name = $"of-{release}";
+        await SecuredNode.AddUserAsync(Auth, name, new KeyPermission("old-key", KeyAccess.Read));
+        await Auth.GrantServicePermissionAsync(name, "seats", ServiceAccess.All);
+        using RealNode released = RealNode.Run(
+            ReleasedTheoryAttribute.ProgramOf(release), "user", "get", name, "--detail", "--user", $"{name}:{SecuredNode.PasswordOf(name)}", "-e", node.Address, "--timeout", "60");
+        await released.UntilSaidAsync("read key old-key");
+        Assert.Equal(0, await released.WaitForExitAsync());
+    }
+
+    private DEngineClient Connect(string user) => new(new DEngineClientOptions
+    {
+        Endpoints = [node.Address],
+        RequestTimeout = RealCluster.Patience,
+        User = user,
+        Password = SecuredNode.PasswordOf(user),
+    });
+
+    private async Task<Session> RunAsync(string command)
+    {
+        using StringWriter output = new(), error = new();
+        int exitCode = await DEngineCommandLine.RunAsync([.. command.Split(' '), "--user", "root:secret:root", "-e", node.Address, "--timeout", "60"], new Terminal(output, error));
+        return new Session(exitCode, output.ToString(), error.ToString());
+    }
+}
