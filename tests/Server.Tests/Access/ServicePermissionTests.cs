@@ -62,6 +62,26 @@ public sealed class ServicePermissionTests(SecuredNode node) : IClassFixture<Sec
         Assert.Contains(reason, refused.Error, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task HTTP_grants_shows_and_revokes_and_etcds_API_shows_only_the_keys()
+    {
+        await SecuredNode.AddUserAsync(Auth, "web", new KeyPermission("k", KeyAccess.Write));
+        string token = await node.TokenOfAsync("root");
+        Task<(int Status, string Line)> Send(string path, string? json = null) => node.SendAsync(path, json, token);
+
+        Assert.Equal(200, (await Send("/role/services/grant", "{'role':'web','service':'seats','access':'commands,events','message':'Hold'}")).Status);
+        Assert.Equal((200, """{"service_permissions":[{"access":"commands,events","service":"seats","message":"Hold"}]}"""), await Send("/role/services?role=web"));
+        Assert.EndsWith("""
+            "perm":[{"permType":"WRITE","key":"aw=="}]}
+            """, (await Send("/v3/auth/role/get", "{'role':'web'}")).Line, StringComparison.Ordinal);
+
+        string[] mistakes = ["{", "{'role':'web','service':'seats'}", "{'role':'web','access':'all'}", "{'role':'web','service':'seats','access':'all','mesage':'Hold'}"];
+        foreach (string mistake in mistakes) Assert.Equal(400, (await Send("/role/services/grant", mistake)).Status);
+
+        Assert.Equal(200, (await Send("/role/services/revoke", "{'role':'web','service':'seats','message':'Hold'}")).Status);
+        Assert.Equal((200, """{"service_permissions":[]}"""), await Send("/role/services?role=web"));
+    }
+
     [ReleasedTheory]
     [InlineData("0.3.0")]
     public async Task A_released_client_still_reads_such_a_role(string release)

@@ -12,6 +12,7 @@ internal static class Routes
     {
         KeyValueApi keys = new(node, limits, reads);
         LeaseApi leases = new(limits);
+        RoleApi roles = new(limits);
         ClusterApi cluster = new(node, limits);
         MachinesApi machines = new(node, limits);
         InspectionApi inspection = new(node);
@@ -34,6 +35,9 @@ internal static class Routes
         routes.ForStore("/lease/grant", HttpMethods.Post, leases.GrantAsync);
         routes.ForStore("/lease/keepalive", HttpMethods.Post, leases.KeepAliveAsync);
         routes.ForStore("/lease/revoke", HttpMethods.Post, leases.RevokeAsync);
+        routes.ForStore("/role/services", HttpMethods.Get, RoleApi.ShowAsync);
+        routes.ForStore("/role/services/grant", HttpMethods.Post, roles.GrantAsync);
+        routes.ForStore("/role/services/revoke", HttpMethods.Post, roles.RevokeAsync);
         routes.ForUsers("/cluster", Check(cluster.ClusterAsync, IsCrowded));
         routes.ForRoot("/defrag", Post(keys.DefragmentAsync), isJudgedAgain: false);
         routes.ForRoot("/transfer", Order(cluster.TransferAsync));
