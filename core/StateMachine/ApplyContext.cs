@@ -85,7 +85,7 @@ public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan T
     public bool CancelTimer(string key)
     {
         ArgumentNullException.ThrowIfNull(key);
-        return ScopeFor(nameof(CancelTimer)).Cancel(key);
+        return ScopeFor(nameof(CancelTimer)).Cancel(this, key);
     }
 
     /// <summary>A new id, the same on every node. It is unique, but no secret: whoever sees one id may be able to compute others.</summary>

@@ -12,8 +12,10 @@ public interface IVersionedStateMachine : IStateMachine
     /// <summary>The first version that can apply a command. A leader refuses it until the cluster's version has risen so far.</summary>
     int VersionOf(ReadOnlySpan<byte> command) => 0;
 
-    /// <summary>Lets the state change when the cluster's version is raised. Called like <c>Apply</c>, once for each new <see cref="ApplyContext.Version"/>.</summary>
-    void OnVersionRaised(in ApplyContext context)
+    /// <summary>Lets the state change when the cluster's version is raised. Called like <c>Apply</c>, once for each raise.</summary>
+    /// <param name="previousVersion">The cluster's version until now.</param>
+    /// <param name="context">Has the new version.</param>
+    void OnVersionRaised(int previousVersion, in ApplyContext context)
     {
     }
 }

@@ -75,6 +75,9 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
     /// <inheritdoc cref="IJsonStateMachine.Level"/>
     internal FeatureLevel Level { get; set; } = FeatureLevel.Second;
 
+    bool IJsonStateMachine.HasOwnHook =>
+        new Func<TState, int, ApplyContext, TState>(OnVersionRaised).Method.DeclaringType != typeof(JsonStateMachine<TState, TCommand, TReply>);
+
     FeatureLevel IJsonStateMachine.Level { set => Level = value; }
 
     /// <summary>Bytes of a piece of its snapshots.</summary>
@@ -144,7 +147,7 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
     /// <inheritdoc/>
     public ulong ComputeDigest() => _service.ComputeDigest();
 
-    void IVersionedStateMachine.OnVersionRaised(in ApplyContext context) => _service.OnVersionRaised(context, OnVersionRaised);
+    void IVersionedStateMachine.OnVersionRaised(int previousVersion, in ApplyContext context) => _service.OnVersionRaised(previousVersion, context, OnVersionRaised);
 
     bool IStateMachine.Shrinks(ReadOnlySpan<byte> command) => IsWhole(command) && Shrinks(Decode(command));
 
@@ -159,10 +162,13 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
     protected abstract (TState State, TReply Reply) Apply(TState state, TCommand command, ApplyContext context);
 
     /// <summary>
-    /// Changes the state when the cluster's version is raised, on every node at the same entry. It runs once for each new version, which
-    /// <see cref="ApplyContext.Version"/> gives, and never for the version with which a cluster began. If it throws, the state machine halts.
+    /// Changes the state when the cluster's version is raised, on every node at the same entry. It never runs for the version with which a cluster
+    /// began. If it throws, the state machine halts.
     /// </summary>
-    protected virtual TState OnVersionRaised(TState state, ApplyContext context) => state;
+    /// <param name="state">As the previous version has left it.</param>
+    /// <param name="previousVersion">The cluster's version until now. A raise may pass several versions at once.</param>
+    /// <param name="context">Has the new version.</param>
+    protected virtual TState OnVersionRaised(TState state, int previousVersion, ApplyContext context) => state;
 
     /// <inheritdoc cref="IStateMachine.Shrinks"/>
     protected virtual bool Shrinks(TCommand command) => false;

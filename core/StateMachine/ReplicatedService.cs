@@ -64,7 +64,7 @@ public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescr
 
     ulong IStateMachine.ComputeDigest() => _service.ComputeDigest();
 
-    void IVersionedStateMachine.OnVersionRaised(in ApplyContext context) => _service.OnVersionRaised(context, OnVersionRaised);
+    void IVersionedStateMachine.OnVersionRaised(int previousVersion, in ApplyContext context) => _service.OnVersionRaised(previousVersion, context, OnVersionRaised);
 
     MemberDefaults IDescribedStateMachine.FindDefaults() => new(_service.Format.First, _service);
 
@@ -114,7 +114,7 @@ public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescr
     }
 
     /// <inheritdoc cref="JsonStateMachine{TState, TCommand, TReply}.OnVersionRaised"/>
-    protected virtual TState OnVersionRaised(TState state, ApplyContext context) => state;
+    protected virtual TState OnVersionRaised(TState state, int previousVersion, ApplyContext context) => state;
 
     private CommandType Add<TCommand>(MessageFormat? replies, Func<TState, TCommand, ApplyContext, (TState, byte[])> handler)
     {

@@ -16,7 +16,7 @@ internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<ISt
 {
     private const int ShownMax = 200;
 
-    private readonly ServiceCore? _service = (machine as IServiceHolder)?.Service;
+    private readonly ServiceCore? _service = ServiceCore.Adopt(machine);
     private readonly CommandScope _scope = new(service: null);
     private readonly List<long> _indexes = [];
     private readonly List<ReferenceStep> _steps = [];
@@ -125,12 +125,7 @@ internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<ISt
     {
         if (step.Kind == StepKind.Command) machine.Apply(context, step.Bytes.Span, reply);
         else if (step.Kind == StepKind.Service) _service!.Apply(context, step.Bytes, reply);
-        else RaiseVersion((int)step.Subject, context);
-    }
-
-    private void RaiseVersion(int firstNew, in ApplyContext context)
-    {
-        for (int version = firstNew; version <= context.Version; version++) (machine as IVersionedStateMachine)?.OnVersionRaised(context with { Version = version });
+        else (machine as IVersionedStateMachine)?.OnVersionRaised(step.PreviousVersion, context);
     }
 
     private void Judge(ReferenceStep taken, PendingTimer? fired, int storedBefore)
@@ -139,7 +134,7 @@ internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<ISt
         Applied<IStateMachine, byte[], byte[]> applied = new(taken.Context, taken.Command, reply, machine)
         {
             Events = taken.Events,
-            StoredEvents = [.. Events.All.Skip(storedBefore).Select(stored => (IEvent)_service!.Messages.Find(stored.Name)!.Format.Read(stored.Json.Span)!)],
+            StoredEvents = [.. Events.All.Skip(storedBefore).Select(stored => (IEvent)_service!.EmittedType(stored.Name).Format.Read(stored.Json.Span)!)],
             Timers = Timers.Count == 0 ? [] : new TimerList(Timers, _service!),
             TimerKey = fired?.Key,
         };

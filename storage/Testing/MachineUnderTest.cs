@@ -21,7 +21,7 @@ internal sealed class MachineUnderTest(StateMachineFixture fixture, ulong seed =
     private readonly CommandScope _scope = new(service: null);
     private DeterministicRandom _random = new(seed);
 
-    public IStateMachine Machine { get; } = fixture.Create();
+    public IStateMachine Machine { get; } = Adopted(fixture.Create());
 
     public List<byte[]> Replies { get; } = [];
 
@@ -134,5 +134,11 @@ internal sealed class MachineUnderTest(StateMachineFixture fixture, ulong seed =
     {
         foreach (IDisposable held in _held) held.Dispose();
         (Machine as IDisposable)?.Dispose();
+    }
+
+    private static IStateMachine Adopted(IStateMachine machine)
+    {
+        _ = ServiceCore.Adopt(machine);
+        return machine;
     }
 }

@@ -20,7 +20,7 @@ public sealed class ServiceTests
         """, """
         (int, long) Handle(int sold, Buy buy, ApplyContext context) => (sold, Guid.NewGuid().ToByteArray()[0]); // DENGINE005
         long Handle(int sold, Count count) => DateTime.UtcNow.Ticks + State;
-        protected override int OnVersionRaised(int sold, ApplyContext context) => DateTime.Now.Year; // DENGINE004
+        protected override int OnVersionRaised(int sold, int previousVersion, ApplyContext context) => DateTime.Now.Year; // DENGINE004
         static class Prices
         {
             public static (int, long) Swap(int sold) => (sold, Random.Shared.Next()); // DENGINE005
@@ -53,7 +53,7 @@ public sealed class ServiceTests
             long _count;
             public int Version => 2;
             public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply) => context.Emit($"{_count}");
-            public void OnVersionRaised(in ApplyContext context) => _count = DateTime.UtcNow.Ticks; // DENGINE004
+            public void OnVersionRaised(int previousVersion, in ApplyContext context) => _count = DateTime.UtcNow.Ticks; // DENGINE004
             {{OtherMembers}}
         }
         """);

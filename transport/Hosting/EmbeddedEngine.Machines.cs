@@ -1,12 +1,14 @@
 using DEngine.Core.Nodes;
 using DEngine.Core.Nodes.Machines;
 using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Json;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Engine;
 using DEngine.Engine.Texts;
 using DEngine.Network.Access;
 using DEngine.Network.Service;
 using DEngine.Protocol.Client;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 using DEngine.StateMachines;
 
@@ -115,13 +117,17 @@ public sealed partial class EmbeddedEngine
     {
         ArgumentNullException.ThrowIfNull(order.Name, "name");
         _ = await Service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
-        (bool isIsolating, string[] names) = await AskLoopAsync(
-            by, static (node, _) => (node.Machines!.Set.IsIsolating, node.Machines.Set.Replicas.ToArray().Select(replica => replica.Name).ToArray()),
+        (bool isIsolating, FeatureLevel level, string[] names) = await AskLoopAsync(
+            by, static (node, _) => (node.Machines!.Set.IsIsolating, node.Raft.Membership.Level, node.Machines.Set.Replicas.ToArray().Select(replica => replica.Name).ToArray()),
             cancellationToken).ConfigureAwait(false);
         if (!isIsolating)
             throw new InvalidRequestException("This needs feature level 0.2. Update every node, then say `dengine upgrade` (UpgradeAsync).", ErrorCodes.UpgradeRequired);
         if (!names.Contains(order.Name))
             throw new InvalidRequestException($"This node has no state machine of that name. It has: [{string.Join(", ", names)}].") { IsConfidential = true };
+
+        // The entry would keep its level for good, so a hook that sets a timer could never run.
+        if (order is MachineControl.Raise && level < FeatureLevel.Fourth && _machines.TryFind(order.Name)?.Machine is IJsonStateMachine { HasOwnHook: true })
+            throw new InvalidRequestException("OnVersionRaised needs feature level 0.4. Say `dengine upgrade` (UpgradeAsync) first.", ErrorCodes.UpgradeRequired);
         var form = new ReplyForm<byte[]>(static reply => reply.ToArray()) { Machine = order.Name };
         ControlReply reply = ControlReply.Read(await Service.ExecuteAsync(RequestContext.Embedded, CommandBuffer.Copy(order.ToBytes()), form, cancellationToken).ConfigureAwait(false));
         if (reply.Refusal.Length > 0) throw new InvalidRequestException(reply.Refusal);

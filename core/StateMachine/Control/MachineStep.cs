@@ -42,6 +42,9 @@ internal readonly record struct MachineStep(
 
     public long Index => Context.Index;
 
+    /// <summary>Of a <see cref="StepKind.Version"/>.</summary>
+    public int PreviousVersion => (Subject > 0 ? (int)Subject : Context.Version) - 1;
+
     public static MachineStep Read(BinaryReader reader) =>
         new(reader.ReadEnum<StepKind>(), ReadContext(reader), reader.ReadBlock(), reader.ReadInt64(), reader.ReadUInt64(), reader.ReadUInt32());
 

@@ -7,6 +7,9 @@ internal interface IJsonStateMachine
 {
     JsonWarnings Warnings { get; }
 
+    /// <summary>The application overrides <c>OnVersionRaised</c>.</summary>
+    bool HasOwnHook { get; }
+
     /// <summary>The cluster's, as far as this node knows. Commands and snapshots that a program of that level could not read are refused.</summary>
     FeatureLevel Level { set; }
 }

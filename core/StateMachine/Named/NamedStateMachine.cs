@@ -48,7 +48,7 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     internal IStateMachine Machine => machine;
 
     /// <summary>Null: it is the application's own <see cref="IStateMachine"/>.</summary>
-    internal ServiceCore? Service { get; } = (machine as IServiceHolder)?.Service;
+    internal ServiceCore? Service { get; } = ServiceCore.Adopt(machine);
 
     /// <summary>0: none is declared.</summary>
     internal int Version { get; } = (machine as IVersionedStateMachine)?.Version ?? 0;
@@ -193,12 +193,11 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
         return _reply.WrittenSpan;
     }
 
-    /// <summary>Runs the application's hook for each version that a raise passes.</summary>
+    /// <summary>Runs the application's hook.</summary>
     internal void OnVersionRaised(in MachineStep step, bool isReplay)
     {
         _isUsed = true;
-        for (int version = step.Subject > 0 ? (int)step.Subject : step.Context.Version; version <= step.Context.Version; version++)
-            (machine as IVersionedStateMachine)?.OnVersionRaised(ContextOf(step, isReplay) with { Version = version });
+        (machine as IVersionedStateMachine)?.OnVersionRaised(step.PreviousVersion, ContextOf(step, isReplay));
     }
 
     /// <summary>Like <see cref="WriteReply"/>, for an entry for a service.</summary>

@@ -60,8 +60,8 @@ internal sealed class ServiceState<TState> : ServiceCore
     }
 
     /// <summary>Runs the application's hook. No caller could be told of a failure, so what the hook throws halts the state machine.</summary>
-    public void OnVersionRaised(in ApplyContext context, Func<TState, ApplyContext, TState> hook) =>
-        _ = Change(context, hook, static (state, hook, context) => (hook(state, context), []));
+    public void OnVersionRaised(int previousVersion, in ApplyContext context, Func<TState, int, ApplyContext, TState> hook) =>
+        _ = Change(context, previousVersion, (state, previous, context) => (hook(state, previous, context), []));
 
     public void Publish()
     {

@@ -56,7 +56,7 @@ internal sealed class AlarmService : ReplicatedService<long>
     /// <summary>In some processes, one command halts this replica alone.</summary>
     public void Arm(ref DeterministicRandom random) => _commandsToMishap = random.Chance(0.3) ? 1 + (int)random.Next(20) : 0;
 
-    protected override long OnVersionRaised(long state, ApplyContext context)
+    protected override long OnVersionRaised(long state, int previousVersion, ApplyContext context)
     {
         context.Emit(new Raised(context.NewGuid()));
         return state + 1_000;

@@ -85,7 +85,7 @@ public sealed class ChangeTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task The_hook_runs_once_on_every_replica_for_each_version_that_a_raise_passes(bool hasSnapshots)
+    public async Task The_hook_runs_once_on_every_replica_and_is_told_both_versions(bool hasSnapshots)
     {
         await using var cluster = new EngineCluster(3, options => options.Snapshot.Enable = hasSnapshots) { StateMachines = { [Name] = () => new Diary(2) } };
         for (int node = 1; node <= 3; node++) await cluster.StartNodeAsync(node);
@@ -96,7 +96,22 @@ public sealed class ChangeTests
         await RaiseAsync(cluster, 4);
         Assert.Equal(4, await cluster.Any.RaiseVersionAsync(Name));
         await InstallAsync(cluster, 3, () => new Diary(4));
-        foreach (EmbeddedEngine engine in cluster.Running) Assert.Equal("begun v3 v4", await LinesAsync(engine));
+        foreach (EmbeddedEngine engine in cluster.Running) Assert.Equal("begun v2-v4", await LinesAsync(engine));
+    }
+
+    [Fact]
+    public async Task A_raise_that_would_run_a_hook_waits_for_the_upgrade()
+    {
+        await using var cluster = new EngineCluster(1) { KnownLevel = FeatureLevel.Third, StateMachines = { [Name] = () => new Diary(1) } };
+        await cluster.StartNodeAsync(1);
+        await cluster.Any.StateMachine<Diary>().ProposeAsync("begun");
+        cluster.KnownLevel = FeatureLevel.Fourth;
+        EmbeddedEngine updated = await InstallAsync(cluster, 1, () => new Diary(int.MaxValue));
+        Assert.Equal(ErrorCodes.UpgradeRequired, (await Assert.ThrowsAsync<InvalidRequestException>(() => updated.RaiseVersionAsync(Name))).Code);
+
+        await updated.UpgradeAsync();
+        await RaiseAsync(cluster, int.MaxValue);
+        Assert.Equal($"begun v1-v{int.MaxValue}", await LinesAsync(updated));
     }
 
     [Theory]
@@ -121,7 +136,7 @@ public sealed class ChangeTests
             await EngineCluster.UntilAsync(async () => await Record.ExceptionAsync(() => cluster.Any.SkipCommandAsync(Name, index)) is null);
         }
 
-        Assert.Equal(isMended ? "begun v2 v3" : "begun", await LinesAsync(cluster.Any));
+        Assert.Equal(isMended ? "begun v1-v3" : "begun", await LinesAsync(cluster.Any));
     }
 
     [Fact]
@@ -246,7 +261,7 @@ public sealed class ChangeTests
             });
         }
 
-        protected override int OnVersionRaised(int state, ApplyContext context)
+        protected override int OnVersionRaised(int state, int previousVersion, ApplyContext context)
         {
             context.Schedule("raised", TimeSpan.Zero, _item);
             return state;
@@ -257,8 +272,8 @@ public sealed class ChangeTests
     {
         protected override (ImmutableList<string>, int) Apply(ImmutableList<string> lines, string line, ApplyContext context) => (lines.Add(line), 0);
 
-        protected override ImmutableList<string> OnVersionRaised(ImmutableList<string> lines, ApplyContext context) =>
-            context.Version == throwsAt ? throw new InvalidOperationException("not yet") : lines.Add($"v{context.Version}");
+        protected override ImmutableList<string> OnVersionRaised(ImmutableList<string> lines, int previousVersion, ApplyContext context) =>
+            context.Version == throwsAt ? throw new InvalidOperationException("not yet") : lines.Add($"v{previousVersion}-v{context.Version}");
     }
 
     private sealed record Before(int Cost);
@@ -277,7 +292,8 @@ public sealed class ChangeTests
         protected override (Between, int) Apply(Between hall, int price, ApplyContext context) =>
             (context.Version < 2 ? hall with { Cost = price } : hall with { Price = price }, price);
 
-        protected override Between OnVersionRaised(Between hall, ApplyContext context) => context.Version == 2 ? hall with { Price = hall.Cost, Cost = null } : hall;
+        protected override Between OnVersionRaised(Between hall, int previousVersion, ApplyContext context) =>
+            previousVersion < 2 ? hall with { Price = hall.Cost, Cost = null } : hall;
     }
 
     private sealed class ThirdHall() : JsonStateMachine<After, int, int>(new(10), version: 3)

@@ -163,7 +163,7 @@ public sealed class ServiceSimulationTests(ITestOutputHelper output)
             if (version >= 2) AddTimer<Stocktake>((loans, _, _) => loans);
         }
 
-        protected override Shelf OnVersionRaised(Shelf state, ApplyContext context)
+        protected override Shelf OnVersionRaised(Shelf state, int previousVersion, ApplyContext context)
         {
             context.Schedule("stocktake", TimeSpan.Zero, new Stocktake(state.Count));
             return state;
