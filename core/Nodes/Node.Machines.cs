@@ -22,6 +22,9 @@ public sealed partial class Node
         return Machines.RefusalOf(_machineHolder!.PartOf(envelope.Command), _now)?.Status;
     }
 
+    private bool MakesRoomInMachine(ReadOnlySpan<byte> payload) =>
+        Machines is not null && SessionEnvelope.TryRead(payload, out SessionEnvelope envelope) && Machines.MakesRoom(_machineHolder!.PartOf(envelope.Command));
+
     /// <summary>Without a session: a control command that is applied twice changes nothing the second time.</summary>
     private void SubmitControl(byte[] command)
     {

@@ -303,7 +303,7 @@ public sealed partial class Node
 
     /// <summary>A command is read only when room is short, which keeps the usual put cheap.</summary>
     private bool HasNoRoomFor(EntryKind kind, ReadOnlySpan<byte> payload) => IsGrowthBlocked(PendingWriteBytes + payload.Length)
-        && (IsReserveUsedUp(PendingWriteBytes + payload.Length) || _storeKeeper is null || DiskGrowth.IsCausedBy(kind, payload));
+        && (IsReserveUsedUp(PendingWriteBytes + payload.Length) || _storeKeeper is null || (DiskGrowth.IsCausedBy(kind, payload) && !MakesRoomInMachine(payload)));
 
     private bool IsUnwritable => IsStorageFull && IsReserveUsedUp(0);
 

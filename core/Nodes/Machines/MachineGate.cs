@@ -45,10 +45,11 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, RaftNode
         if (replica.Code is not { } code) return new($"Node {raft.Id.Value} lacks the state machine \"{Name}\".", IsHalt: false, MayPass: replica.Record.IsUsed);
         if ((OfHalt(now) ?? OfMembers(now)) is { } refusal) return refusal;
 
-        // A handler's progress is what makes room, so only callers' commands are held back.
+        // A handler's progress is what makes room, and it needs the handler's commands. So only callers' commands are held back.
         if (isOfService && !ServiceCommand.IsCall(command)) return null;
-        if (code.Service is { } service && OfRoom(service, command, isOfService, now) is { } ofRoom) return ofRoom;
-        if (OfMemory(code, command, isOfService, now) is { } ofMemory) return ofMemory;
+        bool needsRoom = !(isOfService && ServiceCommand.IsCallOfHandler(command));
+        if (needsRoom && code.Service is { } service && OfRoom(service, command, isOfService, now) is { } ofRoom) return ofRoom;
+        if (needsRoom && OfMemory(code, command, isOfService, now) is { } ofMemory) return ofMemory;
         if (_changes != set.Changes) Refresh(code);
         if (_unknown.Count > 0 && UnknownWordIn(code.Commands!, command, isOfService) is { } word) return new(_unknown[word], IsHalt: false, MayPass: false);
         if (code.Commands is null && !isOfService && code.Version > _version && code.CanApply(command, out int needed) && needed > _version)
@@ -84,7 +85,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, RaftNode
         ServiceData data = service.Applied;
         if (raft.IsLeader && raft.Membership.Level >= FeatureLevel.Fourth && !data.Events.Has(service.Setup))
             return new($"The event handlers of \"{Name}\" are not in the log yet, and would miss the command's events.", IsHalt: false, MayPass: true);
-        if (data.Events.Blocker is { } handler && !(isOfService && ServiceCommand.IsCallOfHandler(command)))
+        if (data.Events.Blocker is { } handler)
         {
             string reason = $"The events of \"{Name}\" have reached their bound of {data.Events.BytesMax} bytes, because the handler {handler.Id} has not handled "
                 + $"{handler.Pending} of them. Nothing was written. `dengine machine show {Name}` says how to go on.";

@@ -158,6 +158,15 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         return set.IsIsolating ? GateOf(replica).RefusalOf(command[replica.Prefix.Length..], isOfService, now) : null;
     }
 
+    /// <summary>Whether a command makes room in its state machine, so that a full disk still takes it (D7).</summary>
+    public bool MakesRoom(ReadOnlySpan<byte> command)
+    {
+        bool isOfService = ServiceCommand.TryFind(command, out command);
+        if (set.Find(command) is not { Code: { } code } replica) return false;
+        command = command[replica.Prefix.Length..];
+        return (isOfService && !ServiceCommand.IsCall(command)) || code.Shrinks(command, isOfService);
+    }
+
     public MachineGate GateOf(Replica replica) => CareOf(replica).Gate;
 
     /// <summary>Whether a replica that serves no reads may do so again without an operator.</summary>

@@ -14,8 +14,8 @@ internal sealed record StoredEvent(EventPosition Position, long Index, long Date
     /// <summary>What it counts against the bound of stored events: its JSON, and about what the objects around that take.</summary>
     public int Bytes => Json.Length + 160;
 
-    /// <summary>The same for each delivery of this event, and for no other event of any cluster, also after a restore.</summary>
-    public string KeyIn(string machine) => $"{machine}-{Position}";
+    /// <summary>The same for each delivery of this event to this handler, and for no other event or handler, also after a restore.</summary>
+    public string KeyFor(string machine, string handler) => $"{machine}-{handler}-{Position}";
 }
 
 /// <summary>On the wire: never renumber.</summary>

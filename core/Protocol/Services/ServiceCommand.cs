@@ -112,7 +112,7 @@ internal abstract record ServiceCommand
     /// <param name="IsRemote">It has come over the network, so the service must expose it.</param>
     internal sealed record Call(string Message, string IdempotencyKey, ReadOnlyMemory<byte> Json, bool IsRemote) : ServiceCommand
     {
-        /// <summary>A handler of the service's events sends it. It passes the bound of stored events, or the handler that has to make room could never finish.</summary>
+        /// <summary>A handler of the service's events sends it. It passes the limits of events, keys and memory, or the handler that has to make room could never finish.</summary>
         public bool IsOfHandler { get; init; }
 
         protected override ServiceCommandKind Kind => IsRemote ? ServiceCommandKind.RemoteCall : IsOfHandler ? ServiceCommandKind.HandlerCall : ServiceCommandKind.LocalCall;

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -19,16 +20,43 @@ internal static class ServiceJson
     /// service can add to its replies and events before its callers are updated.
     /// </summary>
     /// <param name="given">The application's options; null: by reflection.</param>
+    /// <param name="writesDefaults">False: a caller that has a newer optional member can call a service that does not know it yet.</param>
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = CheckedAtStart)]
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = CheckedAtStart)]
-    public static JsonSerializerOptions OfCaller(JsonSerializerOptions? given)
+    public static JsonSerializerOptions OfCaller(JsonSerializerOptions? given, bool writesDefaults = false)
     {
         JsonSerializerOptions options = given is null ? ByReflection() : new(given);
         options.PropertyNameCaseInsensitive = true;
         options.NumberHandling |= JsonNumberHandling.AllowNamedFloatingPointLiterals;
         options.TypeInfoResolver ??= JsonSerializer.IsReflectionEnabledByDefault ? new DefaultJsonTypeInfoResolver()
             : throw new NotSupportedException("A service's messages cannot be written as JSON, because reflection is off. Pass the options of a JsonSerializerContext.");
+        if (!writesDefaults) options.TypeInfoResolver = options.TypeInfoResolver.WithAddedModifier(static type => LeaveOutDefaults(type, isIdentical: null));
         options.MakeReadOnly();
         return options;
+    }
+
+    /// <summary>An optional parameter is written only when it is used, so a version that adds one can run beside the version before.</summary>
+    /// <param name="type">Is changed.</param>
+    /// <param name="isIdentical">Tells apart values that are equal, such as 0 and 0.00; null: equal ones are the same.</param>
+    [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = "The type is a struct, and no constructor is called.")]
+    public static void LeaveOutDefaults(JsonTypeInfo type, Func<object?, object?, bool>? isIdentical)
+    {
+        foreach (JsonPropertyInfo property in type.Properties)
+        {
+            bool isStruct = property.PropertyType is { IsValueType: true, IsByRefLike: false } && Nullable.GetUnderlyingType(property.PropertyType) is null;
+            object? zero = isStruct ? RuntimeHelpers.GetUninitializedObject(property.PropertyType) : null;
+            if (property.ShouldSerialize is not { } own)
+            {
+                property.ShouldSerialize = (_, value) =>
+                    property.IsRequired || property.AssociatedParameter is not { HasDefaultValue: true } optional || !IsDefault(value, optional.DefaultValue ?? zero);
+            }
+            else if (isIdentical is not null && isStruct && property.Get is not null)
+            {
+                // JsonIgnoreCondition.WhenWritingDefault takes 0.00 for 0.
+                property.ShouldSerialize = (owner, value) => own(owner, value) || (Equals(value, zero) && !IsDefault(value, zero));
+            }
+        }
+
+        bool IsDefault(object? value, object? usual) => Equals(value, usual) && (isIdentical is null || isIdentical(value, usual));
     }
 }

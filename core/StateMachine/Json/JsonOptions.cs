@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -31,13 +30,14 @@ internal static class JsonOptions
     public static JsonSerializerOptions For(JsonSerializerOptions? given, JsonStrictness strictness)
     {
         given ??= ServiceJson.ByReflection();
-        if (strictness == JsonStrictness.Message) given = new(given) { RespectNullableAnnotations = true, AllowDuplicateProperties = false };
+        if (strictness == JsonStrictness.Message)
+            given = new(given) { RespectNullableAnnotations = true, AllowDuplicateProperties = false, Converters = { new ZonedDateConverter() } };
         return strictness == JsonStrictness.Loose ? given : Whole(given);
     }
 
     /// <summary>For callers in any language: all members are written, and in camel case unless the application has given options.</summary>
     public static JsonSerializerOptions Plain(JsonSerializerOptions? given) =>
-        ServiceJson.OfCaller(given ?? new(ServiceJson.ByReflection()) { PropertyNamingPolicy = JsonNamingPolicy.CamelCase });
+        ServiceJson.OfCaller(given ?? new(ServiceJson.ByReflection()) { PropertyNamingPolicy = JsonNamingPolicy.CamelCase }, writesDefaults: true);
 
     public static JsonSerializerOptions InAnyCase(JsonSerializerOptions given)
     {
@@ -113,33 +113,10 @@ internal static class JsonOptions
     private static JsonSerializerOptions Derive(JsonSerializerOptions given, bool isExact, JsonConverter[] converters)
     {
         var options = new JsonSerializerOptions(given) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow, MaxDepth = RoundTrip.DepthMax };
-        options.TypeInfoResolver = (given.TypeInfoResolver ?? new DefaultJsonTypeInfoResolver()).WithAddedModifier(type => LeaveOutDefaults(type, isExact));
+        options.TypeInfoResolver = (given.TypeInfoResolver ?? new DefaultJsonTypeInfoResolver()).WithAddedModifier(type => ServiceJson.LeaveOutDefaults(type, isExact ? Comparison.IsIdentical : null));
         options.NumberHandling |= JsonNumberHandling.AllowNamedFloatingPointLiterals;
         foreach (JsonConverter converter in converters) options.Converters.Add(converter);
         options.MakeReadOnly();
         return options;
-    }
-
-    /// <summary>An optional parameter is written only when it is used, so a version that adds one can run beside the version before.</summary>
-    [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = "The type is a struct, and no constructor is called.")]
-    private static void LeaveOutDefaults(JsonTypeInfo type, bool isExact)
-    {
-        foreach (JsonPropertyInfo property in type.Properties)
-        {
-            bool isStruct = property.PropertyType is { IsValueType: true, IsByRefLike: false } && Nullable.GetUnderlyingType(property.PropertyType) is null;
-            object? zero = isStruct ? RuntimeHelpers.GetUninitializedObject(property.PropertyType) : null;
-            if (property.ShouldSerialize is not { } own)
-            {
-                property.ShouldSerialize = (_, value) =>
-                    property.IsRequired || property.AssociatedParameter is not { HasDefaultValue: true } optional || !IsDefault(value, optional.DefaultValue ?? zero);
-            }
-            else if (isExact && isStruct && property.Get is not null)
-            {
-                // JsonIgnoreCondition.WhenWritingDefault takes 0.00 for 0.
-                property.ShouldSerialize = (owner, value) => own(owner, value) || (Equals(value, zero) && !IsDefault(value, zero));
-            }
-        }
-
-        bool IsDefault(object? value, object? usual) => Equals(value, usual) && (!isExact || Comparison.IsIdentical(value, usual));
     }
 }

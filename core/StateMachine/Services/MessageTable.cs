@@ -3,36 +3,38 @@ using System.Collections.Immutable;
 namespace DEngine.Core.StateMachine.Services;
 
 /// <summary>
-/// The types of message that a state machine has. A message from outside is found here by its name, and never by the name of a .NET type. The loop may add an
-/// event at its first use while other threads read.
+/// The types of message that a state machine has. A message from outside is found here by its name, and never by the name of a .NET type. Only the
+/// constructor of a service adds to it, so any thread may read.
 /// </summary>
 internal sealed class MessageTable
 {
-    private volatile Tables _tables = new([], new(StringComparer.OrdinalIgnoreCase), []);
+    private readonly Dictionary<string, MessageType> _byName = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Dictionary<Type, MessageType> _byType = [];
 
     /// <summary>In the order in which they were added.</summary>
-    public ImmutableArray<MessageType> All => _tables.All;
+    public ImmutableArray<MessageType> All { get; private set; } = [];
 
-    /// <exception cref="InvalidOperationException">The name or the type is there already.</exception>
+    /// <inheritdoc cref="CheckIsNew"/>
     public TType Add<TType>(TType added)
         where TType : MessageType
     {
-        Tables old = _tables;
-        if ((Find(added.Name) ?? Find(added.Format.Type)) is { } taken)
-        {
-            throw new InvalidOperationException(taken.Format.Type == added.Format.Type ? $"The message {added.Name} is added twice."
-                : $"{taken.Format.Type} and {added.Format.Type} both have the name \"{added.Name}\". Put [MessageName(\"Other\")] on the newer one.");
-        }
-
-        _tables = new Tables(
-            old.All.Add(added), new(old.ByName, old.ByName.Comparer) { [added.Name] = added }, new(old.ByType) { [added.Format.Type] = added });
+        CheckIsNew(added);
+        All = All.Add(_byName[added.Name] = _byType[added.Format.Type] = added);
         return added;
     }
 
-    /// <summary>The case of the name does not matter. Null: there is none.</summary>
-    public MessageType? Find(string name) => _tables.ByName.GetValueOrDefault(name);
+    /// <exception cref="InvalidOperationException">The name or the type is there already.</exception>
+    public void CheckIsNew(MessageType type)
+    {
+        if ((Find(type.Name) ?? Find(type.Format.Type)) is not { } taken) return;
+        throw new InvalidOperationException(taken.Format.Type == type.Format.Type ? $"The message {type.Name} is added twice."
+            : $"{taken.Format.Type} and {type.Format.Type} both have the name \"{type.Name}\". Put [MessageName(\"Other\")] on the newer one.");
+    }
 
-    public MessageType? Find(Type type) => _tables.ByType.GetValueOrDefault(type);
+    /// <summary>The case of the name does not matter. Null: there is none.</summary>
+    public MessageType? Find(string name) => _byName.GetValueOrDefault(name);
+
+    public MessageType? Find(Type type) => _byType.GetValueOrDefault(type);
 
     /// <summary>What a caller is told about a name that it may not use. To a remote caller, a message that is not exposed does not exist.</summary>
     public string DescribeUnknown(string name, bool isRemote)
@@ -41,6 +43,4 @@ internal sealed class MessageTable
         return $"The service {(isRemote ? "exposes" : "has")} no such message: \"{name}\". It {(isRemote ? "exposes" : "has")}: [{string.Join(", ", known)}]. "
             + (isRemote ? "A message is exposed by .Expose() after its AddCommand or AddQuery." : "Add it with AddCommand or AddQuery in the service's constructor.");
     }
-
-    private sealed record Tables(ImmutableArray<MessageType> All, Dictionary<string, MessageType> ByName, Dictionary<Type, MessageType> ByType);
 }

@@ -20,6 +20,12 @@ internal interface IServiceHolder
 /// <param name="json">The application's options; null: by reflection.</param>
 internal abstract class ServiceCore(JsonSerializerOptions? json)
 {
+    /// <summary>Types of event that were emitted without being added. What is here depends on the process, so it only saves work, and decides nothing.</summary>
+    private readonly Dictionary<Type, MessageType> _unlistedEvents = [];
+
+    /// <summary>The engine knows of it, and so fires its timers and serves its events.</summary>
+    public bool IsAdopted { get; private set; }
+
     /// <summary>Any thread.</summary>
     public MessageTable Messages { get; } = new();
 
@@ -51,6 +57,14 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
 
     /// <summary>The state as of the last entry applied, as the parts of one JSON document. Any thread may enumerate them; each is valid until the next.</summary>
     public abstract IEnumerable<ReadOnlyMemory<byte>> CaptureJson();
+
+    /// <summary>The core of a state machine that the caller is going to run; null: it has none.</summary>
+    public static ServiceCore? Adopt(IStateMachine machine)
+    {
+        ServiceCore? service = (machine as IServiceHolder)?.Service;
+        service?.IsAdopted = true;
+        return service;
+    }
 
     public MessageFormat<T> FormatOf<T>(JsonStrictness strictness) => new(new JsonFormat<T>(json, Rules, strictness), json);
 
@@ -123,17 +137,25 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
         : Messages.Find(command.GetType()) as CommandType
             ?? throw new ArgumentException($"The service has no handler for {command.GetType().Name}. Add one with AddTimer in its constructor.", nameof(command));
 
-    /// <summary>An event needs no registration unless it is exposed: its type is added at its first use.</summary>
+    /// <summary>An event needs no registration unless it is exposed, or is passed as a type that it derives from.</summary>
     public MessageType EventTypeOf<TEvent>(TEvent emitted)
         where TEvent : IEvent
     {
         if ((Messages.Find(emitted.GetType()) ?? Messages.Find(typeof(TEvent))) is { Role: MessageRole.Event } known) return known;
-        return typeof(TEvent) != typeof(IEvent) ? AddEvent<TEvent>()
-            : throw new NotSupportedException($"Emit was given a {emitted.GetType().Name} as an IEvent. Pass it as its own type, or add it with AddEvent.");
+        if (emitted.GetType() != typeof(TEvent))
+            throw new NotSupportedException($"Emit was given a {emitted.GetType().Name} as {typeof(TEvent).Name}. Pass it as its own type, or add it with AddEvent.");
+        if (_unlistedEvents.TryGetValue(typeof(TEvent), out MessageType? unlisted)) return unlisted;
+        unlisted = DescribeEvent<TEvent>();
+        Messages.CheckIsNew(unlisted);
+        return _unlistedEvents[typeof(TEvent)] = unlisted;
     }
 
-    public MessageType AddEvent<TEvent>() =>
-        Messages.Add(new MessageType(NamePrefix.OfMessage(typeof(TEvent)), MessageRole.Event, FormatOf<TEvent>(JsonStrictness.Loose)));
+    /// <summary>The type of an event that this instance has emitted.</summary>
+    public MessageType EmittedType(string name) => Messages.Find(name) ?? _unlistedEvents.Values.First(type => type.Name == name);
+
+    public MessageType AddEvent<TEvent>() => Messages.Add(DescribeEvent<TEvent>());
+
+    private MessageType DescribeEvent<TEvent>() => new(NamePrefix.OfMessage(typeof(TEvent)), MessageRole.Event, FormatOf<TEvent>(JsonStrictness.Loose));
 
     private static void Answer(CommandOutcome outcome, IBufferWriter<byte> reply)
     {
@@ -149,7 +171,9 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
     private void ApplyOnce(in ApplyContext context, ServiceCommand.Call call, IBufferWriter<byte> reply)
     {
         CommandType type = CommandNamed(call.Message);
-        string key = RememberedCalls.KeyOf(context.Caller, call.IdempotencyKey);
+
+        // A handler sends all its commands for one event with one key. Others can guess that key, and must not be able to take it.
+        string key = RememberedCalls.KeyOf(call.IsOfHandler ? $"\0{type.Name}" : context.Caller, call.IdempotencyKey);
 
         // Of the stored form, so that a repeat may spell its JSON otherwise.
         var fingerprint = default(StateHash);

@@ -80,6 +80,39 @@ public sealed class ServiceTests : IDisposable
     }
 
     [Fact]
+    public void A_handler_may_use_its_key_for_each_type_of_command_and_no_caller_can_take_it()
+    {
+        Send("Draw", """{"Sides":8}""", key: "k");
+        ServiceCommand.Call[] calls = [Call("Draw", """{"Sides":6}""", "k"), Call("Note", """{"Text":"a"}""", "k"), Call("Note", """{"Text":"a"}""", "k")];
+        Assert.All(calls, call => Assert.Equal(ServiceStatus.Ok, Apply(call with { IsOfHandler = true }).Status));
+        Assert.Equal(["drawn", "drawn", "a"], _desk.State);
+    }
+
+    [Fact]
+    public void What_Emit_does_is_the_same_before_and_after_a_restart()
+    {
+        Note("first");
+        ServiceStatus before = Note("untyped").Status;
+        Restore();
+        Assert.Equal(before, Note("untyped").Status);
+    }
+
+    [Fact]
+    public void A_timer_that_nothing_would_fire_is_refused()
+    {
+        var reply = new ArrayBufferWriter<byte>();
+        ((IStateMachine)new Desk()).Apply(_context, Call("Remind", """{"Key":"a","Ms":1}""").Encode([]).Span[1..], reply);
+        Assert.Equal(nameof(NotSupportedException), ServiceReply.TryRead(reply.WrittenMemory)?.Text);
+    }
+
+    [Fact]
+    public void A_caller_leaves_out_an_optional_member_that_an_older_service_may_lack()
+    {
+        string Write(Draw draw) => System.Text.Json.JsonSerializer.Serialize(draw, ServiceJson.OfCaller(null));
+        Assert.Equal(["""{"Sides":6}""", """{"Sides":6,"Tries":2}"""], [Write(new Draw(6)), Write(new Draw(6, 2))]);
+    }
+
+    [Fact]
     public void Idempotency_keys_give_way_to_newer_ones_but_never_within_a_minute()
     {
         RememberedCalls calls = RememberedCalls.Empty;
@@ -118,6 +151,8 @@ public sealed class ServiceTests : IDisposable
     [InlineData("Note", """{"Text":"a","Text":"b"}""", "Text")]
     [InlineData("Note", """{"Text":"a","Colour":1}""", "Colour")]
     [InlineData("Note", """{"Text":"a","At":"2020-01-01T00:00:00+02:00"}""", "Local")]
+    [InlineData("Note", """{"Text":"a","Until":"2020-01-01T00:00:00"}""", "no zone")]
+    [InlineData("Note", """{"Text":"a","Until":"2020-01-01"}""", "no zone")]
     [InlineData("Note", """{"Text":""", "no valid Note")]
     [InlineData("Note", "null", "null")]
     public void A_remote_command_that_is_hidden_or_malformed_is_refused_with_its_cause(string message, string json, string cause)
@@ -208,7 +243,7 @@ public sealed class ServiceTests : IDisposable
     private sealed record Forget(string Key) : ICommand<bool>;
 
     [MessageName("Note")]
-    private sealed record TakeNote(string Text, DateTime? At = null) : ICommand<string>;
+    private sealed record TakeNote(string Text, DateTime? At = null, DateTimeOffset? Until = null) : ICommand<string>;
 
     private sealed record Draw(int Sides, int Tries = 1) : ICommand<string>;
 
@@ -234,7 +269,8 @@ public sealed class ServiceTests : IDisposable
 
         private static ImmutableList<string> Add(ImmutableList<string> notes, string text, ApplyContext context)
         {
-            context.Emit(new Noted(text));
+            if (text == "untyped") context.Emit<IEvent>(new Noted(text));
+            else context.Emit(new Noted(text));
             if (text != "throw") return notes.Add(text);
             context.Schedule("again", TimeSpan.Zero, new Ring(text));
             throw new TimeoutException();

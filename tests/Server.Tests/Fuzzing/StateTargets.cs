@@ -1,6 +1,5 @@
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Control;
-using DEngine.Core.StateMachine.Named;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Primitives;

@@ -77,7 +77,7 @@ internal sealed class HandlerRunner
     {
         var context = new EventContext
         {
-            IdempotencyKey = stored.KeyIn(_machine.Name),
+            IdempotencyKey = stored.KeyFor(_machine.Name, Id.Name),
             Position = stored.Position,
             Date = DateTimeOffset.FromUnixTimeMilliseconds(stored.DateMs),
             Attempt = attempt,
