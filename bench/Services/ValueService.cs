@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using DEngine.Core.StateMachine;
 
 namespace DEngine.Bench.Services;
 

@@ -126,7 +126,7 @@ public sealed partial class EmbeddedEngine
             throw new InvalidRequestException($"This node has no state machine of that name. It has: [{string.Join(", ", names)}].") { IsConfidential = true };
 
         // The entry would keep its level for good, so a hook that sets a timer could never run.
-        if (order is MachineControl.Raise && level < FeatureLevel.Fourth && _machines.TryFind(order.Name)?.Machine is IJsonStateMachine { HasOwnHook: true })
+        if (order is MachineControl.Raise && level < FeatureLevel.Fourth && _storage.Machines.TryFind(order.Name)?.Machine is IJsonStateMachine { HasOwnHook: true })
             throw new InvalidRequestException("OnVersionRaised needs feature level 0.4. Say `dengine upgrade` (UpgradeAsync) first.", ErrorCodes.UpgradeRequired);
         var form = new ReplyForm<byte[]>(static reply => reply.ToArray()) { Machine = order.Name };
         ControlReply reply = ControlReply.Read(await Service.ExecuteAsync(RequestContext.Embedded, CommandBuffer.Copy(order.ToBytes()), form, cancellationToken).ConfigureAwait(false));

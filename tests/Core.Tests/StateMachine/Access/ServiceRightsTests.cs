@@ -93,7 +93,7 @@ public sealed class ServiceRightsTests
     public void A_permission_on_one_message_holds_for_that_message_of_that_service_in_any_spelling()
     {
         Grant(ServiceAccess.Commands, "SIGN");
-        Assert.Equal(["ada", Denied, Denied, Denied], [Call(_ada), Call(_ada, nameof(Erase)), Call(_ada, message: ""), Call(_ada, service: "Book")]);
+        Assert.Equal(["ada", Denied, Denied, Denied], [Call(_ada), Call(_ada, nameof(Wipe)), Call(_ada, message: ""), Call(_ada, service: "Book")]);
         Assert.True(AdasRights.MayUse(Book, ServiceAccess.Commands, ""));
         Assert.False(AdasRights.MayUse(Book, ServiceAccess.Queries, nameof(Sign)));
 
@@ -220,7 +220,7 @@ public sealed class ServiceRightsTests
 
     public sealed record Sign : ICommand<string>;
 
-    public sealed record Erase : ICommand<string>;
+    public sealed record Wipe : ICommand<string>;
 
     public sealed record Page(ImmutableList<string> Names);
 
@@ -230,7 +230,7 @@ public sealed class ServiceRightsTests
             : base(new Page([]))
         {
             AddCommand<Sign, string>((page, _, context) => (new Page(page.Names.Add(context.Caller ?? "no user")), context.Caller ?? "no user")).Expose();
-            AddCommand<Erase, string>((_, _, _) => (new Page([]), "erased")).Expose();
+            AddCommand<Wipe, string>((_, _, _) => (new Page([]), "erased")).Expose();
         }
     }
 }
