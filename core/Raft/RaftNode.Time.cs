@@ -57,7 +57,9 @@ public sealed partial class RaftNode
         AdvanceTo(now);
         if (!TakesProposals || now < _nextDateCheckAt || Membership.Level < FeatureLevel.Fourth || CommitIndex < _datedIndex) return;
         _nextDateCheckAt = now + (_options.HeartbeatInterval / 2);
-        bool isIdle = whenIdle && CommitIndex == Log.LastIndex && ClusterTime - _lastStamp >= IdleEntryInterval;
+
+        // On a very thin link these entries could outrun a snapshot, and its peer would need one after the other.
+        bool isIdle = whenIdle && CommitIndex == Log.LastIndex && ClusterTime - _lastStamp >= IdleEntryInterval && !_progress.IsSendingSnapshot(now);
         if (isIdle || DateToRecord() != _recordedDate) Propose(EntryKind.Noop, ReadOnlyMemory<byte>.Empty, now, out _);
     }
 
