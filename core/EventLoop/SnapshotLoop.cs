@@ -6,6 +6,7 @@ namespace DEngine.Core.EventLoop;
 /// <summary>
 /// The body of the snapshots' thread: does what the node asks, one step at a time, and reports what has come of it. While the node applies entries it rests
 /// for as long as it works, because the writers need processor and disk. A save can always wait, and rests twice as long, until the log is outgrowing it.
+/// A transfer rests three times as long, because it also keeps the network and a peer's disk busy.
 /// </summary>
 internal sealed class SnapshotLoop(SnapshotWork work, ISnapshotLoopHost host)
 {
@@ -30,7 +31,7 @@ internal sealed class SnapshotLoop(SnapshotWork work, ISnapshotLoopHost host)
         while (TakeSubmitted(timeToWait))
         {
             TimeSpan began = host.Now;
-            int rest = work.IsHurried ? 0 : work.IsSaving ? 2 : HasWriters(began) ? 1 : 0;
+            int rest = work.IsHurried ? 0 : work.IsSaving ? 2 : !HasWriters(began) ? 0 : work.IsSending ? 3 : 1;
             if (work.Step() is { } result) host.OnResult(result);
             Rest((host.Now - began) * rest);
             if (work.NextScrubAt <= host.Now) Scrub();

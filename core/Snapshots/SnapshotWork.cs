@@ -61,6 +61,9 @@ public sealed class SnapshotWork(
     /// <summary>See <see cref="SnapshotRequest.Hurry"/>.</summary>
     internal bool IsHurried { get; private set; }
 
+    /// <summary>A snapshot is being read for a peer.</summary>
+    internal bool IsSending => (_requests.TryPeek(out SnapshotRequest? next) && next is SnapshotRequest.Read) || (_longJobs.TryPeek(out StoreJob? job) && job is StateOffer);
+
     /// <summary>There is a step to do.</summary>
     public bool HasWork => _shortJobs.Count > 0 || HasLongWork;
 

@@ -197,7 +197,7 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
         _newEnd += length;
         _newChecksum = checksum;
         _newChunks++;
-        SyncPortion(_new, ref _newSynced, _newEnd);
+        SyncPortion(_new, ref _newSynced, _newEnd, PortionBytes);
     }
 
     /// <inheritdoc/>
@@ -318,9 +318,9 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
         }
     }
 
-    private void SyncPortion(IDiskFile file, ref long synced, long end)
+    private static void SyncPortion(IDiskFile file, ref long synced, long end, long portionBytes)
     {
-        if (end - synced < PortionBytes) return;
+        if (end - synced < portionBytes) return;
         Sync(file);
         synced = end;
     }
