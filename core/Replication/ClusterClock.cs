@@ -6,7 +6,7 @@ namespace DEngine.Core.Replication;
 /// <summary>
 /// The cluster's elapsed time, with which a leader stamps its entries. It follows the leader that wrote the last entry of this node's log, and goes on by the
 /// node's own monotonic clock, so it does not depend on the date of any machine. It follows no other leader: that one may have lost less time, and to catch up
-/// with it would be a jump, which fires timers early (L4).
+/// with it would be a jump, which fires timers early (L4). Along a log it never goes back (L1).
 /// </summary>
 /// <param name="start">The monotonic instant of the node's start.</param>
 internal sealed class ClusterClock(TimeSpan start)
