@@ -55,9 +55,7 @@ public sealed partial class SnapshotFiles
         if (_partEnd == _partSynced) ThrowUnlessRoom(SnapshotName.Part(_partId), _partId.Bytes - _partEnd, reserve: 0);
         _part.Write(_partEnd, bytes);
         _partEnd += bytes.Length;
-
-        // In smaller portions than a save, because this does not rest, and the leader may use the same device.
-        SyncPortion(_part, ref _partSynced, _partEnd, PortionBytes / 4);
+        SyncPortion(_part, ref _partSynced, _partEnd, ReceivedPortionBytes);
     }
 
     /// <inheritdoc/>
@@ -173,7 +171,7 @@ public sealed partial class SnapshotFiles
             int count = file.Read(offset, bytes.AsSpan(0, (int)Math.Min(CopyBytes, end - offset)));
             file.Write(offset, bytes.AsSpan(0, count));
             offset += count;
-            SyncPortion(file, ref synced, offset, PortionBytes);
+            SyncPortion(file, ref synced, offset, ReceivedPortionBytes);
         }
     }
 }

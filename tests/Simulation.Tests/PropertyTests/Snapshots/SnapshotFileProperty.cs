@@ -100,7 +100,7 @@ internal sealed class SnapshotFileProperty
         if (_flaw == Flaw.UnknownSection) Add(_random.OneOf<byte>(0, 7), [], isRefused: true);
         byte[] digest = SnapshotImage.DigestChunk(_machine.DigestOf([.. _pieces]) + (_flaw == Flaw.WrongState ? 1UL : 0));
         if (_flaw == Flaw.WrongSessions) digest[16] = 1;
-        if (_flaw == Flaw.OtherDigestSize) Array.Resize(ref digest, _random.OneOf(24, 31, 33, 40));
+        if (_flaw == Flaw.OtherDigestSize) Array.Resize(ref digest, _random.OneOf(24, 31, 33, 48));
         Add(SnapshotImage.Digest, digest, isRefused: _flaw is Flaw.WrongState or Flaw.WrongSessions or Flaw.OtherDigestSize);
         byte[] end = BitConverter.GetBytes(_image.Ends.Count - 1L + (_flaw == Flaw.WrongCount ? _random.OneOf(-1, 1) : 0));
         Add(SnapshotImage.End, _flaw == Flaw.LongEnd ? [.. end, 0] : end);
