@@ -7,7 +7,6 @@ using DEngine.Engine;
 using DEngine.Network.Access;
 using DEngine.Protocol.Messages;
 using DEngine.Runtime.EventLoop;
-using DEngine.StateMachines;
 using DEngine.Storage.Backups;
 using DEngine.Storage.Directories;
 using DEngine.Storage.Pages;
@@ -155,7 +154,7 @@ public sealed partial class EmbeddedEngine
         if (!verifier.IsWhole) throw new InvalidDataException($"The backup is damaged, and nothing was restored: {verifier.Damage[0]}");
         if (RevisionBump.RefusalOf(bumpRevision, verifier.Last.Index) is { } refusal) throw new ArgumentOutOfRangeException(nameof(bumpRevision), refusal);
         copy.Position = 0;
-        using StateMachineSet machines = new HostedMachines(services).Beside(StoppedDirectory.StoreForJudging());
+        using StateMachineSet machines = StoppedDirectory.MachinesForJudging(services);
         await Task.Run(() => BackupRestore.Write(copy, verifier.Id, directory.Disk, machines, bumpRevision), cancellationToken).ConfigureAwait(false);
         change.Commit();
         return verifier.Last.Index + bumpRevision;

@@ -1,4 +1,5 @@
 using DEngine.Configuration.Loading;
+using DEngine.Core.StateMachine.Named;
 using DEngine.Engine;
 using DEngine.Protocol.Primitives;
 using DEngine.Storage.Backups;
@@ -156,7 +157,8 @@ internal sealed class OfflineDirectory : IDisposable
             missing = StoppedDirectory.Read(FullPath, backup.Name, Receive, rootPassword: rootPassword, isLocked: true);
             verifier.Complete();
             backup.Position = 0;
-            BackupRestore.Write(backup, verifier.Id, staged, StoppedDirectory.StoreForJudging());
+            using StateMachineSet machines = StoppedDirectory.MachinesForJudging();
+            BackupRestore.Write(backup, verifier.Id, staged, machines);
 
             void Receive(ReadOnlyMemory<byte> bytes)
             {

@@ -94,6 +94,9 @@ internal static class StoppedDirectory
     /// <summary>It can be restored and counted in the memory of its keys, and neither read nor saved.</summary>
     public static KeyValueStore StoreForJudging() => new(KeyValueStore.PieceBytes, NodeFill.Default, CheckedValues.Instance);
 
+    /// <summary>Judges a backup. The application's state machines that are not given pass as bytes.</summary>
+    public static StateMachineSet MachinesForJudging(EngineServices? services = null) => new HostedMachines(services).Beside(StoreForJudging());
+
     /// <exception cref="IOException">The directory holds no files of a node, or a command has left it half changed.</exception>
     private static string[] FilesIn(string directory)
     {

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using DEngine.Core.Persistence;
+using DEngine.Core.StateMachine.Named;
 using DEngine.Directories;
 using DEngine.Engine;
 using DEngine.Server.CommandLine.Directories;
@@ -54,8 +55,9 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
             if (RevisionBump.RefusalOf(bump, content.Verifier.Last.Index) is { } refusal)
                 return terminal.Fail(ExitCode.WrongUse, $"--bump-revision: {refusal}");
 
+            using StateMachineSet machines = StoppedDirectory.MachinesForJudging();
             using (FileStream source = new(file, FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 0))
-                BackupRestore.Write(source, content.Verifier.Id, target.Disk, StoppedDirectory.StoreForJudging(), bump);
+                BackupRestore.Write(source, content.Verifier.Id, target.Disk, machines, bump);
             change.Commit();
             string next = bump == 0 ? "Restore the same file"
                 : $"Revisions go on from {content.Verifier.Last.Index + bump}. Restore the same file with --bump-revision {bump}";
