@@ -20,17 +20,17 @@ internal static class ServiceJson
     /// service can add to its replies and events before its callers are updated.
     /// </summary>
     /// <param name="given">The application's options; null: by reflection.</param>
-    /// <param name="writesDefaults">False: a caller that has a newer optional member can call a service that does not know it yet.</param>
+    /// <param name="isPlain">All members are written, and nothing is checked. Otherwise messages are written for the log.</param>
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = CheckedAtStart)]
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = CheckedAtStart)]
-    public static JsonSerializerOptions OfCaller(JsonSerializerOptions? given, bool writesDefaults = false)
+    public static JsonSerializerOptions OfCaller(JsonSerializerOptions? given, bool isPlain = false)
     {
         JsonSerializerOptions options = given is null ? ByReflection() : new(given);
         options.PropertyNameCaseInsensitive = true;
         options.NumberHandling |= JsonNumberHandling.AllowNamedFloatingPointLiterals;
         options.TypeInfoResolver ??= JsonSerializer.IsReflectionEnabledByDefault ? new DefaultJsonTypeInfoResolver()
             : throw new NotSupportedException("A service's messages cannot be written as JSON, because reflection is off. Pass the options of a JsonSerializerContext.");
-        if (!writesDefaults) options.TypeInfoResolver = options.TypeInfoResolver.WithAddedModifier(static type => LeaveOutDefaults(type, isIdentical: null));
+        if (!isPlain) options.TypeInfoResolver = options.TypeInfoResolver.WithAddedModifier(static type => LeaveOutDefaults(type, isIdentical: null)).WithAddedModifier(RefuseDerived);
         options.MakeReadOnly();
         return options;
     }
@@ -58,5 +58,18 @@ internal static class ServiceJson
         }
 
         bool IsDefault(object? value, object? usual) => Equals(value, usual) && (isIdentical is null || isIdentical(value, usual));
+    }
+
+    /// <summary>The serializer would write a derived object as its base type, and drop its other members without an error.</summary>
+    private static void RefuseDerived(JsonTypeInfo type)
+    {
+        if (type is not { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null, Type.IsSealed: false }) return;
+        Action<object>? own = type.OnSerializing;
+        type.OnSerializing = value =>
+        {
+            if (value.GetType() != type.Type)
+                throw new NotSupportedException($"A {value.GetType().Name} would arrive as a {type.Type.Name}. Put [JsonDerivedType(typeof({value.GetType().Name}), \"a-name\")] on {type.Type.Name}.");
+            own?.Invoke(value);
+        };
     }
 }

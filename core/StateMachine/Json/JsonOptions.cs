@@ -37,7 +37,7 @@ internal static class JsonOptions
 
     /// <summary>For callers in any language: all members are written, and in camel case unless the application has given options.</summary>
     public static JsonSerializerOptions Plain(JsonSerializerOptions? given) =>
-        ServiceJson.OfCaller(given ?? new(ServiceJson.ByReflection()) { PropertyNamingPolicy = JsonNamingPolicy.CamelCase }, writesDefaults: true);
+        ServiceJson.OfCaller(given ?? new(ServiceJson.ByReflection()) { PropertyNamingPolicy = JsonNamingPolicy.CamelCase }, isPlain: true);
 
     public static JsonSerializerOptions InAnyCase(JsonSerializerOptions given)
     {

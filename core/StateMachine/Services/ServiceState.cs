@@ -101,6 +101,9 @@ internal sealed class ServiceState<TState> : ServiceCore
     {
         using var culture = new InvariantCultureScope(isWanted: context.Version > 0);
         (TState next, byte[] reply) = handler(_applied.State, command, context with { Scope = _scope.Begin(_applied.Data) });
+
+        // The state of a JsonStateMachine may be null, as it could in every release.
+        if (next is null && Unnamed is null) throw new InvalidOperationException("The handler has returned null as the state.");
         _applied = new Version(next, _scope.Data, _applied.Restores);
         return reply;
     }

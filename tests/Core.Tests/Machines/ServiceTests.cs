@@ -113,6 +113,21 @@ public sealed class ServiceTests : IDisposable
     }
 
     [Fact]
+    public void A_caller_does_not_send_a_derived_object_as_its_base()
+    {
+        var refused = Assert.Throws<NotSupportedException>(() => System.Text.Json.JsonSerializer.Serialize<Payment[]>([new Card(1, "42")], ServiceJson.OfCaller(null)));
+        Assert.Contains("[JsonDerivedType(typeof(Card)", refused.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_handler_that_returns_null_as_the_state_fails_its_command()
+    {
+        Note("kept");
+        Assert.Equal(ServiceStatus.Failed, Note("null").Status);
+        Assert.Equal(["kept"], _desk.State);
+    }
+
+    [Fact]
     public void Idempotency_keys_give_way_to_newer_ones_but_never_within_a_minute()
     {
         RememberedCalls calls = RememberedCalls.Empty;
@@ -247,6 +262,10 @@ public sealed class ServiceTests : IDisposable
 
     private sealed record Draw(int Sides, int Tries = 1) : ICommand<string>;
 
+    private record Payment(int Cents);
+
+    private sealed record Card(int Cents, string Number) : Payment(Cents);
+
     private sealed record Ring(string Key);
 
     private sealed record Noted(string Text) : IEvent;
@@ -271,7 +290,7 @@ public sealed class ServiceTests : IDisposable
         {
             if (text == "untyped") context.Emit<IEvent>(new Noted(text));
             else context.Emit(new Noted(text));
-            if (text != "throw") return notes.Add(text);
+            if (text != "throw") return text == "null" ? null! : notes.Add(text);
             context.Schedule("again", TimeSpan.Zero, new Ring(text));
             throw new TimeoutException();
         }

@@ -80,7 +80,8 @@ internal sealed record RequestSummary(string Operation, params IReadOnlyList<Key
 
     /// <summary>Names that are not valid are left out, because the reader may paste the line into a shell.</summary>
     private static string RemedyOf(ServicePermission needed) => needed.MistakeOfNames
-        ?? $"`dengine role grant-permission ROLE {ServiceAccessText.Of(needed.Access)} --service {needed.Service}` grants it.";
+        ?? $"`dengine role grant-permission ROLE {ServiceAccessText.Of(needed.Access)} --service {needed.Service}"
+            + $"{(needed.Message.Length > 0 ? $" --message {needed.Message}" : "")}` grants it.";
 
     private static string Show(ServicePermission needed)
     {

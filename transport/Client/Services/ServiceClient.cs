@@ -40,7 +40,7 @@ internal sealed class ServiceClient(IServiceChannel channel, JsonSerializerOptio
     {
         ArgumentNullException.ThrowIfNull(query);
         string name = NameOf(query);
-        ServiceAnswer answer = await channel.ReadAsync(new ServiceRead.Query(Name, name, channel.Write(name, query, Json)), consistency, cancellationToken).ConfigureAwait(false);
+        ServiceAnswer answer = await channel.ReadAsync(new ServiceRead.Query(Name, name, Write(name, query)), consistency, cancellationToken).ConfigureAwait(false);
         return JsonSerializer.Deserialize(((ServiceAnswer.Result)answer).Json.Span, ContractOf<TResult>())!;
     }
 
@@ -66,6 +66,18 @@ internal sealed class ServiceClient(IServiceChannel channel, JsonSerializerOptio
 
     private static string NameOf(object message) => Names.GetValue(message.GetType(), NamePrefix.OfMessage);
 
+    private byte[] Write(string name, object message)
+    {
+        try
+        {
+            return channel.Write(name, message, Json);
+        }
+        catch (Exception unfit) when (unfit is JsonException or NotSupportedException)
+        {
+            throw new InvalidRequestException($"{name} cannot be written as JSON, and was not sent: {unfit.Message}");
+        }
+    }
+
     private JsonTypeInfo<T> ContractOf<T>() => (JsonTypeInfo<T>)Json.GetTypeInfo(typeof(T));
 
     private async ValueTask<TReply> SendOnceAsync<TReply>(ICommand<TReply> command, string? idempotencyKey, CancellationToken cancellationToken)
@@ -75,7 +87,7 @@ internal sealed class ServiceClient(IServiceChannel channel, JsonSerializerOptio
 
         // Options that lack the reply's type must fail before the command is applied.
         JsonTypeInfo<TReply> replies = ContractOf<TReply>();
-        ReadOnlyMemory<byte> reply = await channel.SendAsync(name, idempotencyKey ?? "", channel.Write(name, command, Json), cancellationToken).ConfigureAwait(false);
+        ReadOnlyMemory<byte> reply = await channel.SendAsync(name, idempotencyKey ?? "", Write(name, command), cancellationToken).ConfigureAwait(false);
         try
         {
             return JsonSerializer.Deserialize(reply.Span, replies)!;
