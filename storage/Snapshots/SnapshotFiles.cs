@@ -33,7 +33,7 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
     public long PortionBytes { get; init; } = 4 << 20;
 
     /// <summary>Smaller, because receiving does not rest as a save does, and the leader may use the same device.</summary>
-    private long ReceivedPortionBytes => PortionBytes / 4;
+    private long ReceivedPortionBytes => Math.Min(PortionBytes, 1 << 20);
 
     /// <summary>
     /// Bytes that are left free beside snapshots, 0 and up: the log grows into them, and a snapshot that took the last room would have writes refused until it

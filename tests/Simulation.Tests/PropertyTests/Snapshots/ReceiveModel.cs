@@ -92,7 +92,7 @@ internal sealed class ReceiveModel(TroubledDisk disk, DirectoryModel directory, 
         directory.Retain();
         if (offer != Part) Drop();
         if (Part is null && disk.Trouble == Trouble.NoRoomForNames) return false;
-        var file = new GrowingFile(disk, portionBytes / 4, 0);
+        var file = new GrowingFile(disk, portionBytes, 0);
         if (_left > 0 && !file.TryAppend(_left, room: 0)) return false;
         if (Part is not null) Promise.Same(disk.CutTo, _left, "the length to which an inherited part is cut");
         (Part, _file, _wrongAt) = (offer, file, long.MaxValue);
