@@ -26,7 +26,7 @@ internal static class ServiceHandlers
         where state is not null
         from method in type.GetMembers().OfType<IMethodSymbol>()
 
-        // A subclass in another project may add what it inherits.
+            // A subclass in another project may add what it inherits.
         where method is { MethodKind: MethodKind.Ordinary, IsOverride: false } && (method.DeclaredAccessibility == Accessibility.Private || !type.IsAbstract)
         let call = CallThatAdds(method, state)
         where call is not null && !project.UsesOf(method).Any()
