@@ -6,10 +6,12 @@ namespace DEngine.Core.EventLoop;
 /// <summary>
 /// The body of the snapshots' thread: does what the node asks, one step at a time, and reports what has come of it. While the node applies entries it rests
 /// for as long as it works, because the writers need processor and disk. A save can always wait, and rests twice as long, until the log is outgrowing it.
-/// A transfer rests three times as long, because it also keeps the network and a peer's disk busy.
+/// A transfer rests five times as long, because it also keeps the network and a peer's disk busy.
 /// </summary>
 internal sealed class SnapshotLoop(SnapshotWork work, ISnapshotLoopHost host)
 {
+    private const int TransferRest = 5;
+
     /// <summary>Shorter rests are put together: a wait takes about a millisecond at least.</summary>
     private static readonly TimeSpan RestMin = TimeSpan.FromMilliseconds(2);
 
@@ -31,9 +33,9 @@ internal sealed class SnapshotLoop(SnapshotWork work, ISnapshotLoopHost host)
         while (TakeSubmitted(timeToWait))
         {
             TimeSpan began = host.Now;
-            int rest = work.IsHurried ? 0 : work.IsSaving ? 2 : !HasWriters(began) ? 0 : work.IsSending ? 3 : 1;
+            int rest = work.IsHurried ? 0 : work.IsSaving ? 2 : !HasWriters(began) ? 0 : work.IsSending ? TransferRest : 1;
             if (work.Step() is { } result) host.OnResult(result);
-            Rest((host.Now - began) * rest);
+            Rest((host.Now - began) * rest, carriesOver: rest == TransferRest);
             if (work.NextScrubAt <= host.Now) Scrub();
         }
     }
@@ -54,12 +56,13 @@ internal sealed class SnapshotLoop(SnapshotWork work, ISnapshotLoopHost host)
         if (result is not null) host.OnResult(result);
     }
 
-    private void Rest(TimeSpan time)
+    /// <summary>A transfer reads ahead in one long step, and then takes several short ones. Those rest for what the long one could not.</summary>
+    private void Rest(TimeSpan time, bool carriesOver)
     {
         _owed += time;
         if (_owed < RestMin) return;
         var rest = TimeSpan.FromTicks(Math.Min(_owed.Ticks, RestMax.Ticks));
-        _owed = TimeSpan.Zero;
+        _owed = carriesOver ? TimeSpan.FromTicks(Math.Min((_owed - rest).Ticks, 4 * RestMax.Ticks)) : TimeSpan.Zero;
         host.Rest(rest);
     }
 
