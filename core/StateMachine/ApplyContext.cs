@@ -48,6 +48,12 @@ public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan T
     /// <summary>The <see cref="HistoryId.Branch"/> that the entry belongs to; 0 below feature level 0.4.</summary>
     internal ulong History { get; init; }
 
+    /// <summary>
+    /// Names the log that the entry is in: its history, and its term. A backup of a stopped node may hold entries that were never committed, while the cluster
+    /// has written others in their place, in the same history but a later term.
+    /// </summary>
+    internal ulong Origin => History + ((ulong)(Term - 1) * 0x9E37_79B9_7F4A_7C15);
+
     /// <summary>Null: events go nowhere.</summary>
     internal EventBuffer? Events { get; init; }
 

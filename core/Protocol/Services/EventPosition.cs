@@ -11,7 +11,7 @@ namespace DEngine;
 /// </summary>
 /// <param name="Number">Counts the state machine's events from 1, without gaps.</param>
 /// <param name="History">
-/// Names the cluster's history in which the event happened. After a restore the same number may belong to another event, and this shows it. 0: not checked.
+/// Names the cluster's history and term in which the event happened. After a restore the same number may belong to another event, and this shows it. 0: not checked.
 /// </param>
 [JsonConverter(typeof(EventPositionConverter))]
 public readonly record struct EventPosition(long Number, ulong History = 0)

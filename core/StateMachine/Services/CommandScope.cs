@@ -28,7 +28,7 @@ internal sealed class CommandScope(ServiceCore? service)
     public ref DeterministicRandom RandomOf(in ApplyContext context)
     {
         if (_isSeeded) return ref _random;
-        (_random, _isSeeded) = (DeterministicRandom.For(context.History, (ulong)context.Index), true);
+        (_random, _isSeeded) = (DeterministicRandom.For(context.Origin, (ulong)context.Index), true);
         return ref _random;
     }
 

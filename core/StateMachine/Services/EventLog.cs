@@ -68,7 +68,7 @@ internal sealed record EventLog(EventPosition Dropped, ImmutableList<StoredEvent
     public EventLog With(string name, byte[] json, in ApplyContext context)
     {
         long number = Dropped.Number + Events.Count + 1;
-        var stored = new StoredEvent(new EventPosition(number, context.History), context.Index, context.DateMs, name, json);
+        var stored = new StoredEvent(new EventPosition(number, context.Origin), context.Index, context.DateMs, name, json);
 
         // An idle handler moves up to its new event, so that it never has to search a long run of other events.
         ImmutableArray<HandlerPosition> handlers = ImmutableArray.CreateRange(Handlers, handler => handler.Id.Event != name ? handler

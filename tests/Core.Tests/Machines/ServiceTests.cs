@@ -210,6 +210,13 @@ public sealed class ServiceTests : IDisposable
     }
 
     [Fact]
+    public void An_event_of_an_entry_that_was_never_committed_has_another_key_than_the_one_in_its_place()
+    {
+        string KeyIn(long term) => EventLog.Empty.With("Noted", [], _context with { Term = term }).Events[0].KeyFor("desk", "Mailer");
+        Assert.NotEqual(KeyIn(10), KeyIn(11));
+    }
+
+    [Fact]
     public void Below_level_0_4_the_store_answers_a_call_as_earlier_releases_do()
     {
         (ArrayBufferWriter<byte> reply, ArrayBufferWriter<byte> expected) = (new(), new());
