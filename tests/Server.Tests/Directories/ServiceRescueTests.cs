@@ -1,5 +1,4 @@
 using DEngine.Server.Tests.CommandLine;
-using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Directories;
 
