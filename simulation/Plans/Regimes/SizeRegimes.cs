@@ -12,7 +12,7 @@ internal static class SizeRegimes
         {
             < 6 => ManyKeys(Quick(plan), ref random),
             < 8 => plan with { SafetyPhase = plan.SafetyPhase * 10, Workload = plan.Workload with { OperationsMax = 500 } },
-            < 10 => LongValues(Quick(plan)),
+            < 14 => LongValues(Quick(plan)),
             _ => plan,
         };
     }
