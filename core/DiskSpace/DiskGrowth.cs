@@ -12,7 +12,7 @@ namespace DEngine.Core.DiskSpace;
 /// </summary>
 internal static class DiskGrowth
 {
-    /// <summary>Only for a node with a key-value store. The commands of an application's state machines count as growth, because their effect is unknown.</summary>
+    /// <summary>Only for a node with a key-value store. The commands of an application's state machines count as growth here: only their own code knows better.</summary>
     public static bool IsCausedBy(EntryKind kind, ReadOnlySpan<byte> payload)
     {
         if (kind != EntryKind.Command) return false;
