@@ -174,13 +174,16 @@ public sealed partial class Node
         _bytesInCapture = _appliedBytes;
         _freeBeforeSave = (FreeBytesBesideSave, TimeSpan.MaxValue);
         Machines?.OnSaving();
-        SnapshotRequest.Save save = _pages is null || _applier.LacksData ? new(CaptureWithMembers()) : _pages.Store.BeginSave(WritesCheckpoints, CaptureWithMembers, CheckpointBytes);
-        _ports.Snapshots.Submit(save with { MayUseReserve = IsRoomShort, Ages = save.IsCheckpoint ? _storeKeeper!.Ages.ToBytes() : default });
+        IPagedStore? paged = _applier.LacksData ? null : _pages?.Store;
+        bool isCheckpoint = paged is not null && WritesCheckpoints;
+        SnapshotCapture capture = CaptureWithMembers(isCheckpoint ? new CapturePurpose.Checkpoint() : new CapturePurpose.Snapshot());
+        IPageWriting? pages = paged?.BeginSave(CheckpointBytes);
+        _ports.Snapshots.Submit(new SnapshotRequest.Save(capture, IsRoomShort) { Pages = pages, Ages = isCheckpoint ? _storeKeeper!.Ages.ToBytes() : default });
     }
 
     private long CheckpointBytes => _raft.HasCheckpoint ? _raft.Snapshot.Bytes : 0;
 
-    private SnapshotCapture CaptureWithMembers() => _applier.Capture(_raft.MembershipAt(AppliedIndex));
+    private SnapshotCapture CaptureWithMembers(CapturePurpose purpose) => _applier.CaptureFor(purpose, _raft.MembershipAt(AppliedIndex));
 
     private void OnStoreJobDone(StoreJob job, TimeSpan now)
     {
@@ -200,7 +203,7 @@ public sealed partial class Node
         if (!IsStateWanted || !WritesCheckpoints || _raft.Offers.Current is not null || _raft.IsStateDamaged || _now < _nextOfferAt || !CanCapture) return;
         using MachineTimer.Scope timed = _timer.Time(nameof(IStateMachine.Capture), AppliedIndex);
         _raft.OnReadBegun(_now);
-        _raft.Offers.Begin(_pages!.Store.BeginOffer(CaptureWithMembers), _now);
+        _raft.Offers.Begin(_pages!.Store.BeginOffer(CaptureWithMembers(new CapturePurpose.Offer())), _now);
     }
 
     private bool IsStateWanted => _raft.Offers.WantedIndex > 0 && AppliedIndex >= _raft.Offers.WantedIndex;

@@ -46,6 +46,9 @@ public sealed class SnapshotCapture : IDisposable
     /// <summary>Position of the last entry whose effect is in it.</summary>
     public LogPosition Last { get; }
 
+    /// <summary>What the state machine was told when it was captured; null: it was told nothing, or there is no state.</summary>
+    internal CapturePurpose? Purpose { get; init; }
+
     /// <inheritdoc cref="SnapshotDigest.DateMs"/>
     internal long DateMs { get; init; }
 

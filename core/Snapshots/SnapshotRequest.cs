@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Log;
@@ -23,7 +24,7 @@ public abstract record SnapshotRequest
         internal IPageWriting? Pages { get; init; }
 
         /// <summary>The capture lacks the store's versions, so the snapshot names the pages.</summary>
-        internal bool IsCheckpoint { get; init; }
+        internal bool IsCheckpoint => Capture.Purpose is CapturePurpose.Checkpoint;
 
         /// <summary>Of a checkpoint: see <see cref="SnapshotSection.Ages"/>.</summary>
         internal ReadOnlyMemory<byte> Ages { get; init; }

@@ -188,10 +188,14 @@ public sealed class Applier
     /// </summary>
     /// <param name="membership">In effect where this is; null: the snapshot does not say.</param>
     /// <param name="level">The cluster's feature level, where the membership does not say it.</param>
-    public SnapshotCapture Capture(Membership? membership = null, FeatureLevel level = default) =>
+    public SnapshotCapture Capture(Membership? membership = null, FeatureLevel level = default) => CaptureFor(new CapturePurpose.Backup(), membership, level);
+
+    /// <summary>Does what <see cref="Capture"/> does, and tells the state machine the purpose.</summary>
+    internal SnapshotCapture CaptureFor(CapturePurpose purpose, Membership? membership = null, FeatureLevel level = default) =>
         LacksData ? SnapshotCapture.WithoutData(Applied, membership) :
-        new(Applied, membership, _sessions.Capture(), _stateMachine.Capture(), _digests.Newest, _stateMachine.StateDigest, Time)
+        new(Applied, membership, _sessions.Capture(), ICapturesForPurpose.Capture(_stateMachine, purpose), _digests.Newest, _stateMachine.StateDigest, Time)
         {
+            Purpose = purpose,
             Level = membership?.Level ?? level,
             DateMs = DateMs,
             Access = AccessSection.Write(Access.State, _sessions),

@@ -107,6 +107,8 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMa
 
     public IStateCapture Capture() => _set.Capture();
 
+    public IStateCapture CaptureFor(CapturePurpose purpose) => ICapturesForPurpose.Capture(_set, purpose);
+
     public IStateRestore BeginRestore() => _set.BeginRestore();
 
     public void Restore(IStateRestore restore, long appliedIndex)

@@ -80,6 +80,8 @@ internal sealed class WorkloadStore(NodeFill fill, SimulatedPages? pages = null)
 
     public IStateCapture Capture() => _store.Capture();
 
+    public IStateCapture CaptureFor(CapturePurpose purpose) => ICapturesForPurpose.Capture(_store, purpose);
+
     public IStateRestore BeginRestore() => _store.BeginRestore();
 
     public void Restore(IStateRestore restore, long appliedIndex)

@@ -41,11 +41,7 @@ internal sealed class DirectoryPages : IDisposable
     {
         if (Store.UnwrittenBytes < UnwrittenBytesMax) return;
         applier.Publish();
-
-        // No snapshot follows these pages, so the application's state machines are not captured.
-        SnapshotRequest.Save save = Store.BeginSave(isCheckpoint: false, () => SnapshotCapture.WithoutData(applier.Applied, membership: null), snapshotBytes: 0);
-        using (save.Capture)
-        using (IPageWriting pages = save.Pages!)
+        using (IPageWriting pages = Store.BeginSave(snapshotBytes: 0))
         {
             while (pages.Step(isRoomShort: false)) { }
         }

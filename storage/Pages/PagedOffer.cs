@@ -14,7 +14,7 @@ namespace DEngine.Storage.Pages;
 /// once, so they wait in a scratch file.
 /// </summary>
 /// <param name="files">Of the directory.</param>
-/// <param name="capture">With <see cref="StoreCapture.PagesMark"/> for all of the store; this disposes of it.</param>
+/// <param name="capture">Made for <see cref="CapturePurpose.Offer"/>, so it lacks the store's part. The offer disposes of it.</param>
 /// <param name="root">The store's state at the capture, held.</param>
 /// <param name="pin">Keeps its pages.</param>
 /// <param name="name">Of the scratch file.</param>
@@ -27,11 +27,15 @@ internal sealed class PagedOffer(PageFiles files, SnapshotCapture capture, Publi
     private readonly Dictionary<NodeId, Pass> _passes = [];
     private readonly ArrayBufferWriter<byte> _piece = new();
     private readonly FeatureLevel _level = capture.Level;
+    private readonly StorePlaceholder? _placeholder = (capture.Purpose as CapturePurpose.Offer)?.Placeholder;
     private SnapshotCapture? _capture = capture;
     private PublishedRoot? _root = root;
     private Pass? _first;
     private long _scratchBytes;
     private int _longestRead;
+
+    /// <summary>The store's pieces precede the part with this index. There always is such a part, because a capture ends with its digest.</summary>
+    private int? _partAfterStore;
 
     public override bool Step()
     {
@@ -101,6 +105,7 @@ internal sealed class PagedOffer(PageFiles files, SnapshotCapture capture, Publi
                 return true;
             }
 
+            if (_placeholder is { IsReached: true }) _partAfterStore ??= _parts.Count;
             file.Write(_scratchBytes, _piece.WrittenSpan);
             _parts.Add(new Part(section, _scratchBytes, _piece.WrittenCount, Crc32C.Compute(_piece.WrittenSpan)));
         }
@@ -115,22 +120,20 @@ internal sealed class PagedOffer(PageFiles files, SnapshotCapture capture, Publi
         var encoder = new SnapshotEncoder(Last, _level);
         ArrayBufferWriter<byte> output = new(), piece = new();
         encoder.Begin(output);
-        foreach (Part part in _parts)
+        for (int i = 0; i < _parts.Count; i++)
         {
-            byte[] bytes = ReadBack(part);
-            if (part.Section != SnapshotSection.State || !bytes.AsSpan().SequenceEqual(StoreCapture.PagesMark))
+            if (i == _partAfterStore)
             {
-                encoder.Write(output, part.Section, bytes);
-                yield return Take(output);
-                continue;
+                using var store = new StoreCapture(state, files.Options.PieceBytes) { ReadAhead = new PageReadAhead(files, (PageVolume)state.Values, Readers) };
+                while (store.WriteNext(piece))
+                {
+                    if (!store.IsPaused) encoder.Write(output, SnapshotSection.State, Take(piece).Span);
+                    yield return store.IsPaused ? default : Take(output);
+                }
             }
 
-            using var store = new StoreCapture(state, files.Options.PieceBytes) { ReadAhead = new PageReadAhead(files, (PageVolume)state.Values, Readers) };
-            while (store.WriteNext(piece))
-            {
-                if (!store.IsPaused) encoder.Write(output, SnapshotSection.State, Take(piece).Span);
-                yield return store.IsPaused ? default : Take(output);
-            }
+            encoder.Write(output, _parts[i].Section, ReadBack(_parts[i]));
+            yield return Take(output);
         }
 
         encoder.End(output);

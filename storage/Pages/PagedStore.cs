@@ -4,7 +4,6 @@ using DEngine.Core.Replication;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
-using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Log;
 
 namespace DEngine.Storage.Pages;
@@ -30,7 +29,6 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
     private readonly PublishedRootCell<NoSteps> _published = new();
     private readonly PageFiles _files;
     private volatile PageVolume _volume;
-    private Func<PublishedRoot, IStateCapture>? _nextCapture;
     private IndexPacker _packer;
     private long _offers;
     private int _changesAtSave;
@@ -138,10 +136,16 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
 
     public IStateCapture Capture()
     {
-        if (_nextCapture is { } special) return special(_published.Hold());
         PublishedRoot root = _published.Hold();
         return new PinnedCapture(root, _files.Options.PieceBytes, _files.Pins.Pin(root.AppliedIndex));
     }
+
+    public IStateCapture CaptureFor(CapturePurpose purpose) => purpose switch
+    {
+        CapturePurpose.Checkpoint => new StoreCapture(_published.Hold(), _files.Options.PieceBytes, isCheckpoint: true),
+        CapturePurpose.Offer offer => offer.Placeholder,
+        _ => Capture(),
+    };
 
     public IStateRestore BeginRestore() => new PagedRestore(_files, new PageVolume(_files), () => Loading);
 
@@ -158,20 +162,17 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
     public bool WantsSave(long snapshotBytes) =>
         _volume.WantsSave || HasHistoryShrunk || _volume.Notes.DroppedBytes - snapshotBytes > Math.Max(_files.Options.DeadBytesMin, _volume.DiskBytes / DroppedShare);
 
-    public SnapshotRequest.Save BeginSave(bool isCheckpoint, Func<SnapshotCapture> capture, long snapshotBytes)
+    public IPageWriting BeginSave(long snapshotBytes)
     {
-        SnapshotCapture captured = isCheckpoint ? With(root => new StoreCapture(root, _files.Options.PieceBytes, isCheckpoint: true), capture) : capture();
         _volume.Use();
         _changesAtSave = Engine.Keys.Changes.Count;
-        var pages = new PageSave(_files, _volume, _volume.TakeNotes(), _published.Hold(), snapshotBytes);
-        return new SnapshotRequest.Save(captured) { IsCheckpoint = isCheckpoint, Pages = pages };
+        return new PageSave(_files, _volume, _volume.TakeNotes(), _published.Hold(), snapshotBytes);
     }
 
-    public StateOffer BeginOffer(Func<SnapshotCapture> capture)
+    public StateOffer BeginOffer(SnapshotCapture capture)
     {
-        SnapshotCapture captured = With(static _ => new ListCapture([StoreCapture.PagesMark.ToArray()]), capture);
         PublishedRoot root = _published.Hold();
-        return new PagedOffer(_files, captured, root, _files.Pins.Pin(root.AppliedIndex), PageName.Scratch("offer", _offers++));
+        return new PagedOffer(_files, capture, root, _files.Pins.Pin(root.AppliedIndex), PageName.Scratch("offer", _offers++));
     }
 
     public ValueFetch BeginFetch(Entry[] entries)
@@ -193,20 +194,6 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
     }
 
     public StoreJob? BeginSweep() => _files.IsSweepDue ? StoreJob.Of(_files.Sweep) : null;
-
-    /// <summary>The capture reaches this store through whatever state machine contains it.</summary>
-    private SnapshotCapture With(Func<PublishedRoot, IStateCapture> own, Func<SnapshotCapture> capture)
-    {
-        _nextCapture = own;
-        try
-        {
-            return capture();
-        }
-        finally
-        {
-            _nextCapture = null;
-        }
-    }
 
     private sealed class PinnedCapture(PublishedRoot root, int pieceBytes, IDisposable pin) : StoreCapture(root, pieceBytes)
     {

@@ -226,7 +226,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     /// <summary>The node is about to capture its own snapshot.</summary>
     public void OnSaving()
     {
-        (set.IsSavingOwn, _isSnapshotOwed) = (true, WantsSnapshot);
+        _isSnapshotOwed = WantsSnapshot;
         foreach (Replica replica in set.Replicas) replica.WantsSnapshot = false;
     }
 

@@ -50,7 +50,7 @@ internal sealed class StorePin(Action release, Func<bool> isCostly) : IDisposabl
 }
 
 /// <summary>A state machine that is a key-value store, or wraps one.</summary>
-internal interface IStoreHolder
+internal interface IStoreHolder : ICapturesForPurpose
 {
     IStore? Store { get; }
 

@@ -87,6 +87,8 @@ public sealed class KeyValueStore : IStateMachine, IKeyValueReader, IStore, ISto
     /// <inheritdoc/>
     public IStateCapture Capture() => new StoreCapture(_published.Hold(), _pieceBytes);
 
+    IStateCapture ICapturesForPurpose.CaptureFor(CapturePurpose purpose) => Capture();
+
     /// <inheritdoc/>
     public IStateRestore BeginRestore() => new StoreRestore(new StoreEngine(_fill, _values));
 

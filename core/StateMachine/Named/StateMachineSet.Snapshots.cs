@@ -10,16 +10,15 @@ namespace DEngine.Core.StateMachine.Named;
 /// <content>Snapshots: the store's pieces as they are, from feature level 0.2 on the registry, then the part of each machine in use.</content>
 public sealed partial class StateMachineSet
 {
-    /// <summary>The next capture is for the node's own snapshot, whose failure halts the state machine that has caused it.</summary>
-    internal bool IsSavingOwn { get; set; }
-
     /// <summary>False while a halted state machine reads its last good state.</summary>
     internal bool CanCapture => Array.TrueForAll(_replicas, replica => replica.CanCapture);
 
     /// <inheritdoc/>
-    public IStateCapture Capture()
+    public IStateCapture Capture() => ICapturesForPurpose.Capture(this, new CapturePurpose.Backup());
+
+    IStateCapture ICapturesForPurpose.CaptureFor(CapturePurpose purpose)
     {
-        List<IStateCapture> parts = _store is null ? [] : [_store.Capture()];
+        List<IStateCapture> parts = _store is null ? [] : [ICapturesForPurpose.Capture(_store, purpose)];
         if (!IsIsolating)
         {
             parts.AddRange(_named.Where(named => named.IsInSnapshots).Select(named => new FirstLevelCapture(named.Prefix, named.Machine.Capture())));
@@ -27,10 +26,9 @@ public sealed partial class StateMachineSet
         else if (!Registry.IsBlank)
         {
             parts.Add(new ListCapture([Fields.Write(SetPieces.Registry, Registry.Write)]));
-            parts.AddRange(_replicas.Where(replica => replica.Record.IsUsed).Select(replica => replica.Capture(IsSavingOwn)));
+            parts.AddRange(_replicas.Where(replica => replica.Record.IsUsed).Select(replica => replica.Capture(purpose.IsOwnSave)));
         }
 
-        IsSavingOwn = false;
         return new SetCapture(parts);
     }
 

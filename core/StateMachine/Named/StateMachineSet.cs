@@ -13,7 +13,7 @@ using DEngine.Protocol.Services;
 namespace DEngine.Core.StateMachine.Named;
 
 /// <summary>A state machine that is a <see cref="StateMachineSet"/>, or wraps one.</summary>
-internal interface IMachineSetHolder
+internal interface IMachineSetHolder : ICapturesForPurpose
 {
     StateMachineSet Set { get; }
 

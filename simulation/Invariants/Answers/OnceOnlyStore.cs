@@ -59,10 +59,12 @@ internal sealed class OnceOnlyStore(NodeId node, NodeFill fill, SimulatedPages? 
     /// <summary>The next command has another effect here than elsewhere.</summary>
     public void GoWrong() => _isToGoWrong = true;
 
-    public IStateCapture Capture()
+    public IStateCapture Capture() => CaptureFor(new CapturePurpose.Backup());
+
+    public IStateCapture CaptureFor(CapturePurpose purpose)
     {
         Holdings.States++;
-        return new WatchedCapture(_applied, Inner.Capture(), Holdings);
+        return new WatchedCapture(_applied, Inner.CaptureFor(purpose), Holdings);
     }
 
     public IStateRestore BeginRestore()

@@ -10,6 +10,8 @@ public sealed partial class FasterKeyValueStore
     /// <inheritdoc/>
     public IStateCapture Capture() => new GenerationCapture(_generations, _generations.Enter());
 
+    IStateCapture ICapturesForPurpose.CaptureFor(CapturePurpose purpose) => Capture();
+
     /// <inheritdoc/>
     public IStateRestore BeginRestore() => new VolumeRestore(NewVolume());
 

@@ -35,7 +35,7 @@ public sealed class ColdValueTests : IDisposable, IPageReads
     public void A_transfer_reads_in_short_steps_and_gives_the_bytes_of_a_whole_snapshot(int portionBytes, int readsMax)
     {
         Fill(portionBytes);
-        StateOffer offer = _paged.BeginOffer(() => CaptureOf(_paged));
+        StateOffer offer = _paged.BeginOffer(CaptureOf(_paged, new CapturePurpose.Offer()));
 
         Assert.InRange(RunSteps(offer.Step), 1, readsMax);
 
@@ -48,7 +48,7 @@ public sealed class ColdValueTests : IDisposable, IPageReads
     public void Bytes_that_a_peer_has_lost_are_given_again_and_the_last_ones_cost_no_read()
     {
         Fill(64 << 10);
-        StateOffer offer = _paged.BeginOffer(() => CaptureOf(_paged));
+        StateOffer offer = _paged.BeginOffer(CaptureOf(_paged, new CapturePurpose.Offer()));
         RunSteps(offer.Step);
         byte[] expected = WholeSnapshot();
         Read(offer, 0, 2_000_000);
@@ -64,7 +64,7 @@ public sealed class ColdValueTests : IDisposable, IPageReads
     {
         Fill(4 << 20);
         using (var file = _disk.Open(PageName.Of(_paged.Volume.Pages[0].Number))) file.Write(5000, new byte[64]);
-        StateOffer offer = _paged.BeginOffer(() => CaptureOf(_paged));
+        StateOffer offer = _paged.BeginOffer(CaptureOf(_paged, new CapturePurpose.Offer()));
 
         while (offer.Step()) Assert.True(offer.Id.IsNone);
 
@@ -115,7 +115,7 @@ public sealed class ColdValueTests : IDisposable, IPageReads
     {
         Fill(4 << 20);
         using (var file = _disk.Open(PageName.Of(_paged.Volume.Pages[0].Number))) file.Write(500, new byte[64]);
-        using SnapshotCapture backup = CaptureOf(_paged);
+        using SnapshotCapture backup = CaptureOf(_paged, new CapturePurpose.Backup());
         Assert.Throws<StorageDamagedException>(() => Encode(backup));
         KeyValueRecord damaged = _paged.FirstLost!.Value.Record;
         for (int i = 0; i < 10; i++) Apply(new StoreCommand.Transact(Txn.Do(Txn.Put(KeyOf(i), "anew"))));
@@ -160,11 +160,12 @@ public sealed class ColdValueTests : IDisposable, IPageReads
         return bytes;
     }
 
-    private SnapshotCapture CaptureOf(IStateMachine store) => new(new LogPosition(1, _index), null, null, store.Capture(), 0, store.StateDigest, TimeSpan.Zero);
+    private SnapshotCapture CaptureOf(IStateMachine store, CapturePurpose purpose) =>
+        new(new LogPosition(1, _index), null, null, ICapturesForPurpose.Capture(store, purpose), 0, store.StateDigest, TimeSpan.Zero) { Purpose = purpose };
 
     private byte[] WholeSnapshot()
     {
-        using SnapshotCapture capture = CaptureOf(_memory);
+        using SnapshotCapture capture = CaptureOf(_memory, new CapturePurpose.Backup());
         return Encode(capture);
     }
 
@@ -205,7 +206,7 @@ public sealed class ColdValueTests : IDisposable, IPageReads
 
     private void Save()
     {
-        using IPageWriting save = _paged.BeginSave(isCheckpoint: true, () => null!, snapshotBytes: 0).Pages!;
+        using IPageWriting save = _paged.BeginSave(snapshotBytes: 0);
         while (save.Step(isRoomShort: false)) { }
     }
 

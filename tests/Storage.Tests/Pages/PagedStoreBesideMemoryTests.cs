@@ -124,7 +124,7 @@ public sealed class PagedStoreBesideMemoryTests : IDisposable
 
     private Manifest Save()
     {
-        using IPageWriting save = _paged.BeginSave(isCheckpoint: true, () => null!, snapshotBytes: 0).Pages!;
+        using IPageWriting save = _paged.BeginSave(snapshotBytes: 0);
         while (save.Step(isRoomShort: false)) _files.Sweep();
         _files.Sweep();
         var manifest = new Manifest();

@@ -40,7 +40,8 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
 
         node.Applier.Publish();
         var work = new SnapshotWork(node.Snapshots, SnapshotWork.RetainCount, node.Applier.BeginRestore);
-        work.Add(node.Store.BeginSave(isCheckpoint: true, () => node.Applier.Capture(level: FeatureLevel.Third), snapshotBytes: 0) with { Ages = new byte[] { 0 } });
+        SnapshotCapture capture = node.Applier.CaptureFor(new CapturePurpose.Checkpoint(), level: FeatureLevel.Third);
+        work.Add(new SnapshotRequest.Save(capture) { Pages = node.Store.BeginSave(snapshotBytes: 0), Ages = new byte[] { 0 } });
         while (work.HasWork) _ = work.Step();
         node.Log.DropBefore(Entries);
         node.Log.Finish();
@@ -129,7 +130,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
     public void A_state_for_a_peer_names_the_read_that_has_failed()
     {
         using var node = new Storages(_disk);
-        StateOffer offer = node.Store.BeginOffer(() => node.Applier.Capture(level: FeatureLevel.Third));
+        StateOffer offer = node.Store.BeginOffer(node.Applier.CaptureFor(new CapturePurpose.Offer(), level: FeatureLevel.Third));
         _fails = static operation => operation.File.EndsWith(".page", StringComparison.Ordinal) ? throw new UnauthorizedAccessException("denied") : false;
 
         while (offer.Step()) { }

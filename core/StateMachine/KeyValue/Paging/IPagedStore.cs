@@ -37,15 +37,13 @@ internal interface IPagedStore : IStore
     /// <param name="snapshotBytes">What a save writes beside the pages, such as the application's state machines.</param>
     bool WantsSave(long snapshotBytes);
 
-    /// <summary>Makes a capture for the node's own snapshot, and the work that precedes it.</summary>
-    /// <param name="isCheckpoint">The snapshot names the pages in place of holding the versions.</param>
-    /// <param name="capture">Captures the state machine that contains this store.</param>
+    /// <summary>Prepares the writing of the published state's pages, which precedes the node's own snapshot or checkpoint.</summary>
     /// <param name="snapshotBytes">As for <see cref="WantsSave"/>: so much more is worth cleaning in one go.</param>
-    SnapshotRequest.Save BeginSave(bool isCheckpoint, Func<SnapshotCapture> capture, long snapshotBytes);
+    IPageWriting BeginSave(long snapshotBytes);
 
     /// <summary>Pins the published state for transfers.</summary>
-    /// <param name="capture">Captures the state machine that contains this store.</param>
-    StateOffer BeginOffer(Func<SnapshotCapture> capture);
+    /// <param name="capture">Made of the same state, for <see cref="CapturePurpose.Offer"/>. The offer disposes of it.</param>
+    StateOffer BeginOffer(SnapshotCapture capture);
 
     /// <summary>Reads the values that the first of these entries needs in the published state, and as a guess those of the others.</summary>
     ValueFetch BeginFetch(Entry[] entries);

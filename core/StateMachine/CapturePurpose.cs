@@ -1,0 +1,47 @@
+using System.Buffers;
+
+namespace DEngine.Core.StateMachine;
+
+/// <summary>Why the state is captured. The purpose decides what a paged store writes, and whether a state machine halts if its capture fails.</summary>
+internal abstract record CapturePurpose
+{
+    private CapturePurpose()
+    {
+    }
+
+    /// <summary>Whether the node's log will rest on the result. A named state machine that cannot be written then halts, or the log would grow for ever.</summary>
+    public bool IsOwnSave => this is Snapshot or Checkpoint;
+
+    /// <summary>The whole state, for a backup or a tool. <see cref="IStateMachine.Capture"/> has this purpose.</summary>
+    public sealed record Backup : CapturePurpose;
+
+    /// <summary>The whole state, for the node's own snapshot.</summary>
+    public sealed record Snapshot : CapturePurpose;
+
+    /// <summary>For the node's own checkpoint. A paged store leaves its versions out, because the checkpoint names the pages that hold them.</summary>
+    public sealed record Checkpoint : CapturePurpose;
+
+    /// <summary>For a peer that needs the whole state. A paged store writes nothing, because the offer reads the store's part from the pages for each peer.</summary>
+    public sealed record Offer : CapturePurpose
+    {
+        /// <summary>What a paged store returns as its capture.</summary>
+        public StorePlaceholder Placeholder { get; } = new();
+    }
+}
+
+/// <summary>A capture without pieces. It tells an offer where the store's pieces belong among those of the other state machines.</summary>
+internal sealed class StorePlaceholder : IStateCapture
+{
+    /// <summary>The enclosing capture has asked for the store's pieces, so all pieces that it writes from now on follow the store's.</summary>
+    public bool IsReached { get; private set; }
+
+    public bool WriteNext(IBufferWriter<byte> output)
+    {
+        IsReached = true;
+        return false;
+    }
+
+    public void Dispose()
+    {
+    }
+}
