@@ -1,3 +1,4 @@
+using DEngine.Core.DiskSpace;
 using DEngine.Core.Memory;
 using DEngine.Core.Output;
 using DEngine.Core.Pacing;
@@ -126,7 +127,7 @@ public sealed partial class Node
 
         // The client asks again, and is told the cause as soon as its node has caught up.
         if (IsStrangersSession(kind, payload)) return CommandStatus.NoLeader;
-        if (HasNoRoomFor(kind, payload)) return CommandStatus.StorageFull;
+        if (LacksFreeSpaceFor(kind, payload)) return CommandStatus.StorageFull;
         if (RefusalByMachines(payload) is { } byMachines) return new Refusal(byMachines, IsOfMemory: byMachines == CommandStatus.StorageFull);
         if (IsBacklogged(payload, waited)) return CommandStatus.Overloaded;
         if (NeedsUpgrade(payload) || !_timer.CanApply(_applier, payload)) return CommandStatus.Malformed;
@@ -136,6 +137,14 @@ public sealed partial class Node
         if (IsOutgrown && _timer.CostOf(payload) is not null) return new Refusal(CommandStatus.Overloaded, IsOfMemory: true);
         return Memory.RefusalOf(payload, IsOutgrown || IsHistoryInTheWay, _applier.Applied, out bool isLargeDeletion) is { } byMemory
             ? new Refusal(byMemory, IsOfMemory: byMemory != CommandStatus.NoLeader, isLargeDeletion) : null;
+    }
+
+    /// <summary>The command is parsed only when the disk is nearly full, which keeps the usual put cheap.</summary>
+    private bool LacksFreeSpaceFor(EntryKind kind, ReadOnlySpan<byte> payload)
+    {
+        long bytes = PendingWriteBytes + payload.Length;
+        if (!_freeSpace.BlocksGrowth(bytes)) return false;
+        return _freeSpace.IsReserveUsedUp(bytes, _now) || _storeKeeper is null || (DiskGrowth.IsCausedBy(kind, payload) && !MakesRoomInMachine(payload));
     }
 
     private bool IsFull(ReadOnlySpan<byte> payload) => RenewalReserve.IsFull(
@@ -235,7 +244,7 @@ public sealed partial class Node
             needsValues = _pages is not null && !_pages.MayApply(entry);
             if (needsValues) break;
             ApplyStatus status = _timer.Apply(_applier, entry, out ReadOnlySpan<byte> reply);
-            _appliedBytes += entry.Size;
+            _saves.OnApplied(entry);
             _storeKeeper?.Ages.OnApplied(store!.Header.Revision, _applier.Time);
             if (index >= _unansweredIndex) AnswerWaitingNotice();
             if (!_proposals.TryPeek(out Proposal proposal) || proposal.Position.Index != index) continue;
@@ -247,7 +256,7 @@ public sealed partial class Node
         }
 
         using (_timer.Time(nameof(IStateMachine.Publish), AppliedIndex)) _applier.Publish();
-        if (_pages is not null) _appliedBytes += store!.KeptBytes - keptBefore;
+        if (store is not null) _saves.OnValuesKept(store.KeptBytes - keptBefore);
         if (needsValues) _pages!.Fetch(AppliedIndex + 1, isStarting, _now);
         foreach (AppliedReply applied in _appliedReplies) Answer(applied.Target, applied.Status, _replyBytes.Get(applied.Reply));
         _appliedReplies.Clear();

@@ -54,7 +54,7 @@ public sealed partial class Node
         if (Machines.NextToCatchUp is { } replica) _timer.CatchUp(replica, AppliedIndex);
         Machines.Tick(_applier.Applied, now);
         if (Machines.Set.Replicas.IsEmpty) return;
-        bool mayPropose = _raft.IsLeader && !_stopping && !IsInDoubt && !_applier.LacksData && !IsGrowthBlocked(PendingWriteBytes) && !IsOutgrown;
+        bool mayPropose = _raft.IsLeader && !_stopping && !IsInDoubt && !_applier.LacksData && !_freeSpace.BlocksGrowth(PendingWriteBytes) && !IsOutgrown;
         _services!.Tick(_applier.Applied, mayPropose, _machineHolder!.SkippedTime, now);
     }
 }

@@ -57,7 +57,7 @@ public sealed partial class Node
         TendMachines(now);
         if (!KeepsAllFiles) _pages?.SweepIfDue(now);
         MaintainStore(now);
-        if (!KeepsAllFiles) SaveSnapshotIfDue();
+        if (!KeepsAllFiles) SaveIfDue();
         ReleaseAppliedReads();
         FinishConfirmedReads();
         if (!KeepsAllFiles) _raft.Compact(AppliedIndex);
@@ -74,7 +74,7 @@ public sealed partial class Node
         StopFillingIfReplaced(effects.Persist);
         _raft.SealPersist();
         PersistBatch batch = effects.Persist;
-        KeepRoomForSnapshot(batch);
+        _freeSpace.SetLimits(batch, _saves.IsSaving);
         _submitted.Enqueue((batch.Ticket, batch));
         effects.Persist = _spareBatches.TryPop(out PersistBatch? spare) ? spare : new PersistBatch();
         _ports.Persistence.Submit(batch);

@@ -14,8 +14,6 @@ public sealed partial class Node
     /// <summary>A pass applies no further entry after so much <see cref="StoreEngine.Work"/>, so that heartbeats are not late.</summary>
     private const long StoreWorkMax = 50_000;
 
-    private const long HistoryShareOfReserve = 12, HistoryShareOfDisk = 16, PagedHistoryShareOfDisk = 4;
-
     /// <summary>Null: the node has no key-value store.</summary>
     private readonly StoreKeeper? _storeKeeper;
 
@@ -43,19 +41,8 @@ public sealed partial class Node
     internal bool RefusesGrowth => DiskPressure != DiskPressure.None || Store is { IsAtQuota: true }
         || (Memory.RefusedFromBytes is > 0 and var limit && Memory.DataBytes >= limit - (limit / 100));
 
-    /// <summary>Below feature level 0.3 the pages are scratch files, so that release 0.2.0 can take the directory back.</summary>
-    private bool WritesCheckpoints => _pages is not null && _applier.Level >= FeatureLevel.Third;
-
-    /// <summary>Snapshots hold history too. On a short disk it gives way, or a small store could be left without room for good.</summary>
-    private long HistoryBytesOnDisk => IsOwnDiskFull(0) || _fullDisks.BlockGrowthForGood ? HistoryBytesMin
-        : !_options.Store.YieldsToBudget ? long.MaxValue
-        : _raft.IsRoomShort ? Math.Max(HistoryBytesMin, _freeBytes / HistoryShareOfDisk)
-        : Math.Max(_options.Store.HistoryBytesMax, (_freeBytes / PagedHistoryShareOfDisk) + (Store?.Keys.HistoryBytes / PagedHistoryShareOfDisk ?? 0));
-
-    private long HistoryBytesMin => Math.Max(1, _snapshotPolicy.ReserveBytes / HistoryShareOfReserve);
-
     /// <summary>Puts wait for the compaction, because its entries need room in the log too. The newest revision is never compacted.</summary>
-    private bool IsHistoryInTheWay => Store?.Keys is { HistoryRevisions: > 1 } keys && keys.HistoryBytes / 2 > HistoryBytesOnDisk;
+    private bool IsHistoryInTheWay => Store?.Keys is { HistoryRevisions: > 1 } keys && keys.HistoryBytes / 2 > _freeSpace.HistoryBytesMax;
 
     /// <summary>A command of a later feature level stays out of a log that older programs may read.</summary>
     private bool NeedsUpgrade(ReadOnlySpan<byte> payload)
@@ -72,12 +59,12 @@ public sealed partial class Node
     private void MaintainStore(TimeSpan now)
     {
         bool mayPropose = !_stopping && !IsInDoubt && !_applier.LacksData;
-        Logins.Tick(mayPropose && !IsUnwritable, now);
-        _fullDisks.Tick(IsOwnDiskFull(0), IsUnwritable, Memory.Budget, now);
+        Logins.Tick(mayPropose && !_freeSpace.IsUnwritable(_now), now);
+        _fullDisks.Tick(_freeSpace.IsOwnDiskFull(0), _freeSpace.IsUnwritable(_now), Memory.Budget, now);
         SharedLogins.Tick(now);
         Memory.Tick(IsOutgrown, now);
-        _pages?.Tick(WritesCheckpoints, now);
+        _pages?.Tick(now);
         _raft.StateBytes = Store?.Keys is { } keys ? keys.LiveBytes + keys.HistoryBytes : 0;
-        _storeKeeper?.Tick(_applier.Applied, mayPropose, Memory.HistoryBytesMax, HistoryBytesOnDisk, now);
+        _storeKeeper?.Tick(_applier.Applied, mayPropose, Memory.HistoryBytesMax, _freeSpace.HistoryBytesMax, now);
     }
 }

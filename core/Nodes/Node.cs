@@ -79,7 +79,6 @@ public sealed partial class Node
         ulong firstOrderId = random.NextUInt64();
         _ownSession = new SessionClient(start.Options.OwnSession, new OwnSessionPort(this), random.NextUInt64()) { IsFenceOpen = LeadsIn };
         _timer = new MachineTimer(_options, ports.Clock, ports.CallWatcher);
-        _snapshotPolicy = start.Options.Snapshots;
         _machineHolder = start.StateMachine as IMachineSetHolder;
         _machineHolder?.Set.Node = start.Id;
         _applier = new Applier(start.StateMachine, start.Options.Sessions, start.Options.DigestSpacing);
@@ -104,8 +103,16 @@ public sealed partial class Node
         if (IStoreHolder.StoreIn(start.StateMachine) is { } store) _storeKeeper = new StoreKeeper(store, _raft, _options.Store);
         _storeKeeper?.OnRestored(start.Restore?.Ages ?? default, _applier.Time);
         if (_storeKeeper is not null) _donor = new ValueDonor(_storeKeeper.Store, ports.Snapshots, _sender);
-        if (_storeKeeper?.Store is IPagedStore paged) _pages = new PageKeeper(paged, _raft, ports, _sender, _options.Raft);
-        (_raft.Backlog.Files, _raft.HasCheckpoint) = (_pages?.Store.Backlog, start.Restore?.IsCheckpoint ?? false);
+        if (_storeKeeper?.Store is IPagedStore paged)
+        {
+            _pages = new PageKeeper(paged, _raft, _applier, ports, _sender, _options.Raft);
+            _offers = new OfferScheduler(_raft, _applier, _pages, _timer, _options.Snapshots.Patience);
+            _raft.Backlog.Files = paged.Backlog;
+        }
+
+        _raft.HasCheckpoint = start.Restore?.IsCheckpoint ?? false;
+        _freeSpace = new FreeSpace(_raft, _applier, _options, _fullDisks, _storeKeeper?.Store, _pages);
+        _saves = new SaveScheduler(_raft, _applier, _options, _freeSpace, ports.Snapshots, _timer) { Store = _storeKeeper, Pages = _pages, Machines = Machines };
         Logins = new LoginKeeper(_raft, _applier);
         SharedLogins = new LoginSharing(_raft, _applier.Access, _sender, ports.Network);
         Gate = new ReadGate(ports.Permit ?? new PlainPermit());
@@ -232,9 +239,10 @@ public sealed partial class Node
     public void Tick(TimeSpan now)
     {
         _now = now;
-        _raft.SetSaving(_isSaving, now);
+        _raft.SetSaving(_saves.IsSaving, now);
         _raft.Tick(now);
-        if (_raft.IsLeader && !_stopping && !IsInDoubt && !IsUnwritable) _raft.RecordTimes(whenIdle: RunsOwnStateMachine && !IsGrowthBlocked(0), now);
+        bool mayPropose = _raft.IsLeader && !_stopping && !IsInDoubt && !_freeSpace.IsUnwritable(now);
+        if (mayPropose) _raft.RecordTimes(whenIdle: RunsOwnStateMachine && !_freeSpace.BlocksGrowth(0), now);
         CheckWaiting(now);
         _ownSession.Tick(now);
 

@@ -4,6 +4,7 @@ using DEngine.Core.Persistence;
 using DEngine.Core.Raft;
 using DEngine.Core.Recovery;
 using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
@@ -29,7 +30,7 @@ internal sealed record PageUnreadable(string Failure) : NodeEvent
 }
 
 /// <summary>Stands between the loop and a paged store: it has values read before they are needed, and gets what is damaged from its peers (K6).</summary>
-internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts ports, MessageSender sender, RaftOptions options)
+internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier applier, NodePorts ports, MessageSender sender, RaftOptions options)
 {
     private const int FetchedEntriesMax = 256;
 
@@ -62,6 +63,9 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts por
     private TimeSpan _nextSweepAt;
 
     public IPagedStore Store => store;
+
+    /// <summary>Below feature level 0.3 the pages are scratch files and every save is a whole snapshot, so that release 0.2.0 can take the directory back.</summary>
+    public bool WritesCheckpoints => applier.Level >= FeatureLevel.Third;
 
     /// <summary>The next entry cannot be applied before values have been read, or the state has been replaced.</summary>
     public bool IsWaiting => _fetch is not null || _fetchAgainAt is not null || _stuckIn == store.Engine.Keys.Values;
@@ -130,10 +134,8 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts por
     }
 
     /// <summary>At the end of a pass.</summary>
-    /// <param name="hasCheckpoints">The applied entries have reached feature level 0.3.</param>
-    /// <param name="now">The instant of the pass.</param>
     /// <exception cref="StorageDamagedException">The pages are scratch files, so a start mends them.</exception>
-    public void Tick(bool hasCheckpoints, TimeSpan now)
+    public void Tick(TimeSpan now)
     {
         if (now >= _fetchAgainAt) _fetchAgainAt = null;
         store.PackAtRest();
@@ -154,7 +156,7 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, NodePorts por
         }
 
         if (damage is null) return;
-        if (!hasCheckpoints) throw new StorageDamagedException($"{damage}. {PageAdvice.BelowThirdLevel}");
+        if (!WritesCheckpoints) throw new StorageDamagedException($"{damage}. {PageAdvice.BelowThirdLevel}");
         if (raft.Membership.Level < FeatureLevel.Third) return;
         _repair.Ask(now);
         if (!raft.IsLeader) AskLeader(now);

@@ -1,0 +1,37 @@
+using DEngine.Core.Pacing;
+using DEngine.Core.Raft;
+using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine;
+
+namespace DEngine.Core.Nodes;
+
+/// <summary>
+/// Begins an offer when a peer needs the whole state. A checkpoint cannot be sent, because pages differ from node to node. An offer pins the present state
+/// instead, and produces the bytes of a whole snapshot from it. A node without checkpoints saves a snapshot: see <see cref="SaveReason.PeerNeedsState"/>.
+/// </summary>
+internal sealed class OfferScheduler(RaftNode raft, Applier applier, PageKeeper pages, MachineTimer timer, TimeSpan retryInterval)
+{
+    /// <summary>No offer begins before this instant, because the last one has failed.</summary>
+    private TimeSpan _retryAt;
+
+    /// <summary>A peer waits for a state that this node has reached, and there is no offer yet.</summary>
+    private bool IsWanted => raft.Offers.WantedIndex > 0 && applier.AppliedIndex >= raft.Offers.WantedIndex && raft.Offers.Current is null;
+
+    public void Tick(TimeSpan now)
+    {
+        if (!IsWanted || !pages.WritesCheckpoints || raft.IsStateDamaged || now < _retryAt || !applier.CanCapture) return;
+        using MachineTimer.Scope timed = timer.Time(nameof(IStateMachine.Capture), applier.AppliedIndex);
+        raft.OnReadBegun(now);
+        SnapshotCapture capture = applier.CaptureFor(new CapturePurpose.Offer(), raft.MembershipAt(applier.AppliedIndex));
+        raft.Offers.Begin(pages.Store.BeginOffer(capture), now);
+    }
+
+    /// <summary>The snapshot thread has read the offer once to learn its length and checksum. If that has failed, the offer has no id.</summary>
+    public void OnMeasured(StateOffer offer, TimeSpan now)
+    {
+        raft.OnReadEnded(now);
+        raft.Offers.OnMeasured(offer);
+        pages.OnOfferMeasured(offer);
+        if (offer.Id.IsNone) _retryAt = now + retryInterval;
+    }
+}

@@ -1,0 +1,46 @@
+using DEngine.Core.Snapshots;
+
+namespace DEngine.Core.Nodes;
+
+/// <summary>Why a node saves its state, as a whole snapshot or as a checkpoint. <see cref="SaveScheduler"/> tests the reasons in this order.</summary>
+internal enum SaveReason
+{
+    /// <summary>The snapshot on which the log rests is damaged. The state is still in memory, so a new snapshot replaces it (Y4).</summary>
+    DamagedSnapshot,
+
+    /// <summary>A part of the log is damaged on disk. Its entries have been applied, so that part can be dropped after a save (Y4).</summary>
+    DamagedLog,
+
+    /// <summary>The paged store asks for a checkpoint: for example, many of its pages are dead, or its state has come from a whole snapshot.</summary>
+    PageCleaning,
+
+    /// <summary>The newest snapshot is a checkpoint, but this node writes none: for example, its store no longer has pages.</summary>
+    LeftoverCheckpoint,
+
+    /// <summary>A peer needs a newer state than the newest snapshot holds, and a node without checkpoints can send only a snapshot's file.</summary>
+    PeerNeedsState,
+
+    /// <summary>Enough entries have been applied since the last save: see <see cref="SnapshotPolicy.EntriesMax"/>. From here on the policy must be enabled.</summary>
+    ManyEntries,
+
+    /// <summary>The log in memory exceeds its limit in bytes.</summary>
+    LongLog,
+
+    /// <summary>The entries and values that a paged store keeps in memory until its next save exceed the log's limit in bytes.</summary>
+    UnwrittenValues,
+
+    /// <summary>One of the application's state machines asks for a snapshot, for example because it has halted.</summary>
+    StateMachine,
+
+    /// <summary>A witness's snapshot costs next to nothing, so the witness keeps its log short.</summary>
+    WitnessLog,
+
+    /// <summary>Free space is low, and dropping the log frees enough of it to pay for the save.</summary>
+    LowFreeSpace,
+
+    /// <summary>The log, or a snapshot that the leader sends, does not fit on the disk. Any save is worth trying then.</summary>
+    FullDisk,
+
+    /// <summary>The node's owner has called <see cref="Node.SaveSnapshot"/>.</summary>
+    Requested,
+}
