@@ -32,7 +32,7 @@ export PATH := $(PATH):$(CURDIR)/artifacts/tools/usr/bin:$(CURDIR)/artifacts/too
 .DEFAULT_GOAL := build
 # Two targets would compile the same libraries at once.
 .NOTPARALLEL:
-.PHONY: build server simulator dist packages test release-check test-long test-store test-etcd test-kubernetes test-update test-platforms coverage tidy api format bench bench-etcd bench-services bench-large bench-flat bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants rounds limits soak fuzz clean help
+.PHONY: build server simulator dist packages test release-check test-long test-store test-etcd test-kubernetes test-update test-platforms coverage tidy api format bench bench-etcd bench-check bench-services bench-large bench-flat bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants rounds limits soak fuzz clean help
 .PHONY: start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean-log-db perf-cluster console-cluster tokio-console-cluster
 
 build: ## the server and the simulator: dist/dengine, dist/dengine-sim; NATIVE=no is quicker, and needs the runtime
@@ -124,17 +124,22 @@ bench: server ## load on three servers and on three embedded engines; then puts 
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- cluster dist/dengine
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- strategies
 
+# Builds the release if one is named, and runs a command of the bench beside it: $(call beside_release,COMMAND,RELEASE)
+beside_release = $(if $(2),releases=$$(.ci/build-released.sh --bench $(2)) &&) \
+	dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- $(1) dist/dengine artifacts/bench $(if $(2),--release "$$releases/$(2)-bench")
+
 bench-etcd: server ## three nodes beside three of etcd, by turns: artifacts/bench/ratios.json and a page with plots; RELEASE=0.3.0: beside that release
-	@$(if $(RELEASE),releases=$$(.ci/build-released.sh --bench $(RELEASE)) &&) \
-	dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- etcd dist/dengine artifacts/bench \
-		$(if $(RELEASE),--release "$$releases/$(RELEASE)-bench") $(ETCD_BENCH)
+	@$(call beside_release,etcd,$(RELEASE)) $(ETCD_BENCH)
+
+bench-check: server ## fails if a figure is worse than that of RELEASE=0.3.0 by more than a twentieth beyond its error
+	@$(call beside_release,etcd,$(or $(RELEASE),0.3.0)) --cases check --etcd none --window 0.9 --warm-up 3 $(ETCD_BENCH)
 
 bench-services: ## a service's commands beside puts, 100,000 timers, and a JsonStateMachine beside RELEASE=0.3.0; four minutes
 	@releases=$$(.ci/build-released.sh $(or $(RELEASE),0.3.0)) && \
 	dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- services "$$releases/$(or $(RELEASE),0.3.0)"
 
-bench-large: server ## 1 GB on one node: memory, disk, start; LARGE="--data-mb 4000 --heap-mib 384", "--etcd etcd" or "--cluster"
-	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- large dist/dengine artifacts/bench $(LARGE)
+bench-large: server ## 1 GB on one node beside etcd, by turns: memory, disk, start; RELEASE=0.3.0; LARGE="--data-mb 4000 --heap-mib 384" or "--cluster"
+	@$(call beside_release,large,$(RELEASE)) $(LARGE)
 
 bench-flat: server ## puts at full speed over 20,000 keys; fails if memory or disk of a node grows; FLAT_SECONDS=600
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- flat dist/dengine $(FLAT_SECONDS)

@@ -3,7 +3,7 @@
 # A release never changes, so that folder links to a cache that all clones share: ~/.cache/dengine.
 #     .ci/build-released.sh                  the server of every release that runs beside today's: VERSION/dengine
 #     .ci/build-released.sh VERSION ...      of those only
-#     .ci/build-released.sh --bench VERSION  for measurements: VERSION-bench/dist/dengine as `make build` makes it, and VERSION-bench/bench/DEngine.Bench
+#     .ci/build-released.sh --bench VERSION  for measurements: VERSION-bench/dist/dengine, native if today's dist/dengine is, and its libraries
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
@@ -29,11 +29,12 @@ publish() {
     -p:RunAnalyzers=false -p:EnforceCodeStyleInBuild=false -p:GenerateDocumentationFile=false >&2
 }
 
-# build VERSION [-bench]
+# build VERSION [-bench|-native]
 build() {
-  local target=$folder/$1${2:-} commit server
+  local target=$folder/$1${2:+-bench} commit server
   read -r _ commit server < <(awk -v version="$1" '$1 == version' <<<"$releases") || fail "There is no release $1. The releases are" $(cut -d' ' -f1 <<<"$releases")
-  [ ! -d "$target" ] || return 0
+  # The link for measurements may lead to the other kind of server.
+  [ ! -d "$target" ] || [ -n "${2:-}" ] || return 0
   local cached=$cache/$commit${2:-}
   [ -d "$cached" ] || compile "$1" "${2:-}" "$commit" "$server" "$cached"
   ln -sfn "$cached" "$target"
@@ -47,13 +48,15 @@ compile() {
   rm -rf "$work/sources"
   mkdir -p "$work/sources" "$cache"
   git archive "$commit" | tar -x -C "$work/sources"
-  if [ -n "${2:-}" ]; then
-    [ -d "$work/sources/bench/Etcd" ] || fail "Release $1 has no bench that can run beside today's."
-    publish "$server" dist -p:ForThisMachine=true
-    publish bench bench
-  else
-    publish "$server" .
-  fi
+  [ -z "$2" ] || [ -d "$work/sources/bench/Etcd" ] || fail "Release $1 lacks requests that the bench sends. Name 0.2.0 or a later one."
+  case $2 in
+    -bench) publish "$server" dist -p:ForThisMachine=true ;;
+    -native)
+      publish "$server" dist -p:NativeFile=true
+      publish "$server" bench
+      ;;
+    *) publish "$server" . ;;
+  esac
   # In two steps, as the first may copy: an interrupted build must leave no folder of that name.
   mv "$work/out" "$target.$$"
   # Another clone may have been quicker.
@@ -61,7 +64,8 @@ compile() {
 }
 
 if [ "${1:-}" = --bench ]; then
-  build "${2:?--bench takes a version}" -bench
+  if grep -sq '^yes ' dist/.server; then kind=-native; else kind=-bench; fi
+  build "${2:?--bench takes a version}" $kind
 else
   for version in ${*:-$(cut -d' ' -f1 <<<"$releases")}; do build "$version"; done
 fi

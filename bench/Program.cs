@@ -27,8 +27,8 @@ switch (args)
         return await ClusterCommand.UntilInterruptedAsync(stop => EtcdCommand.RunAsync(executable, directory, options, stop));
     case ["large", string executable, string directory, .. string[] options]:
         return await ClusterCommand.UntilInterruptedAsync(stop => LargeCommand.RunAsync(executable, directory, options, stop));
-    case [Worker.Command, .. string[] configPath] when configPath.Length <= 1:
-        return Worker.Serve(configPath.FirstOrDefault());
+    case [Worker.Command, string libraries, .. string[] configPath] when configPath.Length <= 1:
+        return Worker.ServeOn(libraries, configPath.FirstOrDefault());
     case [DotNextNode.Command, string place, string own, .. string[] members]:
         return Worker.Guarded(() => DotNextNode.Serve(place, own, members));
     case ["flat", string executable, string seconds] when ushort.TryParse(seconds, out ushort duration) && duration >= 3:
@@ -58,8 +58,9 @@ switch (args)
             budget [FILE]                 bytes allocated per operation against bench/allocation-budget.json; fails when over
             cluster EXECUTABLE [SECONDS]  load on three servers of that executable, and on three embedded engines; 5 s per scenario
             stalled EXECUTABLE [SECONDS]  of those only: writers with and without a follower that stands still, and its catching up
-            etcd EXECUTABLE DIRECTORY [--rounds N] [--window SECONDS] [--warm-up SECONDS] [--cases A,B] [--etcd PATH|none] [--release DIRECTORY] [--data DIRECTORY]
-                                          three nodes beside three of etcd and of a release, by turns; writes ratios.json, results.json and index.html
+            etcd EXECUTABLE DIRECTORY [--rounds N] [--window SECONDS] [--warm-up SECONDS] [--history new|full] [--cases A,B] [--etcd PATH|none]
+                 [--release DIRECTORY] [--with NAME=DIRECTORY[,VARIABLE=VALUE]...]... [--set FIELD=VALUE]... [--data DIRECTORY]
+                                          three nodes beside three of etcd and of other builds, by turns; writes ratios.json, results.json and index.html
             large EXECUTABLE DIRECTORY [--data-mb N] [--heap-mib N|none] [--set FIELD=VALUE]... [--etcd PATH|none] [--small-keys N]
                                           one node is filled, overwritten, killed and verified: memory, bytes written, disk, start and put rates
             large EXECUTABLE DIRECTORY --cluster [--data-mb N] [--heap-mib N|none] [--set FIELD=VALUE]... [--puts-per-second N] [--down-seconds N]

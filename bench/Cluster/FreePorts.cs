@@ -9,13 +9,15 @@ internal static class FreePorts
     /// <summary>Below the range that outgoing connections take theirs from.</summary>
     private const int First = 20_000, Count = 10_000;
 
+    /// <summary>Each call goes on behind the last, because the ports of the last may not be in use yet.</summary>
+    private static int _last = Random.Shared.Next(Count);
+
     public static int[] Take(int count)
     {
         var ports = new List<int>();
-        int start = Random.Shared.Next(Count);
         for (int i = 0; i < Count && ports.Count < count; i++)
         {
-            int port = First + ((start + i) % Count);
+            int port = First + (Interlocked.Increment(ref _last) % Count);
             if (IsFree(port)) ports.Add(port);
         }
 

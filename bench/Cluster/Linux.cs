@@ -49,6 +49,20 @@ internal static class Linux
         return exists ? BitConverter.ToInt64(status, BlocksOffset) * BlockBytes : 0;
     }
 
+    /// <summary>A thread that is in a system call such as a sync stops only after that call. A process that has ended counts as stopped.</summary>
+    public static bool IsStopped(int processId)
+    {
+        try
+        {
+            return Directory.EnumerateDirectories($"/proc/{processId}/task").All(task => File.ReadAllText($"{task}/stat").Split(')')[^1][1] is 'T' or 'Z');
+        }
+        catch (IOException)
+        {
+            // A thread has ended during the walk, or the whole process has.
+            return !Directory.Exists($"/proc/{processId}");
+        }
+    }
+
     /// <summary>Thread.Sleep knows only whole milliseconds.</summary>
     public static void Sleep(TimeSpan time)
     {

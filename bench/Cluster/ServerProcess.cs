@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 using System.Threading.Channels;
 
 namespace DEngine.Bench.Cluster;
@@ -57,9 +58,9 @@ internal sealed class ServerProcess : IDisposable
     public long PeakResidentBytes => Memory("VmHWM:");
 
     /// <summary>The process stands still as it is, its connections open, until <see cref="Continue"/>.</summary>
-    public void Pause() => Signal("STOP");
+    public void Pause() => Signal("STOP", OperatingSystem.IsLinux() ? 19 : 17);
 
-    public void Continue() => Signal("CONT");
+    public void Continue() => Signal("CONT", OperatingSystem.IsLinux() ? 18 : 19);
 
     /// <summary>Writes a line to the process and returns the line that it answers.</summary>
     public async Task<string> AskAsync(string line, CancellationToken cancellationToken)
@@ -99,18 +100,19 @@ internal sealed class ServerProcess : IDisposable
         _process.Dispose();
     }
 
+    [DllImport("libc")]
+    private static extern int kill(int processId, int signal);
+
     private long Memory(string name)
     {
         ThrowIfEnded();
         return Linux.ProcessFigure(Id, "status", name) * 1024 ?? throw new IOException($"The process of {Endpoint} has ended while it was measured.");
     }
 
-    private void Signal(string name)
+    private void Signal(string name, int number)
     {
         ThrowIfEnded();
-        using Process kill = Process.Start("kill", [$"-{name}", $"{_process.Id}"]);
-        kill.WaitForExit();
-        if (kill.ExitCode != 0) throw new IOException($"SIG{name} could not be sent to the node at {Endpoint}.");
+        if (kill(_process.Id, number) != 0) throw new IOException($"SIG{name} could not be sent to the node at {Endpoint}.");
     }
 
     private void Keep(string? line)

@@ -1,8 +1,6 @@
-using DEngine.Bench.Etcd.Measuring;
-
 namespace DEngine.Bench.Etcd;
 
-/// <summary>A figure of DEngine over the same figure of another case, both of one round.</summary>
+/// <summary>A figure of DEngine over the same figure of another case, both of the same rounds.</summary>
 /// <param name="Key">Its name in ratios.json; null if it is only shown.</param>
 /// <param name="Label">For people.</param>
 /// <param name="Ours">DEngine's case.</param>
@@ -15,45 +13,37 @@ internal sealed record Ratio(string? Key, string Label, string Ours, string? The
     /// <summary>Theirs over ours.</summary>
     public bool IsInverted { get; init; }
 
-    public bool IsAgainstEtcd => Ours != Theirs && Theirs?.StartsWith("etcd", StringComparison.Ordinal) == true;
+    public bool IsAgainstEtcd => !Catalog.IsEtcds(Ours) && Theirs is not null && Catalog.IsEtcds(Theirs);
 
-    public bool LowerIsBetter => Figure != Etcd.Figure.PerSecond && !IsInverted;
+    public bool LowerIsBetter => !Etcd.Figure.IsRate(Figure) && !IsInverted;
 }
 
 /// <summary>The cases, and the ratios that are made of them.</summary>
 internal static class Catalog
 {
-    public const string Machine = "machine";
+    public const string Machine = "machine", Expiry = "native-expiry", GrowthSmall = "growth-100k", GrowthLarge = "growth-1m";
 
-    /// <summary>The paced cases run at half the rate of this one.</summary>
-    public const string PaceSetter = "etcd-put-100";
-
-    /// <summary>In the order of a round.</summary>
-    public static IReadOnlyList<LoadCase> PlainLoads { get; } =
+    /// <summary>In the order of a run. Puts of 100 callers are first on each cluster, because they give the JIT the most to learn from.</summary>
+    public static IReadOnlyList<LoadCase> Loads { get; } =
     [
-        .. Puts(Api.Etcd), .. Reads(Api.Etcd), new(Api.Etcd, Operation.Paced, 100),
-        .. Puts(Api.Native), .. Reads(Api.Native), new(Api.Native, Operation.Paced, 100),
-        new(Api.Http, Operation.Put, 100), new(Api.Http, Operation.Read, 100),
-        new(Api.Grpc, Operation.Put, 100), new(Api.Grpc, Operation.Read, 100),
-        new(Api.EtcdTls, Operation.Put, 100), new(Api.NativeTls, Operation.Put, 100),
+        .. Puts(Api.MemFirst),
         .. Puts(Api.DiskFirst), .. Reads(Api.DiskFirst),
         .. Enum.GetValues<Operation>().Select(operation => new LoadCase(Api.DiskFirst, operation, 1)).Where(load => load.IsLocal),
-        .. Puts(Api.MemFirst),
-        new(Api.DotNext, Operation.Put, 1), new(Api.DotNext, Operation.Put, 100),
+        .. Served(Api.Native), new(Api.Native, Operation.Page, 100),
+        new(Api.Http, Operation.Put, 100), new(Api.Http, Operation.Read, 100),
+        new(Api.Grpc, Operation.Put, 100), new(Api.Grpc, Operation.Read, 100),
+        new(Api.NativeTls, Operation.Put, 100),
+        new(Api.Native, Operation.Put, 100, Keys: 100_000), new(Api.Native, Operation.Put, 100, Keys: 1_000_000),
+        .. Served(Api.Etcd), new(Api.EtcdTls, Operation.Put, 100),
+        new(Api.DotNext, Operation.Put, 100), new(Api.DotNext, Operation.Put, 1),
     ];
-
-    /// <summary>These get clusters of their own, so that what they leave behind does not slow a plain put. etcd would take minutes for the expiry.</summary>
-    public static IReadOnlyList<LoadCase> StoreLoads { get; } =
-        [.. TxnsAndWatches(Api.Etcd), .. TxnsAndWatches(Api.Native), new(Api.Native, Operation.Page, 100), new(Api.Native, Operation.Expiry, 100)];
-
-    public static IReadOnlyList<LoadCase> Loads { get; } = [.. PlainLoads, .. StoreLoads];
 
     /// <summary>The cases without load. Each exists for etcd and for DEngine.</summary>
     public static IReadOnlyList<string> Lifecycles { get; } = ["failover", "start-1", "start-3", "rest", "cold", "command"];
 
     public static IReadOnlyList<string> Names { get; } =
     [
-        .. Loads.Select(load => load.Name), Machine, GrowthRounds.Small, GrowthRounds.Large,
+        .. Loads.Select(load => load.Name), Machine, Expiry,
         .. from what in Lifecycles from product in (string[])["etcd", "dengine"] select $"{product}-{what}",
     ];
 
@@ -81,15 +71,15 @@ internal static class Catalog
         new(null, "linearizable reads, HTTP, 100 callers", "http-read-100", "etcd-read-100"),
         new("grpc_read_100_vs_etcd", "linearizable reads, gRPC, 100 callers", "grpc-read-100", "etcd-read-100"),
         new("cpu_per_write_etcd_vs_native", "CPU of a put, etcd's over ours", "native-put-100", "etcd-put-100", Figure.NodesCpuUs) { IsInverted = true },
-        new("cpu_half_load_etcd_vs_native", "CPU at half of etcd's rate, etcd's over ours", "native-paced", "etcd-paced", Figure.NodesCpuUs) { IsInverted = true },
-        new("p99_half_load_etcd_vs_native", "p99 at half of etcd's rate, etcd's over ours", "native-paced", "etcd-paced", Figure.P99Ms) { IsInverted = true },
+        new("cpu_half_load_etcd_vs_native", "CPU at 4,000 puts a second, etcd's over ours", "native-paced", "etcd-paced", Figure.NodesCpuUs) { IsInverted = true },
+        new("p99_half_load_etcd_vs_native", "p99 at 4,000 puts a second, etcd's over ours", "native-paced", "etcd-paced", Figure.P99Ms) { IsInverted = true },
         new("txn_100_vs_etcd", "transactions, native client, 100 callers", "native-txn-100", "etcd-txn-100"),
         new("event_p50_etcd_vs_native", "put to event, median, etcd's over ours", "native-event", "etcd-event", Figure.P50Ms) { IsInverted = true },
         new("event_p99_etcd_vs_native", "put to event, p99, etcd's over ours", "native-event", "etcd-event", Figure.P99Ms) { IsInverted = true },
-        new("idle_watches_vs_none", "puts with 10,000 idle watches over without", "native-watches", "native-watches") { TheirFigure = Figure.PerSecondWithout },
-        new("etcd_idle_watches_vs_none", "the same within etcd", "etcd-watches", "etcd-watches") { TheirFigure = Figure.PerSecondWithout },
-        new("open_page_vs_none", "puts with the live page open over without", "native-page", "native-page") { TheirFigure = Figure.PerSecondWithout },
-        new("expiry_p99_vs_none", "p99 while 100,000 keys expire over without", "native-expiry", "native-expiry", Figure.P99Ms) { TheirFigure = Figure.P99MsWithout },
+        new("idle_watches_vs_none", "puts with 10,000 idle watches over without", "native-watches", "native-put-100"),
+        new("etcd_idle_watches_vs_none", "the same within etcd", "etcd-watches", "etcd-put-100"),
+        new("open_page_vs_none", "puts with the live page open over without", "native-page", "native-put-100"),
+        new("expiry_p99_vs_none", "p99 while 100,000 keys expire over without", Expiry, Expiry, Figure.P99Ms) { TheirFigure = Figure.P99MsWithout },
         new("failover_time_vs_etcd", "failover time", "dengine-failover", "etcd-failover", Figure.FirstWriteMs),
         new("start_time_vs_etcd", "start to first write, one node", "dengine-start-1", "etcd-start-1", Figure.FirstWriteMs),
         new(null, "start to first write, three nodes", "dengine-start-3", "etcd-start-3", Figure.FirstWriteMs),
@@ -101,17 +91,17 @@ internal static class Catalog
         {
             TheirFigure = Figure.LimitMs,
         },
-        new("puts_1m_keys_vs_100k", "puts with 1,000,000 keys over 100,000", GrowthRounds.Large, GrowthRounds.Small),
-        new("bytes_per_key", "resident bytes of a key beyond its data", GrowthRounds.Large, null, Figure.BytesPerKey),
+        new("puts_1m_keys_vs_100k", "puts with 1,000,000 keys over 100,000", GrowthLarge, GrowthSmall),
+        new("bytes_per_key", "resident bytes of a key beyond its data", GrowthLarge, null, Figure.BytesPerKey),
         new("local_read_vs_dictionary", "local reads over those of a bare dictionary", "local-eventual", "local-dictionary"),
         new("local_read_per_second", "local reads a second", "local-eventual", null),
     ];
 
-    /// <summary>What is compared with a release: each figure of DEngine that a ratio uses, and the rate of its other reads.</summary>
-    public static IReadOnlyList<(string Case, string Figure)> ReleaseLines { get; } =
+    /// <summary>The lines that must not get worse than the reference's: each figure of DEngine that a ratio uses, and a few more.</summary>
+    public static IReadOnlyList<(string Case, string Figure)> Judged { get; } =
     [
-        .. Ratios.Select(ratio => (Case: ratio.Ours, ratio.Figure)).Where(line => !IsEtcds(line.Case) && line.Figure != Figure.MeanMs)
-            .Union([("local-lease", Figure.PerSecond), ("local-hot", Figure.PerSecond)]).OrderBy(line => Names.ToList().IndexOf(line.Item1)),
+        .. Ratios.Select(ratio => (Case: ratio.Ours, ratio.Figure)).Where(line => IsOurs(line.Case) && line.Figure != Figure.MeanMs)
+            .Union([("local-lease", Figure.PerSecond), ("local-hot", Figure.PerSecond), ("memfirst-put-100", Figure.P99Ms), ("native-paced", Figure.P50Ms)]),
     ];
 
     /// <summary>Puts and reads on every way in, which the filter "quick" selects.</summary>
@@ -121,32 +111,36 @@ internal static class Catalog
         "diskfirst-put-1", "diskfirst-put-100", "diskfirst-read-1", "diskfirst-read-100", "memfirst-put-100", "local-eventual",
     ];
 
-    public static bool NeedsEtcd(string name) => IsEtcds(name) || Loads.Any(load => load.Name == name && load.Operation == Operation.Paced);
+    /// <summary>The filter "check" selects those of DEngine's cases that have a key in ratios.json or are quick, without the slowest.</summary>
+    private static IEnumerable<string> Check => Ratios.Where(ratio => ratio.Key is not null).Select(ratio => ratio.Ours).Union(Quick)
+        .Where(name => IsOurs(name) && name is not (GrowthLarge or Expiry or "native-page"));
 
-    /// <summary>The case that a filter names, or else those whose names have all its words, and those of ours and etcd's that they are compared with. "put-100" does not select put-1000.</summary>
+    public static bool IsEtcds(string name) => name.StartsWith("etcd", StringComparison.Ordinal);
+
+    /// <summary>Each build has its own measurements of such a case.</summary>
+    public static bool IsOurs(string name) => !IsEtcds(name) && !name.StartsWith("dotnext", StringComparison.Ordinal) && name != Machine;
+
+    /// <summary>The case that a filter names, or else those whose names have all its words. "put-100" does not select put-1000.</summary>
     /// <exception cref="ArgumentException">A filter selects nothing.</exception>
     public static IReadOnlySet<string> Select(IEnumerable<string> filters)
     {
         var selected = new HashSet<string>();
-        foreach (string filter in filters.SelectMany(filter => filter == "quick" ? Quick : [filter]))
+        foreach (string filter in filters.SelectMany(filter => filter switch { "quick" => Quick, "check" => Check, _ => [filter] }))
         {
             string[] matches = Names.Contains(filter) ? [filter] : [.. Names.Where(name => filter.Split('-').All(name.Split('-').Contains))];
             if (matches.Length == 0) throw new ArgumentException($"No case matches \"{filter}\". The cases are {string.Join(", ", Names)}.");
             selected.UnionWith(matches);
         }
 
-        selected.UnionWith([.. Ratios.Where(ratio => selected.Contains(ratio.Ours)).Select(ratio => ratio.Theirs).OfType<string>().Where(static name => !IsDotNexts(name))]);
-        if (selected.Contains("etcd-paced")) selected.Add(PaceSetter);
+        // The machine is measured only by turns with the case that it is compared with.
+        if (selected.Contains(Machine)) selected.UnionWith(Ratios.Where(ratio => ratio.Theirs == Machine).Select(ratio => ratio.Ours));
         return selected;
     }
 
-    private static bool IsEtcds(string name) => name.StartsWith("etcd", StringComparison.Ordinal);
+    private static LoadCase[] Puts(Api api) => [new(api, Operation.Put, 100), new(api, Operation.Put, 1000), new(api, Operation.Put, 1)];
 
-    private static bool IsDotNexts(string name) => name.StartsWith("dotnext", StringComparison.Ordinal);
+    private static LoadCase[] Served(Api api) =>
+        [.. Puts(api), new(api, Operation.Paced, 100), .. Reads(api), new(api, Operation.Txn, 100), new(api, Operation.Event, 1), new(api, Operation.Watches, 100)];
 
-    private static LoadCase[] Puts(Api api) => [new(api, Operation.Put, 1), new(api, Operation.Put, 100), new(api, Operation.Put, 1000)];
-
-    private static LoadCase[] TxnsAndWatches(Api api) => [new(api, Operation.Txn, 100), new(api, Operation.Event, 1), new(api, Operation.Watches, 100)];
-
-    private static LoadCase[] Reads(Api api) => [new(api, Operation.Read, 1), new(api, Operation.Read, 100)];
+    private static LoadCase[] Reads(Api api) => [new(api, Operation.Read, 100), new(api, Operation.Read, 1)];
 }

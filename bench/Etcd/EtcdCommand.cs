@@ -31,15 +31,14 @@ internal static class EtcdCommand
         // A failed run must not leave an earlier one's results in their place.
         foreach (string name in (string[])["ratios.json", "results.json", "index.html"]) File.Delete(Path.Combine(options.Output, name));
         Console.WriteLine(machine);
+        Console.WriteLine(options.Builds);
         var results = new Results(options, machine);
         try
         {
-            await new LoadRounds(options, data, results, Catalog.PlainLoads) { MeasuresMachine = options.Cases.Contains(Catalog.Machine) }.RunAsync(cancellationToken);
-            await new LoadRounds(options, data, results, Catalog.StoreLoads).RunAsync(cancellationToken);
-            await new GrowthRounds(options, data, results).RunAsync(cancellationToken);
+            await new LoadContests(options, data, results).RunAsync(cancellationToken);
             await new LifecycleRounds(options, data, results).RunAsync(cancellationToken);
         }
-        catch (Exception error) when (error is IOException or TimeoutException or Win32Exception or DEngineException)
+        catch (Exception error) when (error is IOException or InvalidDataException or TimeoutException or Win32Exception or DEngineException)
         {
             // Ctrl+C may end a node before its signal is handled here.
             await Task.Delay(100, cancellationToken);
@@ -57,6 +56,6 @@ internal static class EtcdCommand
         File.WriteAllText(Path.Combine(options.Output, "ratios.svg"), SummaryPlot.Render(results));
         Terminal.WriteRatios(results);
         Console.WriteLine($"The plots are in {page}, beside ratios.json and results.json.");
-        return results.Failed == 0 && !results.BesideRelease.Any(line => line.IsWorse is true) ? 0 : 1;
+        return results.Failed == 0 && !results.BesideRelease.Any(line => line.Comparison.IsWorse is true) ? 0 : 1;
     }
 }

@@ -1,4 +1,4 @@
-using DEngine.Bench.Etcd.Reporting;
+using DEngine.Bench.Statistics;
 
 namespace DEngine.Bench.Large;
 
@@ -43,7 +43,7 @@ internal static class FigureTable
         Console.WriteLine($"It includes the key, garbage, and as much of the value's {Records.SmallValueBytes} bytes as is cached. DEngine writes a checkpoint after 2 MiB of log here.");
     }
 
-    private static string Text(double? value) => value switch { null => "", 0 => "0", < 0 => $"-{Spread.Text(-value.Value)}", _ => Spread.Text(value.Value) };
+    private static string Text(double? value) => value switch { null => "", 0 => "0", < 0 => $"-{Estimate.Text(-value.Value)}", _ => Estimate.Text(value.Value) };
 
     private static void WriteRow(string label, IEnumerable<string> cells) =>
         Console.WriteLine($"| {label,-LabelWidth} |{string.Concat(cells.Select(cell => $" {cell,9} |"))}");

@@ -1,5 +1,6 @@
 using BenchmarkDotNet.Reports;
 using DEngine.Bench.Etcd.Reporting;
+using DEngine.Bench.Statistics;
 
 namespace DEngine.Bench.Micro;
 
@@ -16,7 +17,7 @@ internal static class FlushPlot
             <svg xmlns="http://www.w3.org/2000/svg" width="{{Margin + (panels.Length * (Plots.Width + Margin))}}" height="{{Top + (panels.Max(static panel => panel.Count()) * Plots.RowHeight) + Margin}}" font-family="system-ui, sans-serif" font-size="12" fill="#1b2330">
             <style>.memory{fill:#4c8df0} .disk{fill:#9aa6b8} .value{text-anchor:end;font-weight:600}</style>
             <rect width="100%" height="100%" fill="#fff"/><text x="{{Margin}}" y="22" font-weight="600">Acknowledged puts a second, one node: DiskFirst, and MemFirst by when it syncs</text>
-            <text x="{{Margin}}" y="39" fill="#616c7d">Bars are medians, dots the iterations. Each panel has its own scale.</text>
+            <text x="{{Margin}}" y="39" fill="#616c7d">The dots are one standard error to each side. Each panel has its own scale.</text>
             {{string.Join('\n', panels.Select(Panel))}}
             </svg>
 
@@ -28,7 +29,7 @@ internal static class FlushPlot
         {Plots.BarRows([.. panel.Select(RowOf)])}</g>
         """;
 
-    private static (string Label, string Colour, Spread Spread) RowOf(BenchmarkReport report)
+    private static (string Label, string Colour, Estimate Estimate) RowOf(BenchmarkReport report)
     {
         var kept = (KeptWhen)report.BenchmarkCase.Parameters[nameof(AcknowledgedPuts.Kept)];
         string label = kept switch
@@ -39,6 +40,6 @@ internal static class FlushPlot
             KeptWhen.FlushedBy1000 => "1,000 entries, 100 ms",
             _ => "every 2 ms",
         };
-        return (label, kept == KeptWhen.Synced ? "disk" : "memory", Spread.Of([.. report.ResultStatistics!.OriginalValues.Select(static nanoseconds => 1e9 / nanoseconds)])!);
+        return (label, kept == KeptWhen.Synced ? "disk" : "memory", Estimate.Of([.. report.ResultStatistics!.OriginalValues.Select(static nanoseconds => 1e9 / nanoseconds)], Turns.RateOf)!);
     }
 }

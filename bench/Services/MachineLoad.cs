@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using System.Reflection;
-using System.Runtime.Loader;
 using DEngine.Bench.Cluster;
+using DEngine.Bench.Etcd.Systems;
 using DEngine.Core.StateMachine;
 
 namespace DEngine.Bench.Services;
@@ -10,17 +9,13 @@ namespace DEngine.Bench.Services;
 internal static class MachineLoad
 {
     /// <summary>Starts a cluster on the DEngine libraries of a directory. The result measures commands a second, and stops the cluster.</summary>
-    public static Task<(Func<Task<double>> Measure, IAsyncDisposable Cluster)> StartOnAsync(string directory, CancellationToken cancellationToken)
-    {
-        Assembly bench = new Libraries(directory).LoadFromAssemblyPath(typeof(MachineLoad).Assembly.Location);
-        MethodInfo start = bench.GetType(typeof(MachineLoad).FullName!)!.GetMethod(nameof(StartAsync))!;
-        return (Task<(Func<Task<double>>, IAsyncDisposable)>)start.Invoke(null, [cancellationToken])!;
-    }
+    public static Task<(Func<Task<double>> Measure, IAsyncDisposable Cluster)> StartOnAsync(string directory, CancellationToken cancellationToken) =>
+        BuildLibraries.Call<Task<(Func<Task<double>>, IAsyncDisposable)>>(directory, typeof(MachineLoad), nameof(StartAsync), cancellationToken);
 
     public static async Task<(Func<Task<double>> Measure, IAsyncDisposable Cluster)> StartAsync(CancellationToken cancellationToken)
     {
         EmbeddedCluster cluster = await EmbeddedCluster.StartAsync(new EngineServices { StateMachines = { ["values"] = () => new Values() } }, cancellationToken);
-        return (() => Turns.RateOfAsync(RequestOf, cancellationToken), cluster);
+        return (Pairing.RateOf(RequestOf), cluster);
 
         Request RequestOf(int caller)
         {
@@ -36,11 +31,5 @@ internal static class MachineLoad
     {
         protected override (ImmutableSortedDictionary<string, string>, bool) Apply(ImmutableSortedDictionary<string, string> values, SetValue set, ApplyContext context) =>
             (values.SetItem(set.Key, set.Value), true);
-    }
-
-    private sealed class Libraries(string directory) : AssemblyLoadContext
-    {
-        protected override Assembly? Load(AssemblyName name) =>
-            name.Name!.StartsWith("DEngine", StringComparison.Ordinal) ? LoadFromAssemblyPath(Path.GetFullPath($"{name.Name}.dll", Path.GetFullPath(directory))) : null;
     }
 }

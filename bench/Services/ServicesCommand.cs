@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using DEngine.Bench.Cluster;
 using DEngine.Bench.Etcd.Systems;
+using DEngine.Bench.Statistics;
 
 namespace DEngine.Bench.Services;
 
@@ -15,37 +16,41 @@ internal static class ServicesCommand
     /// <param name="cancellationToken">Ends the run.</param>
     public static async Task<int> RunAsync(string? release, CancellationToken cancellationToken)
     {
-        if (release is not null) await CompareMachinesAsync(release, cancellationToken);
-        await using (EmbeddedCluster loaded = await StartAsync(cancellationToken)) await CompareWithPutsAsync(loaded, cancellationToken);
+        List<string[]> rows = release is null ? [] : [await CompareMachinesAsync(release, cancellationToken)];
+        await using (EmbeddedCluster loaded = await StartAsync(cancellationToken)) rows.Add(await CompareWithPutsAsync(loaded, cancellationToken));
         await using EmbeddedCluster cluster = await StartAsync(cancellationToken);
         IServiceClient service = cluster.Engines[0].Service(Name);
-        await Turns.CompareAsync(
-            $"CPU at rest in ms a second, with {Timers:N0} pending timers over without", warmUps: 1, rounds: 3,
+        rows.Add(await Pairing.CompareAsync(
+            $"CPU at rest in ms a second, with {Timers:N0} pending timers over without", warmUps: 1, rounds: 3, Enumerable.Average,
             () => RestAfterAsync(first => service.SendAsync(new SetTimers(first, TimersPerCommand, TimeSpan.FromDays(1)), cancellationToken).AsTask(), cancellationToken),
-            () => RestAfterAsync(first => service.SendAsync(new CancelTimers(first, TimersPerCommand), cancellationToken).AsTask(), cancellationToken));
+            () => RestAfterAsync(first => service.SendAsync(new CancelTimers(first, TimersPerCommand), cancellationToken).AsTask(), cancellationToken),
+            cancellationToken));
+        MarkdownTable.Write(["figure", "measured", "reference", "ratio", "reference over itself"], rows, textColumns: 1);
+        Console.WriteLine();
         return await FireAllAsync(cluster, service, cancellationToken) ? 0 : 1;
     }
 
     private static Task<EmbeddedCluster> StartAsync(CancellationToken cancellationToken) =>
         EmbeddedCluster.StartAsync(new EngineServices { StateMachines = { [Name] = () => new ValueService() } }, cancellationToken);
 
-    private static async Task CompareMachinesAsync(string release, CancellationToken cancellationToken)
+    private static async Task<string[]> CompareMachinesAsync(string release, CancellationToken cancellationToken)
     {
         (Func<Task<double>> ours, IAsyncDisposable ourCluster) = await MachineLoad.StartOnAsync(AppContext.BaseDirectory, cancellationToken);
         await using IAsyncDisposable stopsOurs = ourCluster;
         (Func<Task<double>> theirs, IAsyncDisposable theirCluster) = await MachineLoad.StartOnAsync(release, cancellationToken);
         await using IAsyncDisposable stopsTheirs = theirCluster;
-        await Turns.CompareAsync("A JsonStateMachine's commands a second, today's over the release's", warmUps: 3, rounds: 11, ours, theirs);
+        return await Pairing.CompareAsync(
+            "a `JsonStateMachine`'s commands a second, today's over the release's", warmUps: 15, rounds: 40, Turns.RateOf, ours, theirs, cancellationToken);
     }
 
-    private static async Task CompareWithPutsAsync(EmbeddedCluster cluster, CancellationToken cancellationToken)
+    private static async Task<string[]> CompareWithPutsAsync(EmbeddedCluster cluster, CancellationToken cancellationToken)
     {
         DEngineClient[] clients = [.. Enumerable.Range(0, Connections).Select(_ => Callers.OpenClient(cluster.Engines[0].Options.Cluster.ListenAddress))];
         try
         {
-            await Turns.CompareAsync(
-                "A service's commands a second by the native client, over its puts", warmUps: 2, rounds: 7,
-                () => Turns.RateOfAsync(CommandOf, cancellationToken), () => Turns.RateOfAsync(new KeyValueTarget(clients).Put, cancellationToken));
+            return await Pairing.CompareAsync(
+                "a service's commands a second by the native client, over its puts", warmUps: 10, rounds: 30, Turns.RateOf,
+                Pairing.RateOf(CommandOf), Pairing.RateOf(new KeyValueTarget(clients).Put), cancellationToken);
         }
         finally
         {

@@ -1,12 +1,16 @@
 using System.Diagnostics;
+using DEngine.Bench.Cluster;
 using DEngine.Bench.Etcd.Systems;
 
 namespace DEngine.Bench.Etcd.Measuring;
 
-/// <summary>Paced puts while 100,000 keys expire within one second, beside the same puts before those keys exist. DEngine only.</summary>
+/// <summary>
+/// Paced puts while 100,000 keys expire within one second, beside the same puts before those keys exist. DEngine only.
+/// Keys also expire in a suspended cluster, so this case cannot be cut into short turns.
+/// </summary>
 internal sealed class ExpiryCase(IKeyValueClient client)
 {
-    private const int Keys = 100_000, TrialKeys = 10_000, Writers = 500, PutsPerSecond = 2000, AttemptsMax = 3;
+    private const int Keys = 100_000, TrialKeys = 10_000, Writers = 500, PacedCallers = 100, PutsPerSecond = 2000, AttemptsMax = 3;
     private const string Prefix = "expiring/";
 
     /// <summary>Has no divisor in common with the number of keys: they do not end in their order.</summary>
@@ -25,22 +29,35 @@ internal sealed class ExpiryCase(IKeyValueClient client)
 
     private readonly Stopwatch _clock = Stopwatch.StartNew();
 
-    public static async Task<Sample> MeasureAsync(LoadOrder order, Callers callers)
+    public static async Task<Sample> MeasureAsync(NodeGroup cluster, CancellationToken cancellationToken)
     {
-        await using DEngineClient client = Callers.OpenClient(order.Endpoint);
-        return await new ExpiryCase(client).RunAsync(order with { PerSecond = PutsPerSecond, Window = Window }, callers);
+        string leader = cluster.Endpoints[await cluster.FindLeaderAsync(cancellationToken)];
+        await using DEngineClient client = Callers.OpenClient(leader);
+        await using Callers callers = Callers.Connect(Api.Native, leader, PacedCallers);
+        await new KeyValueTarget(client) { Keys = Callers.Keys }.FillAsync(cancellationToken);
+        return await new ExpiryCase(client).RunAsync(cluster, new Scenario(Catalog.Expiry, PacedCallers, callers.Put, LoadCase.UsualKeys), cancellationToken);
     }
 
-    private async Task<Sample> RunAsync(LoadOrder paced, Callers callers)
+    private static Task<LoadResult> PaceAsync(Scenario puts, TimeSpan warmUp, CancellationToken cancellationToken) =>
+        new LoadGenerator(warmUp, Window, static () => []).RunPacedAsync(puts, PutsPerSecond, cancellationToken);
+
+    private async Task<Sample> RunAsync(NodeGroup cluster, Scenario puts, CancellationToken cancellationToken)
     {
-        Sample without = await paced.MeasureAsync(callers.Put);
+        var others = new OthersMeter(() => cluster.ProcessorTime + Linux.ProcessorTime(Environment.ProcessId));
+        LoadResult without = await PaceAsync(puts, Rest, cancellationToken);
         TimeSpan firstEnd = await WriteKeysInTimeAsync();
         long count = await CountAsync();
         if (count != Keys) throw new InvalidDataException($"{count:N0} of {Keys:N0} keys exist {(firstEnd - _clock.Elapsed).TotalSeconds:0.0} s before the first is to end.");
 
-        Sample during = await (paced with { WarmUp = TimeSpan.FromTicks(Math.Max(0, (firstEnd - _clock.Elapsed).Ticks)) }).MeasureAsync(callers.Put);
+        LoadResult during = await PaceAsync(puts, TimeSpan.FromTicks(Math.Max(0, (firstEnd - _clock.Elapsed).Ticks)), cancellationToken);
         await UntilGoneAsync();
-        return during.Beside(Figure.P99Ms, Figure.P99MsWithout, without).With(Figure.GoneMs, (_clock.Elapsed - firstEnd).TotalMilliseconds);
+        var figures = new Dictionary<string, double>
+        {
+            [Figure.P99Ms] = during.Latencies.Percentile(99).TotalMilliseconds,
+            [Figure.P99MsWithout] = without.Latencies.Percentile(99).TotalMilliseconds,
+            [Figure.GoneMs] = (_clock.Elapsed - firstEnd).TotalMilliseconds,
+        };
+        return new Sample(cluster.Product.Label(Catalog.Expiry), figures, others.Read()) { Failed = without.Failed + during.Failed, Error = without.Error ?? during.Error };
     }
 
     /// <summary>The end must be chosen before the first key is written. A trial tells how long the writing takes, and has the nodes compile the expiry.</summary>

@@ -2,10 +2,11 @@ using System.Diagnostics;
 using DEngine.Bench.Cluster;
 using DEngine.Bench.Etcd.Reporting;
 using DEngine.Bench.Etcd.Systems;
+using DEngine.Bench.Statistics;
 
 namespace DEngine.Bench.Etcd.Measuring;
 
-/// <summary>The cases without load, each on new clusters: rest, start, failover, and the first requests and commands.</summary>
+/// <summary>The cases that need new clusters each time: rest, start, failover, expiry, and the first requests and commands.</summary>
 internal sealed class LifecycleRounds(EtcdOptions options, DirectoryInfo data, Results results)
 {
     /// <summary>In each round. Random election timeouts decide much of these times, so one of each would say little.</summary>
@@ -14,40 +15,58 @@ internal sealed class LifecycleRounds(EtcdOptions options, DirectoryInfo data, R
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(5), ProbePatience = TimeSpan.FromSeconds(30);
 
     private readonly Product[] _products =
-        [.. options.Etcd is null ? [] : (Product[])[new EtcdProduct(options.Etcd)], .. options.Builds.Select(build => new ServerProduct(build))];
+        [.. options.Etcd is null ? [] : (Product[])[new EtcdProduct(options.Etcd)], .. options.Builds.All.Select(build => new ServerProduct(build))];
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        if (!Catalog.Lifecycles.SelectMany(Selected).Any()) return;
+        Product[] expiring = options.Cases.Contains(Catalog.Expiry) ? [.. _products.OfType<ServerProduct>()] : [];
+        if (expiring.Length == 0 && !Catalog.Lifecycles.SelectMany(Selected).Any()) return;
 
-        results.Announce("failover, start and rest: new clusters for each");
+        results.Announce("failover, start, rest and expiry: new clusters for each");
 
         // Not counted: this process compiles its clients.
         foreach (Product product in _products) await StartAsync(product, 1, cancellationToken);
-        if (Selected("rest").Any()) await RestAsync(cancellationToken);
+        if (Selected("rest").Length > 0) await RestAsync(cancellationToken);
+        for (int round = 1; round <= options.Rounds * SingleStarts; round++)
+        {
+            foreach (Product product in Selected("start-1")) Add(await StartAsync(product, 1, cancellationToken), round);
+        }
+
         for (int round = 1; round <= options.Rounds; round++)
         {
-            var samples = new List<Sample>();
-            foreach (Product product in Enumerable.Range(0, SingleStarts).SelectMany(_ => Selected("start-1")))
-                samples.Add(await StartAsync(product, 1, cancellationToken));
-            foreach (Product product in Selected("start-3")) samples.Add(await StartAsync(product, 3, cancellationToken));
-            foreach (IGrouping<string, Sample> starts in samples.GroupBy(sample => sample.Case))
-                results.Add([.. starts.Select(sample => sample with { Round = round })]);
+            foreach (Product product in Selected("start-3")) Add(await StartAsync(product, 3, cancellationToken), round);
             foreach (Product product in Selected("cold").Union(Selected("command")))
             {
                 using var cluster = new NodeGroup(product, data, 3);
                 await cluster.StartAsync(cancellationToken);
                 Sample cold = await FreshCluster.MeasureColdAsync(cluster, cancellationToken);
-                if (Selected("cold").Contains(product)) results.Add(cold with { Round = round });
-                if (Selected("command").Contains(product)) results.Add(await FreshCluster.MeasureCommandAsync(cluster, cancellationToken) with { Round = round });
+                if (Selected("cold").Contains(product)) Add(cold, round);
+                if (Selected("command").Contains(product)) Add(await FreshCluster.MeasureCommandAsync(cluster, cancellationToken), round);
             }
 
             foreach (Product product in Selected("failover"))
-                results.Add([.. (await FailOverAsync(product, cancellationToken)).Select(sample => sample with { Round = round })]);
+            {
+                foreach ((int kill, Sample sample) in (await FailOverAsync(product, cancellationToken)).Index()) Add(sample, ((round - 1) * Kills) + kill + 1);
+            }
+
+            foreach (Product product in Turns.Shuffled(expiring))
+            {
+                using var cluster = new NodeGroup(product, data, 3);
+                await cluster.StartAsync(cancellationToken);
+                Add(await ExpiryCase.MeasureAsync(cluster, cancellationToken), round);
+            }
         }
     }
 
-    private IEnumerable<Product> Selected(string what) => _products.Where(product => options.Cases.Contains($"{product.Name}-{what}"));
+    private void Add(Sample sample, int round)
+    {
+        results.Add(sample with { Round = round });
+        Terminal.WriteProgress(results, [sample], $"round {round}");
+    }
+
+    /// <summary>In a random order. etcd takes part in each case that DEngine does.</summary>
+    private Product[] Selected(string what) =>
+        Turns.Shuffled(_products.Where(product => options.Cases.Contains($"{product.Name}-{what}") || options.Cases.Contains($"dengine-{what}")));
 
     /// <summary>The clusters rest at the same time: they leave the machine nearly idle, and settle only once.</summary>
     private async Task RestAsync(CancellationToken cancellationToken)
@@ -62,13 +81,13 @@ internal sealed class LifecycleRounds(EtcdOptions options, DirectoryInfo data, R
                 await StartAndWriteAsync(clusters[^1], cancellationToken);
             }
 
-            await Task.Delay(TimeSpan.FromSeconds(options.WarmUp), cancellationToken);
+            await Task.Delay(2 * TimeSpan.FromSeconds(options.WarmUp), cancellationToken);
             for (int round = 1; round <= options.Rounds; round++)
             {
                 var others = new OthersMeter(() => TimeSpan.FromSeconds(clusters.Sum(ProcessorSeconds)));
                 double[] before = [.. clusters.Select(ProcessorSeconds)];
                 long begun = Stopwatch.GetTimestamp();
-                await Task.Delay(TimeSpan.FromSeconds(1.5 * options.Window), cancellationToken);
+                await Task.Delay(TimeSpan.FromSeconds(options.Window), cancellationToken);
                 double[] after = [.. clusters.Select(ProcessorSeconds)];
                 double seconds = Stopwatch.GetElapsedTime(begun).TotalSeconds, share = others.Read();
                 foreach ((int i, NodeGroup cluster) in clusters.Index())
@@ -78,7 +97,7 @@ internal sealed class LifecycleRounds(EtcdOptions options, DirectoryInfo data, R
                         [Figure.ResidentMb] = cluster.Nodes.Average(node => node.ResidentBytes) / 1e6,
                         [Figure.CorePercent] = 100 * (after[i] - before[i]) / seconds / cluster.Nodes.Count,
                     };
-                    results.Add(new Sample(cluster.Product.Label($"{cluster.Product.Name}-rest"), figures, share) { Round = round });
+                    Add(new Sample(cluster.Product.Label($"{cluster.Product.Name}-rest"), figures, share), round);
                 }
             }
         }
@@ -87,7 +106,7 @@ internal sealed class LifecycleRounds(EtcdOptions options, DirectoryInfo data, R
             foreach (NodeGroup cluster in clusters) cluster.Dispose();
         }
 
-        static double ProcessorSeconds(NodeGroup cluster) => cluster.Nodes.Sum(node => Linux.ProcessorTime(node.Id).TotalSeconds);
+        static double ProcessorSeconds(NodeGroup cluster) => cluster.ProcessorTime.TotalSeconds;
     }
 
     private async Task<Sample> StartAsync(Product product, int nodes, CancellationToken cancellationToken)
@@ -102,7 +121,7 @@ internal sealed class LifecycleRounds(EtcdOptions options, DirectoryInfo data, R
     {
         var others = new OthersMeter(() => Linux.FamilyTime);
         var times = new List<TimeSpan>();
-        using (var cluster = new NodeGroup(product, data, 3, hasShortTimeouts: true))
+        using (var cluster = new NodeGroup(product, data, 3, Timeouts.Short))
         {
             while (times.Count < Kills) times.Add(await KillLeaderAsync(cluster, cancellationToken));
         }

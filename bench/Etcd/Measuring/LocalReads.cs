@@ -9,38 +9,28 @@ namespace DEngine.Bench.Etcd.Measuring;
 /// <summary>Reads on one thread that need no other node, from the embedded leader or from a bare dictionary with the same keys and values.</summary>
 internal static class LocalReads
 {
-    /// <summary>Reading the clock for each read would cost a noticeable part of it.</summary>
-    private const int ReadsPerClock = 1000;
+    private static readonly Lazy<Func<byte[], int?>> Bare = new(() => FromDictionary(Callers.Keys));
 
-    public static Sample Measure(LoadOrder order, IKeyValueClient client)
+    /// <summary>A read that fails ends the run.</summary>
+    public static LoadOutcome Run(LoadOrder order, IKeyValueClient client)
     {
-        Keys keys = Callers.Keys;
         Func<byte[], int?> read = order.Case.Operation switch
         {
-            Operation.LocalDictionary => FromDictionary(keys),
+            Operation.LocalDictionary => Bare.Value,
             Operation.LocalLease => FromEngine(client, ReadConsistency.Lease),
             _ => FromEngine(client, ReadConsistency.Eventual),
         };
-        int keyCount = order.Case.Operation == Operation.LocalHot ? 1 : keys.Bytes.Length;
-        Run(read, keyCount, order.WarmUp);
-        var others = new OthersMeter(order.NodesTime);
-        double perSecond = Run(read, keyCount, order.Window);
-        return new Sample(order.Case.Name, new Dictionary<string, double> { [Figure.PerSecond] = perSecond }, others.Read());
+        long begun = Stopwatch.GetTimestamp();
+        Read(read, order.Case.Operation == Operation.LocalHot ? 1 : order.Case.Keys, order.Requests);
+        return new LoadOutcome(Stopwatch.GetElapsedTime(begun).TotalSeconds, Latencies: [], Failed: 0, Error: null);
     }
 
-    /// <summary>Reads a second. A read that fails ends the run.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    private static double Run(Func<byte[], int?> read, int keyCount, TimeSpan duration)
+    private static void Read(Func<byte[], int?> read, int keyCount, int reads)
     {
         Keys keys = Callers.Keys;
-        long begun = Stopwatch.GetTimestamp(), count = 0;
         Random random = Random.Shared;
-        for (; Stopwatch.GetElapsedTime(begun) < duration; count += ReadsPerClock)
-        {
-            for (int i = 0; i < ReadsPerClock; i++) keys.CheckRead(read(keys.Bytes[random.Next(keyCount)]));
-        }
-
-        return count / Stopwatch.GetElapsedTime(begun).TotalSeconds;
+        for (int i = 0; i < reads; i++) keys.CheckRead(read(keys.Bytes[random.Next(keyCount)]));
     }
 
     private static Func<byte[], int?> FromEngine(IKeyValueClient client, ReadConsistency consistency) => key =>

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using DEngine.Bench.Cluster;
-using DEngine.Bench.Etcd.Reporting;
 using Microsoft.Win32.SafeHandles;
 
 namespace DEngine.Bench.Etcd.Measuring;
@@ -11,7 +10,7 @@ namespace DEngine.Bench.Etcd.Measuring;
 internal static class MachineLimit
 {
     private const int RecordBytes = 300, RecordsMax = 10_000;
-    private static readonly TimeSpan Duration = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan Duration = TimeSpan.FromMilliseconds(100);
 
     public static Sample Measure(DirectoryInfo data)
     {
@@ -73,6 +72,6 @@ internal static class MachineLimit
             times.Add(Stopwatch.GetElapsedTime(last).TotalMilliseconds);
         }
 
-        return Spread.Of(times)!.Median;
+        return times.Order().ElementAt(times.Count / 2);
     }
 }

@@ -9,7 +9,5 @@ internal sealed class OthersMeter(Func<TimeSpan> ourTime)
     private readonly TimeSpan _accounted = ourTime() + Linux.IdleTime;
     private readonly long _begun = Stopwatch.GetTimestamp();
 
-    public static double Share(TimeSpan elapsed, TimeSpan oursOrIdle) => Math.Clamp(1 - (oursOrIdle / (elapsed * Linux.Processors)), 0, 1);
-
-    public double Read() => Share(Stopwatch.GetElapsedTime(_begun), ourTime() + Linux.IdleTime - _accounted);
+    public double Read() => Math.Clamp(1 - ((ourTime() + Linux.IdleTime - _accounted) / (Stopwatch.GetElapsedTime(_begun) * Linux.Processors)), 0, 1);
 }

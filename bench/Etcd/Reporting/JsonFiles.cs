@@ -17,20 +17,21 @@ internal static class JsonFiles
             results.Started,
             Seconds = Math.Round(results.Elapsed.TotalSeconds),
             results.Machine,
-            Options = new { results.Options.Rounds, WindowSeconds = results.Options.Window, WarmUpSeconds = results.Options.WarmUp, results.Options.Cases },
+            Options = new { results.Options.Rounds, results.Options.Turns, WindowSeconds = results.Options.Window, WarmUpSeconds = results.Options.WarmUp, results.Options.Cases },
             results.Failed,
             results.Disturbed,
             Ratios =
                 from ratio in Catalog.Ratios
-                let spread = results.Of(ratio)
-                where spread is not null
-                select new { ratio.Key, ratio.Label, ratio.LowerIsBetter, spread.Median, Rounds = spread.Values, Disturbed = results.IsDisturbed(ratio) },
-            Release = results.Options.Release?.Version,
+                let estimate = results.Of(ratio)
+                where estimate is not null
+                select new { ratio.Key, ratio.Label, ratio.LowerIsBetter, estimate.Value, estimate.Error, estimate.Rounds, Disturbed = results.IsDisturbed(ratio) },
+            Release = results.Options.Builds.Release?.Name,
             results.BesideRelease,
+            Variants = results.Options.Builds.Variants.ToDictionary(build => build.Name, results.BesideReference),
             results.Samples,
         });
 
-        double? Rounded(Ratio ratio) => results.Of(ratio) is { } spread ? Math.Round(spread.Median, ratio.Theirs is null ? 0 : 3) : null;
+        double? Rounded(Ratio ratio) => results.Of(ratio) is { } estimate ? Math.Round(estimate.Value, ratio.Theirs is null ? 0 : 3) : null;
     }
 
     private static void Write(string path, object value) => File.WriteAllText(path, JsonSerializer.Serialize(value, Format) + "\n");

@@ -1,4 +1,5 @@
 using System.Net;
+using DEngine.Bench.Statistics;
 
 namespace DEngine.Bench.Etcd.Reporting;
 
@@ -29,9 +30,8 @@ internal static class Page
             ["axis"] = Plots.RatioAxis(),
             ["ratios"] = string.Concat(Catalog.Ratios.Select(ratio => RatioRow(results, ratio))),
             ["plots"] = AllPlots(results),
-            ["loads"] = string.Concat(Catalog.Loads.Where(load => options.Cases.Contains(load.Name)).Select(load => LoadRow(results, load.Name))),
-            ["rounds"] = $"{options.Rounds}",
-            ["window"] = $"{options.Window}",
+            ["loads"] = string.Concat(Catalog.Loads.Where(load => results.Of(load.Name, Figure.PerSecond) is not null).Select(load => LoadRow(results, load.Name))),
+            ["turns"] = $"{options.Turns}",
             ["warm-up"] = $"{options.WarmUp}",
         };
         return parts.Aggregate(template.ReadToEnd(), (page, part) => page.Replace($"{{{{{part.Key}}}}}", part.Value, StringComparison.Ordinal));
@@ -39,12 +39,12 @@ internal static class Page
 
     private static string RatioRow(Results results, Ratio ratio)
     {
-        if (results.Of(ratio) is not { } spread) return "";
-        string colour = !ratio.IsAgainstEtcd ? "other" : spread.Median < 1 == ratio.LowerIsBetter ? "ours" : "etcd";
+        if (results.Of(ratio) is not { } estimate) return "";
+        string colour = !ratio.IsAgainstEtcd ? "other" : estimate.Value < 1 == ratio.LowerIsBetter ? "ours" : "etcd";
         return $"""
             <tr><td>{ratio.Label}{(ratio.LowerIsBetter ? " <small>lower is better</small>" : "")}<code>{ratio.Key}</code></td>
-            <td class="number"><b>{Spread.Text(spread.Median)}</b>{(results.IsDisturbed(ratio) ? "*" : "")}</td>
-            <td class="number faint">{spread.RangeText()}</td><td>{(ratio.Theirs is null ? "" : Plots.Ratio(spread, colour))}</td></tr>
+            <td class="number"><b>{Estimate.Text(estimate.Value)}</b>{(results.IsDisturbed(ratio) ? "*" : "")}</td>
+            <td class="number faint">{(estimate.Error is { } error ? Estimate.Text(error) : "")}</td><td>{(ratio.Theirs is null ? "" : Plots.Ratio(estimate, colour))}</td></tr>
             """;
     }
 
@@ -52,9 +52,9 @@ internal static class Page
     {
         IEnumerable<string> cells =
         [
-            .. Columns.Select(figure => results.Of(name, figure) is { } spread ? Spread.Text(spread.Median) : ""),
+            .. Columns.Select(figure => results.Of(name, figure) is { } estimate ? Estimate.Text(estimate.Value) : ""),
             $"{results.Samples.Where(sample => sample.Case == name).Sum(sample => sample.Failed):N0}",
-            $"{100 * results.Samples.Where(sample => sample.Case == name && sample.Round > 0).Max(sample => sample.OthersShare):0}%",
+            $"{100 * results.Samples.Where(sample => sample.Case == name && sample.Round > 0).Average(sample => sample.OthersShare):0}%",
         ];
         return $"<tr><td>{name}</td>{string.Concat(cells.Select(cell => $"""<td class="number">{cell}</td>"""))}</tr>\n";
     }
@@ -69,8 +69,8 @@ internal static class Page
             Compare("Transactions, 100 callers", "a second", "txn-100", Figure.PerSecond),
             Plot("Puts and 10,000 idle watches", "a second",
             [
-                ("etcd, without", "etcd-watches", Figure.PerSecondWithout), ("etcd, with", "etcd-watches", Figure.PerSecond),
-                ("DEngine, without", "native-watches", Figure.PerSecondWithout), ("DEngine, with", "native-watches", Figure.PerSecond),
+                ("etcd, without", "etcd-put-100", Figure.PerSecond), ("etcd, with", "etcd-watches", Figure.PerSecond),
+                ("DEngine, without", "native-put-100", Figure.PerSecond), ("DEngine, with", "native-watches", Figure.PerSecond),
             ]),
             Compare("Linearizable reads, 1 caller", "a second", "read-1", Figure.PerSecond),
             Compare("Linearizable reads, 100 callers", "a second", "read-100", Figure.PerSecond),
@@ -79,10 +79,10 @@ internal static class Page
             "Latency of a put", "Shorter is better.",
             Compare("1 caller", "p50, ms", "put-1", Figure.P50Ms),
             Compare("100 callers", "p50, ms", "put-100", Figure.P50Ms),
-            Compare("At half of etcd's rate", "p50, ms", "paced", Figure.P50Ms),
+            Compare("At 4,000 a second", "p50, ms", "paced", Figure.P50Ms),
             Compare("1 caller", "p99, ms", "put-1", Figure.P99Ms),
             Compare("100 callers", "p99, ms", "put-100", Figure.P99Ms),
-            Compare("At half of etcd's rate", "p99, ms", "paced", Figure.P99Ms),
+            Compare("At 4,000 a second", "p99, ms", "paced", Figure.P99Ms),
             Compare("Until its event at a watcher", "p50, ms", "event", Figure.P50Ms),
             Compare("Until its event at a watcher", "p99, ms", "event", Figure.P99Ms),
             Plot("While 100,000 keys expire", "p99, ms", [("before", "native-expiry", Figure.P99MsWithout), ("meanwhile", "native-expiry", Figure.P99Ms)]))
@@ -107,7 +107,7 @@ internal static class Page
 
         string Plot(string title, string unit, IEnumerable<(string Label, string Case, string Figure)> rows) => Plots.Bars(
             title, unit,
-            [.. from row in rows let spread = results.Of(row.Case, row.Figure) where spread is not null select (row.Label, ColourOf(row.Case), spread)]);
+            [.. from row in rows let estimate = results.Of(row.Case, row.Figure) where estimate is not null select (row.Label, ColourOf(row.Case), estimate)]);
     }
 
     private static string ColourOf(string name) =>
@@ -115,5 +115,5 @@ internal static class Page
 
     private static string Section(string title, string note, params string[] plots) => plots.All(plot => plot.Length == 0)
         ? ""
-        : $"""<h2>{title}</h2><p class="faint">{note} A bar is the median, a dot one measurement.</p><div class="plots">{string.Concat(plots)}</div>""";
+        : $"""<h2>{title}</h2><p class="faint">{note} The dots are one standard error to each side.</p><div class="plots">{string.Concat(plots)}</div>""";
 }

@@ -1,10 +1,18 @@
 using System.Diagnostics;
+using DEngine.Bench.Etcd.Systems;
+using DEngine.Bench.Statistics;
 
 namespace DEngine.Bench.Etcd.Reporting;
 
-/// <summary>The samples of a run, shown as they arrive, and what follows from them.</summary>
+/// <summary>One figure of one case, of a build beside the reference.</summary>
+internal sealed record ComparedLine(string Case, string Figure, Comparison Comparison, bool Disturbed);
+
+/// <summary>The samples of a run, and what follows from them.</summary>
 internal sealed class Results(EtcdOptions options, MachineInfo machine)
 {
+    /// <summary>Paced puts may wait for others to share their round, so their median is judged by how much it rises and not by its ratio.</summary>
+    private const double PacedMedianRiseMsMax = 0.5;
+
     private readonly List<Sample> _samples = [];
     private readonly long _begun = Stopwatch.GetTimestamp();
 
@@ -21,75 +29,115 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
 
     public long Failed => _samples.Sum(sample => sample.Failed);
 
-    public bool Disturbed => Measured.Any(sample => sample.Disturbed);
+    public bool Disturbed => Series.Any(IsDisturbed);
 
-    /// <summary>Empty without a release.</summary>
-    public IReadOnlyList<ReleaseLine> BesideRelease => options.Release is null ? [] : [.. ReleaseLine.Of(this, options.Release)];
+    /// <summary>Today's judged lines. Empty without a release.</summary>
+    public IReadOnlyList<ComparedLine> BesideRelease => options.Builds.Release is null ? [] : BesideReference(options.Builds.Today);
 
     private IEnumerable<Sample> Measured => _samples.Where(sample => sample.Round > 0);
 
+    private IEnumerable<IGrouping<(string?, string Case), Sample>> Series => Measured.GroupBy(sample => (sample.Contest, sample.Case));
+
     public void Announce(string step) => Terminal.WriteProgress(this, step);
 
-    /// <summary>The samples of one case in one round.</summary>
-    public void Add(params IReadOnlyList<Sample> samples)
+    public void Add(params IEnumerable<Sample> samples) => _samples.AddRange(samples.Where(sample => sample.Round > 0 || sample.Failed > 0));
+
+    /// <summary>A figure of a case, from its own contest if it has had one, and else from the first in which it took part.</summary>
+    public Estimate? Of(string name, string figure, Build? build = null, string? contest = null)
     {
-        if (samples is [{ Round: 0, Failed: 0 }]) return;
-        _samples.AddRange(samples);
-        Terminal.WriteProgress(this, samples);
+        string label = LabelOf(name, build);
+        contest ??= Measured.Where(sample => sample.Case == label).OrderBy(sample => sample.Contest != name).FirstOrDefault()?.Contest;
+        return Estimate.Of([.. Rounds(contest, figure, label).Select(round => round.ToArray())], rounds => Figure.Of(rounds.SelectMany(round => round), figure));
     }
 
-    public Spread? Of(string name, string figure) => Of(Measured, name, figure);
+    /// <summary>Null if its two sides have had no round together.</summary>
+    public Estimate? Of(Ratio ratio, Build? build = null)
+    {
+        string? contest = ContestOf(ratio.Ours);
+        return ratio.Theirs is null
+            ? Of(ratio.Ours, ratio.Figure, build)
+            : Paired(
+                Rounds(contest, ratio.Figure, LabelOf(ratio.Ours, build)), ratio.Figure, Rounds(contest, ratio.TheirFigure, LabelOf(ratio.Theirs, build)), ratio.TheirFigure,
+                (ours, theirs) => ratio.IsInverted ? theirs / ours : ours / theirs);
+    }
 
-    public double? InRound(string name, string figure, int round) => Of(Measured.Where(sample => sample.Round == round), name, figure)?.Median;
+    /// <summary>A build's figure over the reference's. Both clusters of the reference count, unless the build is the second of them.</summary>
+    public Estimate? OverReference(string name, string figure, Build build) => WithReference(name, figure, build, (ours, theirs) => ours / theirs);
 
-    /// <summary>One value for each round that has the figure.</summary>
-    public Spread? OfRounds(string name, string figure) =>
-        Spread.Of([.. Enumerable.Range(1, options.Rounds).Select(round => InRound(name, figure, round)).OfType<double>()]);
+    public Estimate? MinusReference(string name, string figure, Build build) => WithReference(name, figure, build, (ours, theirs) => ours - theirs);
 
-    /// <summary>One value for each round in which both sides were measured; null if there was no such round.</summary>
-    public Spread? Of(Ratio ratio) => Spread.Of(
+    public IReadOnlyList<ComparedLine> BesideReference(Build build) =>
     [
-        .. from round in Enumerable.Range(1, options.Rounds)
-           let ours = InRound(ratio.Ours, ratio.Figure, round)
-           let theirs = ratio.Theirs is null ? 1 : InRound(ratio.Theirs, ratio.TheirFigure, round)
-           let value = ratio.IsInverted ? theirs / ours : ours / theirs
-           where value.HasValue && double.IsFinite(value.Value)
-           select value.GetValueOrDefault(),
-    ]);
+        .. from line in Catalog.Judged
+           let comparison = Compare(line.Case, line.Figure, build)
+           where comparison is not null
+           select new ComparedLine(line.Case, line.Figure, comparison, IsDisturbed(line.Case)),
+    ];
 
-    public bool IsDisturbed(Ratio ratio) => IsDisturbed(ratio.Ours, ratio.Theirs);
+    /// <summary>Null if the line was not measured on both sides.</summary>
+    public Comparison? Compare(string name, string figure, Build build)
+    {
+        if (OverReference(name, figure, build) is not { } ratio) return null;
+        Build reference = options.Builds.Reference;
+        var comparison = new Comparison(ratio, OverReference(name, figure, reference.Twin()), LowerIsBetter: !Figure.IsRate(figure));
+        return (name, figure) is ("native-paced", Figure.P50Ms) ? comparison with { Tolerance = PacedMedianRiseMsMax / Of(name, figure, reference)!.Value } : comparison;
+    }
 
-    public bool IsDisturbed(string ours, string? theirs) => Measured.Any(sample => sample.Disturbed && (sample.Case == ours || sample.Case == theirs));
+    public bool IsDisturbed(Ratio ratio) => IsDisturbed(ratio.Ours) || (ratio.Theirs is not null && ContestOf(ratio.Ours) is null && IsDisturbed(ratio.Theirs));
+
+    /// <summary>Says whether any side of this case was disturbed.</summary>
+    public bool IsDisturbed(string name) =>
+        Series.Any(series => (series.First().Contest == name || options.Builds.All.Any(build => build.Label(name) == series.Key.Case && series.First().Contest is null)) && IsDisturbed(series));
 
     /// <summary>Sentences about how far the figures can be trusted.</summary>
     public IEnumerable<(string Text, bool IsWarning)> Verdicts()
     {
-        if (options.Release?.Version is { } release)
+        foreach (Build build in options.Builds.Others)
         {
-            string[] worse = [.. BesideRelease.Where(line => line.IsWorse is true).Select(line => $"{line.Case} ({line.Figure})")];
-            int judged = BesideRelease.Count(line => line.IsWorse is not null);
-            yield return judged == 0 ? ($"Nothing is judged against {release}: that takes {ReleaseLine.RoundsMin} rounds.", true)
-                : worse.Length == 0 ? ($"Today's code is no worse than {release} in each of {judged} lines.", false)
-                : ($"Today's code is worse than {release} in {worse.Length} of {judged} lines: {string.Join(", ", worse)}.", true);
+            IReadOnlyList<ComparedLine> lines = BesideReference(build);
+            string reference = options.Builds.Reference.Name;
+            string[] worse = [.. lines.Where(line => line.Comparison.IsWorse is true).Select(line => $"{line.Case} ({line.Figure})")];
+            int judged = lines.Count(line => line.Comparison.IsWorse is not null);
+            yield return judged == 0 ? ($"The build \"{build.Name}\" is not judged against {reference}: that takes {Comparison.RoundsMin} rounds.", true)
+                : worse.Length == 0 ? ($"The build \"{build.Name}\" is no worse than {reference} in each of {judged} lines.", false)
+                : ($"The build \"{build.Name}\" is worse than {reference} in {worse.Length} of {judged} lines: {string.Join(", ", worse)}.", true);
         }
 
         if (Failed == 0) yield return ("No request failed.", false);
         foreach (IGrouping<string, Sample> failures in _samples.Where(sample => sample.Failed > 0).GroupBy(sample => sample.Case))
             yield return ($"{failures.Sum(sample => sample.Failed):N0} requests failed in {failures.Key}. One of them: {failures.First().Error}", true);
 
-        int crowded = Measured.Count(sample => sample.OthersShare > Sample.OthersShareMax);
-        Spread others = Spread.Of([.. Measured.Select(sample => 100 * sample.OthersShare)])!;
-        string share = $"Other processes took {others.Median:0}% of the machine in the median, and {others.Max:0}% at most.";
-        yield return crowded == 0
-            ? (share, false)
-            : ($"{crowded} of {others.Values.Count} measurements were disturbed; their ratios are marked *. {share}", true);
+        double[] shares = [.. Series.Select(series => series.Average(sample => sample.OthersShare))];
+        int crowded = shares.Count(share => share > Sample.OthersShareMax);
+        string others = $"Other processes took {100 * shares.Average():0}% of the machine on average, and {100 * shares.Max():0}% during one cluster's case.";
+        yield return crowded == 0 ? (others, false) : ($"{crowded} of {shares.Length} measurements were disturbed; their ratios are marked *. {others}", true);
 
-        foreach (Sample sample in Measured.Where(sample => sample.LeaderChanged))
-            yield return ($"The leader changed during {sample.Case} in round {sample.Round}; its ratios are marked *.", true);
+        foreach (string name in Measured.Where(sample => sample.LeaderChanged).Select(sample => sample.Case).Distinct())
+            yield return ($"The leader changed during {name}; its ratios are marked *.", true);
         if (machine.FileSystem is "tmpfs" or "ramfs")
             yield return ("The data was in memory, where a sync is free. Name a directory on a disk with --data.", true);
     }
 
-    private static Spread? Of(IEnumerable<Sample> samples, string name, string figure) =>
-        Spread.Of([.. samples.Where(sample => sample.Case == name && sample.Figures.ContainsKey(figure)).Select(sample => sample.Figures[figure])]);
+    /// <summary>By the mean, because the system counts idle time in steps of 10 ms, which is too coarse for one turn.</summary>
+    private static bool IsDisturbed(IEnumerable<Sample> series) =>
+        series.Average(sample => sample.OthersShare) > Sample.OthersShareMax || series.Any(sample => sample.LeaderChanged);
+
+    private static string? ContestOf(string name) => Catalog.Loads.Any(load => load.Name == name) ? name : null;
+
+    private static string LabelOf(string name, Build? build) => build is not null && Catalog.IsOurs(name) ? build.Label(name) : name;
+
+    private static Estimate? Paired(ILookup<int, Sample> ours, string ourFigure, ILookup<int, Sample> theirs, string theirFigure, Func<double, double, double> combine) =>
+        Estimate.Of(
+            [.. ours.Select(round => round.Key).Where(theirs.Contains)],
+            rounds => combine(Figure.Of(rounds.SelectMany(round => ours[round]), ourFigure), Figure.Of(rounds.SelectMany(round => theirs[round]), theirFigure)));
+
+    private Estimate? WithReference(string name, string figure, Build build, Func<double, double, double> combine)
+    {
+        Build reference = options.Builds.Reference;
+        string[] labels = build.IsTwin ? [reference.Label(name)] : [reference.Label(name), reference.Twin().Label(name)];
+        return Paired(Rounds(ContestOf(name), figure, build.Label(name)), figure, Rounds(ContestOf(name), figure, labels), figure, combine);
+    }
+
+    private ILookup<int, Sample> Rounds(string? contest, string figure, params string[] labels) =>
+        Measured.Where(sample => sample.Contest == contest && labels.Contains(sample.Case) && sample.Figures.ContainsKey(figure)).ToLookup(sample => sample.Round);
 }

@@ -1,3 +1,5 @@
+using DEngine.Bench.Statistics;
+
 namespace DEngine.Bench.Etcd.Reporting;
 
 /// <summary>ratios.svg: every named comparison with etcd in one picture, turned so that right is better.</summary>
@@ -11,11 +13,11 @@ internal static class SummaryPlot
         foreach (Ratio ratio in Catalog.Ratios.Where(ratio => ratio is { Key: not null, IsAgainstEtcd: true }))
         {
             if (results.Of(ratio) is not { } measured) continue;
-            Spread lead = ratio.LowerIsBetter ? Spread.Of([.. measured.Values.Select(value => 1 / value)])! : measured;
+            Estimate lead = ratio.LowerIsBetter ? measured.Inverse() : measured;
             rows.Add($"""
                 <g transform="translate({LabelWidth} {Top + (rows.Count * RowHeight)})">
-                <text x="{12 - LabelWidth}" y="24">{ratio.Label}{(ratio.LowerIsBetter ? ", etcd's over ours" : "")}</text><text class="value" y="24">{Spread.Text(lead.Median)}</text>
-                {Plots.Ratio(lead, lead.Median < 1 ? "etcd" : "ours")}</g>
+                <text x="{12 - LabelWidth}" y="24">{ratio.Label}{(ratio.LowerIsBetter ? ", etcd's over ours" : "")}</text><text class="value" y="24">{Estimate.Text(lead.Value)}</text>
+                {Plots.Ratio(lead, lead.Value < 1 ? "etcd" : "ours")}</g>
                 """);
         }
 
@@ -23,7 +25,7 @@ internal static class SummaryPlot
             <svg xmlns="http://www.w3.org/2000/svg" width="{{Width}}" height="{{Top + ((rows.Count + 1) * RowHeight)}}" font-family="system-ui, sans-serif" font-size="12" fill="#1b2330">
             <style>.ours{fill:#4c8df0} .etcd{fill:#eda23b} .grid{stroke:#e2e6ec} .one,.range{stroke:#1b2330} .tick{text-anchor:middle} .value{text-anchor:end;font-weight:600}</style>
             <rect width="100%" height="100%" fill="#fff"/><text x="12" y="22" font-weight="600">DEngine beside etcd: right of 1 is better</text>
-            <text x="12" y="39" fill="#616c7d">Bars are medians, lines the range of the rounds.</text>
+            <text x="12" y="39" fill="#616c7d">A line reaches one standard error to each side.</text>
             <g transform="translate({{LabelWidth}} 12)">{{Plots.RatioAxis()}}</g>
             {{string.Join('\n', rows)}}
             </svg>

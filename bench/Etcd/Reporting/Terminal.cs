@@ -1,68 +1,104 @@
+using DEngine.Bench.Etcd.Systems;
+using DEngine.Bench.Statistics;
+
 namespace DEngine.Bench.Etcd.Reporting;
 
-/// <summary>The progress of a run, and its ratios as a table.</summary>
+/// <summary>The progress of a run, and its results as tables in Markdown.</summary>
 internal static class Terminal
 {
-    public static void WriteProgress(Results results, string text) => Console.WriteLine($"{results.Elapsed:m\\:ss}  {text}");
+    /// <summary>Those that the builds are compared by, in the order of the table.</summary>
+    private static readonly string[] Compared =
+    [
+        Figure.PerSecond, Figure.PerCpuSecond, Figure.NodesCpuUs, Figure.P50Ms, Figure.P99Ms, Figure.FirstWriteMs, Figure.ResidentMb, Figure.CorePercent,
+    ];
 
-    public static void WriteProgress(Results results, IReadOnlyList<Sample> samples)
+    public static void WriteProgress(Results results, string text) => Console.WriteLine($"{(int)results.Elapsed.TotalMinutes}:{results.Elapsed:ss}  {text}");
+
+    /// <summary>The samples are of one case and one build.</summary>
+    public static void WriteProgress(Results results, IReadOnlyList<Sample> samples, string note)
     {
-        Sample first = samples[0];
-        string round = first.Round == 0 ? "warm-up" : $"round {first.Round}/{results.Options.Rounds}";
-        IEnumerable<string> figures = first.Figures.Keys.Where(figure => figure != Figure.MeanMs)
-            .Select(figure => Describe(figure, string.Join(", ", samples.Select(sample => Spread.Text(sample.Figures[figure])))));
-        double others = samples.Max(sample => sample.OthersShare);
-        string notes = (first.Failed > 0 ? $"  {first.Failed:N0} FAILED" : "") + (first.LeaderChanged ? "  (the leader changed)" : "")
-            + (others > Sample.OthersShareMax ? $"  (disturbed: others took {100 * others:0}%)" : "");
-        WriteProgress(results, $"{round}  {first.Case.PadRight(results.Options.Release is null ? 18 : 27)} {string.Join("  ", figures)}{notes}");
+        IEnumerable<string> figures =
+            from figure in samples.SelectMany(sample => sample.Figures.Keys).Distinct()
+            where figure != Figure.MeanMs
+            select Describe(figure, Estimate.Text(Figure.Of(samples.Where(sample => sample.Figures.ContainsKey(figure)), figure)));
+        long failed = samples.Sum(sample => sample.Failed);
+        WriteProgress(results, $"  {samples[0].Case,-34} {string.Join("  ", figures)}  ({note}){(failed > 0 ? $"  {failed:N0} FAILED" : "")}");
     }
 
     public static void WriteRatios(Results results)
     {
-        Console.WriteLine();
-        Console.WriteLine($"{"DEngine over etcd, unless said",-47} {"median",8}   {"range of the rounds",-20} {"better",-7} key in ratios.json");
-        Console.WriteLine(new string('-', 120));
-        foreach (Ratio ratio in Catalog.Ratios)
-        {
-            if (results.Of(ratio) is not { } spread) continue;
-            string mark = results.IsDisturbed(ratio) ? "*" : " ", better = ratio.LowerIsBetter ? "lower" : "higher";
-            Console.WriteLine($"{ratio.Label,-47} {Spread.Text(spread.Median),8}{mark}  {spread.RangeText(),-20} {better,-7} {ratio.Key}".TrimEnd());
-        }
-
-        if (results.Options.Release?.Version is { } release) WriteBesideRelease(results.BesideRelease, release);
+        MarkdownTable.Write(
+            ["key", "meaning", "ratio"],
+            [
+                .. from ratio in Catalog.Ratios
+                   let estimate = results.Of(ratio)
+                   where estimate is not null
+                   select (string[])
+                   [
+                       ratio.Key is null ? "" : $"`{ratio.Key}`", ratio.Label + (ratio.LowerIsBetter ? "; lower is better" : ""),
+                       $"{estimate}{(results.IsDisturbed(ratio) ? "\\*" : "")}",
+                   ],
+            ],
+            textColumns: 2);
+        WriteBuilds(results);
         Console.WriteLine();
         foreach ((string text, bool isWarning) in results.Verdicts()) Console.WriteLine(isWarning ? $"WARNING: {text}" : text);
     }
 
-    private static void WriteBesideRelease(IReadOnlyList<ReleaseLine> lines, string release)
+    /// <summary>Each figure of the reference, its ratio to itself, and the figure and ratio of each other build.</summary>
+    private static void WriteBuilds(Results results)
     {
-        Console.WriteLine();
-        Console.WriteLine($"{"case",-19} {"figure",-14} {"today: median (range)",-31} {$"{release}: median (range)",-31} {"ratio",5}   verdict");
-        Console.WriteLine(new string('-', 120));
-        foreach (ReleaseLine line in lines)
+        Contenders builds = results.Options.Builds;
+        bool hasEtcd = results.Options.Etcd is not null;
+        List<string[]> rows = [];
+        foreach (string name in Catalog.Names.Where(Catalog.IsOurs))
         {
-            string verdict = line.IsWorse switch { true => "WORSE", false => "no worse", null => "too few rounds" };
-            Console.WriteLine($"{line.Case,-19} {line.Figure,-14} {Text(line.Today),-31} {Text(line.Released),-31} {line.Ratio,5:0.00}{(line.Disturbed ? "*" : " ")}  {verdict}");
+            Ratio? toEtcd = Catalog.Ratios.FirstOrDefault(ratio => ratio.Ours == name && ratio.IsAgainstEtcd);
+            foreach (string figure in Compared.Where(figure => (name, figure) is not ("native-paced", Figure.PerSecond)))
+            {
+                if (results.OverReference(name, figure, builds.Reference.Twin()) is not { } self) continue;
+                Estimate? overEtcd = toEtcd is null ? null : results.Of(new Ratio(null, "", name, toEtcd.Theirs, figure));
+                AddRow(figure, build => Text(results.Of(name, figure, build)), $"{self}", build => RatioText(name, figure, build), $"{overEtcd}");
+                if ((name, figure) is not ("native-paced", Figure.P50Ms)) continue;
+                AddRow("p50_ms, difference", _ => "", $"{results.MinusReference(name, figure, builds.Reference.Twin())}", build => $"{results.MinusReference(name, figure, build)}", "");
+            }
+
+            foreach (Ratio ratio in Catalog.Ratios.Where(ratio => ratio.Ours == name && ratio.Theirs is not null && Catalog.IsOurs(ratio.Theirs) && results.Of(ratio) is not null))
+                AddRow(ratio.Key!, build => $"{results.Of(ratio, build)}", "", _ => "", "");
+
+            void AddRow(string figure, Func<Build, string> valueOf, string self, Func<Build, string> ratioOf, string overEtcd) => rows.Add(
+            [
+                name + (results.IsDisturbed(name) ? "\\*" : ""), figure, valueOf(builds.Reference), self,
+                .. builds.Others.SelectMany(build => (string[])[valueOf(build), ratioOf(build)]), .. hasEtcd ? (string[])[overEtcd] : [],
+            ]);
         }
 
-        static string Text(Spread spread) => $"{Spread.Text(spread.Median)} ({spread.RangeText()})";
+        MarkdownTable.Write(
+            [
+                "case", "figure", builds.Reference.Name, "over itself",
+                .. builds.Others.SelectMany(build => (string[])[build.Name, $"over {builds.Reference.Name}"]), .. hasEtcd ? (string[])["today over etcd"] : [],
+            ],
+            rows,
+            textColumns: 2);
+
+        string RatioText(string name, string figure, Build build) => results.Compare(name, figure, build) is not { } comparison
+            ? ""
+            : $"{(comparison.IsWorse is true && Catalog.Judged.Contains((name, figure)) ? "WORSE " : "")}{comparison.Ratio}";
+
+        static string Text(Estimate? estimate) => estimate is null ? "" : Estimate.Text(estimate.Value);
     }
 
     private static string Describe(string figure, string value) => figure switch
     {
         Figure.PerSecond => $"{value,9}/s",
+        Figure.PerCpuSecond => $"{value} for a second of CPU",
         Figure.P50Ms => $"p50 {value,5} ms",
         Figure.P99Ms => $"p99 {value,5} ms",
-        Figure.PerSecondWithout => $"without {value}/s",
         Figure.P99MsWithout => $"p99 without expiry {value} ms",
         Figure.GoneMs => $"all gone within {value} ms",
         Figure.NodesCpuUs => $"CPU {value,5} us",
-        Figure.GeneratorCpuUs => $"+ {value} us in the generator",
-        Figure.LimitMs => $"{value} ms:",
-        Figure.SyncMs => $"sync {value} ms",
-        Figure.RoundTripMs => $"round trip {value} ms",
+        Figure.GeneratorCpuUs => $"generator {value} us",
         Figure.FirstWriteMs => $"{value} ms",
-        Figure.BytesPerKey => $"{value} bytes for each further key, beyond its data",
         Figure.ResidentMb => $"{value} MB",
         Figure.CorePercent => $"{value}% of a core, for each node",
         _ => throw new ArgumentOutOfRangeException(nameof(figure), figure, "This figure has no text."),

@@ -2,26 +2,77 @@ using System.Reflection;
 
 namespace DEngine.Bench.Etcd.Systems;
 
-/// <summary>The DEngine that is measured: today's, or a release.</summary>
+/// <summary>One DEngine that is measured: today's, a release, or a variant.</summary>
 /// <param name="Server">Path of <c>dengine</c>.</param>
 internal sealed record Build(string Server)
 {
-    /// <summary>Of a release; null for today's code.</summary>
-    public string? Version { get; private init; }
+    public const string Today = "today";
 
-    /// <summary>A release's own bench, whose <see cref="Worker"/>s have that release's client and embedded engine. Null: this program.</summary>
-    public string? Bench { get; private init; }
+    private const string Core = "DEngine.Core.dll", Compiled = "bin/Release/net10.0";
 
-    /// <param name="directory">What <c>.ci/build-released.sh --bench</c> has made.</param>
-    /// <exception cref="ArgumentException">It is not that.</exception>
-    public static Build OfRelease(string directory)
+    public string Name { get; init; } = Today;
+
+    /// <summary>The directory of the client and the embedded engine that its <see cref="Worker"/>s use.</summary>
+    public string Libraries { get; init; } = WithLibraries(DirectoryOf(Server)) ?? AppContext.BaseDirectory;
+
+    /// <summary>For its nodes.</summary>
+    public IReadOnlyList<KeyValuePair<string, string>> Variables { get; init; } = [];
+
+    /// <summary>The reference once more, to show what differs between equal clusters.</summary>
+    public bool IsTwin { get; private init; }
+
+    public bool IsNative => !File.Exists(Path.Combine(DirectoryOf(Server), "dengine.dll"));
+
+    /// <param name="text">DIRECTORY, and behind commas any VARIABLE=VALUE or section.field=VALUE. The directory has the server and its libraries, or is a built clone.</param>
+    /// <param name="name">Null: its version.</param>
+    /// <exception cref="ArgumentException">The message says what is wrong.</exception>
+    public static Build Parse(string text, string? name = null)
     {
-        string server = Path.GetFullPath(Path.Combine(directory, "dist", "dengine")), bench = Path.GetFullPath(Path.Combine(directory, "bench", "DEngine.Bench"));
-        return File.Exists(server + ".dll") && File.Exists(bench)
-            ? new Build(server) { Bench = bench, Version = AssemblyName.GetAssemblyName(server + ".dll").Version!.ToString(3) }
-            : throw new ArgumentException($"{directory} lacks dist/dengine or bench/DEngine.Bench. `make bench-etcd RELEASE=0.2.0` builds a release.");
+        string[] parts = text.Split(',');
+        string directory = Path.GetFullPath(parts[0]);
+        string? server = Below("dengine", "dist/dengine", $"transport/Server/{Compiled}/dengine").FirstOrDefault(File.Exists);
+        string? libraries = server is null ? null : WithLibraries([DirectoryOf(server), .. Below(".", "bench", $"transport/Server/{Compiled}")]);
+        if (server is null || libraries is null)
+            throw new ArgumentException($"{directory} lacks dengine or {Core}. Name a built clone, or the output of `dotnet build transport/Server -c Release`.");
+
+        name ??= AssemblyName.GetAssemblyName(Path.Combine(libraries, Core)).Version!.ToString(3);
+        return new Build(server) { Name = name, Libraries = libraries }.With(parts[1..]);
+
+        IEnumerable<string> Below(params string[] paths) => paths.Select(path => Path.GetFullPath(path, directory));
     }
 
+    /// <summary>A name with a dot is a field of the configuration, and becomes the variable that sets it. An earlier value of a name holds.</summary>
+    /// <exception cref="ArgumentException">An assignment is not NAME=VALUE.</exception>
+    public Build With(IEnumerable<string> assignments) => this with
+    {
+        Variables =
+        [
+            .. Variables,
+            .. assignments.Select(assignment => assignment.Split('=', 2) switch
+            {
+                [string field, string value] when field.Contains('.') =>
+                    KeyValuePair.Create($"DENGINE__{field.Replace(".", "__", StringComparison.Ordinal).ToUpperInvariant()}", value),
+                [{ Length: > 0 } variable, string value] => KeyValuePair.Create(variable, value),
+                _ => throw new ArgumentException($"\"{assignment}\" is neither VARIABLE=VALUE nor section.field=VALUE."),
+            }),
+        ],
+    };
+
+    public void SetVariables(IDictionary<string, string?> environment)
+    {
+        foreach ((string variable, string value) in Variables.Reverse()) environment[variable] = value;
+    }
+
+    public Build Twin() => this with { Name = $"{Name} again", IsTwin = true };
+
     /// <summary>The name of this build's case or product in the results, such as "native-put-100 of 0.2.0".</summary>
-    public string Label(string name) => Version is null ? name : $"{name} of {Version}";
+    public string Label(string name) => Name == Today ? name : $"{name} of {Name}";
+
+    public override string ToString() =>
+        $"{Name}: {Server} ({(IsNative ? "native" : "on the runtime")}), libraries of {Libraries}{string.Concat(Variables.Select(pair => $", {pair.Key}={pair.Value}"))}";
+
+    private static string DirectoryOf(string server) =>
+        Path.GetDirectoryName(File.Exists(server) ? File.ResolveLinkTarget(server, returnFinalTarget: true)?.FullName ?? server : server)!;
+
+    private static string? WithLibraries(params string[] directories) => directories.FirstOrDefault(directory => File.Exists(Path.Combine(directory, Core)));
 }

@@ -10,16 +10,17 @@ internal sealed class Callers(Func<int, Request> put, Func<int, Request> get, Fu
 {
     private const int CallersPerConnection = 10;
 
-    public static Keys Keys { get; } = new(20_000, number => $"{number:D8}", valueBytes: 256, areStored: true);
+    public static Keys Keys { get; } = KeysOf(LoadCase.UsualKeys);
 
-    public static Callers Connect(Api api, string endpoint, int callers, TlsFiles? tls = null)
+    /// <summary>Only the native client can have another number of keys.</summary>
+    public static Callers Connect(Api api, string endpoint, int callers, TlsFiles? tls = null, int keys = LoadCase.UsualKeys)
     {
         IEnumerable<int> connections = Enumerable.Range(0, (callers + CallersPerConnection - 1) / CallersPerConnection);
         return api switch
         {
             Api.Etcd or Api.Grpc or Api.EtcdTls => Grpc([.. connections.Select(_ => OpenChannel(endpoint, tls))]),
-            Api.Native => Native([.. connections.Select(_ => OpenClient(endpoint))]),
-            Api.NativeTls => Native([.. connections.Select(_ => Login.OpenClient(endpoint, tls!))]),
+            Api.Native => Native([.. connections.Select(_ => OpenClient(endpoint))], keys == LoadCase.UsualKeys ? Keys : KeysOf(keys)),
+            Api.NativeTls => Native([.. connections.Select(_ => Login.OpenClient(endpoint, tls!))], Keys),
             Api.Http => Http(new HttpTarget([endpoint]) { Keys = Keys }),
             _ => throw new ArgumentOutOfRangeException(nameof(api), api, "Embedded callers have no connection."),
         };
@@ -48,9 +49,11 @@ internal sealed class Callers(Func<int, Request> put, Func<int, Request> get, Fu
 
     public async ValueTask DisposeAsync() => await close();
 
-    private static Callers Native(DEngineClient[] clients)
+    private static Keys KeysOf(int count) => new(count, number => $"{number:D8}", valueBytes: 256, areStored: true);
+
+    private static Callers Native(DEngineClient[] clients, Keys keys)
     {
-        var target = new KeyValueTarget(clients) { Keys = Keys };
+        var target = new KeyValueTarget(clients) { Keys = keys };
         return new Callers(target.Put, target.Get, target.Transact, () => Task.WhenAll(clients.Select(client => client.DisposeAsync().AsTask())));
     }
 

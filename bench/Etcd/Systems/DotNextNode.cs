@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using System.Net;
 using System.Text;
+using DEngine.Bench.Etcd.Measuring;
 using DotNext.IO;
 using DotNext.Net.Cluster.Consensus.Raft;
 using DotNext.Net.Cluster.Consensus.Raft.Membership;
@@ -40,11 +41,11 @@ internal static class DotNextNode
         using var log = new WriteAheadLog(options, store);
         using var cluster = new RaftCluster(configuration) { AuditTrail = log };
         cluster.StartAsync().GetAwaiter().GetResult();
+        var loads = new LoadServer(_ => new Callers(_ => PutAsync, _ => throw new NotSupportedException(), transact: null, () => Task.CompletedTask), embedded: null);
         return Worker.Serve(order =>
         {
             if (order.TransferTo is not null) _ = ((IRaftCluster)cluster).ResignAsync(CancellationToken.None).AsTask().GetAwaiter().GetResult();
-            Sample? sample = order.Load?.RunAsync(new Callers(_ => PutAsync, _ => throw new NotSupportedException(), transact: null, () => Task.CompletedTask)).GetAwaiter().GetResult();
-            return new Reply(!cluster.LeadershipToken.IsCancellationRequested, sample);
+            return new Reply(!cluster.LeadershipToken.IsCancellationRequested, loads.Serve(order));
         });
 
         async Task PutAsync(int key) => await cluster.ReplicateAsync((ReadOnlyMemory<byte>)(byte[])[.. Callers.Keys.Bytes[key], .. Callers.Keys.Value]);

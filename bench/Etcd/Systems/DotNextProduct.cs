@@ -9,6 +9,9 @@ internal sealed class DotNextProduct(Build today) : Product
 
     public override Api Api => Api.DotNext;
 
+    /// <summary>Its heartbeats follow from its election timeout, which therefore stays short.</summary>
+    public override bool SurvivesSuspension => false;
+
     public override ServerProcess Start(ClusterLayout layout, int node) =>
         Worker.Start(today, [DotNextNode.Command, Path.Combine(layout.Directory, $"n{node}"), layout.Endpoints[node], .. layout.Endpoints], isNode: true, layout.Endpoints[node]);
 

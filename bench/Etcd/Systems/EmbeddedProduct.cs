@@ -18,7 +18,7 @@ internal sealed class EmbeddedProduct(Build build, Api api) : Product
     public override Build Build => build;
 
     public override ServerProcess Start(ClusterLayout layout, int node) =>
-        Worker.Start(build, ServerCluster.WriteConfig(layout.Directory, layout.Endpoints, node, api == Api.MemFirst ? MemFirst : ""), layout.Endpoints[node]);
+        Worker.Start(build, ServerCluster.WriteConfig(layout.Directory, layout.Endpoints, node, LongTimeouts + (api == Api.MemFirst ? MemFirst : "")), layout.Endpoints[node]);
 
     public override async Task<bool> LeadsAsync(ServerProcess node, CancellationToken cancellationToken) =>
         (await node.AskAsync(new Order(), cancellationToken)).Leads;

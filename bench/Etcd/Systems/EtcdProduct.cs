@@ -41,7 +41,7 @@ internal sealed class EtcdProduct(string executable) : Product
     public override ServerProcess Start(ClusterLayout layout, int node)
     {
         string client = $"{Scheme}://{layout.Endpoints[node]}", peer = $"{Scheme}://{layout.PeerEndpoints[node]}";
-        string[] timeouts = layout.HasShortTimeouts ? ["--election-timeout", $"{ShortElectionMs}", "--heartbeat-interval", $"{ShortHeartbeatMs}"] : [];
+        string[] timeouts = layout.Timeouts == Timeouts.Short ? ["--election-timeout", $"{ShortElectionMs}", "--heartbeat-interval", $"{ShortHeartbeatMs}"] : [];
         string[] tls = Tls is null ? [] :
         [
             "--cert-file", Tls.NodeCertificate, "--key-file", Tls.NodeKey, "--peer-cert-file", Tls.NodeCertificate, "--peer-key-file", Tls.NodeKey,

@@ -8,14 +8,19 @@ namespace DEngine.Bench.Etcd.Systems;
 /// <summary>The processes of one cluster, on free ports and with a directory of their own. Disposing of it kills them and removes the directory.</summary>
 internal sealed class NodeGroup : IDisposable
 {
+    /// <summary>Nodes that together use less of one processor during <see cref="SettleInterval"/> are at rest.</summary>
+    private const double RestingShare = 0.1;
+
+    private static readonly TimeSpan SettleInterval = TimeSpan.FromMilliseconds(150), SettleMax = TimeSpan.FromSeconds(10);
+
     private readonly ClusterLayout _layout;
     private readonly ServerProcess?[] _nodes;
 
-    public NodeGroup(Product product, DirectoryInfo data, int nodes, bool hasShortTimeouts = false)
+    public NodeGroup(Product product, DirectoryInfo data, int nodes, Timeouts timeouts = Timeouts.Default)
     {
         Product = product;
         string[] endpoints = [.. FreePorts.Take(2 * nodes).Select(port => $"127.0.0.1:{port}")];
-        _layout = new ClusterLayout(data.CreateSubdirectory(Path.GetRandomFileName()).FullName, endpoints[..nodes], endpoints[nodes..], hasShortTimeouts);
+        _layout = new ClusterLayout(data.CreateSubdirectory(Path.GetRandomFileName()).FullName, endpoints[..nodes], endpoints[nodes..], timeouts);
         _nodes = new ServerProcess?[nodes];
     }
 
@@ -31,6 +36,9 @@ internal sealed class NodeGroup : IDisposable
 
     /// <summary>Those that run.</summary>
     public IReadOnlyList<ServerProcess> Nodes => [.. _nodes.OfType<ServerProcess>()];
+
+    /// <summary>Of the nodes that run, since their start.</summary>
+    public TimeSpan ProcessorTime => Nodes.Aggregate(TimeSpan.Zero, (sum, node) => sum + Linux.ProcessorTime(node.Id));
 
     /// <summary>Starts the nodes that do not run, and does not wait for them.</summary>
     public void Launch()
@@ -53,14 +61,44 @@ internal sealed class NodeGroup : IDisposable
         _nodes[node] = null;
     }
 
-    public void Pause()
+    /// <summary>Suspends the nodes and their clients. It returns when their last syncs have ended, so that those do not fall into the turn of another cluster.</summary>
+    public void Suspend(params ServerProcess[] clients)
     {
-        foreach (ServerProcess node in Nodes) node.Pause();
+        if (!Product.SurvivesSuspension) return;
+        ServerProcess[] processes = [.. Nodes, .. clients];
+        foreach (ServerProcess process in processes) process.Pause();
+        foreach (ServerProcess process in processes)
+        {
+            while (!Linux.IsStopped(process.Id)) Thread.Sleep(1);
+        }
     }
 
-    public void Continue()
+    /// <summary>Lets suspended nodes and their clients run for the time of the work.</summary>
+    public async Task<T> AwakeAsync<T>(Func<Task<T>> work, params ServerProcess[] clients)
     {
-        foreach (ServerProcess node in Nodes) node.Continue();
+        foreach (ServerProcess process in Nodes.Concat(clients)) process.Continue();
+        try
+        {
+            return await work();
+        }
+        finally
+        {
+            // This throws if a node has ended, which is the better explanation of whatever went wrong in the work.
+            Suspend(clients);
+        }
+    }
+
+    /// <summary>Lets the nodes finish their background work, and returns the processor time that it took.</summary>
+    public async Task<TimeSpan> SettleAsync(CancellationToken cancellationToken)
+    {
+        TimeSpan first = ProcessorTime, busyUntil = first;
+        for (long begun = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(begun) < SettleMax; busyUntil = ProcessorTime)
+        {
+            await Task.Delay(SettleInterval, cancellationToken);
+            if (ProcessorTime - busyUntil < RestingShare * SettleInterval) break;
+        }
+
+        return busyUntil - first;
     }
 
     public void ThrowIfEnded()
@@ -75,7 +113,7 @@ internal sealed class NodeGroup : IDisposable
         return leader;
     }
 
-    /// <summary>A pause may cost the first node its leadership, but only its process has compiled the leader's code.</summary>
+    /// <summary>The first node gets the load.</summary>
     public Task LeadAtFirstAsync(CancellationToken cancellationToken) => UntilAsync(
         "make its first node the leader",
         async () =>

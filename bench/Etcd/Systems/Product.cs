@@ -9,12 +9,28 @@ internal abstract class Product
     /// <summary>The timeouts of the failover case. Both systems draw an election timeout between this one and twice as much.</summary>
     protected const int ShortElectionMs = 150, ShortHeartbeatMs = 30;
 
+    /// <summary>
+    /// DEngine's clock runs on while it is suspended. With the defaults, each turn would begin with an election and with the progress messages of all watches.
+    /// etcd counts ticks, which it misses while it is suspended.
+    /// </summary>
+    protected const string LongTimeouts = """
+        [raft.election]
+        election_timeout_min = 60000
+        election_timeout_max = 61000
+        [raft.watch]
+        heartbeat_interval_ms = 3600000
+
+        """;
+
     public abstract string Name { get; }
 
     public abstract Api Api { get; }
 
     /// <summary>Null for etcd.</summary>
     public virtual Build? Build => null;
+
+    /// <summary>False: it stays awake and idle outside its turns.</summary>
+    public virtual bool SurvivesSuspension => true;
 
     /// <summary>Null: peers and clients speak clear text.</summary>
     public TlsFiles? Tls { get; init; }
@@ -47,5 +63,8 @@ internal abstract class Product
 /// <param name="Directory">For the data of all nodes.</param>
 /// <param name="Endpoints">HOST:PORT of each node.</param>
 /// <param name="PeerEndpoints">A second one of each, which only etcd needs.</param>
-/// <param name="HasShortTimeouts">For the failover case; all others run with the defaults.</param>
-internal sealed record ClusterLayout(string Directory, string[] Endpoints, string[] PeerEndpoints, bool HasShortTimeouts);
+/// <param name="Timeouts">Of elections.</param>
+internal sealed record ClusterLayout(string Directory, string[] Endpoints, string[] PeerEndpoints, Timeouts Timeouts);
+
+/// <summary>The failover case has short timeouts, and a cluster that is suspended between its turns has long ones.</summary>
+internal enum Timeouts { Default, Short, Long }

@@ -22,7 +22,7 @@ internal sealed class ServerProduct(Build build) : Product
 
     public override ServerProcess Start(ClusterLayout layout, int node)
     {
-        string settings = !layout.HasShortTimeouts ? "" : $"""
+        string settings = layout.Timeouts == Timeouts.Default ? "" : layout.Timeouts == Timeouts.Long ? LongTimeouts : $"""
             [raft]
             election.election_timeout_min = {ShortElectionMs}
             election.election_timeout_max = {2 * ShortElectionMs}
@@ -47,6 +47,7 @@ internal sealed class ServerProduct(Build build) : Product
         // A killed runtime leaves its diagnostic socket and pipes in TMPDIR. Turning them off would shorten the start that is measured.
         var start = new ProcessStartInfo(build.Server, arguments) { Environment = { ["LOG_LEVEL"] = LogLevel, ["TMPDIR"] = directory } };
         if (HeapLimitMib is { } limit) start.Environment["DOTNET_GCHeapHardLimit"] = $"0x{(long)limit << 20:X}";
+        build.SetVariables(start.Environment);
         return start;
     }
 

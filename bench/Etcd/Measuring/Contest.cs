@@ -1,0 +1,152 @@
+using DEngine.Bench.Etcd.Reporting;
+using DEngine.Bench.Etcd.Systems;
+using DEngine.Bench.Statistics;
+
+namespace DEngine.Bench.Etcd.Measuring;
+
+/// <summary>A cluster and the load that it gets in a <see cref="Contest"/>.</summary>
+/// <param name="Cluster">Its processes.</param>
+/// <param name="Load">The contest's case, or one that it is compared with.</param>
+/// <param name="IsNew">The cluster has not been started yet.</param>
+internal sealed record Entrant(LoadedCluster Cluster, LoadCase Load, bool IsNew)
+{
+    /// <summary>Entrants for which this is equal get the same number of requests. Those are all of DEngine's, but etcd would take ten times as long for them.</summary>
+    public string WorkGroup => Load is { IsOurs: true, IsLocal: false } ? "ours" : Load.Name;
+}
+
+/// <summary>
+/// One case of load on each build, beside the cases that it is compared with. In each round every cluster has one short turn, in a random order.
+/// DEngine's clusters get equal work from their start on, so their checkpoints, compactions and collections fall alike.
+/// </summary>
+internal sealed class Contest(LoadCase subject, IReadOnlyList<Entrant> entrants, EtcdOptions options, DirectoryInfo data, Results results)
+{
+    /// <summary>Callers start and stop together in a turn. With fewer requests for each, the rate would mostly be that of the ramps.</summary>
+    private const int RequestsPerCallerMin = 10;
+
+    private const int FillCallers = 100, FillKeysPerTurn = 20_000;
+
+    /// <summary>The share of the warm-up for a cluster that has run another case before, or that has no JIT but its generator's.</summary>
+    private const double ShortWarmUp = 0.3;
+
+    /// <summary>For one turn, by <see cref="Entrant.WorkGroup"/>.</summary>
+    private readonly Dictionary<string, int> _requests = entrants.DistinctBy(entrant => entrant.WorkGroup)
+        .ToDictionary(entrant => entrant.WorkGroup, entrant => RequestsAt(entrant.Load, perSecond: entrant.Load.IsLocal ? 100_000 : 300));
+
+    private IEnumerable<LoadedCluster> Clusters => entrants.Select(entrant => entrant.Cluster).Distinct();
+
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        Entrant[] fresh = [.. entrants.Where(entrant => entrant.IsNew)];
+        if (fresh.Length > 0) results.Announce($"{subject.Name}: starting and filling {fresh.Length} clusters");
+        await Task.WhenAll(fresh.Select(entrant => entrant.Cluster.StartAsync(cancellationToken)));
+        await FillAsync(fresh, cancellationToken);
+        await MeasureKeysAsync(cancellationToken);
+        if (options.FillsHistory) await FillHistoryAsync([.. fresh.Where(entrant => entrant.Load.IsOurs)], cancellationToken);
+        results.Announce($"{subject.Name}: warming up");
+        await WarmUpAsync(cancellationToken);
+
+        // The turns are charged with the work that they leave, so they must not get the work that the warm-up has left.
+        await SettleAsync(cancellationToken);
+        results.Announce($"{subject.Name}: {options.Turns} rounds");
+        Dictionary<Entrant, List<Sample>> turns = entrants.ToDictionary(entrant => entrant, _ => new List<Sample>());
+        bool measuresMachine = Catalog.Ratios.Any(ratio => ratio.Ours == subject.Name && ratio.Theirs == Catalog.Machine);
+        for (int round = 1; round <= options.Turns; round++)
+        {
+            if (measuresMachine) results.Add(MachineLimit.Measure(data) with { Contest = subject.Name, Round = round });
+            foreach (Entrant entrant in Turns.Shuffled(entrants)) turns[entrant].Add(await TakeTurnAsync(entrant, cancellationToken) with { Round = round });
+        }
+
+        foreach (Entrant entrant in entrants) await FinishAsync(entrant, turns[entrant], cancellationToken);
+    }
+
+    private static int RequestsAt(LoadCase load, double perSecond) => load.Operation == Operation.Paced
+        ? (int)(LoadCase.PacedPerSecond * Turns.Seconds)
+        : Math.Max(RequestsPerCallerMin * load.Callers, (int)(perSecond * Turns.Seconds));
+
+    private static LoadCase PutsOf(Entrant entrant) => entrant.Load with { Operation = Operation.Put, Callers = FillCallers };
+
+    private Task<TimeSpan[]> SettleAsync(CancellationToken cancellationToken) => Task.WhenAll(Clusters.Select(cluster => cluster.SettleAsync(cancellationToken)));
+
+    private async Task<Sample> TakeTurnAsync(Entrant entrant, CancellationToken cancellationToken) =>
+        await entrant.Cluster.TakeTurnAsync(entrant.Load, _requests[entrant.WorkGroup], firstKey: null, cancellationToken) with { Contest = subject.Name };
+
+    /// <summary>Also by turns, so that no cluster is suspended for as long as its election timeout.</summary>
+    private async Task FillAsync(Entrant[] fresh, CancellationToken cancellationToken)
+    {
+        for (int first = 0; fresh.Any(entrant => first < entrant.Load.Keys); first += FillKeysPerTurn)
+        {
+            foreach (Entrant entrant in fresh)
+            {
+                if (first >= entrant.Load.Keys) await entrant.Cluster.LeadsAtFirstAsync(cancellationToken);
+                else await PutAsync(entrant, first, cancellationToken);
+            }
+        }
+    }
+
+    private async Task FillHistoryAsync(Entrant[] fresh, CancellationToken cancellationToken)
+    {
+        for (bool isFull = false; !isFull;)
+        {
+            isFull = true;
+            foreach (Entrant entrant in fresh)
+            {
+                await PutAsync(entrant, firstKey: null, cancellationToken);
+                isFull = isFull && await entrant.Cluster.HasCompactedAsync(cancellationToken);
+            }
+        }
+    }
+
+    private async Task PutAsync(Entrant entrant, int? firstKey, CancellationToken cancellationToken)
+    {
+        Sample turn = await entrant.Cluster.TakeTurnAsync(PutsOf(entrant), FillKeysPerTurn, firstKey, cancellationToken);
+        if (turn.Failed > 0) throw new IOException($"The cluster of {entrant.Cluster.Product.Label(subject.Name)} could not be filled. {turn.Error}");
+    }
+
+    /// <summary>The memory for each further key, where a build has two clusters with different numbers of keys.</summary>
+    private async Task MeasureKeysAsync(CancellationToken cancellationToken)
+    {
+        foreach (Entrant large in entrants.Where(entrant => entrant.Load.Name == Catalog.GrowthLarge))
+        {
+            double bytes = await large.Cluster.ResidentBytesAsync(cancellationToken);
+            if (entrants.FirstOrDefault(other => other.Load != large.Load && other.Cluster.Product.Build == large.Cluster.Product.Build) is not { } small) continue;
+            bytes = (bytes - await small.Cluster.ResidentBytesAsync(cancellationToken)) / (large.Load.Keys - small.Load.Keys);
+            var figures = new Dictionary<string, double> { [Figure.BytesPerKey] = bytes - Callers.Keys.Bytes[0].Length - Callers.Keys.Value.Length };
+            results.Add(new Sample(large.Cluster.Product.Label(large.Load.Name), figures, OthersShare: 0) { Contest = subject.Name, Round = 1 });
+        }
+    }
+
+    /// <summary>Gives the JIT its time, and finds the number of requests that makes a turn.</summary>
+    private async Task WarmUpAsync(CancellationToken cancellationToken)
+    {
+        IGrouping<string, Entrant>[] groups = [.. entrants.GroupBy(entrant => entrant.WorkGroup)];
+        int roundsMax = groups.Max(RoundsOf);
+        for (int round = 0; round < roundsMax; round++)
+        {
+            // The JIT compiles a hot method twice, in the background, and a busy machine would hold that up.
+            if (round == roundsMax / 2) await SettleAsync(cancellationToken);
+            foreach (IGrouping<string, Entrant> group in groups.Where(group => round >= roundsMax - RoundsOf(group)))
+            {
+                List<Sample> turns = [];
+                foreach (Entrant entrant in group) turns.Add(await TakeTurnAsync(entrant, cancellationToken));
+                results.Add(turns);
+                if (turns.All(turn => turn.Failed == 0)) _requests[group.Key] = RequestsAt(group.First().Load, Figure.Of(turns, Figure.PerSecond));
+            }
+        }
+
+        // The first two rounds only find the size of a turn.
+        int RoundsOf(IEnumerable<Entrant> group) =>
+            2 + (int)(options.WarmUp / Turns.Seconds * (group.Any(entrant => entrant is { IsNew: true, Load.Api: not (Api.Etcd or Api.EtcdTls) }) ? 1 : ShortWarmUp));
+    }
+
+    private async Task FinishAsync(Entrant entrant, List<Sample> turns, CancellationToken cancellationToken)
+    {
+        LoadedCluster cluster = entrant.Cluster;
+        long requests = (long)_requests[entrant.WorkGroup] * turns.Count;
+        TimeSpan left = await cluster.SettleAsync(cancellationToken);
+        bool leads = await cluster.LeadsAtFirstAsync(cancellationToken);
+        Sample[] charged = [.. turns.Select(turn => LoadedCluster.Charge(turn, entrant.Load, left.TotalSeconds / requests) with { LeaderChanged = !leads })];
+        results.Add(charged);
+        string history = !entrant.Load.IsOurs ? "" : await cluster.HasCompactedAsync(cancellationToken) ? ", history compacted" : ", history still growing";
+        Terminal.WriteProgress(results, charged, $"{requests:N0} requests, {left.TotalMilliseconds:0} ms of CPU left over{history}");
+    }
+}

@@ -1,0 +1,45 @@
+using DEngine.Bench.Cluster;
+using DEngine.Bench.Etcd.Systems;
+
+namespace DEngine.Bench.Etcd.Measuring;
+
+/// <summary>A worker's callers of one case. They keep their connections from turn to turn.</summary>
+internal sealed class LoadSession : IAsyncDisposable
+{
+    private readonly Callers _callers;
+    private readonly TurnLoad _load;
+    private readonly Watches? _watch;
+    private readonly OpenPage? _page;
+
+    private LoadSession(LoadOrder order, Callers callers, Watches? watch)
+    {
+        (Case, _callers, _watch) = (order.Case, callers, watch);
+        _page = Case.Operation == Operation.Page ? new OpenPage(order.Endpoint) : null;
+        Func<int, Request> requestOf = Case.Operation switch { Operation.Txn => callers.Transact, Operation.Read => callers.Get, _ => callers.Put };
+        _load = new TurnLoad(new Scenario(Case.Name, Case.Callers, requestOf, watch is null ? Case.Keys : 1)) { EffectOf = watch is null ? null : ArrivalAsync };
+    }
+
+    public LoadCase Case { get; }
+
+    /// <summary>Takes over the callers.</summary>
+    public static async Task<LoadSession> OpenAsync(LoadOrder order, Callers callers) => new(
+        order, callers, order.Case.Operation == Operation.Event ? await Watches.OpenAsync(order.Case.Api, order.Endpoint, [KeyRange.Key(Callers.Keys.Bytes[0])]) : null);
+
+    public async Task<LoadOutcome> RunAsync(LoadOrder order)
+    {
+        Task<LoadOutcome> turn = Case.Operation == Operation.Paced ? _load.RunPacedAsync(order.Requests, LoadCase.PacedPerSecond) : _load.RunAsync(order.Requests, order.FirstKey);
+        if (_page is not null) await _page.PollDuringAsync(turn);
+        return await turn;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _page?.Dispose();
+        if (_watch is not null) await _watch.DisposeAsync();
+        await _callers.DisposeAsync();
+    }
+
+    /// <summary>One writer puts one key. The next put leaves when both the answer and the event have come, whichever is first.</summary>
+    private async Task<long> ArrivalAsync(long sent) =>
+        await _watch!.NextArrivalAsync() is long arrived && arrived > sent ? arrived : throw new InvalidDataException("A put had two events.");
+}

@@ -1,0 +1,133 @@
+using DEngine.Bench.Cluster;
+using DEngine.Bench.Etcd.Systems;
+using DEngine.Bench.Statistics;
+
+namespace DEngine.Bench.Etcd.Measuring;
+
+/// <summary>Three nodes and the processes that load them. All of them are suspended between the calls of this class.</summary>
+internal sealed class LoadedCluster : IDisposable
+{
+    private readonly LoadCase _kind;
+    private readonly NodeGroup _group;
+    private readonly ServerProcess? _generator;
+
+    /// <summary>The idle watches have a process of their own, so that the generator's garbage collector does not have to trace them.</summary>
+    private readonly ServerProcess? _watcher;
+
+    /// <param name="product">What the nodes are.</param>
+    /// <param name="client">The build whose client makes the load.</param>
+    /// <param name="kind">One of the cases that it will get.</param>
+    /// <param name="data">Gets a directory for the nodes.</param>
+    public LoadedCluster(Product product, Build client, LoadCase kind, DirectoryInfo data)
+    {
+        _kind = kind;
+        _group = new NodeGroup(product, data, 3, Timeouts.Long);
+        if (!kind.IsEmbedded) _generator = Worker.Start(client, configPath: null, "the load generator");
+        if (kind.Operation == Operation.Watches) _watcher = Worker.Start(client, configPath: null, "the idle watches");
+    }
+
+    public Product Product => _group.Product;
+
+    private ServerProcess[] Clients => [.. new[] { _generator, _watcher }.OfType<ServerProcess>()];
+
+    public async Task StartAsync(CancellationToken cancellationToken)
+    {
+        await _group.StartAsync(cancellationToken);
+        await Product.SetUpAsync(_group.Nodes[await _group.FindLeaderAsync(cancellationToken)], cancellationToken);
+        await _group.LeadAtFirstAsync(cancellationToken);
+        await HoldWatchesAsync(cancellationToken);
+        _group.Suspend(Clients);
+    }
+
+    /// <summary>The nodes are suspended with their background work unfinished. That work goes on in their next turn, as it would under steady load.</summary>
+    public async Task<Sample> TakeTurnAsync(LoadCase load, int requests, int? firstKey, CancellationToken cancellationToken)
+    {
+        (TimeSpan nodes, TimeSpan clients) = (_group.ProcessorTime, ClientsTime());
+        var others = new OthersMeter(() => _group.ProcessorTime + ClientsTime() + Linux.ProcessorTime(Environment.ProcessId));
+        var order = new Order(OrderOf(load, requests) with { FirstKey = firstKey });
+        LoadOutcome outcome = (await AwakeAsync(() => (_generator ?? _group.Nodes[0]).AskAsync(order, cancellationToken))).Outcome!;
+        (nodes, clients) = (_group.ProcessorTime - nodes, ClientsTime() - clients);
+
+        Dictionary<string, double> figures = outcome.Failed > 0 ? [] : FiguresOf(load, outcome.Seconds / requests, nodes.TotalSeconds / requests);
+        if (outcome is { Failed: 0, Latencies.Length: > 0 })
+        {
+            figures[Figure.P50Ms] = LatencyCounts.PercentileMs([outcome.Latencies], 50);
+            figures[Figure.P99Ms] = LatencyCounts.PercentileMs([outcome.Latencies], 99);
+            if (_generator is not null) figures[Figure.GeneratorCpuUs] = clients.TotalMicroseconds / requests;
+        }
+
+        return new Sample(Product.Label(load.Name), figures, others.Read()) { Failed = outcome.Failed, Error = outcome.Error, Latencies = outcome.Latencies };
+    }
+
+    /// <summary>Adds to a turn its share of the work that was left after the last turn. That work counts as if it had run on all processors.</summary>
+    public static Sample Charge(Sample turn, LoadCase load, double cpuSecondsPerRequest)
+    {
+        if (turn.Failed > 0 || load.IsLocal) return turn;
+        double seconds = (1 / turn.Figures[Figure.PerSecond]) + (load.Operation == Operation.Paced ? 0 : cpuSecondsPerRequest / Linux.Processors);
+        return FiguresOf(load, seconds, (turn.Figures[Figure.NodesCpuUs] / 1e6) + cpuSecondsPerRequest).Aggregate(turn, (sample, figure) => sample.With(figure.Key, figure.Value));
+    }
+
+    /// <inheritdoc cref="NodeGroup.SettleAsync"/>
+    public Task<TimeSpan> SettleAsync(CancellationToken cancellationToken) => AwakeAsync(() => _group.SettleAsync(cancellationToken));
+
+    /// <summary>Also throws if an idle watch has ended.</summary>
+    public Task<bool> LeadsAtFirstAsync(CancellationToken cancellationToken) => AwakeAsync(async () =>
+    {
+        await HoldWatchesAsync(cancellationToken);
+        return await Product.LeadsAsync(_group.Nodes[0], cancellationToken);
+    });
+
+    /// <summary>For DEngine only.</summary>
+    public Task<bool> HasCompactedAsync(CancellationToken cancellationToken) => AwakeAsync(async () =>
+    {
+        await using DEngineClient client = OpenClient();
+        try
+        {
+            await client.GetRangeAsync(KeyRange.Key(Callers.Keys.Bytes[0]), new RangeOptions { Revision = 2 }, cancellationToken);
+            return false;
+        }
+        catch (RevisionCompactedException)
+        {
+            return true;
+        }
+    });
+
+    /// <summary>The mean resident bytes of a node after a compaction of all history. For DEngine only.</summary>
+    public Task<double> ResidentBytesAsync(CancellationToken cancellationToken) => AwakeAsync(async () =>
+    {
+        await using DEngineClient client = OpenClient();
+        await client.CompactAsync(await client.PutAsync(Callers.Keys.Bytes[0], Callers.Keys.Value, cancellationToken), cancellationToken);
+
+        // Followers apply the compaction a little later.
+        await Task.Delay(TimeSpan.FromSeconds(2), cancellationToken);
+        return _group.Nodes.Average(node => node.ResidentBytes);
+    });
+
+    public void Dispose()
+    {
+        _generator?.Dispose();
+        _watcher?.Dispose();
+        _group.Dispose();
+    }
+
+    private static Dictionary<string, double> FiguresOf(LoadCase load, double secondsPerRequest, double cpuSecondsPerRequest)
+    {
+        var figures = new Dictionary<string, double> { [Figure.PerSecond] = 1 / secondsPerRequest };
+        if (load.IsLocal) return figures;
+        figures[Figure.NodesCpuUs] = cpuSecondsPerRequest * 1e6;
+        if (load.Operation == Operation.Paced) figures[Figure.PerCpuSecond] = 1 / cpuSecondsPerRequest;
+        else figures[Figure.MeanMs] = secondsPerRequest * load.Callers * 1e3;
+        return figures;
+    }
+
+    private DEngineClient OpenClient() => Product.Tls is { } tls ? Login.OpenClient(_group.Endpoints[0], tls) : Callers.OpenClient(_group.Endpoints[0]);
+
+    private LoadOrder OrderOf(LoadCase load, int requests) => new(load, _group.Endpoints[0], Product.Tls, requests);
+
+    private TimeSpan ClientsTime() => Clients.Aggregate(TimeSpan.Zero, (sum, client) => sum + Linux.ProcessorTime(client.Id));
+
+    private Task HoldWatchesAsync(CancellationToken cancellationToken) =>
+        _watcher?.AskAsync(new Order(IdleWatches: OrderOf(_kind, 0)), cancellationToken) ?? Task.CompletedTask;
+
+    private Task<T> AwakeAsync<T>(Func<Task<T>> work) => _group.AwakeAsync(work, Clients);
+}

@@ -1,0 +1,36 @@
+using System.Diagnostics;
+using System.Text.Json;
+
+namespace DEngine.Bench.Etcd.Measuring;
+
+/// <summary>Makes the live page's requests without a browser, which would take the nodes' processors.</summary>
+internal sealed class OpenPage(string endpoint) : IDisposable
+{
+    /// <summary>The page lists keys every two seconds.</summary>
+    private const int PollsPerList = 4;
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
+
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri($"http://{endpoint}/ui/") };
+
+    /// <summary>Runs only during turns.</summary>
+    private readonly Stopwatch _clock = new();
+
+    private string _known = "";
+    private int _polls;
+
+    public async Task PollDuringAsync(Task turn)
+    {
+        _clock.Start();
+        while (await Task.WhenAny(turn, Task.Delay(TimeSpan.FromTicks(Math.Max(0, ((_polls * PollInterval) - _clock.Elapsed).Ticks)))) != turn)
+        {
+            using var state = JsonDocument.Parse(await _http.GetStringAsync($"state{_known}"));
+            _known = $"?run={state.RootElement.GetProperty("run")}&from={state.RootElement.GetProperty("now_ms")}";
+            if (_polls++ % PollsPerList == 1) await _http.GetByteArrayAsync("keys");
+        }
+
+        _clock.Stop();
+    }
+
+    public void Dispose() => _http.Dispose();
+}

@@ -1,0 +1,36 @@
+namespace DEngine.Bench.Etcd.Systems;
+
+/// <summary>The builds of DEngine in one run, as the options --release, --with and --set name them.</summary>
+/// <param name="Today">The one whose figures are published.</param>
+internal sealed record Contenders(Build Today)
+{
+    public Build? Release { get; init; }
+
+    public IReadOnlyList<Build> Variants { get; init; } = [];
+
+    /// <summary>The others are compared with this build.</summary>
+    public Build Reference => Release ?? Today;
+
+    /// <summary>Those that are compared with the reference.</summary>
+    public IReadOnlyList<Build> Others => Release is null ? Variants : [Today, .. Variants];
+
+    /// <summary>The reference is in twice.</summary>
+    public IReadOnlyList<Build> All => [Reference, Reference.Twin(), .. Others];
+
+    /// <param name="text">NAME=DIRECTORY, as <see cref="Build.Parse"/> takes it. Without a directory before the first comma it is today's build.</param>
+    /// <exception cref="ArgumentException">The message says what is wrong.</exception>
+    public Contenders With(string text)
+    {
+        if (text.Split('=', 2) is not [{ Length: > 0 } name, { Length: > 0 } rest] || All.Any(build => build.Name == name))
+            throw new ArgumentException($"--with takes a new NAME=DIRECTORY[,VARIABLE=VALUE]..., not \"{text}\".");
+        Build variant = rest.StartsWith(',') ? (Today with { Name = name }).With(rest[1..].Split(',')) : Build.Parse(rest, name);
+        return this with { Variants = [.. Variants, variant] };
+    }
+
+    /// <summary>Gives every build these settings, unless it has its own.</summary>
+    public Contenders WithAll(IReadOnlyList<string> settings) =>
+        new(Today.With(settings)) { Release = Release?.With(settings), Variants = [.. Variants.Select(build => build.With(settings))] };
+
+    public override string ToString() => string.Join('\n', All.Where(build => !build.IsTwin))
+        + (All.DistinctBy(build => build.IsNative).Count() > 1 ? "\nWARNING: Native servers are compared with servers on the runtime." : "");
+}

@@ -1,0 +1,55 @@
+using DEngine.Bench.Cluster;
+using DEngine.Bench.Etcd.Measuring;
+using DEngine.Bench.Statistics;
+
+namespace DEngine.Bench.Services;
+
+/// <summary>Compares two things of this process by <see cref="Turns"/>. The reference has two turns in each round.</summary>
+internal static class Pairing
+{
+    private const int Callers = 100, RequestsPerTurn = 10_000;
+
+    /// <summary>The result takes one turn of 100 callers, and returns its requests a second. It throws an <see cref="IOException"/> if a request fails.</summary>
+    public static Func<Task<double>> RateOf(Func<int, Request> requestOf)
+    {
+        var load = new TurnLoad(new Scenario("", Callers, requestOf));
+        return async () => await load.RunAsync(RequestsPerTurn) is var turn && turn.Failed == 0
+            ? RequestsPerTurn / turn.Seconds
+            : throw new IOException($"{turn.Failed} requests have failed: {turn.Error}");
+    }
+
+    /// <summary>Returns a row of the table: the label, both figures, their ratio, and the reference's ratio to itself.</summary>
+    /// <param name="label">What is compared.</param>
+    /// <param name="warmUps">Rounds that do not count.</param>
+    /// <param name="rounds">Those that do.</param>
+    /// <param name="total">Makes one figure of those of several turns.</param>
+    /// <param name="ours">Measures one turn.</param>
+    /// <param name="theirs">Measures one turn of the reference.</param>
+    /// <param name="cancellationToken">Ends the comparison after the present turn.</param>
+    public static async Task<string[]> CompareAsync(
+        string label, int warmUps, int rounds, Func<IEnumerable<double>, double> total, Func<Task<double>> ours, Func<Task<double>> theirs, CancellationToken cancellationToken)
+    {
+        Console.WriteLine($"Measuring {label}");
+        Func<Task<double>>[] sides = [ours, theirs, theirs];
+        List<double[]> measured = [];
+        for (int round = -warmUps; round < rounds; round++)
+        {
+            double[] figures = new double[sides.Length];
+            foreach (int side in Turns.Shuffled(Enumerable.Range(0, sides.Length)))
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                figures[side] = await sides[side]();
+            }
+
+            if (round >= 0) measured.Add(figures);
+        }
+
+        return
+        [
+            label, Estimate.Text(Total(measured, 0..1)), Estimate.Text(Total(measured, 1..3)),
+            $"{Estimate.Of(measured, some => Total(some, 0..1) / Total(some, 1..3))}", $"{Estimate.Of(measured, some => Total(some, 2..3) / Total(some, 1..2))}",
+        ];
+
+        double Total(IEnumerable<double[]> some, Range which) => total(some.SelectMany(figures => figures[which]));
+    }
+}

@@ -1,0 +1,24 @@
+namespace DEngine.Bench.Statistics;
+
+/// <summary>One figure of a build beside the same figure of the reference.</summary>
+/// <param name="Ratio">The build's figure over the reference's.</param>
+/// <param name="SelfRatio">The figure of the reference's second cluster over that of its first.</param>
+/// <param name="LowerIsBetter">As for a time.</param>
+internal sealed record Comparison(Estimate Ratio, Estimate? SelfRatio, bool LowerIsBetter)
+{
+    /// <summary>Fewer say too little about the error.</summary>
+    public const int RoundsMin = 3;
+
+    /// <summary>The loss that is accepted, as a share of the reference's figure.</summary>
+    public double Tolerance { get; init; } = 0.05;
+
+    /// <summary>
+    /// The loss exceeds the tolerance by more than the noise. The rounds cannot show that one process is luckier than another for its whole life, so the
+    /// noise is at least the difference between the reference's two clusters. Null if there are too few rounds to say.
+    /// </summary>
+    public bool? IsWorse => Ratio.Rounds < RoundsMin || Ratio.Margin is not { } margin
+        ? null
+        : (LowerIsBetter ? Ratio.Value - 1 : 1 - Ratio.Value) > Tolerance + Math.Max(margin, Math.Abs((SelfRatio?.Value ?? 1) - 1));
+
+    public string Verdict => IsWorse switch { true => "WORSE", false => "no worse", null => "too few rounds" };
+}
