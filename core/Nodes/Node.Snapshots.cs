@@ -30,7 +30,8 @@ public sealed partial class Node
     /// A leader does not slow down for a follower that it can do without. So a follower refuses entries when they have outrun its save twice over, or pile up
     /// while it waits for a page.
     /// </summary>
-    internal bool PausesAppends => _saves.IsOutgrown(Memory.Budget, times: 2) || (WaitsForValues && _raft.Log.Bytes - _raft.LogBytesMax > Memory.Budget?.BurstBytes);
+    internal bool PausesAppends =>
+        _saves.IsOutgrown(Memory.Budget, times: 2) || (WaitsForValues && _raft.Log.Bytes - _raft.LogBytesMax > Memory.Budget?.BurstBytes);
 
     /// <inheritdoc cref="FreeSpace.Bytes"/>
     internal long? DiskFreeBytes => _freeSpace.Bytes;

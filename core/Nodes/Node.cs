@@ -112,7 +112,12 @@ public sealed partial class Node
 
         _raft.HasCheckpoint = start.Restore?.IsCheckpoint ?? false;
         _freeSpace = new FreeSpace(_raft, _applier, _options, _fullDisks, _storeKeeper?.Store, _pages);
-        _saves = new SaveScheduler(_raft, _applier, _options, _freeSpace, ports.Snapshots, _timer) { Store = _storeKeeper, Pages = _pages, Machines = Machines };
+        _saves = new SaveScheduler(_raft, _applier, _options, _freeSpace, ports.Snapshots, _timer)
+        {
+            Store = _storeKeeper,
+            Pages = _pages,
+            Machines = Machines,
+        };
         Logins = new LoginKeeper(_raft, _applier);
         SharedLogins = new LoginSharing(_raft, _applier.Access, _sender, ports.Network);
         Gate = new ReadGate(ports.Permit ?? new PlainPermit());

@@ -64,7 +64,7 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
 
     public IPagedStore Store => store;
 
-    /// <summary>Below feature level 0.3 the pages are scratch files and every save is a whole snapshot, so that release 0.2.0 can take the directory back.</summary>
+    /// <summary>Below feature level 0.3 every save is a whole snapshot and pages are scratch files, so that release 0.2.0 can open the directory.</summary>
     public bool WritesCheckpoints => applier.Level >= FeatureLevel.Third;
 
     /// <summary>The next entry cannot be applied before values have been read, or the state has been replaced.</summary>

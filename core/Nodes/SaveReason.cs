@@ -1,5 +1,3 @@
-using DEngine.Core.Snapshots;
-
 namespace DEngine.Core.Nodes;
 
 /// <summary>Why a node saves its state, as a whole snapshot or as a checkpoint. <see cref="SaveScheduler"/> tests the reasons in this order.</summary>
@@ -20,7 +18,7 @@ internal enum SaveReason
     /// <summary>A peer needs a newer state than the newest snapshot holds, and a node without checkpoints can send only a snapshot's file.</summary>
     PeerNeedsState,
 
-    /// <summary>Enough entries have been applied since the last save: see <see cref="SnapshotPolicy.EntriesMax"/>. From here on the policy must be enabled.</summary>
+    /// <summary>Enough entries have been applied since the last save. This reason and those up to <see cref="FullDisk"/> need an enabled policy.</summary>
     ManyEntries,
 
     /// <summary>The log in memory exceeds its limit in bytes.</summary>

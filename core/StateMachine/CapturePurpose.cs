@@ -9,7 +9,7 @@ internal abstract record CapturePurpose
     {
     }
 
-    /// <summary>Whether the node's log will rest on the result. A named state machine that cannot be written then halts, or the log would grow for ever.</summary>
+    /// <summary>Whether the node's log will rest on the result. A state machine that cannot be saved then halts, or the log would never shrink.</summary>
     public bool IsOwnSave => this is Snapshot or Checkpoint;
 
     /// <summary>The whole state, for a backup or a tool. <see cref="IStateMachine.Capture"/> has this purpose.</summary>
@@ -21,7 +21,7 @@ internal abstract record CapturePurpose
     /// <summary>For the node's own checkpoint. A paged store leaves its versions out, because the checkpoint names the pages that hold them.</summary>
     public sealed record Checkpoint : CapturePurpose;
 
-    /// <summary>For a peer that needs the whole state. A paged store writes nothing, because the offer reads the store's part from the pages for each peer.</summary>
+    /// <summary>For a peer that needs the whole state. A paged store writes nothing, because the offer reads the store's part from the pages.</summary>
     public sealed record Offer : CapturePurpose
     {
         /// <summary>What a paged store returns as its capture.</summary>
