@@ -28,10 +28,12 @@ public sealed class SnapshotWork(
     /// <summary>Short jobs may come without end, as from a peer that has lost many values. A leader whose other work waited for that would never lead again.</summary>
     private const int ShortJobsInARowMax = 4;
 
+    private const int LaneCount = (int)Lane.Requests + 1;
+
     private readonly ScrubSchedule _scrub = new(scrub, now);
     private readonly Queue<SnapshotRequest> _requests = new();
     private readonly Queue<SnapshotRequest.Save> _captures = new();
-    private readonly Queue<MachineJob> _jobs = new();
+    private readonly Queue<MachineJob> _machineJobs = new();
     private readonly Queue<StoreJob> _shortJobs = new();
     private readonly Queue<StoreJob> _longJobs = new();
     private readonly ArrayBufferWriter<byte> _piece = new();
@@ -51,9 +53,16 @@ public sealed class SnapshotWork(
     private (SnapshotId Snapshot, int Steps) _furthestRestore;
     private int _restoreSteps;
     private int _shortJobsInARow;
-    private bool _isSavesTurn;
-    private bool _isJobsTurn;
-    private bool _isLongJobsTurn;
+    private Lane _lastTurn = Lane.Requests;
+
+    /// <summary>The kinds of work that take turns, one step each, in this order. Short jobs go before all of them.</summary>
+    private enum Lane
+    {
+        LongJobs,
+        MachineJobs,
+        Save,
+        Requests,
+    }
 
     /// <summary>A snapshot of the node's own state is being written, or is to be.</summary>
     public bool IsSaving => _saving is not null || _captures.Count > 0;
@@ -65,17 +74,13 @@ public sealed class SnapshotWork(
     internal bool IsSending => (_requests.TryPeek(out SnapshotRequest? next) && next is SnapshotRequest.Read) || (_longJobs.TryPeek(out StoreJob? job) && job is StateOffer);
 
     /// <summary>There is a step to do.</summary>
-    public bool HasWork => _shortJobs.Count > 0 || HasLongWork;
-
-    private bool HasLongWork => HasSnapshotWork || _jobs.Count + _longJobs.Count > 0;
-
-    private bool HasSnapshotWork => IsSaving || _finishing is not null || _requests.Count > 0;
+    public bool HasWork => _shortJobs.Count > 0 || NextTurn() is not null;
 
     public void Add(SnapshotRequest request)
     {
         if (request is SnapshotRequest.Save save) _captures.Enqueue(save);
         else if (request is SnapshotRequest.Hurry) IsHurried = IsSaving;
-        else if (request is SnapshotRequest.ForMachine work) _jobs.Enqueue(work.Job);
+        else if (request is SnapshotRequest.ForMachine work) _machineJobs.Enqueue(work.Job);
         else if (request is SnapshotRequest.ForStore { Job: var job }) (job.IsLong ? _longJobs : _shortJobs).Enqueue(job);
         else _requests.Enqueue(request);
     }
@@ -84,19 +89,19 @@ public sealed class SnapshotWork(
     /// <exception cref="IOException">The device failed: nothing that depends on it may go on.</exception>
     public SnapshotResult? Step()
     {
-        if (_shortJobs.Count > 0 && (!HasLongWork || ++_shortJobsInARow <= ShortJobsInARowMax)) return Step(_shortJobs);
+        Lane? next = NextTurn();
+        if (_shortJobs.Count > 0 && (next is null || ++_shortJobsInARow <= ShortJobsInARowMax)) return Step(_shortJobs);
         _shortJobsInARow = 0;
-        _isLongJobsTurn = _longJobs.Count > 0 && (!_isLongJobsTurn || (!HasSnapshotWork && _jobs.Count == 0));
-        if (_isLongJobsTurn) return Step(_longJobs);
-        _isJobsTurn = _jobs.Count > 0 && (!_isJobsTurn || !HasSnapshotWork);
-        if (_isJobsTurn) return StepJob();
-        _isSavesTurn = IsSaving && (!_isSavesTurn || (_finishing is null && _requests.Count == 0));
-        if (_isSavesTurn) return StepSave();
-        if (_finishing is not null) return StepFinish(_finishing);
-        if (!_requests.TryPeek(out SnapshotRequest? request)) return null;
-        SnapshotResult? result = Do(request);
-        if (result is not SnapshotResult.ReadGoesOn) _requests.Dequeue();
-        return result;
+        if (next is not { } lane) return null;
+        _lastTurn = lane;
+        return lane switch
+        {
+            Lane.LongJobs => Step(_longJobs),
+            Lane.MachineJobs => StepMachineJob(),
+            Lane.Save => StepSave(),
+            Lane.Requests => StepRequest(),
+            _ => throw new InvariantViolationException($"broken: unknown lane {lane}"),
+        };
     }
 
     /// <summary>When the next <see cref="Scrub"/> is due; null: never.</summary>
@@ -115,6 +120,35 @@ public sealed class SnapshotWork(
     }
 
     private static SnapshotResult Step(Queue<StoreJob> jobs) => jobs.Peek().Step() ? new SnapshotResult.ReadGoesOn() : new SnapshotResult.ForStore(jobs.Dequeue());
+
+    /// <summary>The first lane with work after the one that had the last turn; null: none has work.</summary>
+    private Lane? NextTurn()
+    {
+        for (int i = 1; i <= LaneCount; i++)
+        {
+            var lane = (Lane)(((int)_lastTurn + i) % LaneCount);
+            if (HasWorkIn(lane)) return lane;
+        }
+
+        return null;
+    }
+
+    private bool HasWorkIn(Lane lane) => lane switch
+    {
+        Lane.LongJobs => _longJobs.Count > 0,
+        Lane.MachineJobs => _machineJobs.Count > 0,
+        Lane.Save => IsSaving,
+        Lane.Requests => _finishing is not null || _requests.Count > 0,
+        _ => throw new InvariantViolationException($"broken: unknown lane {lane}"),
+    };
+
+    private SnapshotResult? StepRequest()
+    {
+        if (_finishing is not null) return StepFinish(_finishing);
+        SnapshotResult? result = Do(_requests.Peek());
+        if (result is not SnapshotResult.ReadGoesOn) _requests.Dequeue();
+        return result;
+    }
 
     private SnapshotResult? Do(SnapshotRequest request)
     {
@@ -143,11 +177,11 @@ public sealed class SnapshotWork(
         }
     }
 
-    private SnapshotResult.ForMachine? StepJob()
+    private SnapshotResult.ForMachine? StepMachineJob()
     {
-        MachineJob job = _jobs.Dequeue();
+        MachineJob job = _machineJobs.Dequeue();
         if (!job.Step(storage)) return new SnapshotResult.ForMachine(job);
-        _jobs.Enqueue(job);
+        _machineJobs.Enqueue(job);
         return null;
     }
 

@@ -70,6 +70,21 @@ public sealed partial class SnapshotStepTests : IDisposable
     }
 
     [Fact]
+    public void A_long_job_a_save_and_a_transfer_get_equal_shares_of_the_steps()
+    {
+        var job = new EndlessJob();
+        _work.Add(new SnapshotRequest.ForStore(job));
+        _work.Add(Save());
+        for (int read = 0; read < 10; read++) _work.Add(new SnapshotRequest.Read(new NodeId(2), 1, Sent, 0, 0));
+
+        // The save needs four steps.
+        List<SnapshotResult?> results = [.. Enumerable.Range(0, 3 * 4).Select(_ => _work.Step())];
+
+        Assert.Single(results.OfType<SnapshotResult.Saved>());
+        Assert.Equal((4, 4), (job.Steps, results.OfType<SnapshotResult.BytesRead>().Count()));
+    }
+
+    [Fact]
     public void Each_step_of_a_save_says_whether_it_may_use_the_reserve()
     {
         _work.Add(Save() with { MayUseReserve = true });
@@ -166,5 +181,18 @@ public sealed partial class SnapshotStepTests : IDisposable
         }
 
         return results;
+    }
+
+    private sealed class EndlessJob : StoreJob
+    {
+        public override bool IsLong => true;
+
+        public int Steps { get; private set; }
+
+        public override bool Step()
+        {
+            Steps++;
+            return true;
+        }
     }
 }

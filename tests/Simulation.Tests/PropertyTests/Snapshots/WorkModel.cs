@@ -32,8 +32,9 @@ internal sealed class WorkModel
 
     public void Judge(SnapshotResult? result)
     {
-        _hasSavedLast = Saves.Waiting.Count > 0 && !(_hasSavedLast && HasRequests);
-        SnapshotResult? due = _hasSavedLast ? Saves.Step() : Receptions.IsChecking ? Receptions.Check(result) : HasRequests ? Do(result) : null;
+        bool saves = Saves.Waiting.Count > 0 && !(_hasSavedLast && HasRequests);
+        if (saves || HasRequests) _hasSavedLast = saves;
+        SnapshotResult? due = saves ? Saves.Step() : Receptions.IsChecking ? Receptions.Check(result) : HasRequests ? Do(result) : null;
         Promise.Same(result, due, "the result of a step");
         if (due is SnapshotResult.Saved saved) Receptions.OnSaved(saved.Snapshot.Last.Index);
     }
