@@ -10,6 +10,8 @@ internal sealed class IntervalTree
 {
     private Node? _root;
 
+    public bool IsEmpty => _root is null;
+
     public WatchGroup? Find(KeyRange keys)
     {
         Node? node = _root;

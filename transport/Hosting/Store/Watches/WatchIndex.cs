@@ -1,23 +1,33 @@
+using System.Runtime.InteropServices;
 using DEngine.Core.StateMachine.KeyValue;
 
 namespace DEngine.Store;
 
-/// <summary>Finds the watches that changes match, without touching any other. One thread at a time.</summary>
+/// <summary>
+/// Finds the watches that changes match. Each watched range is filed under the hash of the prefix that all its keys share: "a/" for the prefix "a/", "k" for
+/// the keys from "k1" to "k5". A changed key looks up only its own prefixes, so it rarely touches a range that does not contain it. One thread at a time.
+/// </summary>
 internal sealed class WatchIndex
 {
-    private readonly Dictionary<ReadOnlyMemory<byte>, WatchGroup> _keys = new(new KeyComparer());
-    private readonly IntervalTree _intervals = new();
+    /// <summary>Bounds the hashing for one key. Ranges that share a longer prefix are told apart by their tree.</summary>
+    private const int PrefixBytesMax = 256;
+
+    /// <summary>The trees compare whole keys, so prefixes with the same hash may share one.</summary>
+    private readonly Dictionary<int, IntervalTree> _treesByPrefixHash = [];
+    private readonly int[] _groupsByPrefixLength = new int[PrefixBytesMax + 1];
     private readonly List<WatchGroup> _matching = [];
     private readonly List<WatchGroup> _noted = [];
 
     public void Add(OpenWatch watch)
     {
-        KeyRange keys = watch.Request.Keys;
-        if (Find(keys) is not { } group)
+        KeyRange interval = IntervalOf(watch);
+        ReadOnlySpan<byte> prefix = SharedPrefixOf(interval);
+        IntervalTree tree = CollectionsMarshal.GetValueRefOrAddDefault(_treesByPrefixHash, HashOf(prefix), out _) ??= new IntervalTree();
+        if (tree.Find(interval) is not { } group)
         {
-            group = new WatchGroup(keys);
-            if (keys.IsSingleKey) _keys.Add(keys.Start, group);
-            else _intervals.Add(group);
+            group = new WatchGroup(interval);
+            tree.Add(group);
+            _groupsByPrefixLength[prefix.Length]++;
         }
 
         group.Watches.Add(watch);
@@ -25,10 +35,14 @@ internal sealed class WatchIndex
 
     public void Remove(OpenWatch watch)
     {
-        KeyRange keys = watch.Request.Keys;
-        if (Find(keys) is not { } group || !group.Watches.Remove(watch) || group.Watches.Count > 0) return;
-        if (keys.IsSingleKey) _keys.Remove(keys.Start);
-        else _intervals.Remove(keys);
+        KeyRange interval = IntervalOf(watch);
+        ReadOnlySpan<byte> prefix = SharedPrefixOf(interval);
+        int hash = HashOf(prefix);
+        if (!_treesByPrefixHash.TryGetValue(hash, out IntervalTree? tree) || tree.Find(interval) is not { } group) return;
+        if (!group.Watches.Remove(watch) || group.Watches.Count > 0) return;
+        tree.Remove(interval);
+        _groupsByPrefixLength[prefix.Length]--;
+        if (tree.IsEmpty) _treesByPrefixHash.Remove(hash);
     }
 
     /// <summary>Tells each watch which of the changes from a revision on it matches.</summary>
@@ -37,8 +51,7 @@ internal sealed class WatchIndex
         for (int position = changes.PositionOf(fromRevision); position < changes.Count; position++)
         {
             KeyValueRecord record = changes[position].Record;
-            if (_keys.TryGetValue(record.Key, out WatchGroup? ofKey)) _matching.Add(ofKey);
-            _intervals.Collect(record.KeyBytes, _matching);
+            Collect(record.KeyBytes, _matching);
             foreach (WatchGroup group in _matching)
             {
                 if (group.Note(record.ModifyRevision, record.IsTombstone)) _noted.Add(group);
@@ -51,17 +64,41 @@ internal sealed class WatchIndex
         _noted.Clear();
     }
 
-    private WatchGroup? Find(KeyRange keys) => keys.IsSingleKey ? _keys.GetValueOrDefault(keys.Start) : _intervals.Find(keys);
-
-    private sealed class KeyComparer : IEqualityComparer<ReadOnlyMemory<byte>>
+    /// <summary>Adds the groups that watch a key. A group is added twice if two prefixes of the key have the same hash.</summary>
+    public void Collect(ReadOnlySpan<byte> key, List<WatchGroup> output)
     {
-        public bool Equals(ReadOnlyMemory<byte> x, ReadOnlyMemory<byte> y) => x.Span.SequenceEqual(y.Span);
-
-        public int GetHashCode(ReadOnlyMemory<byte> obj)
+        var hash = default(HashCode);
+        for (int length = 0; length <= Math.Min(key.Length, PrefixBytesMax); length++)
         {
-            var hash = default(HashCode);
-            hash.AddBytes(obj.Span);
-            return hash.ToHashCode();
+            if (length > 0) hash.Add(key[length - 1]);
+            if (_groupsByPrefixLength[length] > 0 && _treesByPrefixHash.TryGetValue(Finish(hash), out IntervalTree? tree)) tree.Collect(key, output);
         }
     }
+
+    /// <summary>A single key is the interval up to its successor, which is the key followed by a zero.</summary>
+    private static KeyRange IntervalOf(OpenWatch watch)
+    {
+        KeyRange keys = watch.Request.Keys;
+        return keys.IsSingleKey ? KeyRange.Between(keys.Start, (byte[])[.. keys.Start.Span, 0]) : keys;
+    }
+
+    private static ReadOnlySpan<byte> SharedPrefixOf(KeyRange interval)
+    {
+        ReadOnlySpan<byte> start = interval.Start.Span, end = interval.End.Span;
+        int length = start.CommonPrefixLength(end);
+
+        // The end is left out, so all keys from "ab" up to "ac" begin with "ab".
+        if (length < start.Length && length == end.Length - 1 && end[length] == start[length] + 1) length++;
+        return start[..Math.Min(length, PrefixBytesMax)];
+    }
+
+    private static int HashOf(ReadOnlySpan<byte> prefix)
+    {
+        var hash = default(HashCode);
+        foreach (byte next in prefix) hash.Add(next);
+        return Finish(hash);
+    }
+
+    /// <summary>Works on a copy, because a <see cref="HashCode"/> must not be used again after it has given its result.</summary>
+    private static int Finish(HashCode hash) => hash.ToHashCode();
 }
