@@ -81,7 +81,8 @@ internal sealed class Inbox<TThreads>(int itemsMax, long bytesMax, Poller? polle
         if (poller is not null) Poll(poller, wait);
         using (_gate.Hold())
         {
-            if (poller is null && _queue.LetsSleep(wait)) _gate.Wait(wait);
+            // An event cuts its timeout down to whole milliseconds, and the loop would spin through the rest.
+            if (poller is null && _queue.LetsSleep(wait)) _gate.Wait(Waits.Round(wait, TimeSpan.MaxValue));
             count = _queue.Take(output);
             room = _room;
             _room = null;

@@ -59,6 +59,7 @@ internal sealed partial class Epoll : IDisposable
     /// <summary>Waits for events, at most that long; how many there are. One thread.</summary>
     public int Wait(TimeSpan time)
     {
+        if (time.Ticks % TimeSpan.TicksPerMillisecond != 0 && WaitUntilReady(time) is >= 0 and var ready) return ready == 0 ? 0 : Wait(TimeSpan.Zero);
         int count = Wait(_poll, _events, EventsMax, (int)Math.Ceiling(time.TotalMilliseconds));
         if (count < 0 && Marshal.GetLastPInvokeError() != Interrupted) throw new IOException($"epoll_wait failed: {Marshal.GetLastPInvokeErrorMessage()}");
         return Math.Max(count, 0);
@@ -103,6 +104,18 @@ internal sealed partial class Epoll : IDisposable
         }
     }
 
+    /// <summary>
+    /// Waits for a time that is no whole number of milliseconds, which <c>epoll_wait</c> cannot do. <c>epoll_pwait2</c> could, but old kernels lack it, and some
+    /// sandboxes end a process that calls it. The poll is closed by the thread that waits, so its descriptor stays valid here.
+    /// </summary>
+    /// <returns>1: there are events. 0: the time is over. Below 0: the call failed or was interrupted.</returns>
+    private int WaitUntilReady(TimeSpan time)
+    {
+        (long seconds, long ticks) = Math.DivRem(time.Ticks, TimeSpan.TicksPerSecond);
+        var request = new PollRequest((int)_poll.DangerousGetHandle(), (short)Readable, ReturnedEvents: 0);
+        return Poll(ref request, count: 1, [(nint)seconds, (nint)(ticks * TimeSpan.NanosecondsPerTick)], signalMask: 0);
+    }
+
     private bool TryAdd(SafeHandle descriptor, uint events, long id)
     {
         Span<byte> bytes = stackalloc byte[EventBytes];
@@ -125,4 +138,11 @@ internal sealed partial class Epoll : IDisposable
 
     [LibraryImport("libc", EntryPoint = "write")]
     private static partial nint Write(SafeHandle descriptor, in ulong value, nuint bytes);
+
+    [LibraryImport("libc", EntryPoint = "ppoll")]
+    private static partial int Poll(ref PollRequest request, nuint count, ReadOnlySpan<nint> timeout, nint signalMask);
+
+    /// <summary>The C library's <c>pollfd</c>.</summary>
+    [StructLayout(LayoutKind.Sequential)]
+    private readonly record struct PollRequest(int Descriptor, short Events, short ReturnedEvents);
 }
