@@ -122,6 +122,9 @@ internal sealed class LoopBody : IPassPort, IStopView
         if (_hasManyCallers && _inbox.IsEmpty) _host.Yield();
         TimeSpan now = _host.Now;
         TimeSpan wait = Waits.Round(_node.NextDeadline - now, WaitMax);
+
+        // Callers wait for held writes, so this deadline is not rounded up to a whole millisecond like the others.
+        if (_node.Raft.HeldWritesDeadline - now is { } held && held > TimeSpan.Zero && held < wait) wait = held;
         PassDueAt = now + wait;
         _inbox.WakesForDisk = _node.HeldPromises > 0 || _node.Raft.AwaitsDisk;
         _arrivals = _inbox.Take(_items, wait);

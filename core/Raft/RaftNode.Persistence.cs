@@ -52,6 +52,7 @@ public sealed partial class RaftNode
     {
         PersistBatch batch = Effects.Persist;
         Invariant.Holds(!batch.IsEmpty, "an empty batch needs no ticket");
+        Invariant.Holds(_gathering.ReleasedIndex == Log.LastIndex, "a ticket covers the whole log (D1)", _gathering.ReleasedIndex, Log.LastIndex);
         batch.Ticket = _tickets.Seal(Log.LastIndex, HardState, _now);
         batch.Committed = CommitIndex;
         _diskLag.OnSent(batch.Ticket, _now);

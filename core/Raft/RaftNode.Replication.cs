@@ -17,11 +17,15 @@ public sealed partial class RaftNode
     private readonly ProgressTracker _progress;
     private readonly Commitment _commitment;
     private readonly SpareFollowers _appendSpares, _roundSpares;
+    private readonly WriteGathering _gathering;
 
     /// <summary>Whether this leader has committed an entry of its own term: only then does it know what is committed.</summary>
     public bool HasCommittedInTerm => Role == Role.Leader && _commitment.HasCommittedInTerm;
 
     internal bool TakesProposals => Role == Role.Leader && !_transfer.IsUnderWay;
+
+    /// <inheritdoc cref="WriteGathering.Deadline"/>
+    internal TimeSpan? HeldWritesDeadline => _gathering.Deadline;
 
     /// <summary>
     /// Appends an entry when this node leads and is not handing leadership over. The payload is kept and must not change any more.
@@ -101,7 +105,9 @@ public sealed partial class RaftNode
     {
         if (Role != Role.Leader) return;
         long reached = _progress.MatchedByQuorum(Membership, own: Counts ? DurableIndex : 0);
+        long before = CommitIndex;
         if (!_commitment.TryAdvance(reached, Term, Log)) return;
+        _gathering.OnCommitted(before + 1, CommitIndex, _now);
         _notices.OnCommitted(_now);
         ConfirmReads();
         EndRecoveryIfDone();
@@ -115,8 +121,7 @@ public sealed partial class RaftNode
         var entry = new Entry(new LogPosition(Term, Log.LastIndex + 1), kind, WithDate(kind, payload, level), new EntryStamp(ClusterTime, level));
         bool isLater = Log.LastIndex == Log.Base.Index || entry.Stamp.Time >= Log[Log.LastIndex].Stamp.Time;
         Invariant.Holds(isLater, "time never goes back along a log (L1)", entry.Stamp, Log.Last);
-        Log.Append(entry);
-        Effects.Persist.Add(entry);
+        _gathering.Append(entry, Effects.Persist, _now);
         OnAppended(entry);
         return entry.Position;
     }
@@ -176,7 +181,7 @@ public sealed partial class RaftNode
         if (peer.Next > LastToSend(peer)) return;
         if (MayBeSpare(peer) && _appendSpares.Holds(peer, Membership, _now)) return;
         while (peer.Next <= LastToSend(peer) && !peer.Inflight.IsFull && EntriesFor(peer) is { } entries) SendNextEntries(peer, entries);
-        if (peer.Next > Log.LastIndex) _appendSpares.OnSent(peer, _now);
+        if (peer.Next > _gathering.ReleasedIndex) _appendSpares.OnSent(peer, _now);
     }
 
     /// <summary>A hand-over waits for its successor's log, a peer's own clients wait for it, and a change of the members is to reach all soon.</summary>
@@ -209,7 +214,8 @@ public sealed partial class RaftNode
     {
         peer.AcceptedBytes.Fade(_options.ElectionTimeoutMin / 2, _now);
         int bytesMax = (int)Math.Min(_options.AppendBytesMax, AppendBytesUnproven + peer.AcceptedBytes.Bytes);
-        int count = entries.CountFitting(peer.Next, _options.AppendEntriesMax, bytesMax, out long bytes);
+        int countMax = (int)Math.Clamp(_gathering.ReleasedIndex + 1 - peer.Next, 0, _options.AppendEntriesMax);
+        int count = entries.CountFitting(peer.Next, countMax, bytesMax, out long bytes);
         if (peer.IsWitness) count = (int)Math.Clamp(LastToSend(peer) + 1 - peer.Next, 0, count);
 
         // Heartbeats overtake a long probe, which may still be on its way when they are answered: its copies would fill a slow link.

@@ -31,6 +31,7 @@ public sealed partial class RaftNode
                 if (patience < next) next = patience;
             }
 
+            if (_gathering.Deadline is { } batch && batch < next) next = batch;
             if (_notices.Deadline is { } notice && notice < next) next = notice;
             if (_appendSpares.Deadline is { } append && append < next) next = append;
             if (_roundSpares.Deadline is { } held && held < next) next = held;

@@ -113,7 +113,7 @@ public sealed partial class RaftNode
         return true;
     }
 
-    private long LastToSend(PeerProgress peer) => peer.IsWitness ? _witnessFeed.Limit(CommitIndex, HeldByServer) : Log.LastIndex;
+    private long LastToSend(PeerProgress peer) => peer.IsWitness ? _witnessFeed.Limit(CommitIndex, HeldByServer) : _gathering.ReleasedIndex;
 
     private void FeedWitnesses()
     {

@@ -88,6 +88,7 @@ public sealed partial class RaftNode
         _election = new Election(options.ElectionTimeoutMin);
         _heartbeat = new HeartbeatTimer(options.HeartbeatInterval);
         _notices = new CommitNoticeTimer(options.CommitNoticeDelay);
+        _gathering = new WriteGathering(log, options.GatherInterval);
         _rounds = new ConfirmationRounds(options.RoundsRemembered);
         _tickets = new PersistTickets(log.LastIndex, hardState);
         _pace = new DiskPace(options.ElectionTimeoutMax);
@@ -160,6 +161,8 @@ public sealed partial class RaftNode
         if (Role == Role.Leader)
         {
             RegisterIdentities();
+            if (_transfer.IsUnderWay) _gathering.Release(Effects.Persist, _now);
+            else _gathering.EndPass(Effects.Persist, _now);
             StartRoundForNewReads();
             foreach (PeerProgress peer in Peers) SendAppends(peer);
             SendCommitNotices();
@@ -233,6 +236,7 @@ public sealed partial class RaftNode
 
     private void LeaveLeadership()
     {
+        _gathering.Release(Effects.Persist, _now);
         _lease.EndTerm();
         _transfer.End();
         _reads.Fail();

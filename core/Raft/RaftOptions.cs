@@ -55,6 +55,9 @@ public sealed record RaftOptions
     /// <summary>How long entries and rounds of reads may wait for a follower that a quorum does not need; zero: each gets them at once.</summary>
     internal TimeSpan SpareInterval { get; init; }
 
+    /// <summary>How long a leader may hold a write so that it is stored and sent together with the next ones; zero: no write is held.</summary>
+    internal TimeSpan GatherInterval { get; init; }
+
     /// <summary>Of so many confirmation rounds a leader knows when they began; a power of two.</summary>
     internal int RoundsRemembered { get; init; } = 256;
 

@@ -14,7 +14,14 @@ internal static class ThresholdDraw
         if (random.Chance(0.25)) plan = NarrowWindow(plan, ref random);
         if (random.Chance(0.5)) plan = DeepTree(plan, ref random);
         if (random.Chance(0.7)) plan = DelayCommitNotices(plan, ref random);
-        return random.Chance(0.5) ? GatherForSpares(plan, ref random) : plan;
+        if (random.Chance(0.5)) plan = GatherForSpares(plan, ref random);
+        return random.Chance(0.5) ? GatherWrites(plan, ref random) : plan;
+    }
+
+    private static RunPlan GatherWrites(RunPlan plan, ref DeterministicRandom random)
+    {
+        TimeSpan interval = random.Between(TimeSpan.FromMicroseconds(100), TimeSpan.FromMilliseconds(10));
+        return plan with { Node = plan.Node with { Raft = plan.Node.Raft with { GatherInterval = interval } } };
     }
 
     private static RunPlan GatherForSpares(RunPlan plan, ref DeterministicRandom random)

@@ -48,6 +48,7 @@ internal static class EngineSettings
             LeaseDuration = TimeSpan.FromMilliseconds(options.ReadConsistency.LeaseDurationMs),
             CommitNoticeDelay = TimeSpan.FromMilliseconds(1),
             SpareInterval = TimeSpan.FromMilliseconds(Math.Min(4, options.Replication.HeartbeatIntervalMs / 2.0)),
+            GatherInterval = ToGatherInterval(options),
             AppendEntriesMax = options.Replication.AppendEntriesMaxEntries,
             Bootstrap = options.Cluster.Bootstrap,
             LearnerLagMax = options.Promotion.LearnerCatchupThreshold,
@@ -149,6 +150,10 @@ internal static class EngineSettings
 
     /// <summary>The one spelling in which addresses are compared; null: this is none.</summary>
     public static string? ToAddress(string text) => NodeAddress.TryParse(text, out NodeAddress address) ? address.ToString() : null;
+
+    /// <summary>A short sleep on Windows can last 15 ms, so no write is held there.</summary>
+    private static TimeSpan ToGatherInterval(DEngineOptions options) =>
+        OperatingSystem.IsWindows() ? TimeSpan.Zero : TimeSpan.FromMicroseconds(options.Batching.GatherIntervalUs);
 
     private static bool IsWitness(DEngineOptions options) =>
         options.Cluster.InitialCluster.Any(member => member.Witness && member.Id == options.Cluster.NodeId);

@@ -94,6 +94,10 @@ internal static class ConfigurationSchema
         Integer("raft.batching.max_batch_size", 1, 100_000, "requests",
             o => o.Batching.MaxBatchSize, (o, v) => o.Batching.MaxBatchSize = v,
             "The most requests in one batch, and so in one disk write."),
+        Integer("raft.batching.gather_interval_us", 0, 10_000, "microseconds",
+            o => o.Batching.GatherIntervalUs, (o, v) => o.Batching.GatherIntervalUs = v,
+            "The longest that a leader holds a write, so that writes which arrive close together share one disk write and one message. "
+            + "A lone writer and reads are not held. 0 turns it off. It has no effect on Windows."),
         new ConfigurationField<DEngineOptions, ReadPolicy>("raft.read_consistency.default_policy",
             new NameType<ReadPolicy>(
                 ("LinearizableRead", null, ReadPolicy.LinearizableRead),
