@@ -62,7 +62,8 @@ switch (args)
                  [--release DIRECTORY] [--with NAME=DIRECTORY[,VARIABLE=VALUE]...]... [--set FIELD=VALUE]... [--data DIRECTORY]
                                           three nodes beside three of etcd and of other builds, by turns; writes ratios.json, results.json and index.html
             large EXECUTABLE DIRECTORY [--data-mb N] [--heap-mib N|none] [--set FIELD=VALUE]... [--etcd PATH|none] [--small-keys N]
-                                          one node is filled, overwritten, killed and verified: memory, bytes written, disk, start and put rates
+                  [--release DIRECTORY] [--with NAME=DIRECTORY[,VARIABLE=VALUE]...]...
+                                          single nodes are filled, overwritten, killed and verified by turns: memory, bytes written, disk, start and put rates
             large EXECUTABLE DIRECTORY --cluster [--data-mb N] [--heap-mib N|none] [--set FIELD=VALUE]... [--puts-per-second N] [--down-seconds N]
                                           three nodes under steady writes: a follower is killed, one is replaced, a backup is restored
             flat EXECUTABLE SECONDS       puts at full speed over 20,000 keys, for 3 s or more; fails if memory or disk of a node grows

@@ -5,10 +5,16 @@ namespace DEngine.Bench.Large;
 /// <summary>Writes and reads many keys as fast as a node takes them.</summary>
 internal sealed class BulkLoad(StoreClient client, Ledger ledger)
 {
+    /// <summary>One transaction of each writer.</summary>
+    public const int PutsAtOnce = Writers * TransactionPuts;
+
     private const int TransactionPuts = 50, Writers = 4, Readers = 32;
 
     /// <summary>Seeded, so that both systems get the same writes.</summary>
-    private readonly Random[] _randoms = [.. Enumerable.Range(1, Writers).Select(seed => new Random(seed))];
+    private Random[] Randoms { get; init; } = [.. Enumerable.Range(1, Writers).Select(seed => new Random(seed))];
+
+    /// <summary>Goes on with the same sequence of keys over another connection.</summary>
+    public BulkLoad On(StoreClient other) => new(other, ledger) { Randoms = Randoms };
 
     /// <summary>Puts the keys from <paramref name="first"/> up to, but without, <paramref name="end"/>, in their order.</summary>
     public Task FillAsync(int first, int end, CancellationToken cancellationToken) => Parallel.ForEachAsync(
@@ -23,11 +29,11 @@ internal sealed class BulkLoad(StoreClient client, Ledger ledger)
         new ParallelOptions { MaxDegreeOfParallelism = Writers, CancellationToken = cancellationToken },
         async (writer, stop) =>
         {
-            for (int done = writer * TransactionPuts; done < puts; done += Writers * TransactionPuts)
+            for (int done = writer * TransactionPuts; done < puts; done += PutsAtOnce)
             {
                 // etcd refuses a transaction that puts a key twice.
                 var keys = new HashSet<int>();
-                while (keys.Count < TransactionPuts) keys.Add(ledger.DrawKey(_randoms[writer], writer, Writers));
+                while (keys.Count < TransactionPuts) keys.Add(ledger.DrawKey(Randoms[writer], writer, Writers));
                 await client.PutAsync(ledger, keys, stop);
             }
         });

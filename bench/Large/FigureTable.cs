@@ -1,41 +1,46 @@
+using DEngine.Bench.Etcd.Systems;
 using DEngine.Bench.Statistics;
 
 namespace DEngine.Bench.Large;
 
-/// <summary>The figures of one node as a table in Markdown, a column for each product.</summary>
-internal static class FigureTable
+/// <summary>The figures of single nodes as tables in Markdown: today's build beside etcd, and the builds beside each other.</summary>
+internal sealed class FigureTable(IReadOnlyList<NodeFigures> columns, Contenders builds)
 {
-    private const int LabelWidth = 56;
-
-    private static readonly (string Label, Func<NodeFigures, double?> Of)[] Rows =
+    private static readonly (string Label, NodeFigure Figure)[] Rows =
     [
-        ("data served and verified, MB", figures => figures.ServedMb),
-        ("peak anonymous memory while writing, MB", figures => figures.WritingMemoryMb),
-        ("peak anonymous memory in start and verification, MB", figures => figures.RestartedMemoryMb),
-        ("bytes written for a byte put (write_bytes)", figures => figures.WrittenPerBytePut),
-        ("bytes passed to write calls for a byte put (wchar)", figures => figures.PassedPerBytePut),
-        ("most disk in use, over live data", figures => figures.DiskOverLiveData),
-        ("start after kill -9 until the first read, ms", figures => figures.StartMs),
-        ("puts a second while filling", figures => figures.FillPutsPerSecond),
-        ("puts a second while overwriting and compacting", figures => figures.OverwritePutsPerSecond),
-        ("answers \"overloaded\" that were retried", figures => figures.Retries),
-        ("memory for each key while running, bytes", figures => figures.RunningBytesPerKey),
-        ("memory for each key after a start, bytes", figures => figures.RestartedBytesPerKey),
+        ("data served and verified, MB", NodeFigure.ServedMb),
+        ("peak anonymous memory while writing, MB", NodeFigure.WritingMemoryMb),
+        ("peak anonymous memory in start and verification, MB", NodeFigure.RestartedMemoryMb),
+        ("bytes written for a byte put (write_bytes)", NodeFigure.WrittenPerBytePut),
+        ("bytes passed to write calls for a byte put (wchar)", NodeFigure.PassedPerBytePut),
+        ("most disk in use, over live data", NodeFigure.DiskOverLiveData),
+        ("start after `kill -9` until the first read, ms", NodeFigure.StartMs),
+        ("puts a second while filling", NodeFigure.FillPutsPerSecond),
+        ("puts a second while overwriting and compacting", NodeFigure.OverwritePutsPerSecond),
+        ("the node's CPU for such a put, µs", NodeFigure.OverwriteCpuUs),
+        ("answers \"overloaded\" that were retried", NodeFigure.Retries),
+        ("memory for each key while running, bytes", NodeFigure.RunningBytesPerKey),
+        ("memory for each key after a start, bytes", NodeFigure.RestartedBytesPerKey),
     ];
 
-    /// <summary>With two columns, a third has the first over the second.</summary>
-    public static void Write(IReadOnlyList<NodeFigures> columns, int smallKeys)
+    /// <summary>The lines in which today's build is worse than the release. A figure that is measured only once has no error, and is not judged.</summary>
+    public IEnumerable<string> Worse => builds.Release is null ? [] : Rows.Where(row => Compare(row.Figure, builds.Today)?.IsWorse is true).Select(row => row.Label);
+
+    public void Write(int smallKeys)
     {
-        string[] titles = [.. columns.Select(figures => figures.Product), .. columns.Count == 2 ? (string[])["ratio"] : []];
-        Console.WriteLine();
-        WriteRow("one node", titles);
-        Console.WriteLine($"|{new string('-', LabelWidth + 2)}|{string.Concat(titles.Select(_ => "----------:|"))}");
-        foreach ((string label, Func<NodeFigures, double?> of) in Rows)
-        {
-            List<double?> values = [.. columns.Select(of)];
-            if (values is [var ours, var theirs]) values.Add(theirs > 0 ? ours / theirs : null);
-            WriteRow(label, values.Select(Text));
-        }
+        NodeFigures today = Of(builds.Today);
+        NodeFigures? etcd = columns.FirstOrDefault(figures => figures.Product.Build is null);
+        WriteTable(
+            ["DEngine", .. etcd is null ? [] : (string[])["etcd", "ratio"]],
+            figure => [Text(today, figure), .. etcd is null ? [] : (string[])[Text(etcd, figure), $"{RatioOf(figure, today, etcd)}"]]);
+        WriteTable(
+            [builds.Reference.Name, "over itself", .. builds.Others.SelectMany(build => (string[])[build.Name, $"over {builds.Reference.Name}"])],
+            figure =>
+            [
+                Text(Of(builds.Reference), figure), $"{SelfRatioOf(figure)}",
+                .. builds.Others.SelectMany(build =>
+                    (string[])[Text(Of(build), figure), Compare(figure, build) is { } line ? $"{(line.IsWorse is true ? "WORSE " : "")}{line.Ratio}" : ""]),
+            ]);
 
         if (smallKeys == 0) return;
         Console.WriteLine();
@@ -43,8 +48,33 @@ internal static class FigureTable
         Console.WriteLine($"It includes the key, garbage, and as much of the value's {Records.SmallValueBytes} bytes as is cached. DEngine writes a checkpoint after 2 MiB of log here.");
     }
 
-    private static string Text(double? value) => value switch { null => "", 0 => "0", < 0 => $"-{Estimate.Text(-value.Value)}", _ => Estimate.Text(value.Value) };
+    private static bool IsRate(NodeFigure figure) => figure is NodeFigure.FillPutsPerSecond or NodeFigure.OverwritePutsPerSecond;
 
-    private static void WriteRow(string label, IEnumerable<string> cells) =>
-        Console.WriteLine($"| {label,-LabelWidth} |{string.Concat(cells.Select(cell => $" {cell,9} |"))}");
+    private static double Total(NodeFigure figure, IEnumerable<double> values) => IsRate(figure) ? Turns.RateOf(values) : values.Average();
+
+    private static string Text(NodeFigures node, NodeFigure figure) =>
+        node[figure].Count == 0 ? "" : Total(figure, node[figure]) is not 0 and double total ? Estimate.Text(total) : "0";
+
+    /// <summary>Over all of <paramref name="theirs"/> that have the figure.</summary>
+    private static Estimate? RatioOf(NodeFigure figure, NodeFigures ours, params NodeFigures[] theirs)
+    {
+        IReadOnlyList<double>[] references = [.. theirs.Select(node => node[figure]).Where(values => values.Count > 0)];
+        int rounds = references.Length == 0 ? 0 : references.Append(ours[figure]).Min(values => values.Count);
+        return Estimate.Of(
+            [.. Enumerable.Range(0, rounds)],
+            some => Total(figure, some.Select(round => ours[figure][round])) / Total(figure, references.SelectMany(values => some.Select(round => values[round]))));
+    }
+
+    private void WriteTable(string[] titles, Func<NodeFigure, string[]> cellsOf) => MarkdownTable.Write(
+        ["one node", .. titles],
+        [.. Rows.Where(row => columns.Any(node => node[row.Figure].Count > 0)).Select(row => (string[])[row.Label, .. cellsOf(row.Figure)])],
+        textColumns: 1);
+
+    private NodeFigures Of(Build build) => columns.First(figures => figures.Product.Build?.Name == build.Name);
+
+    private Estimate? SelfRatioOf(NodeFigure figure) => RatioOf(figure, Of(builds.Reference.Twin()), Of(builds.Reference));
+
+    private Comparison? Compare(NodeFigure figure, Build build) => RatioOf(figure, Of(build), Of(builds.Reference), Of(builds.Reference.Twin())) is { } ratio
+        ? new Comparison(ratio, SelfRatioOf(figure), LowerIsBetter: !IsRate(figure))
+        : null;
 }

@@ -19,7 +19,7 @@ internal static class KeyMemoryRun
 
     public static async Task RunAsync(Product product, int keys, DirectoryInfo data, NodeFigures figures, CancellationToken cancellationToken)
     {
-        Console.WriteLine($"{product.Name}: filling a new node with {keys:N0} keys with values of {Records.SmallValueBytes} bytes");
+        Console.WriteLine($"{figures.Name}: filling a new node with {keys:N0} keys with values of {Records.SmallValueBytes} bytes");
         using var group = new NodeGroup(product, data, 1) { Patience = TimeSpan.FromMinutes(10) };
         var ledger = Ledger.OfKeys(keys, Records.SmallValueBytes);
         if (await Failures.OfAsync(group, MeasureAsync, cancellationToken) is { } failure)
@@ -31,8 +31,8 @@ internal static class KeyMemoryRun
             (long Running, long Restarted) few = await GrowAsync(group, ledger, 0, Few(keys), cancellationToken);
             (long Running, long Restarted) many = await GrowAsync(group, ledger, Few(keys), keys, cancellationToken);
             double added = keys - Few(keys);
-            figures.RunningBytesPerKey = (many.Running - few.Running) / added;
-            figures.RestartedBytesPerKey = (many.Restarted - few.Restarted) / added;
+            figures.Add(NodeFigure.RunningBytesPerKey, (many.Running - few.Running) / added);
+            figures.Add(NodeFigure.RestartedBytesPerKey, (many.Restarted - few.Restarted) / added);
         }
     }
 

@@ -9,7 +9,7 @@ internal static class LargeCommand
     /// <summary>etcd's default of 2 GiB would end the overwrites of 1 GB.</summary>
     private const long EtcdQuotaBytesMin = 8L << 30;
 
-    /// <summary>0 if all went well; 1 after a refusal, a lost write or a failed step; 2 if the run could not begin.</summary>
+    /// <summary>0 if all went well; 1 after a refusal, a lost write, a failed step or a line that is worse than the release's; 2 if the run could not begin.</summary>
     public static async Task<int> RunAsync(string executable, string directory, string[] arguments, CancellationToken cancellationToken)
     {
         LargeOptions options;
@@ -51,18 +51,25 @@ internal static class LargeCommand
     private static async Task<IReadOnlyList<string>> MeasureAsync(LargeOptions options, DirectoryInfo data, CancellationToken cancellationToken)
     {
         string[] quota = ["--quota-backend-bytes", $"{Math.Max(EtcdQuotaBytesMin, 10_000_000L * options.DataMb)}"];
-        Product[] products = options.Etcd is null ? [options.Server] : [options.Server, new EtcdProduct(options.Etcd) { Arguments = quota }];
-        var columns = new List<NodeFigures>();
-        foreach (Product product in products)
+        NodeFigures[] columns =
+        [
+            .. options.Builds.All.Select(build => new NodeFigures(options.ServerOf(build))),
+            .. options.Etcd is null ? [] : (NodeFigures[])[new(new EtcdProduct(options.Etcd) { Arguments = quota })],
+        ];
+        Console.WriteLine(options.Builds);
+        await LargeRounds.RunAsync(columns, options.DataMb, data, cancellationToken);
+        foreach (NodeFigures figures in columns.Where(figures => options.SmallKeys > 0 && figures.Product.Build?.IsTwin is not true))
         {
-            var figures = new NodeFigures(product.Name);
-            columns.Add(figures);
-            await SingleNodeRun.RunAsync(product, options.DataMb, data, figures, cancellationToken);
-            Product shortLogged = product is ServerProduct ? (options with { Settings = [KeyMemoryRun.ShortLog, .. options.Settings] }).Server : product;
-            if (options.SmallKeys > 0) await KeyMemoryRun.RunAsync(shortLogged, options.SmallKeys, data, figures, cancellationToken);
+            Product shortLogged = figures.Product.Build is { } build ? options.ServerOf(build.With([KeyMemoryRun.ShortLog])) : figures.Product;
+            await KeyMemoryRun.RunAsync(shortLogged, options.SmallKeys, data, figures, cancellationToken);
         }
 
-        FigureTable.Write(columns, options.SmallKeys);
-        return [.. columns.SelectMany(figures => figures.Failures.Select(failure => $"{figures.Product}: {failure}"))];
+        var table = new FigureTable(columns, options.Builds);
+        table.Write(options.SmallKeys);
+        return
+        [
+            .. columns.SelectMany(figures => figures.Failures.Select(failure => $"{figures.Name}: {failure}")),
+            .. table.Worse.Select(line => $"today's build is worse than {options.Builds.Reference.Name} in \"{line}\"."),
+        ];
     }
 }

@@ -4,10 +4,10 @@ using DEngine.Bench.Etcd.Systems;
 namespace DEngine.Bench.Large;
 
 /// <summary>The command line of <see cref="LargeCommand"/>.</summary>
-/// <param name="DEngine">Path of <c>dengine</c>.</param>
+/// <param name="Builds">A cluster is of today's build only.</param>
 /// <param name="Data">The directory in which the nodes get a temporary one.</param>
 /// <param name="IsCluster">Three nodes and their operations, in place of the figures of one node.</param>
-internal sealed record LargeOptions(string DEngine, string Data, bool IsCluster)
+internal sealed record LargeOptions(Contenders Builds, string Data, bool IsCluster)
 {
     private const string Cluster = "--cluster";
 
@@ -15,13 +15,13 @@ internal sealed record LargeOptions(string DEngine, string Data, bool IsCluster)
     public int DataMb { get; init; } = IsCluster ? 2_000 : 1_000;
 
     /// <summary>Null: none.</summary>
-    public int? HeapLimitMib { get; init; } = IsCluster ? 384 : null;
+    public int? HeapLimitMib { get; init; } = IsCluster ? 384 : 512;
 
     /// <summary>FIELD=VALUE, as <c>dengine start</c> takes them.</summary>
     public IReadOnlyList<string> Settings { get; init; } = [];
 
     /// <summary>Null: etcd is left out.</summary>
-    public string? Etcd { get; init; }
+    public string? Etcd { get; init; } = IsCluster ? null : "etcd";
 
     /// <summary>Keys of the run that measures the memory for each key. 0 leaves it out.</summary>
     public int SmallKeys { get; init; } = 1_000_000;
@@ -32,29 +32,33 @@ internal sealed record LargeOptions(string DEngine, string Data, bool IsCluster)
     /// <summary>How long the killed follower stays away.</summary>
     public int DownSeconds { get; init; } = 60;
 
-    /// <summary>Its log is at the level "info", which names a received snapshot.</summary>
-    public ServerProduct Server => new(new Build(DEngine)) { HeapLimitMib = HeapLimitMib, Arguments = Settings, LogLevel = IsCluster ? "info" : "error" };
+    public ServerProduct Server => ServerOf(Builds.Today);
+
+    /// <summary>A cluster's log is at the level "info", which names a received snapshot.</summary>
+    public ServerProduct ServerOf(Build build) => new(build.With(Settings.Reverse())) { HeapLimitMib = HeapLimitMib, LogLevel = IsCluster ? "info" : "error" };
 
     /// <exception cref="ArgumentException">The message says what is wrong.</exception>
     public static LargeOptions Parse(string executable, string directory, string[] arguments)
     {
-        var options = new LargeOptions(Path.GetFullPath(executable), directory, arguments.Contains(Cluster));
+        var options = new LargeOptions(new Contenders(new Build(Path.GetFullPath(executable))), directory, arguments.Contains(Cluster));
         foreach (string[] pair in arguments.Where(argument => argument != Cluster).Chunk(2))
         {
             options = (pair, options.IsCluster) switch
             {
                 (["--data-mb", string value], _) => options with { DataMb = EtcdOptions.Number(pair[0], value, 5, 100_000) },
                 (["--heap-mib", string value], _) => options with { HeapLimitMib = value == "none" ? null : EtcdOptions.Number(pair[0], value, 16, 1 << 20) },
-                (["--set", string value], _) when value.Contains('=') => options with { Settings = [.. options.Settings, value] },
+                (["--set", string value], _) when value.IndexOf('=') > 0 => options with { Settings = [.. options.Settings, value] },
                 (["--data", string value], _) => options with { Data = value },
                 (["--etcd", string value], false) => options with { Etcd = value == "none" ? null : value },
+                (["--release", string value], false) => options with { Builds = options.Builds with { Release = Build.Parse(value) } },
+                (["--with", string value], false) => options with { Builds = options.Builds.With(value) },
                 (["--small-keys", "0"], false) => options with { SmallKeys = 0 },
                 (["--small-keys", string value], false) => options with { SmallKeys = EtcdOptions.Number(pair[0], value, 1_000, 100_000_000) },
                 (["--puts-per-second", string value], true) => options with { PutsPerSecond = EtcdOptions.Number(pair[0], value, 10, 100_000) },
                 (["--down-seconds", string value], true) => options with { DownSeconds = EtcdOptions.Number(pair[0], value, 1, 3_600) },
                 _ => throw new ArgumentException(
                     $"\"{string.Join(' ', pair)}\" is not an option of this mode with its value. The options are --data-mb N, --heap-mib N|none, "
-                    + "--set FIELD=VALUE and --data DIRECTORY; for one node also --etcd PATH|none and --small-keys N; "
+                    + "--set FIELD=VALUE and --data DIRECTORY; for one node also --etcd PATH|none, --release DIRECTORY, --with NAME=DIRECTORY and --small-keys N; "
                     + "with --cluster also --puts-per-second N and --down-seconds N."),
             };
         }

@@ -1,36 +1,48 @@
+using DEngine.Bench.Etcd.Systems;
+
 namespace DEngine.Bench.Large;
 
-/// <summary>What one node of a product has shown. A figure is null if the run did not get that far.</summary>
-internal sealed class NodeFigures(string product)
+internal enum NodeFigure
 {
-    public string Product => product;
+    /// <summary>Keys and values that were acknowledged, and verified after kill -9.</summary>
+    ServedMb,
+    WritingMemoryMb,
+    RestartedMemoryMb,
+
+    /// <summary>write_bytes of /proc/PID/io: what the process has sent towards the device, in whole pages.</summary>
+    WrittenPerBytePut,
+
+    /// <summary>wchar of /proc/PID/io: what the process has passed to write calls.</summary>
+    PassedPerBytePut,
+    DiskOverLiveData,
+    StartMs,
+    FillPutsPerSecond,
+    OverwritePutsPerSecond,
+    OverwriteCpuUs,
+    Retries,
+    RunningBytesPerKey,
+    RestartedBytesPerKey,
+}
+
+/// <summary>What one node of a product has shown.</summary>
+internal sealed class NodeFigures(Product product)
+{
+    private readonly Dictionary<NodeFigure, List<double>> _rounds = [];
+
+    public Product Product => product;
+
+    public string Name => product.Label(product.Name);
 
     public List<string> Failures { get; } = [];
 
-    /// <summary>Keys and values that were acknowledged, and verified after kill -9.</summary>
-    public double? ServedMb { get; set; }
+    /// <summary>One value for each round, or one for the whole run. Empty if the run did not get that far.</summary>
+    public IReadOnlyList<double> this[NodeFigure figure] => _rounds.GetValueOrDefault(figure) ?? [];
 
-    public double? WritingMemoryMb { get; set; }
-
-    public double? RestartedMemoryMb { get; set; }
-
-    /// <summary>write_bytes of /proc/PID/io: what the process has sent towards the device, in whole pages.</summary>
-    public double? WrittenPerBytePut { get; set; }
-
-    /// <summary>wchar of /proc/PID/io: what the process has passed to write calls.</summary>
-    public double? PassedPerBytePut { get; set; }
-
-    public double? DiskOverLiveData { get; set; }
-
-    public double? StartMs { get; set; }
-
-    public double? FillPutsPerSecond { get; set; }
-
-    public double? OverwritePutsPerSecond { get; set; }
-
-    public double? Retries { get; set; }
-
-    public double? RunningBytesPerKey { get; set; }
-
-    public double? RestartedBytesPerKey { get; set; }
+    /// <summary>Null adds nothing.</summary>
+    public void Add(NodeFigure figure, double? value)
+    {
+        if (value is null) return;
+        _rounds.TryAdd(figure, []);
+        _rounds[figure].Add(value.Value);
+    }
 }

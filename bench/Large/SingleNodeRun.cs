@@ -4,78 +4,142 @@ using DEngine.Bench.Etcd.Systems;
 
 namespace DEngine.Bench.Large;
 
-/// <summary>One node is filled, overwritten, killed, started and verified. After a refusal, what it has acknowledged is still verified.</summary>
-internal sealed class SingleNodeRun(NodeGroup group, Ledger ledger, NodeFigures figures)
+/// <summary>
+/// One node's part in <see cref="LargeRounds"/>. It is suspended between the steps. After a failure it gets no more writes, but what it has acknowledged is still verified.
+/// </summary>
+internal sealed class SingleNodeRun : IDisposable
 {
-    /// <summary>Three times the data, with a compaction after each quarter of the data.</summary>
-    private const int OverwrittenQuarters = 12;
+    private readonly NodeGroup _group;
+    private readonly Ledger _ledger;
+    private readonly NodeFigures _figures;
+    private readonly PeakMeter _disk;
+    private readonly List<(int Puts, TimeSpan Took, TimeSpan Processor)> _turns = [];
+    private StoreClient _client;
+    private BulkLoad _load;
+    private PeakMeter? _memory;
 
-    public static async Task RunAsync(Product product, int dataMb, DirectoryInfo data, NodeFigures figures, CancellationToken cancellationToken)
+    public SingleNodeRun(NodeFigures figures, int dataMb, DirectoryInfo data)
     {
-        using var group = new NodeGroup(product, data, 1) { Patience = TimeSpan.FromMinutes(10) };
-        var run = new SingleNodeRun(group, Ledger.OfLargeValues(dataMb), figures);
-        if (await Failures.OfAsync(group, () => run.MeasureAsync(cancellationToken), cancellationToken) is { } failure) figures.Failures.Add(failure);
+        _figures = figures;
+        _group = new NodeGroup(figures.Product, data, 1) { Patience = TimeSpan.FromMinutes(10) };
+        _ledger = Ledger.OfLargeValues(dataMb);
+        _disk = PeakMeter.OfDisk(_group.Root);
+        _client = new StoreClient(_group.Endpoints[0]);
+        _load = new BulkLoad(_client, _ledger);
     }
 
-    private async Task MeasureAsync(CancellationToken cancellationToken)
-    {
-        using PeakMeter disk = PeakMeter.OfDisk(group.Root);
-        await StoreClient.StartAndReadAsync(group, cancellationToken);
-        string? refusal = await Failures.OfAsync(group, () => WriteAsync(cancellationToken), cancellationToken);
-        double liveBytes = (double)ledger.StoredKeys * ledger.RecordBytes;
-        if (refusal is not null) figures.Failures.Add($"writes ended with {liveBytes / 1e6:N0} MB stored, after {ledger.Puts:N0} puts. {refusal}");
-        await RestartAndVerifyAsync(cancellationToken);
-        figures.ServedMb = liveBytes / 1e6;
-        if (liveBytes > 0) figures.DiskOverLiveData = disk.Take() / liveBytes;
-    }
+    public Task StartAsync(CancellationToken cancellationToken) => StepAsync(() => LaunchAsync(cancellationToken), cancellationToken);
 
-    private async Task WriteAsync(CancellationToken cancellationToken)
-    {
-        int process = group.Nodes[0].Id;
-        using PeakMeter memory = PeakMeter.OfMemory(process);
-        using var client = new StoreClient(group.Endpoints[0]);
-        var load = new BulkLoad(client, ledger);
-        try
+    public Task FillAsync(int first, int end, CancellationToken cancellationToken) =>
+        TakeTurnAsync(end - first, () => _load.FillAsync(first, end, cancellationToken), cancellationToken);
+
+    /// <param name="puts">A multiple of <see cref="BulkLoad.PutsAtOnce"/>.</param>
+    /// <param name="compacts">All history is dropped afterwards, within the turn.</param>
+    /// <param name="cancellationToken">Ends the run.</param>
+    public Task OverwriteAsync(int puts, bool compacts, CancellationToken cancellationToken) => TakeTurnAsync(
+        puts,
+        async () =>
         {
-            Announce($"filling {ledger.Keys:N0} keys");
-            var clock = Stopwatch.StartNew();
-            await load.FillAsync(0, ledger.Keys, cancellationToken);
-            figures.FillPutsPerSecond = ledger.Keys / clock.Elapsed.TotalSeconds;
+            await _load.OverwriteAsync(puts, cancellationToken);
+            if (compacts) await _client.CompactAsync(cancellationToken);
+        },
+        cancellationToken);
 
-            Announce("overwriting three times as much");
-            clock.Restart();
-            for (int quarter = 0; quarter < OverwrittenQuarters; quarter++)
+    /// <summary>Records the turns so far. Each gets its share of the background work that is left, as if that had run on all processors.</summary>
+    public Task EndTurnsAsync(NodeFigure rate, NodeFigure? processor, CancellationToken cancellationToken) => StepAsync(
+        async () =>
+        {
+            TimeSpan left = await _group.SettleAsync(cancellationToken) / _turns.Count;
+            foreach ((int puts, TimeSpan took, TimeSpan used) in _turns)
             {
-                await load.OverwriteAsync(ledger.Keys / 4, cancellationToken);
-                await client.CompactAsync(cancellationToken);
+                _figures.Add(rate, puts / (took + (left / Linux.Processors)).TotalSeconds);
+                if (processor is { } figure) _figures.Add(figure, (used + left).TotalMicroseconds / puts);
             }
 
-            figures.OverwritePutsPerSecond = (ledger.Puts - ledger.Keys) / clock.Elapsed.TotalSeconds;
-        }
-        finally
-        {
-            double? bytesPut = ledger.Puts > 0 ? ledger.Puts * ledger.RecordBytes : null;
-            figures.WrittenPerBytePut = Linux.ProcessFigure(process, "io", "write_bytes:") / bytesPut;
-            figures.PassedPerBytePut = Linux.ProcessFigure(process, "io", "wchar:") / bytesPut;
-            figures.WritingMemoryMb = memory.Take() / 1e6;
-            figures.Retries = client.Retries;
-        }
-    }
+            _turns.Clear();
+        },
+        cancellationToken);
 
-    private async Task RestartAndVerifyAsync(CancellationToken cancellationToken)
+    /// <summary>Records what the first process has cost.</summary>
+    public void EndWriting()
     {
-        Announce("kill -9, start, and a read of every key");
-        group.Kill(0);
-        var clock = Stopwatch.StartNew();
-        group.Launch();
-        using PeakMeter memory = PeakMeter.OfMemory(group.Nodes[0].Id);
-        await StoreClient.StartAndReadAsync(group, cancellationToken);
-        figures.StartMs = clock.Elapsed.TotalMilliseconds;
-
-        using var client = new StoreClient(group.Endpoints[0]);
-        await new BulkLoad(client, ledger).VerifyAsync(cancellationToken);
-        figures.RestartedMemoryMb = memory.Take() / 1e6;
+        if (_group.Nodes is not [{ } node]) return;
+        double? bytesPut = _ledger.Puts > 0 ? _ledger.Puts * _ledger.RecordBytes : null;
+        _figures.Add(NodeFigure.WrittenPerBytePut, Linux.ProcessFigure(node.Id, "io", "write_bytes:") / bytesPut);
+        _figures.Add(NodeFigure.PassedPerBytePut, Linux.ProcessFigure(node.Id, "io", "wchar:") / bytesPut);
+        _figures.Add(NodeFigure.WritingMemoryMb, _memory?.Take() / 1e6);
+        _figures.Add(NodeFigure.Retries, _client.Retries);
     }
 
-    private void Announce(string text) => Console.WriteLine($"{figures.Product}: {text}");
+    /// <summary>Kills the node right after some writes, and times its start.</summary>
+    public Task RestartAsync(int puts, CancellationToken cancellationToken) => StepAsync(
+        async () =>
+        {
+            await _load.OverwriteAsync(puts, cancellationToken);
+            _figures.Add(NodeFigure.StartMs, (await LaunchAsync(cancellationToken)).TotalMilliseconds);
+        },
+        cancellationToken);
+
+    /// <summary>Reads every key, and kills the node.</summary>
+    public async Task VerifyAsync(CancellationToken cancellationToken)
+    {
+        if (await Failures.OfAsync(_group, ReadAllAsync, cancellationToken) is { } failure) _figures.Failures.Add(failure);
+        _group.Kill(0);
+
+        async Task ReadAllAsync()
+        {
+            if (_figures.Failures.Count > 0) await LaunchAsync(cancellationToken);
+            _group.Nodes[0].Continue();
+            await _load.VerifyAsync(cancellationToken);
+            double liveBytes = (double)_ledger.StoredKeys * _ledger.RecordBytes;
+            _figures.Add(NodeFigure.RestartedMemoryMb, _memory!.Take() / 1e6);
+            _figures.Add(NodeFigure.ServedMb, liveBytes / 1e6);
+            if (liveBytes > 0) _figures.Add(NodeFigure.DiskOverLiveData, _disk.Take() / liveBytes);
+        }
+    }
+
+    public void Dispose()
+    {
+        _disk.Dispose();
+        _memory?.Dispose();
+        _client.Dispose();
+        _group.Dispose();
+    }
+
+    /// <summary>Kills the node if it runs. Returns the time from its start to its first read.</summary>
+    private async Task<TimeSpan> LaunchAsync(CancellationToken cancellationToken)
+    {
+        _group.Kill(0);
+        _memory?.Dispose();
+        _client.Dispose();
+        _client = new StoreClient(_group.Endpoints[0]);
+        _load = _load.On(_client);
+        long begun = Stopwatch.GetTimestamp();
+        _group.Launch();
+        _memory = PeakMeter.OfMemory(_group.Nodes[0].Id);
+        await StoreClient.StartAndReadAsync(_group, cancellationToken);
+        return Stopwatch.GetElapsedTime(begun);
+    }
+
+    private Task TakeTurnAsync(int puts, Func<Task> write, CancellationToken cancellationToken) => StepAsync(
+        async () =>
+        {
+            (TimeSpan before, long begun) = (_group.ProcessorTime, Stopwatch.GetTimestamp());
+            await write();
+            _turns.Add((puts, Stopwatch.GetElapsedTime(begun), _group.ProcessorTime - before));
+        },
+        cancellationToken);
+
+    private async Task StepAsync(Func<Task> step, CancellationToken cancellationToken)
+    {
+        if (_figures.Failures.Count > 0) return;
+        if (await Failures.OfAsync(_group, () => _group.AwakeAsync(DoAsync), cancellationToken) is { } failure)
+            _figures.Failures.Add($"writes ended with {(double)_ledger.StoredKeys * _ledger.RecordBytes / 1e6:N0} MB stored, after {_ledger.Puts:N0} puts. {failure}");
+
+        async Task<bool> DoAsync()
+        {
+            await step();
+            return true;
+        }
+    }
 }
