@@ -27,6 +27,9 @@ internal sealed record EtcdOptions(Contenders Builds, string Output, string Data
     /// <summary>DEngine's clusters get puts before the warm-up until each of them compacts its history.</summary>
     public bool FillsHistory { get; init; }
 
+    /// <summary>A case also runs beside those of DEngine that it is compared with. The verdict on a build does not need them.</summary>
+    public bool HasOwnCounterparts { get; init; } = true;
+
     public IReadOnlySet<string> Cases { get; init; } = Catalog.Names.ToHashSet();
 
     /// <exception cref="ArgumentException">The message says what is wrong.</exception>
@@ -42,7 +45,7 @@ internal sealed record EtcdOptions(Contenders Builds, string Output, string Data
                 ["--rounds", string value] => options with { Rounds = Number(pair[0], value, 1, 100) },
                 ["--window", string value] => options with { Window = Number(pair[0], value, 0.1, 600) },
                 ["--warm-up", string value] => options with { WarmUp = Number(pair[0], value, 0.0, 600) },
-                ["--cases", string value] => options with { Cases = Catalog.Select(value.Split(',')) },
+                ["--cases", string value] => options with { Cases = Catalog.Select(value.Split(',')), HasOwnCounterparts = value != "check" },
                 ["--etcd", string value] => options with { Etcd = value == "none" ? null : value },
                 ["--history", "new" or "full"] => options with { FillsHistory = pair[1] == "full" },
                 ["--release", string value] => options with { Builds = options.Builds with { Release = Build.Parse(value) } },

@@ -40,6 +40,7 @@ internal static class FlushPlot
             KeptWhen.FlushedBy1000 => "1,000 entries, 100 ms",
             _ => "every 2 ms",
         };
-        return (label, kept == KeptWhen.Synced ? "disk" : "memory", Estimate.Of([.. report.ResultStatistics!.OriginalValues.Select(static nanoseconds => 1e9 / nanoseconds)], Turns.RateOf)!);
+        double[] rates = [.. report.ResultStatistics!.OriginalValues.Select(static nanoseconds => 1e9 / nanoseconds)];
+        return (label, kept == KeptWhen.Synced ? "disk" : "memory", Estimate.Of(rates, Turns.RateOf)!);
     }
 }

@@ -13,12 +13,11 @@ internal sealed record Comparison(Estimate Ratio, Estimate? SelfRatio, bool Lowe
     public double Tolerance { get; init; } = 0.05;
 
     /// <summary>
-    /// The loss exceeds the tolerance by more than the noise. The rounds cannot show that one process is luckier than another for its whole life, so the
-    /// noise is at least the difference between the reference's two clusters. Null if there are too few rounds to say.
+    /// How far the ratio may be off. The rounds cannot show that one process is luckier than another for its whole life, so this is at least the difference
+    /// between the reference's two clusters. Null if there are too few rounds to say.
     /// </summary>
-    public bool? IsWorse => Ratio.Rounds < RoundsMin || Ratio.Margin is not { } margin
-        ? null
-        : (LowerIsBetter ? Ratio.Value - 1 : 1 - Ratio.Value) > Tolerance + Math.Max(margin, Math.Abs((SelfRatio?.Value ?? 1) - 1));
+    public double? Noise => Ratio is { Rounds: >= RoundsMin, Margin: { } margin } ? Math.Max(margin, Math.Abs((SelfRatio?.Value ?? 1) - 1)) : null;
 
-    public string Verdict => IsWorse switch { true => "WORSE", false => "no worse", null => "too few rounds" };
+    /// <summary>The loss exceeds the tolerance by more than the noise. Null if the noise is not known.</summary>
+    public bool? IsWorse => Noise is { } noise ? (LowerIsBetter ? Ratio.Value - 1 : 1 - Ratio.Value) > Tolerance + noise : null;
 }

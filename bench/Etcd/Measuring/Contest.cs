@@ -47,7 +47,7 @@ internal sealed class Contest(LoadCase subject, IReadOnlyList<Entrant> entrants,
 
         // The turns are charged with the work that they leave, so they must not get the work that the warm-up has left.
         await SettleAsync(cancellationToken);
-        results.Announce($"{subject.Name}: {options.Turns} rounds");
+        results.Announce($"{subject.Name}: measuring");
         Dictionary<Entrant, List<Sample>> turns = entrants.ToDictionary(entrant => entrant, _ => new List<Sample>());
         bool measuresMachine = Catalog.Ratios.Any(ratio => ratio.Ours == subject.Name && ratio.Theirs == Catalog.Machine);
         for (int round = 1; round <= options.Turns; round++)

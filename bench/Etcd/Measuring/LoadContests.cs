@@ -18,7 +18,7 @@ internal sealed class LoadContests(EtcdOptions options, DirectoryInfo data, Resu
     /// <summary>The cases that it is compared with. dotNext's take part only if they are chosen.</summary>
     private IEnumerable<LoadCase> CounterpartsOf(LoadCase load) => Catalog.Loads.Where(other =>
         other != load && Catalog.Ratios.Any(ratio => ratio.Ours == load.Name && ratio.Theirs == other.Name)
-        && (other.IsOurs || (other.Api == Api.DotNext ? options.Cases.Contains(other.Name) : options.Etcd is not null)));
+        && (other.IsOurs ? options.HasOwnCounterparts : other.Api == Api.DotNext ? options.Cases.Contains(other.Name) : options.Etcd is not null));
 
     private async Task RunAsync(IEnumerable<LoadCase> loads, CancellationToken cancellationToken)
     {

@@ -7,6 +7,9 @@ namespace DEngine.Bench.Etcd.Measuring;
 /// <summary>Three nodes and the processes that load them. All of them are suspended between the calls of this class.</summary>
 internal sealed class LoadedCluster : IDisposable
 {
+    /// <summary>Before paced puts, whose p99 would else show the timers that ran out during the suspension. Other loads must not give background work free time.</summary>
+    private static readonly TimeSpan WakeUp = TimeSpan.FromMilliseconds(20);
+
     private readonly LoadCase _kind;
     private readonly NodeGroup _group;
     private readonly ServerProcess? _generator;
@@ -45,7 +48,11 @@ internal sealed class LoadedCluster : IDisposable
         (TimeSpan nodes, TimeSpan clients) = (_group.ProcessorTime, ClientsTime());
         var others = new OthersMeter(() => _group.ProcessorTime + ClientsTime() + Linux.ProcessorTime(Environment.ProcessId));
         var order = new Order(OrderOf(load, requests) with { FirstKey = firstKey });
-        LoadOutcome outcome = (await AwakeAsync(() => (_generator ?? _group.Nodes[0]).AskAsync(order, cancellationToken))).Outcome!;
+        LoadOutcome outcome = await AwakeAsync(async () =>
+        {
+            if (load.Operation == Operation.Paced) await Task.Delay(WakeUp, cancellationToken);
+            return (await (_generator ?? _group.Nodes[0]).AskAsync(order, cancellationToken)).Outcome!;
+        });
         (nodes, clients) = (_group.ProcessorTime - nodes, ClientsTime() - clients);
 
         Dictionary<string, double> figures = outcome.Failed > 0 ? [] : FiguresOf(load, outcome.Seconds / requests, nodes.TotalSeconds / requests);

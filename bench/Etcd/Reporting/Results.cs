@@ -13,6 +13,8 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
     /// <summary>Paced puts may wait for others to share their round, so their median is judged by how much it rises and not by its ratio.</summary>
     private const double PacedMedianRiseMsMax = 0.5;
 
+    private const double NoiseMax = 0.15;
+
     private readonly List<Sample> _samples = [];
     private readonly long _begun = Stopwatch.GetTimestamp();
 
@@ -36,7 +38,7 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
 
     private IEnumerable<Sample> Measured => _samples.Where(sample => sample.Round > 0);
 
-    private IEnumerable<IGrouping<(string?, string Case), Sample>> Series => Measured.GroupBy(sample => (sample.Contest, sample.Case));
+    private IEnumerable<IGrouping<(string? Contest, string Case), Sample>> Series => Measured.GroupBy(sample => (sample.Contest, sample.Case));
 
     public void Announce(string step) => Terminal.WriteProgress(this, step);
 
@@ -86,8 +88,9 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
     public bool IsDisturbed(Ratio ratio) => IsDisturbed(ratio.Ours) || (ratio.Theirs is not null && ContestOf(ratio.Ours) is null && IsDisturbed(ratio.Theirs));
 
     /// <summary>Says whether any side of this case was disturbed.</summary>
-    public bool IsDisturbed(string name) =>
-        Series.Any(series => (series.First().Contest == name || options.Builds.All.Any(build => build.Label(name) == series.Key.Case && series.First().Contest is null)) && IsDisturbed(series));
+    public bool IsDisturbed(string name) => Series
+        .Where(series => series.Key.Contest is { } contest ? contest == name : options.Builds.All.Any(build => build.Label(name) == series.Key.Case))
+        .Any(IsDisturbed);
 
     /// <summary>Sentences about how far the figures can be trusted.</summary>
     public IEnumerable<(string Text, bool IsWarning)> Verdicts()
@@ -101,6 +104,9 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
             yield return judged == 0 ? ($"The build \"{build.Name}\" is not judged against {reference}: that takes {Comparison.RoundsMin} rounds.", true)
                 : worse.Length == 0 ? ($"The build \"{build.Name}\" is no worse than {reference} in each of {judged} lines.", false)
                 : ($"The build \"{build.Name}\" is worse than {reference} in {worse.Length} of {judged} lines: {string.Join(", ", worse)}.", true);
+            string[] noisy = [.. lines.Where(line => line.Comparison.Noise > NoiseMax).Select(line => $"{line.Case} ({line.Figure})")];
+            if (noisy.Length > 0)
+                yield return ($"The noise of over {100 * NoiseMax:0}% could hide a loss in {string.Join(", ", noisy)}. More rounds would lower it.", true);
         }
 
         if (Failed == 0) yield return ("No request failed.", false);

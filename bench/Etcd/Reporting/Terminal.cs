@@ -60,7 +60,9 @@ internal static class Terminal
                 Estimate? overEtcd = toEtcd is null ? null : results.Of(new Ratio(null, "", name, toEtcd.Theirs, figure));
                 AddRow(figure, build => Text(results.Of(name, figure, build)), $"{self}", build => RatioText(name, figure, build), $"{overEtcd}");
                 if ((name, figure) is not ("native-paced", Figure.P50Ms)) continue;
-                AddRow("p50_ms, difference", _ => "", $"{results.MinusReference(name, figure, builds.Reference.Twin())}", build => $"{results.MinusReference(name, figure, build)}", "");
+                AddRow("p50_ms, difference", _ => "", Difference(builds.Reference.Twin()), Difference, "");
+
+                string Difference(Build build) => $"{results.MinusReference(name, figure, build)}";
             }
 
             foreach (Ratio ratio in Catalog.Ratios.Where(ratio => ratio.Ours == name && ratio.Theirs is not null && Catalog.IsOurs(ratio.Theirs) && results.Of(ratio) is not null))
