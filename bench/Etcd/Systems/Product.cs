@@ -11,7 +11,8 @@ internal abstract class Product
 
     /// <summary>
     /// DEngine's clock runs on while it is suspended. With the defaults, each turn would begin with an election and with the progress messages of all watches.
-    /// etcd counts ticks, which it misses while it is suspended.
+    /// etcd counts ticks, which it misses while it is suspended. A leader learns once in an election timeout that its followers have pages, and only then keeps
+    /// the default history of such a cluster. So that bound is named, or some clusters would compact and others not.
     /// </summary>
     protected const string LongTimeouts = """
         [raft.election]
@@ -19,6 +20,8 @@ internal abstract class Product
         election_timeout_max = 61000
         [raft.watch]
         heartbeat_interval_ms = 3600000
+        [store]
+        keep_bytes = 2147483648
 
         """;
 
