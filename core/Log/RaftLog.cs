@@ -13,6 +13,7 @@ namespace DEngine.Core.Log;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RaftLog
 {
+    private readonly PayloadSlabs _slabs = new();
     private Entry[] _ring;
     private int _head;
     private int _count;
@@ -72,6 +73,10 @@ public sealed class RaftLog
     }
 
     public bool Contains(LogPosition position) => TryTermAt(position.Index, out long term) && term == position.Term;
+
+    /// <summary>The payload for an entry of this node's own. A short command moves into a slab, so that its caller's array dies young.</summary>
+    internal ReadOnlyMemory<byte> Keep(EntryKind kind, ReadOnlyMemory<byte> payload) =>
+        kind == EntryKind.Command && payload.Length < PayloadSlabs.OwnArrayBytesMin ? _slabs.Copy(payload.Span) : payload;
 
     public void Append(in Entry entry)
     {

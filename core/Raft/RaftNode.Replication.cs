@@ -118,7 +118,7 @@ public sealed partial class RaftNode
 
     private LogPosition AppendToLog(EntryKind kind, ReadOnlyMemory<byte> payload, FeatureLevel level)
     {
-        var entry = new Entry(new LogPosition(Term, Log.LastIndex + 1), kind, WithDate(kind, payload, level), new EntryStamp(ClusterTime, level));
+        var entry = new Entry(new LogPosition(Term, Log.LastIndex + 1), kind, Log.Keep(kind, WithDate(kind, payload, level)), new EntryStamp(ClusterTime, level));
         bool isLater = Log.LastIndex == Log.Base.Index || entry.Stamp.Time >= Log[Log.LastIndex].Stamp.Time;
         Invariant.Holds(isLater, "time never goes back along a log (L1)", entry.Stamp, Log.Last);
         _gathering.Append(entry, Effects.Persist, _now);

@@ -20,6 +20,7 @@ public sealed partial class MessageDecoder
     /// <summary>A larger array of entries is let go after the frame that needed it.</summary>
     private const int EntriesKeptMax = 16 * 1024;
 
+    private readonly PayloadSlabs _slabs = new();
     private Entry[] _entries = new Entry[64];
 
     /// <summary>The highest term that a peer may speak of.</summary>
@@ -100,7 +101,7 @@ public sealed partial class MessageDecoder
         return body.End();
     }
 
-    /// <summary>Each payload gets an array of its own: it outlives the frame in the log, and may outlive its neighbours in the store.</summary>
+    /// <summary>Each payload is copied, for it outlives the frame in the log. Only commands go into slabs: a configuration is kept for long.</summary>
     private int ReadEntries(ReadOnlySpan<byte> headers, ReadOnlySpan<byte> payloads)
     {
         int count = headers.Length / Entry.HeaderSize;
@@ -110,7 +111,8 @@ public sealed partial class MessageDecoder
         {
             EntryHeader header = EntryHeader.Read(headers[(i * Entry.HeaderSize)..]);
             int payloadBytes = (int)header.PayloadBytes;
-            _entries[i] = new Entry(header.Position, (EntryKind)header.Kind, payloads[..payloadBytes].ToArray(), header.Stamp);
+            ReadOnlyMemory<byte> payload = (EntryKind)header.Kind == EntryKind.Command ? _slabs.Copy(payloads[..payloadBytes]) : payloads[..payloadBytes].ToArray();
+            _entries[i] = new Entry(header.Position, (EntryKind)header.Kind, payload, header.Stamp);
             payloads = payloads[payloadBytes..];
         }
 

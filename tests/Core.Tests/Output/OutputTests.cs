@@ -63,7 +63,9 @@ public sealed class OutputTests
     public void The_same_append_to_several_peers_is_encoded_once()
     {
         ScriptedRaft node = Leading();
-        byte[] payload = [1];
+
+        // The log would copy a shorter one.
+        byte[] payload = new byte[PayloadSlabs.OwnArrayBytesMin];
         Assert.True(node.Raft.Propose(EntryKind.Command, payload, node.Now, out _));
         var network = new Frames();
         var sender = new MessageSender(node.Raft, network);

@@ -33,13 +33,13 @@ public sealed class AllocationTests
     }
 
     [Fact]
-    public void Decoding_entries_allocates_one_array_for_each_payload_and_nothing_else()
+    public void Decoding_entries_allocates_slabs_for_the_payloads_and_nothing_else()
     {
         MessageEncoder.Write(_buffer, new AppendRequest(1, LogPosition.Origin, 0, 1, _entries.Length), new(_entries));
         var decoder = new MessageDecoder();
         long allocated = Allocated(() => DecodeAll(decoder, _buffer.WrittenSpan, messages: 1));
-        int array = (_payload.Length + 24 + 7) / 8 * 8;
-        Assert.Equal(Rounds * _entries.Length * array, allocated);
+        const int SlabBytes = 66_000;
+        Assert.InRange(allocated, 0, (Rounds * _entries.Length * _payload.Length) + SlabBytes);
     }
 
     /// <summary>What it allocates each time. The runtime allocates on this thread too, now and then, so the least of several measurements counts.</summary>

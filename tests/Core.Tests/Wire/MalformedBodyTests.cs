@@ -253,7 +253,12 @@ public sealed class MalformedBodyTests
     private WeakReference DecodeAndForget()
     {
         var handler = new RecordingHandler();
-        Assert.Equal(DecodeError.None, Decode(RawFrame.Of((byte)MessageKind.AppendRequest, AppendBody), ref handler));
+        var buffer = new FrameBuffer();
+
+        // A shorter payload would lie in the slab that the decoder goes on filling.
+        Entry[] entries = [new(new LogPosition(1, 1), EntryKind.Command, new byte[PayloadSlabs.OwnArrayBytesMin])];
+        MessageEncoder.Write(buffer, new AppendRequest(1, LogPosition.Origin, 0, 0, 1), new(entries));
+        Assert.Equal(DecodeError.None, _decoder.DecodePeerMessage(buffer.WrittenSpan, ref handler));
         Assert.True(System.Runtime.InteropServices.MemoryMarshal.TryGetArray(handler.Entries[0].Payload, out ArraySegment<byte> payload));
         return new WeakReference(payload.Array);
     }

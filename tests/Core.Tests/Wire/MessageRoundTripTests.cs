@@ -126,13 +126,13 @@ public sealed class MessageRoundTripTests
         });
 
     [Fact]
-    public void A_payload_of_an_append_request_keeps_neither_the_frame_nor_its_neighbours_alive()
+    public void Payloads_outlive_their_frame_and_one_that_may_outlive_the_log_keeps_no_neighbour_alive()
     {
         Entry[] entries =
         [
-            new(new LogPosition(1, 1), EntryKind.Command, new byte[] { 1, 2 }),
-            new(new LogPosition(1, 2), EntryKind.Noop, default),
-            new(new LogPosition(2, 3), EntryKind.Command, new byte[] { 3 }),
+            new(new LogPosition(1, 1), EntryKind.Command, new byte[PayloadSlabs.OwnArrayBytesMin]),
+            new(new LogPosition(1, 2), EntryKind.Command, new byte[] { 1, 2 }),
+            new(new LogPosition(2, 3), EntryKind.Membership, new byte[] { 3 }),
         ];
         byte[] frame = Sample.Of(new AppendRequest(2, LogPosition.Origin, 0, 0, 3), entries, 1).ToFrame();
         var kept = new RecordingHandler();

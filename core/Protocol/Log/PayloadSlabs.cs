@@ -1,0 +1,27 @@
+namespace DEngine.Protocol.Log;
+
+/// <summary>
+/// Gives the short payloads of a log a place in shared arrays. An entry lives until a snapshot covers it, and the garbage collector would move an array for each
+/// entry twice in that time. A slab is never used again: the collector frees it with its last entry. One thread.
+/// </summary>
+internal sealed class PayloadSlabs
+{
+    /// <summary>A payload of this length has an array of its own, in which the store can leave a large value.</summary>
+    public const int OwnArrayBytesMin = 2 << 10;
+
+    /// <summary>Slabs grow up to this size, which is below that of the collector's large objects.</summary>
+    private const int SlabBytesMax = 64 << 10;
+
+    private byte[] _slab = [];
+    private int _used;
+
+    /// <returns>A copy that never changes.</returns>
+    public ReadOnlyMemory<byte> Copy(ReadOnlySpan<byte> payload)
+    {
+        if (payload.Length is 0 or >= OwnArrayBytesMin) return payload.ToArray();
+        if (payload.Length > _slab.Length - _used) (_slab, _used) = (GC.AllocateUninitializedArray<byte>(Math.Clamp(2 * _slab.Length, payload.Length, SlabBytesMax)), 0);
+        payload.CopyTo(_slab.AsSpan(_used));
+        _used += payload.Length;
+        return _slab.AsMemory(_used - payload.Length, payload.Length);
+    }
+}
