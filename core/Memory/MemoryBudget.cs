@@ -28,6 +28,9 @@ internal sealed record MemoryBudget(long Bytes)
     /// <summary>For values that are in pages, and were written or read last.</summary>
     public long CacheBytes => Math.Min(Bytes / Sixteenths, CacheBytesMax);
 
+    /// <summary>What the views of long answers may retain beyond the newest state.</summary>
+    public long ViewBytes => Bytes / Sixteenths * 2;
+
     public long HistoryBytes => Bytes / Sixteenths;
 
     public long LogBytes => Bytes / Sixteenths * 2;

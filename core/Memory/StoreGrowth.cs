@@ -53,12 +53,12 @@ internal readonly struct StoreGrowth
 
     private StoreSize OfPut(ReadOnlySpan<byte> key, int valueBytes, PutOptions options)
     {
-        if (options.KeepValue && _present.Keys.Live.Find(key) is { } kept) valueBytes = _present.Keys.Values.LengthOf(kept);
-        KeyValueRecord? current = _isNet ? _present.Keys.Live.Find(key) : null;
-        LeaseRecord? lease = current is { Lease: not 0 } ? _present.Leases.Find(current.Lease) : null;
+        if (options.KeepValue && _present.Keys.Live.Find(key) is { } kept) valueBytes = kept.ValueLength;
+        Row? current = _isNet ? _present.Keys.Live.Find(key) : null;
+        LeaseRecord? lease = current is { Lease: not 0 } ? _present.Leases.Find(current.Value.Lease) : null;
         long index = current is null ? key.Length + StoreSize.KeyOverheadBytes : 0;
         if (lease is null && (options.Lease != 0 || options.TimeToLive is not null)) index += StoreSize.AttachmentBytesOf(key.Length);
         if (options.TimeToLive is not null && lease is not { IsImplicit: true, Keys.Count: 1 }) index += StoreSize.LeaseBytes;
-        return new StoreSize(index, current is null ? valueBytes : Math.Max(0, valueBytes - _present.Keys.Values.LengthOf(current)));
+        return new StoreSize(index, current is null ? valueBytes : Math.Max(0, valueBytes - current.Value.ValueLength));
     }
 }

@@ -5,7 +5,7 @@ namespace DEngine.Core.Memory;
 /// <param name="ValueBytes">Values, which may lie on a disk.</param>
 internal readonly record struct StoreSize(long IndexBytes, long ValueBytes)
 {
-    /// <summary>A record, its array, what that keeps of a log entry, and its share of the tree.</summary>
+    /// <summary>A row, its share of the tree and of a page, and of the dead rows that wait in slabs. Every release charges the same, for a leader judges its followers.</summary>
     public const int KeyOverheadBytes = 176;
 
     /// <summary>A lease, and its places among the ids and the deadlines.</summary>
@@ -18,7 +18,7 @@ internal readonly record struct StoreSize(long IndexBytes, long ValueBytes)
     public static long AttachmentBytesOf(int keyLength) => (2L * keyLength) + 240;
 
     /// <summary>
-    /// What deleting a key takes beyond the key's share of the data, until a compaction: a tombstone, the deleted version as an object, and their places in history.
+    /// What deleting a key takes beyond the key's share of the data, until a compaction: a tombstone, and its places in a tree and in history.
     /// </summary>
     public static long DeletionBytesOf(int keyLength) => (2L * keyLength) + 192;
 

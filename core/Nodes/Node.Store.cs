@@ -23,6 +23,9 @@ public sealed partial class Node
     /// <summary>Null: the node has no key-value store.</summary>
     private readonly ValueDonor? _donor;
 
+    /// <summary>Null: the node has no key-value store.</summary>
+    private readonly StoreUpkeep? _upkeep;
+
     /// <inheritdoc cref="PageKeeper.IsWaiting"/>
     internal bool WaitsForValues => _pages is { IsWaiting: true };
 
@@ -33,6 +36,9 @@ public sealed partial class Node
     internal StoreEngine? Store => _storeKeeper?.Engine;
 
     internal MemoryKeeper Memory { get; }
+
+    /// <summary>Null: the node has no key-value store.</summary>
+    internal ViewBudget? ViewBudget => _upkeep?.ViewBudget;
 
     /// <summary>
     /// New data is refused, by a disk, the memory budget or the quota. The budget counts from 99%: data never takes all of it, because the write that would
@@ -63,6 +69,7 @@ public sealed partial class Node
         _fullDisks.Tick(_freeSpace.IsOwnDiskFull(0), _freeSpace.IsUnwritable(_now), Memory.Budget, now);
         SharedLogins.Tick(now);
         Memory.Tick(IsOutgrown, now);
+        _upkeep?.Tick(_freeSpace.IsOwnDiskFull(0), now);
         _pages?.Tick(now);
         _raft.StateBytes = Store?.Keys is { } keys ? keys.LiveBytes + keys.HistoryBytes : 0;
         _storeKeeper?.Tick(_applier.Applied, mayPropose, Memory.HistoryBytesMax, _freeSpace.HistoryBytesMax, now);

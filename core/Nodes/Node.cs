@@ -103,6 +103,7 @@ public sealed partial class Node
         if (IStoreHolder.StoreIn(start.StateMachine) is { } store) _storeKeeper = new StoreKeeper(store, _raft, _options.Store);
         _storeKeeper?.OnRestored(start.Restore?.Ages ?? default, _applier.Time);
         if (_storeKeeper is not null) _donor = new ValueDonor(_storeKeeper.Store, ports.Snapshots, _sender);
+        if (_storeKeeper is not null) _upkeep = new StoreUpkeep(_storeKeeper.Store, _options.Memory);
         if (_storeKeeper?.Store is IPagedStore paged)
         {
             _pages = new PageKeeper(paged, _raft, _applier, ports, _sender, _options.Raft);

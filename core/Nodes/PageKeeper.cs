@@ -42,7 +42,7 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
 
     private readonly ValueRepair _repair = new(store, raft, sender, options.ElectionTimeoutMin);
     private readonly Func<TreeView> _live = () => store.Engine.Keys.Live.Present;
-    private readonly Func<KeyValueRecord, KeyValueRecord?> _inMemory = record => record.TryCopy() ?? store.Engine.Keys.Values.FindCached(record)?.TryCopy();
+    private readonly Func<Row, ReadOnlyMemory<byte>?> _inMemory = row => store.Engine.Keys.Values.FindInMemory(row);
     private ValueFetch? _fetch;
 
     /// <summary>The state in which the next entry needs a damaged value; null: there is none.</summary>
@@ -78,7 +78,7 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
 
     /// <summary>Whether a command may read a value that a lone node knows it has lost. Once committed, it would stop that node for good.</summary>
     public bool NeedsLostValue(ReadOnlySpan<byte> payload) => raft.IsStateDamaged && !HasPeers && HeldValues.KeysReadBy(payload) is [_, ..] read
-        && store.Lost.Any(lost => read.Exists(keys => keys.Contains(lost.KeyBytes)) && SameVersion.Instance.Equals(store.Engine.Keys.Live.Find(lost.KeyBytes), lost));
+        && store.Lost.Any(lost => read.Exists(keys => keys.Contains(lost.KeyBytes)) && store.Engine.Keys.Live.Find(lost.KeyBytes)?.Address == lost.Address);
 
     /// <summary>After a run that has ended before an entry that <see cref="MayApply"/> has refused, and has been published.</summary>
     /// <param name="index">Of that entry.</param>
@@ -138,8 +138,7 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
     public void Tick(TimeSpan now)
     {
         if (now >= _fetchAgainAt) _fetchAgainAt = null;
-        store.PackAtRest();
-        (KeyValueRecord Record, string Damage)? lost = store.FirstLost;
+        (Row Record, string Damage)? lost = store.FirstLost;
         string? damage = lost?.Damage;
 
         // The state has been replaced, or the value could be read after all.
@@ -152,7 +151,7 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
         if (hasChanged || (damage != _toldDamage && now >= _nextTellAt))
         {
             (_toldDamage, _nextTellAt) = (damage, now + options.ElectionTimeoutMin);
-            ports.Observer.OnEvent(new PagesDamaged(damage, HasPeers) { Key = lost?.Record.Key ?? default });
+            ports.Observer.OnEvent(new PagesDamaged(damage, HasPeers) { Key = lost?.Record.Key.ToArray() });
         }
 
         if (damage is null) return;

@@ -30,6 +30,9 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
     /// <summary>A compaction frees at least this share of a bound, so that not every write causes one.</summary>
     private const int SlackShare = 32;
 
+    /// <summary>But it drops no more changes than this beyond the bound: every writer waits while a node applies a compaction.</summary>
+    private const int SlackChangesMax = 1024;
+
     /// <summary>Expiry that is so late has fallen behind the writers.</summary>
     private const long LatenessMsMax = 1000;
 
@@ -157,16 +160,17 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
 
         // What is compacted already goes first, so that no change is looked at twice here.
         if (engine.HasChangesToDrop) return target;
-        long excessBytes = ExcessOf(keys.HistoryBytes, historyBytesMax), excessRevisions = ExcessOf(keys.HistoryRevisions, bounds.HistoryRevisionsMax);
+        (long excessBytes, long slackBytes) = ExcessOf(keys.HistoryBytes, historyBytesMax);
+        (long excessRevisions, long slackRevisions) = ExcessOf(keys.HistoryRevisions, bounds.HistoryRevisionsMax);
         ChangeList changes = keys.Changes;
         for (int i = 0; (excessBytes > 0 || excessRevisions > 0) && i < changes.Count; i++)
         {
-            changes.PrefetchAfter(i);
+            if (i >= SlackChangesMax && excessBytes <= slackBytes && excessRevisions <= slackRevisions) break;
 
             // The newest revision stays, for the store's own must always be readable.
             long revision = changes[i].Revision;
             if (revision > _settledRevision || revision == engine.Header.Revision) break;
-            excessBytes -= keys.BytesOf(changes[i]);
+            if (excessBytes > 0) excessBytes -= VersionedKeys.BytesOf(changes[i]);
             if (changes[i + 1].Revision != revision) excessRevisions--;
             target = Math.Max(target, revision + 1);
         }
@@ -174,5 +178,6 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
         return target;
     }
 
-    private static long ExcessOf(long amount, long bound) => bound > 0 && amount > bound ? amount - bound + (bound / SlackShare) : 0;
+    /// <returns>What to drop, and the part of it that is beyond what the bound demands.</returns>
+    private static (long Excess, long Slack) ExcessOf(long amount, long bound) => bound > 0 && amount > bound ? (amount - bound + (bound / SlackShare), bound / SlackShare) : default;
 }

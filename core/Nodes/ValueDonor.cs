@@ -29,7 +29,7 @@ internal sealed class ValueDonor(IStore store, ISnapshotPort jobs, MessageSender
     public void OnRead(VersionRead read)
     {
         (_pending, _pendingBytes) = (_pending - 1, _pendingBytes - read.Bytes);
-        if (read.Found is { } found) sender.Send(read.Peer, read.Answer, new Attachment(found.Value.Span));
+        if (read.Found is { } found) sender.Send(read.Peer, read.Answer, new Attachment(found.Span));
     }
 }
 
@@ -42,8 +42,8 @@ internal sealed class VersionRead(IStore store, NodeId peer, ValueRequest reques
 
     public long Bytes => (long)key.Length + request.Length;
 
-    /// <summary>With its value; null: this node has not got it yet, has compacted it, or has lost it too.</summary>
-    public KeyValueRecord? Found { get; private set; }
+    /// <summary>The value; null: this node has not got it yet, has compacted it, or has lost it too.</summary>
+    public ReadOnlyMemory<byte>? Found { get; private set; }
 
     public override bool Step()
     {
@@ -59,6 +59,13 @@ internal sealed class VersionRead(IStore store, NodeId peer, ValueRequest reques
         return false;
     }
 
-    private KeyValueRecord? FindIn(PublishedRoot root) => new PastRange(root, KeyRange.Key(key), request.Revision, RangeQuery.WholeRevision).Records(descending: false)
-        .Where(record => record.ModifyRevision == request.Revision && root.Values.LengthOf(record) == request.Length).Select(root.Values.LoadOnce).FirstOrDefault();
+    private ReadOnlyMemory<byte>? FindIn(PublishedRoot root)
+    {
+        foreach (Row row in new PastRange(root, KeyRange.Key(key), request.Revision, RangeQuery.WholeRevision).Records(descending: false))
+        {
+            if (row.ModifyRevision == request.Revision && row.ValueLength == request.Length) return root.Values.LoadOnce(row);
+        }
+
+        return null;
+    }
 }

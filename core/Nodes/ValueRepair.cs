@@ -20,8 +20,8 @@ internal sealed class ValueRepair(IPagedStore store, RaftNode raft, MessageSende
     public const int WindowValuesMax = 64, WindowBytes = 4 << 20;
 
     /// <summary>In order of address, so that one page after the other is whole again, and leaves memory.</summary>
-    private readonly Queue<KeyValueRecord> _round = [];
-    private readonly Dictionary<ulong, KeyValueRecord> _window = [];
+    private readonly Queue<Row> _round = [];
+    private readonly Dictionary<ulong, Row> _window = [];
     private TimeSpan _windowEndsAt;
     private bool _hasHeardAnswer;
 
@@ -35,13 +35,13 @@ internal sealed class ValueRepair(IPagedStore store, RaftNode raft, MessageSende
         if (!store.HasRoomToMend) return;
         if (_round.Count == 0)
         {
-            foreach (KeyValueRecord lost in store.Lost.OrderBy(static lost => lost.Address)) _round.Enqueue(lost);
+            foreach (Row lost in store.Lost.OrderBy(static lost => lost.Address)) _round.Enqueue(lost);
         }
 
         _windowEndsAt = now + patience;
-        for (long bytes = 0; bytes < WindowBytes && _window.Count < WindowValuesMax && _round.TryDequeue(out KeyValueRecord? lost); bytes += lost.ValueLength)
+        for (long bytes = 0; bytes < WindowBytes && _window.Count < WindowValuesMax && _round.TryDequeue(out Row lost); bytes += lost.ValueLength)
         {
-            var request = new ValueRequest(lost.ModifyRevision, lost.Digest(), lost.ValueLength);
+            var request = new ValueRequest(lost.ModifyRevision, lost.Digest, lost.ValueLength);
             _window[request.Digest] = lost;
             foreach (Member member in raft.Membership.Members)
             {
@@ -54,7 +54,7 @@ internal sealed class ValueRepair(IPagedStore store, RaftNode raft, MessageSende
     public bool OnAnswer(in ValueAnswer answer, ReadOnlySpan<byte> value)
     {
         _hasHeardAnswer = true;
-        return _window.TryGetValue(answer.Digest, out KeyValueRecord? lost) && lost.Facts.Digest(lost.KeyBytes, value) == answer.Digest
+        return _window.TryGetValue(answer.Digest, out Row lost) && lost.Facts.Digest(lost.KeyBytes, value) == answer.Digest
             && _window.Remove(answer.Digest) && store.TryMend(lost, value);
     }
 

@@ -131,8 +131,8 @@ internal enum Quantity : byte
 
     Checkpoints,
 
-    /// <summary>The most versions that a node's index has had as rows at a checkpoint.</summary>
-    PackedVersions,
+    /// <summary>The most bytes of slabs that a node has cleaned before a checkpoint.</summary>
+    CleanedSlabBytes,
 
     /// <summary>Entries that have waited for values from pages.</summary>
     ValueFetches,
@@ -189,4 +189,13 @@ internal enum Quantity : byte
 
     /// <summary>Calls of a service whose caller lacked the login or the right when their turn came.</summary>
     RefusedCalls,
+
+    /// <summary>Pieces that a slow reader has got of a revision which its node had compacted by then.</summary>
+    ReadsAcrossCompactions,
+
+    /// <summary>Pieces that a slow reader has got from history after its view was revoked.</summary>
+    ReadsAfterRevocations,
+
+    /// <summary>Slow readers that have lost their view, and then found their revision compacted.</summary>
+    CompactedReaders,
 }

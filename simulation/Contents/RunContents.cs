@@ -47,12 +47,10 @@ internal sealed class RunContents
         Reach(Quantity.SessionPieces, pieces);
     }
 
-    public void OnCheckpoint(TreeNode index)
+    public void OnCheckpoint(RowStore rows)
     {
         Add(Quantity.Checkpoints);
-        Reach(Quantity.PackedVersions, PackedIn(index));
-
-        static int PackedIn(TreeNode node) => node is BranchNode branch ? branch.Children.ToArray().Sum(PackedIn) : ((LeafNode)node).Objects.ToArray().Count(record => record is null);
+        Reach(Quantity.CleanedSlabBytes, rows.RetiredBytes);
     }
 
     public void OnStoreJob(StoreJob job)

@@ -62,10 +62,10 @@ internal sealed class DeadEndExcuses(SimulatedWorld world)
     private bool LacksWhatNoPeerHas(SimulatedNode node) => node.Pages!.Store.Lost.Any(
         lost => !Nodes.Any(peer => peer != node && world.TakesPart(peer) && node.Node!.Raft.Membership.IsMember(peer.Id) && HasSoundCopy(peer, lost)));
 
-    private static bool HasSoundCopy(SimulatedNode node, KeyValueRecord version) => node.Node?.Store?.Keys is { } keys
-        && Enumerable.Range(0, keys.Changes.Count).SelectMany(at => new[] { keys.Changes[at].Record, keys.Changes[at].Replaced }).Append(keys.Live.Find(version.KeyBytes))
-            .Any(record => SameVersion.Instance.Equals(record, version) && record!.Digest() == version.Digest())
-        && node.Pages?.Store.Lost.Any(lost => SameVersion.Instance.Equals(lost, version)) != true;
+    private static bool HasSoundCopy(SimulatedNode node, Row version) => node.Node?.Store?.Keys is { } keys
+        && Enumerable.Range(0, keys.Changes.Count).SelectMany(at => new Row?[] { keys.Changes[at].Record, keys.Changes[at].Replaced }).Append(keys.Live.Find(version.KeyBytes))
+            .Any(record => record is { } row && row.IsSameVersion(version) && row.Digest == version.Digest)
+        && node.Pages?.Store.Lost.Any(lost => lost.IsSameVersion(version)) != true;
 
     private bool CanBeElected(SimulatedNode node) => node.Node is { Raft.Membership: Membership members }
         && !(members.IsInitial && (node.WasWiped || !node.HasOwnDirectory)) && !node.LacksData && members.IsVoter(node.Id)

@@ -24,7 +24,7 @@ internal static class WrongEffect
         }
 
         // It is older than all history, so no list of changes has to know it. Its version tells two such faults apart.
-        RecordCodec.Write(piece, KeyValueRecord.Restore(Key, default, createRevision: 1, modifyRevision: 1, version: appliedIndex));
+        RecordCodec.Write(piece, Key, default, new RecordFacts(CreateRevision: 1, ModifyRevision: 1, Version: appliedIndex, Lease: 0));
         changed.Read(piece.WrittenSpan);
         store.Restore(changed, appliedIndex);
     }

@@ -212,4 +212,7 @@ internal enum Concern
 
     /// <summary>Which wall clocks are wrong; and, by node and ordinal, by how much.</summary>
     WallClocks = 4100,
+
+    /// <summary>In which runs there are slow readers; and, by node, life and ordinal, what one reads and how slowly.</summary>
+    SlowReaders = 4300,
 }

@@ -20,7 +20,6 @@ internal readonly record struct PagePlan(int PageBytes, int CacheBytes, double I
         PortionBytes = (int)disk.PortionBytes,
         ReserveBytes = disk.ReserveBytes,
         PieceBytes = PieceBytes,
-        UnpackedKeysMax = 0,
         Fill = fill,
     };
 }

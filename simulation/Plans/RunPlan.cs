@@ -70,6 +70,8 @@ public sealed record RunPlan
     /// <summary>Programs have pages from feature level 0.3 on.</summary>
     internal PagePlan Pages { get; init; }
 
+    internal ViewPlan Views { get; init; }
+
     /// <summary>Takes the place of the phases in which everything heals. It needs a client.</summary>
     internal Hardship Hardship { get; init; }
 

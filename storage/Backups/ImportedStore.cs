@@ -56,7 +56,7 @@ internal sealed class ImportedStore : IDisposable
     {
         _engine.Leases.Set(new LeaseRecord(id, timeToLiveMs, remainingMs, IsImplicit: false));
         if (!_leasedKeys.Remove(id, out List<byte[]>? keys)) return;
-        foreach (byte[] key in keys) _engine.Leases.Attach(_engine.Keys.Live.Find(key)!);
+        foreach (byte[] key in keys) _engine.Leases.Attach(key, id);
     }
 
     /// <param name="receive">Told the bytes of the backup, in order; valid during the call.</param>

@@ -39,12 +39,12 @@ internal sealed class CheckpointLoad(PageFiles files, PagedStore? store) : IPage
         try
         {
             var piece = new ArrayBufferWriter<byte>();
-            foreach (KeyValueRecord record in Manifest.Pages.SelectMany(volume.Adopt))
+            foreach (Row record in Manifest.Pages.SelectMany(volume.Adopt))
             {
                 StoreItem kind = record.ModifyRevision < Manifest.FirstRevision ? StoreItem.Base : record.IsTombstone ? StoreItem.Delete : StoreItem.Put;
                 piece.ResetWrittenCount();
                 piece.Write(StoreCapture.Mark);
-                StoreCapture.WriteVersion(new FieldWriter(piece).Byte((byte)kind), kind, volume.LoadOnce(record));
+                StoreCapture.WriteVersion(new FieldWriter(piece).Byte((byte)kind), kind, record, volume.LoadOnce(record).Span);
                 state.Read(piece.WrittenSpan);
             }
         }

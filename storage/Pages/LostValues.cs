@@ -9,35 +9,33 @@ internal sealed class LostValues
     private readonly Table _lost = new(), _mended = new();
 
     /// <summary>One value that is lost, and where it lies; null: none is.</summary>
-    public (KeyValueRecord Record, string Damage)? First => _lost.Count > 0 && _lost.Places.FirstOrDefault() is { } lost ? (lost.Record, lost.Damage) : null;
+    public (Row Record, string Damage)? First => _lost.Count > 0 && _lost.Places.FirstOrDefault() is { } lost ? (lost.Record, lost.Damage) : null;
 
     /// <summary>Those that are not mended.</summary>
-    public IEnumerable<KeyValueRecord> Records => _lost.Places.Select(static lost => lost.Record);
+    public IEnumerable<Row> Records => _lost.Places.Select(static lost => lost.Record);
 
     public int Count => _lost.Count;
 
     public long MendedBytes => _mended.Places.Sum(static mended => Page.BytesOf(mended.Record));
 
-    public void Add(KeyValueRecord record, Page page, string damage) => _lost.Add(record.Address, new Place(record, page, damage));
+    public void Add(in Row record, Page page, string damage) => _lost.Add(record.Address, new Place(record, page, damage));
 
     /// <summary>The version could be read after all, or has died.</summary>
-    public void Remove(KeyValueRecord record) => _lost.Remove(record.Address);
+    public void Remove(in Row record) => _lost.Remove(record.Address);
 
     /// <param name="record">One of <see cref="Records"/>, of this state or of one that it has replaced.</param>
     /// <param name="value">Comes to the record's digest.</param>
     /// <returns>False: it is not lost.</returns>
-    public bool TryMend(KeyValueRecord record, ReadOnlySpan<byte> value)
+    public bool TryMend(in Row record, ReadOnlySpan<byte> value)
     {
-        if (_lost.Find(record.Address) is not { } lost || !SameVersion.Instance.Equals(lost.Record, record)) return false;
-        KeyValueRecord whole = lost.Record.CopyWith([.. record.KeyBytes, .. value]);
-        whole.Address = record.Address;
-        _mended.Add(record.Address, lost with { Record = whole });
+        if (_lost.Find(record.Address) is not { } lost || !lost.Record.IsSameVersion(record)) return false;
+        _mended.Add(record.Address, lost with { Value = value.ToArray() });
         Remove(record);
         return true;
     }
 
-    /// <returns>The version with its value; null: it is not among the mended ones.</returns>
-    public KeyValueRecord? FindMended(long address) => _mended.Find(address)?.Record;
+    /// <returns>The value; null: it is not among the mended ones.</returns>
+    public ReadOnlyMemory<byte>? FindMended(long address) => _mended.Find(address)?.Value;
 
     /// <summary>Whether a page cannot be written again.</summary>
     public bool HasLostIn(Page page) => _lost.HasIn(page);
@@ -56,7 +54,7 @@ internal sealed class LostValues
         }
     }
 
-    private sealed record Place(KeyValueRecord Record, Page Page, string Damage);
+    private sealed record Place(Row Record, Page Page, string Damage, ReadOnlyMemory<byte> Value = default);
 
     /// <summary>By address. It has a count of its own, so that an empty table costs one load, however large it has been.</summary>
     private sealed class Table

@@ -5,7 +5,7 @@ namespace DEngine.Storage.Pages;
 
 /// <summary>
 /// A file of versions that never changes (docs/internals/snapshot-format.md): their values, then a summary of all else, in order of address. Memory has where each value
-/// begins, and which versions are alive. The snapshots' thread; once it is filled, any thread may look a value up, cache it, or note damage.
+/// begins, and which versions are alive. The snapshots' thread; once it is filled, any thread may look a value up or note damage.
 /// </summary>
 /// <param name="number">In the file's name.</param>
 /// <param name="slots">How many versions it holds.</param>
@@ -21,7 +21,6 @@ internal sealed class Page(long number, int slots)
 
     /// <summary>Null: they have no gaps.</summary>
     private long[]? _addresses;
-    private KeyValueRecord?[]? _cached;
     private int _filled;
     private volatile bool _isFlawed;
 
@@ -50,10 +49,12 @@ internal sealed class Page(long number, int slots)
         set => _isFlawed = value;
     }
 
-    public static long BytesOf(KeyValueRecord record) => EntryBytes + record.KeyLength + (long)record.ValueLength;
+    public static long BytesOf(in Row row) => BytesOf(row.KeyLength, row.ValueLength);
+
+    public static long BytesOf(int keyLength, int valueLength) => EntryBytes + keyLength + (long)valueLength;
 
     /// <summary>Fills the next slot.</summary>
-    public void Add(KeyValueRecord record, bool isAlive = true)
+    public void Add(in Row record, bool isAlive = true)
     {
         int slot = _filled++;
         if (slot == 0) FirstAddress = record.Address;
@@ -67,7 +68,7 @@ internal sealed class Page(long number, int slots)
     }
 
     /// <param name="slot">Of a version that has died.</param>
-    /// <param name="bytes">Its <see cref="BytesOf"/>.</param>
+    /// <param name="bytes">Its <see cref="BytesOf(in Row)"/>.</param>
     public void Remove(int slot, long bytes) => (_alive[slot], LiveCount, LiveBytes) = (false, LiveCount - 1, LiveBytes - bytes);
 
     public bool IsAlive(int slot) => _alive[slot];
@@ -82,14 +83,6 @@ internal sealed class Page(long number, int slots)
 
     /// <summary>Of the value's checksum in the file. The value ends where the next slot's begins.</summary>
     public int OffsetOf(int slot) => _offsets[slot];
-
-    /// <summary>The object that had the version's value when it was cached. It is a hint, so threads that race may lose one.</summary>
-    public KeyValueRecord? CachedAt(int slot) => _cached?[slot];
-
-    public void SetCached(int slot, KeyValueRecord? record)
-    {
-        if (record is not null || _cached is not null) Volatile.Write(ref (_cached ??= new KeyValueRecord?[slots])[slot], record);
-    }
 }
 
 /// <summary>Where a page's summary is, and what it must come to.</summary>

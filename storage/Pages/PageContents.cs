@@ -6,11 +6,11 @@ namespace DEngine.Storage.Pages;
 /// <summary>Finds the versions that are alive in a page, in order of address. The snapshots' thread.</summary>
 internal static class PageContents
 {
-    /// <summary>From the page's summary. Where that cannot be read, the index still knows them, at the price of a walk over all of it.</summary>
+    /// <summary>From the page's summary, which has a checksum. Where that cannot be read, the slabs still have the rows.</summary>
     /// <param name="reads">Of the files.</param>
     /// <param name="page">Marked as flawed unless the file has the summary as it was written.</param>
-    /// <param name="state">Held. What it has dropped may be left out.</param>
-    public static IEnumerable<KeyValueRecord> Of(IPageReads reads, Page page, Func<PublishedRoot> state)
+    /// <param name="rows">Of a state that has the page. What that state has dropped may be left out.</param>
+    public static IEnumerable<Row> Of(IPageReads reads, Page page, Func<SlabTable> rows)
     {
         byte[]? summary = null;
         try
@@ -23,18 +23,19 @@ internal static class PageContents
             // The page is not flawed for that.
         }
 
-        return summary is null ? VersionsOf(state()).Where(record => page.HasAlive(record.Address)).DistinctBy(static record => record.Address).OrderBy(static record => record.Address)
-            : PageReader.Rows(summary, page.Number, page.Slots, page.AddressOf).Where((_, slot) => page.IsAlive(slot));
+        return summary is null ? FromSlabs(page, rows)
+            : PageReader.Rows(summary, page.Number, page.Slots, page.AddressOf).Where((_, slot) => page.IsAlive(slot)).Select(row => WithValueInMemory(row, rows()));
     }
 
-    private static IEnumerable<KeyValueRecord> VersionsOf(PublishedRoot state)
+    /// <summary>A value that is still in its slab needs no read, and repairs a damaged one.</summary>
+    private static Row WithValueInMemory(Row paged, SlabTable rows) =>
+        paged.HasLongValue && rows.Find(paged.Address) is { } kept && kept.TryGetValue(out _) && kept.Encoded.SequenceEqual(paged.Encoded) ? kept : paged;
+
+    private static IEnumerable<Row> FromSlabs(Page page, Func<SlabTable> rows)
     {
-        foreach (KeyValueRecord record in TreeReader.Range(state.Tree, KeyRange.All)) yield return record;
-        for (int i = 0; i < state.Changes.Count; i++)
+        for (int slot = 0; slot < page.Slots; slot++)
         {
-            (KeyValueRecord record, KeyValueRecord? replaced) = state.Changes[i];
-            yield return record;
-            if (replaced is not null) yield return replaced;
+            if (page.IsAlive(slot) && rows().Find(page.AddressOf(slot)) is { } row) yield return row;
         }
     }
 }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Primitives;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Snapshots;
@@ -6,7 +7,7 @@ using DEngine.Storage.Snapshots;
 namespace DEngine.Storage.Pages;
 
 /// <summary>
-/// The files of pages in a directory, and who needs each: states in memory, their readers, and the checkpoints on disk. A file that none of them needs is
+/// The files of pages in a directory, and who needs each: states in memory, their views, and the checkpoints on disk. A file that none of them needs is
 /// deleted (K7). The snapshots' thread, or the start, unless a member says otherwise.
 /// </summary>
 /// <param name="disk">Stays the caller's.</param>
@@ -21,12 +22,12 @@ internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions option
     private readonly SortedSet<long> _unheld = [];
     private readonly ConcurrentQueue<PageVolume> _closed = new();
 
-    /// <summary>Given up by their states, and left by all short reads.</summary>
-    private readonly List<Retired> _pinned = [];
+    /// <summary>Given up by their states, and perhaps still needed by a view.</summary>
+    private readonly List<Retired> _retired = [];
+
     private long _nextNumber = 1;
     private long _firstOfLife = 1;
     private volatile bool _isSweepDue;
-    private long _retiredBytes;
 
     public IDisk Disk => disk;
 
@@ -36,9 +37,7 @@ internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions option
 
     public PageWriter Writer { get; } = new(disk, options.PortionBytes);
 
-    public ReaderEras Eras { get; } = new();
-
-    public StatePins Pins { get; } = new();
+    public OpenViews Views { get; } = new();
 
     /// <summary>By their last entry: the checkpoints on disk, and the size of each page that they name.</summary>
     public Dictionary<LogPosition, Dictionary<long, long>> Checkpoints { get; } = [];
@@ -54,9 +53,6 @@ internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions option
 
     /// <summary>Any thread.</summary>
     public bool IsSweepDue => _isSweepDue || !_closed.IsEmpty;
-
-    /// <summary>Of the pages that have been given up in this life. A small one counts as a part of a whole one, so that they are not too many. Any thread.</summary>
-    public long RetiredBytes => Volatile.Read(ref _retiredBytes);
 
     /// <summary>Deletes no page yet: the checkpoint that names it may be missing only until an operator puts it back.</summary>
     public void Open()
@@ -85,9 +81,10 @@ internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions option
     {
         if (pages.Count == 0) return;
         _isSweepDue = true;
-        Volatile.Write(ref _retiredBytes, _retiredBytes + pages.Sum(page => Math.Max(page.Head.FileBytes, options.PageBytes / SmallestShare)));
-        Retired[] retired = [.. pages.Select(page => new Retired(page, Pins.NeedOf(page), onUnread))];
-        Eras.Retire(() => _pinned.AddRange(retired));
+
+        // A small page counts as a part of a whole one, so that views cannot keep too many.
+        foreach (Page page in pages)
+            _retired.Add(new Retired(page, Views.Retire(Math.Max(page.Head.FileBytes, options.PageBytes / SmallestShare), page.OldestRevision), onUnread));
     }
 
     /// <summary>The state is no longer published, built or saved. Any thread.</summary>
@@ -98,9 +95,8 @@ internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions option
     public void Sweep()
     {
         while (_closed.TryDequeue(out PageVolume? volume)) volume.RetireAll();
-        Eras.GiveUpUnread();
-        _ = _pinned.RemoveAll(TryRelease);
-        _isSweepDue = Eras.IsWaiting || _pinned.Count > 0;
+        _ = _retired.RemoveAll(TryRelease);
+        _isSweepDue = _retired.Count > 0;
         foreach (LogPosition last in Checkpoints.Keys.Where(last => !IsKept(last)).ToArray()) Checkpoints.Remove(last);
         foreach (long page in _unheld.Where(page => !IsNamed(page)).ToArray())
         {
@@ -118,7 +114,7 @@ internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions option
 
     private bool TryRelease(Retired retired)
     {
-        if (retired.IsNeeded()) return false;
+        if (Views.IsNeeded(retired.LastView, retired.Page.OldestRevision)) return false;
         retired.OnUnread(retired.Page);
         if (--_holders[retired.Page.Number] == 0 && _holders.Remove(retired.Page.Number)) _unheld.Add(retired.Page.Number);
         return true;
@@ -137,5 +133,5 @@ internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions option
         disk.Delete(PageName.Of(page));
     }
 
-    private sealed record Retired(Page Page, Func<bool> IsNeeded, Action<Page> OnUnread);
+    private sealed record Retired(Page Page, long LastView, Action<Page> OnUnread);
 }

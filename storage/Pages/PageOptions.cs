@@ -23,8 +23,5 @@ internal sealed record PageOptions
     /// <inheritdoc cref="KeyValueStore.PieceBytes"/>
     public int PieceBytes { get; init; } = KeyValueStore.PieceBytes;
 
-    /// <summary>The index of a store with more keys is packed.</summary>
-    public int UnpackedKeysMax { get; init; } = 1 << 16;
-
     public NodeFill Fill { get; init; } = NodeFill.Default;
 }

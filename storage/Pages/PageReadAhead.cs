@@ -18,7 +18,7 @@ internal sealed class PageReadAhead(PageFiles files, PageVolume volume, Readers 
     /// <summary>With portions of 4 MiB, one read takes up to 256 KiB, and bridges gaps of up to 16 KiB: those cost less than another read.</summary>
     private const int ReadsPerPortion = 16, GapsPerPortion = 256;
 
-    private readonly List<KeyValueRecord> _window = [];
+    private readonly List<LoadedRow> _window = [];
 
     /// <summary>The versions of the window whose values are on disk only.</summary>
     private readonly List<(long Address, int Position)> _cold = [];
@@ -29,12 +29,12 @@ internal sealed class PageReadAhead(PageFiles files, PageVolume volume, Readers 
 
     public bool IsFull => _bytes >= Math.Min(WindowBytesMax, files.Options.PortionBytes) || _window.Count >= WindowVersionsMax;
 
-    public void Add(KeyValueRecord record)
+    public void Add(in Row row)
     {
-        KeyValueRecord? whole = record.IsTombstone ? record : record.TryCopy() ?? volume.FindCached(record)?.TryCopy();
-        if (whole is null) _cold.Add((record.Address, _window.Count));
-        _window.Add(whole ?? record);
-        _bytes += Page.BytesOf(record);
+        ReadOnlyMemory<byte>? value = volume.FindInMemory(row);
+        if (value is null) _cold.Add((row.Address, _window.Count));
+        _window.Add(new LoadedRow(row, value ?? default));
+        _bytes += Page.BytesOf(row);
     }
 
     public bool ReadNext()
@@ -45,9 +45,9 @@ internal sealed class PageReadAhead(PageFiles files, PageVolume volume, Readers 
         return true;
     }
 
-    public KeyValueRecord Take()
+    public LoadedRow Take()
     {
-        KeyValueRecord whole = _window[_taken++];
+        LoadedRow whole = _window[_taken++];
         if (_taken < _window.Count) return whole;
         _window.Clear();
         _cold.Clear();
@@ -67,7 +67,7 @@ internal sealed class PageReadAhead(PageFiles files, PageVolume volume, Readers 
             while (pageAt + 1 < pages.Count && pages[pageAt + 1].FirstAddress <= address) pageAt++;
             if (pageAt == pages.Count || pages[pageAt].SlotOf(address) is not (>= 0 and var slot))
             {
-                // The version has died since the state was pinned, and only a retired page has it.
+                // The version has died since the view was opened, and only a retired page has it.
                 _runs.Add(new Run(at, 1, Page: null, 0, 0));
                 continue;
             }
@@ -88,8 +88,8 @@ internal sealed class PageReadAhead(PageFiles files, PageVolume volume, Readers 
         bool isRead = run.Count > 1 && TryRead(run, buffer);
         for (int at = run.First; at < run.First + run.Count; at++)
         {
-            KeyValueRecord record = _window[_cold[at].Position];
-            _window[_cold[at].Position] = (isRead ? CutOut(record, run, buffer) : null) ?? volume.LoadOnce(record);
+            Row row = _window[_cold[at].Position].Row;
+            _window[_cold[at].Position] = new LoadedRow(row, isRead && CutOut(row, run, buffer) is { } value ? value : volume.LoadOnce(row));
         }
 
         ArrayPool<byte>.Shared.Return(buffer);
@@ -107,11 +107,11 @@ internal sealed class PageReadAhead(PageFiles files, PageVolume volume, Readers 
         }
     }
 
-    private static KeyValueRecord? CutOut(KeyValueRecord record, Run run, byte[] buffer)
+    private static byte[]? CutOut(in Row record, Run run, byte[] buffer)
     {
         int offset = run.Page!.OffsetOf(run.Page.SlotOf(record.Address)) + PageWriter.ChecksumBytes;
         ReadOnlySpan<byte> value = buffer.AsSpan(offset - run.Start, record.ValueLength);
-        return record.Facts.Digest(record.KeyBytes, value) == record.Digest() ? record.CopyWith([.. record.KeyBytes, .. value]) : null;
+        return record.Facts.Digest(record.KeyBytes, value) == record.Digest ? value.ToArray() : null;
     }
 
     /// <summary>One read: so many of the cold versions from the first on, and where their values are in a page's file.</summary>

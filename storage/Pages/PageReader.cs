@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.IO.Hashing;
 using DEngine.Core.Persistence;
 using DEngine.Core.StateMachine.KeyValue;
-using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Primitives;
 using DEngine.Storage.Disk;
 
@@ -12,25 +11,21 @@ namespace DEngine.Storage.Pages;
 /// <remarks>A read that the system refuses marks nothing, and throws a <see cref="ReadFailure"/>.</remarks>
 internal static class PageReader
 {
-    /// <summary>Reads one value.</summary>
-    /// <returns>The key and then the value; null: it is damaged or missing.</returns>
+    /// <summary>Reads one long value.</summary>
+    /// <returns>Null: it is damaged or missing.</returns>
     /// <param name="reads">Of the files.</param>
     /// <param name="page">Marked as flawed unless the file has the value as it was written.</param>
-    /// <param name="offset">Of its checksum.</param>
-    /// <param name="record">Its value is not in the summary.</param>
-    /// <param name="digest">The record's.</param>
-    public static byte[]? ReadValue(IPageReads reads, Page page, long offset, KeyValueRecord record, ulong digest)
+    /// <param name="slot">Of the version in the page.</param>
+    /// <param name="row">The version.</param>
+    public static ReadOnlyMemory<byte>? ReadValue(IPageReads reads, Page page, int slot, in Row row)
     {
-        // The checksum is read to where the key will be, so that there is one read and one array.
-        int start = Math.Max(record.KeyLength, PageWriter.ChecksumBytes);
-        byte[] bytes = new byte[start + record.ValueLength];
-        Span<byte> stored = bytes.AsSpan(start - PageWriter.ChecksumBytes), value = bytes.AsSpan(start);
-        bool isRead = TryRead(reads, page.Number, offset, stored);
-        bool isSound = isRead && record.Facts.Digest(record.KeyBytes, value) == digest;
+        byte[] stored = new byte[PageWriter.ChecksumBytes + row.ValueLength];
+        Span<byte> value = stored.AsSpan(PageWriter.ChecksumBytes);
+        bool isRead = TryRead(reads, page.Number, page.OffsetOf(slot), stored);
+        bool isSound = isRead && row.Facts.Digest(row.KeyBytes, value) == row.Digest;
         if (!isSound) page.IsFlawed = true;
-        if (!isSound && !(isRead && TryFlipBack(value, BinaryPrimitives.ReadUInt32LittleEndian(stored)) && record.Facts.Digest(record.KeyBytes, value) == digest)) return null;
-        record.KeyBytes.CopyTo(bytes.AsSpan(start - record.KeyLength));
-        return bytes;
+        if (!isSound && !(isRead && TryFlipBack(value, BinaryPrimitives.ReadUInt32LittleEndian(stored)) && row.Facts.Digest(row.KeyBytes, value) == row.Digest)) return null;
+        return stored.AsMemory(PageWriter.ChecksumBytes);
     }
 
     /// <returns>Null: it is damaged or missing.</returns>
@@ -42,34 +37,30 @@ internal static class PageReader
         return !isFlawed || (isRead && TryFlipBack(summary, head.Checksum) && XxHash3.HashToUInt64(summary) == head.Hash) ? summary : null;
     }
 
-    /// <summary>Builds a page and the versions that are alive in it, and reads no value but the short ones of its summary.</summary>
+    /// <summary>Builds a page from its summary, and reads no long value.</summary>
+    /// <returns>With the versions that are alive in it.</returns>
     /// <exception cref="StorageDamagedException">The page is missing, or its summary is damaged.</exception>
-    public static (Page Page, List<KeyValueRecord> Alive) Open(IPageReads reads, ListedPage listed, long firstAddress)
+    public static (Page Page, IEnumerable<Row> Alive) Open(IPageReads reads, ListedPage listed, long firstAddress)
     {
         byte[] summary = ReadSummary(reads, listed.Head, out bool isFlawed) ?? throw new StorageDamagedException(
             $"{PageName.Of(listed.Head.Number)} is missing, or damaged behind offset {listed.Head.SummaryOffset}");
         var page = new Page(listed.Head.Number, listed.Slots) { Head = listed.Head, IsFlawed = isFlawed };
-        List<KeyValueRecord> alive = [];
-        foreach ((int slot, KeyValueRecord record) in Rows(summary, page.Number, page.Slots, slot => firstAddress + slot).Index())
-        {
-            page.Add(record, listed.IsAlive(slot));
-            if (page.IsAlive(slot)) alive.Add(record);
-        }
-
-        return (page, alive);
+        IEnumerable<Row> rows = Rows(summary, page.Number, page.Slots, slot => firstAddress + slot);
+        foreach (Row row in rows) page.Add(row, listed.IsAlive((int)(row.Address - firstAddress)));
+        return (page, rows.Where((_, slot) => listed.IsAlive(slot)));
     }
 
     /// <summary>The versions of a sound summary, dead or alive.</summary>
-    public static IEnumerable<KeyValueRecord> Rows(byte[] summary, long page, int slots, Func<int, long> addressOf)
+    public static IEnumerable<Row> Rows(byte[] summary, long page, int slots, Func<int, long> addressOf)
     {
-        var fields = new FieldReader(summary);
-        for (int slot = 0; slot < slots && VersionRow.Read(fields) is { } record; slot++)
+        (int slot, int start) = (0, 0);
+        for (; slot < slots && new Row(summary, start, addressOf(slot)) is { IsValid: true } row; slot++)
         {
-            record.Address = addressOf(slot);
-            yield return record;
+            start += row.Encoded.Length;
+            yield return row;
         }
 
-        if (!fields.IsComplete) throw new InvalidDataException($"The summary of {PageName.Of(page)} cannot be read: another version wrote it.");
+        if (slot < slots || start < summary.Length) throw new InvalidDataException($"The summary of {PageName.Of(page)} cannot be read: another version wrote it.");
     }
 
     private static bool TryRead(IPageReads reads, long page, long offset, Span<byte> bytes)

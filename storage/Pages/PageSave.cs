@@ -11,7 +11,7 @@ namespace DEngine.Storage.Pages;
 /// <param name="files">Of the directory.</param>
 /// <param name="volume">Used until this is disposed of.</param>
 /// <param name="notes">Taken with the capture.</param>
-/// <param name="state">The captured one, held.</param>
+/// <param name="state">The captured one. It needs no view, for only this thread retires pages.</param>
 /// <param name="snapshotBytes">What the save writes beside the pages.</param>
 internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes notes, PublishedRoot state, long snapshotBytes) : IPageWriting
 {
@@ -48,7 +48,7 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
         if (_notes is { } taken)
         {
             (_notes, volume.WantsSave) = (null, false);
-            volume.Apply(taken);
+            volume.Apply(taken, state.Rows);
             MarkMissing();
 
             // The tombstones of a large deletion may not fit. Writing some would leave the log no room for the compaction that drops them all.
@@ -100,7 +100,7 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
         try
         {
             _movedBytes += bytes;
-            volume.Merge(victims, victims.SelectMany(page => PageContents.Of(files.Reads, reading = page, () => state)));
+            volume.Merge(victims, victims.SelectMany(page => PageContents.Of(files.Reads, reading = page, () => state.Rows)));
             return true;
         }
         catch (StorageDamagedException failure)
@@ -126,7 +126,7 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
     private void FindAllLostIn(Page page)
     {
         int listed = volume.Lost.Count;
-        foreach (KeyValueRecord record in PageContents.Of(files.Reads, page, () => state).TakeWhile(_ => listed < ListedLostMax))
+        foreach (Row record in PageContents.Of(files.Reads, page, () => state.Rows).TakeWhile(_ => listed < ListedLostMax))
         {
             if (record.HasLongValue && !volume.TryVerify(page, record, files.Reads)) listed++;
         }

@@ -13,7 +13,7 @@ internal sealed class PageScrub(PageFiles files, PagedStore store)
     private Page? _page;
 
     /// <summary>Those of the page that are still to be read; null: none.</summary>
-    private IEnumerator<KeyValueRecord>? _versions;
+    private IEnumerator<Row>? _versions;
 
     public ScrubStep Step(int bytesMax)
     {
@@ -28,7 +28,7 @@ internal sealed class PageScrub(PageFiles files, PagedStore store)
         bool wasFlawed = page.IsFlawed, hasLost = false;
         using var reads = new OneFile(files.Disk, dropsCache: _versions is null);
         long bytes = _versions is null ? page.Head.SummaryLength : 0;
-        _versions ??= PageContents.Of(reads, page, () => store.Read(0, static (root, _) => root)).GetEnumerator();
+        _versions ??= PageContents.Of(reads, page, () => store.Newest is var root && root.Values == volume ? root.Rows : SlabTable.Empty).GetEnumerator();
         do
         {
             if (reads.Failure is not null || !_versions.MoveNext())

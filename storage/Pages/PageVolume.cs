@@ -6,7 +6,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Storage.Pages;
 
 /// <summary>
-/// The values of one state. A put keeps its value in memory, as the store in memory does. The writer notes which versions come and go, and hands the notes to the
+/// The values of one state. A put leaves its value in a slab, as in the store in memory. The writer notes which versions come and go, and hands the notes to the
 /// snapshots' thread with each capture, so that thread sees exactly the captured state and neither needs a lock.
 /// </summary>
 internal sealed class PageVolume : IValueStore
@@ -15,22 +15,21 @@ internal sealed class PageVolume : IValueStore
     private readonly PageList _pages;
     private readonly UnwrittenVersions _unwritten = new();
     private volatile bool _wantsSave;
-    private long _nextAddress = 1;
     private long _diskBytes;
     private int _users = 1;
 
-    public PageVolume(PageFiles files)
-    {
-        (_files, _pages) = (files, new PageList(files));
-        Cache = new ValueCache(_pages, files.Options.CacheBytes);
-    }
+    public PageVolume(PageFiles files) => (_files, _pages, Cache) = (files, new PageList(files), new ValueCache(files.Options.CacheBytes));
+
+    public ValuePlace Place => ValuePlace.SlabsUntilEvicted;
+
+    public long RecentBytesMax => _files.Options.CacheBytes / 2;
 
     public ValueCache Cache { get; }
 
     public LostValues Lost { get; } = new();
 
     /// <summary>The writer's, since the last capture.</summary>
-    public VersionNotes Notes { get; private set; } = new();
+    public VersionNotes Notes { get; private set; } = new(0);
 
     /// <summary>In the order of their changes.</summary>
     public IReadOnlyList<Page> Pages => _pages.All;
@@ -52,47 +51,35 @@ internal sealed class PageVolume : IValueStore
         set => _wantsSave = value;
     }
 
+    /// <summary>Behind the last slot of the checkpoint that the state is built from.</summary>
+    public long AdoptedEndAddress { get; private set; } = 1;
+
     /// <summary>What a new page holds.</summary>
     public long PageBytes => Math.Clamp(DiskBytes / 512, _files.Options.PageBytes, 8L * _files.Options.PageBytes);
 
-    public ReadOnlyMemory<byte> Keep(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, ulong digest, ReadOnlyMemory<byte> payload) =>
-        MemoryValues.Instance.Keep(key, value, digest, value.Length > KeyValueRecord.ResidentBytesMax ? payload : default);
+    public void OnAdded(long address, in NewRow row) => Notes.Keep(address, row);
 
-    public void OnKept(KeyValueRecord record, ulong digest)
+    public void OnDropped(in Row row)
     {
-        // One that has an address comes from a page.
-        if (record.Address != 0) return;
-        (record.Address, record.KeptDigest) = (_nextAddress++, digest);
-        Notes.Keep(record);
+        Notes.Drop(row);
+        Lost.Remove(row);
     }
 
-    public ulong Release(KeyValueRecord record)
+    public ReadOnlyMemory<byte>? FindInMemory(in Row row) =>
+        row.TryGetValue(out ReadOnlyMemory<byte> value) || Cache.TryFind(row.Address, out value) ? value : Lost.FindMended(row.Address);
+
+    public ReadOnlyMemory<byte> Load(in Row row)
     {
-        OnDropped(record);
-        Lost.Remove(record);
-        return record.Digest();
+        if (FindInMemory(row) is { } resident) return resident;
+        ReadOnlyMemory<byte> value = Read(row);
+        Cache.AddRead(row.Address, value);
+        return value;
     }
 
-    public void OnDropped(KeyValueRecord tombstone) => Notes.Drop(tombstone);
-
-    public int LengthOf(KeyValueRecord record) => record.ValueLength;
-
-    /// <summary>A mended value comes first, for the cache may name a record that has been evicted.</summary>
-    public KeyValueRecord? FindCached(KeyValueRecord record) => Lost.FindMended(record.Address) ?? Cache.Find(record.Address);
-
-    public KeyValueRecord Load(KeyValueRecord record)
-    {
-        if (InMemory(record) is { } resident) return resident;
-        byte[] bytes = Read(record, record.Digest());
-        record.Reside(bytes);
-        Cache.Add(record);
-        return record.CopyWith(bytes);
-    }
-
-    public KeyValueRecord LoadOnce(KeyValueRecord record) => InMemory(record) ?? record.CopyWith(Read(record, record.Digest()));
+    public ReadOnlyMemory<byte> LoadOnce(in Row row) => FindInMemory(row) ?? Read(row);
 
     /// <summary>For the scrub: false if a long value is wrong or missing in the file, and memory does not have it either.</summary>
-    public bool TryVerify(Page page, KeyValueRecord record, IPageReads reads)
+    public bool TryVerify(Page page, Row record, IPageReads reads)
     {
         try
         {
@@ -109,11 +96,11 @@ internal sealed class PageVolume : IValueStore
             return true;
         }
 
-        if (InMemory(record) is not null) return true;
+        if (FindInMemory(record) is not null) return true;
         Lose(record, page);
         return false;
 
-        bool IsIn(IPageReads source) => PageReader.ReadValue(source, page, page.OffsetOf(page.SlotOf(record.Address)), record, record.Digest()) is not null;
+        bool IsIn(IPageReads source) => PageReader.ReadValue(source, page, page.SlotOf(record.Address), record) is not null;
     }
 
     public bool HasLostIn(Page page) => Lost.HasLostIn(page);
@@ -122,14 +109,16 @@ internal sealed class PageVolume : IValueStore
     public VersionNotes TakeNotes()
     {
         VersionNotes taken = Notes;
-        Notes = new VersionNotes();
+        Notes = new VersionNotes(taken.Kept.Count);
         return taken;
     }
 
     /// <summary>Brings the pages up to the state at which the notes were taken, but for what is still to be written.</summary>
-    public void Apply(VersionNotes notes)
+    /// <param name="notes">From <see cref="TakeNotes"/>.</param>
+    /// <param name="rows">Of that state.</param>
+    public void Apply(VersionNotes notes, SlabTable rows)
     {
-        _unwritten.Add(notes);
+        _unwritten.Add(notes, rows);
         foreach ((long address, long bytes) in notes.Dropped)
         {
             if (!_unwritten.TryDrop(address, bytes)) PageOf(address, out int slot).Remove(slot, bytes);
@@ -144,11 +133,12 @@ internal sealed class PageVolume : IValueStore
     /// <exception cref="StateDivergedException">A version is not what it was when it was made.</exception>
     public bool TryWriteNext()
     {
-        if (_unwritten.Peek(PageBytes) is not [_, ..] versions) return false;
-        Page page = _files.Writer.Write(_files.NextNumber(), versions.Count, Verified(versions));
+        (int count, long endAddress) = _unwritten.Measure(PageBytes);
+        Page? page = count == 0 ? null : _files.Writer.Write(_files.NextNumber(), count, _unwritten.Before(endAddress));
+        _unwritten.OnWritten(endAddress, page?.Bytes ?? 0);
+        if (page is null) return false;
         Append(page);
-        _unwritten.OnWritten(page);
-        Cache.Add(page, versions);
+        Cache.AddWritten(page, endAddress);
         return true;
     }
 
@@ -156,15 +146,9 @@ internal sealed class PageVolume : IValueStore
     /// <param name="neighbours">In order.</param>
     /// <param name="alive">Their versions, in order.</param>
     /// <exception cref="StorageDamagedException">One cannot be read, and none has moved.</exception>
-    public void Merge(List<Page> neighbours, IEnumerable<KeyValueRecord> alive)
+    public void Merge(List<Page> neighbours, IEnumerable<Row> alive)
     {
-        Page merged = _files.Writer.Write(_files.NextNumber(), neighbours.Sum(static page => page.LiveCount), alive.Select(record =>
-        {
-            KeyValueRecord whole = LoadOnce(record);
-            whole.Address = record.Address;
-            return (whole, record.Digest());
-        }));
-        for (int slot = 0; slot < merged.Slots; slot++) merged.SetCached(slot, Cache.Find(merged.AddressOf(slot)));
+        Page merged = _files.Writer.Write(_files.NextNumber(), neighbours.Sum(static page => page.LiveCount), alive.Select(row => new LoadedRow(row, LoadOnce(row))));
         _pages.Replace(neighbours, merged);
         Lost.KeepOnly(Pages);
         CountDisk();
@@ -173,10 +157,10 @@ internal sealed class PageVolume : IValueStore
     /// <summary>Takes the next page of the checkpoint that the state is built from.</summary>
     /// <returns>The versions that are alive in it.</returns>
     /// <exception cref="StorageDamagedException">The page is missing, or its summary is damaged.</exception>
-    public List<KeyValueRecord> Adopt(ListedPage listed)
+    public IEnumerable<Row> Adopt(ListedPage listed)
     {
-        (Page page, List<KeyValueRecord> alive) = PageReader.Open(_files.Reads, listed, _nextAddress);
-        _nextAddress += page.Slots;
+        (Page page, IEnumerable<Row> alive) = PageReader.Open(_files.Reads, listed, AdoptedEndAddress);
+        AdoptedEndAddress += page.Slots;
         Append(page);
         return alive;
     }
@@ -194,21 +178,6 @@ internal sealed class PageVolume : IValueStore
     }
 #pragma warning restore RS0030
 
-    /// <summary>Every new version passes by, so this is where memory that has changed by itself is found out.</summary>
-    private static IEnumerable<(KeyValueRecord Record, ulong Digest)> Verified(List<KeyValueRecord> versions)
-    {
-        const int BytesAhead = 4, FieldsAhead = 2 * BytesAhead;
-        for (int at = 0; at < versions.Count; at++)
-        {
-            if (at + FieldsAhead < versions.Count) KeyValueRecord.PrefetchFields(versions[at + FieldsAhead]);
-            if (at + BytesAhead < versions.Count) versions[at + BytesAhead].PrefetchBytes();
-            KeyValueRecord record = versions[at];
-            yield return record.Digest() is var found && found == record.KeptDigest ? (record, found) : throw StateDivergedException.InMemory(record.KeptDigest, found);
-        }
-    }
-
-    private KeyValueRecord? InMemory(KeyValueRecord record) => record.TryCopy() ?? FindCached(record)?.TryCopy();
-
     private void Append(Page page)
     {
         _pages.Add(page);
@@ -224,16 +193,16 @@ internal sealed class PageVolume : IValueStore
         return page;
     }
 
-    private byte[] Read(KeyValueRecord record, ulong digest)
+    private ReadOnlyMemory<byte> Read(in Row record)
     {
         Page page = PageOf(record.Address, out int slot);
-        byte[] bytes = PageReader.ReadValue(_files.Reads, page, page.OffsetOf(slot), record, digest) ?? throw new StorageDamagedException(Lose(record, page));
+        ReadOnlyMemory<byte> bytes = PageReader.ReadValue(_files.Reads, page, slot, record) ?? throw new StorageDamagedException(Lose(record, page));
         if (page.IsFlawed && !HasLostIn(page)) WantsSave = true;
         Lost.Remove(record);
         return bytes;
     }
 
-    private string Lose(KeyValueRecord record, Page page)
+    private string Lose(in Row record, Page page)
     {
         // The next checkpoint notes the damage. It also forgets a version that has died meanwhile, which a reader of an older state may report here.
         bool isNews = !HasLostIn(page);

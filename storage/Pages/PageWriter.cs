@@ -3,7 +3,6 @@ using System.Buffers.Binary;
 using System.IO.Hashing;
 using DEngine.Core.Persistence;
 using DEngine.Core.StateMachine.KeyValue;
-using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Primitives;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Snapshots;
@@ -27,10 +26,10 @@ internal sealed class PageWriter(IDisk disk, int portionBytes)
 
     /// <param name="number">Of the new page.</param>
     /// <param name="count">Of its versions; 1 and up.</param>
-    /// <param name="versions">So many, in order of address, each with its value and its digest.</param>
+    /// <param name="versions">So many, in order of address, with their values.</param>
     /// <exception cref="DiskFullException">Nothing is left of the page.</exception>
     /// <exception cref="StorageDamagedException">A value cannot be read. Nothing is left of the page.</exception>
-    public Page Write(long number, int count, IEnumerable<(KeyValueRecord Record, ulong Digest)> versions)
+    public Page Write(long number, int count, IEnumerable<LoadedRow> versions)
     {
         (_buffered, _end, _synced) = (0, 0, 0);
         _summary.ResetWrittenCount();
@@ -38,10 +37,10 @@ internal sealed class PageWriter(IDisk disk, int portionBytes)
         {
             using IDiskFile file = disk.Create(PageName.Of(number));
             var page = new Page(number, count);
-            foreach ((KeyValueRecord record, ulong digest) in versions)
+            foreach (LoadedRow version in versions)
             {
-                page.Add(record);
-                Add(file, record, digest);
+                page.Add(version.Row);
+                Add(file, version.Row, version.Value.Span);
             }
 
             Invariant.Holds(page.LiveCount == count, "a new page has every version that it is made for", page.LiveCount, count);
@@ -64,16 +63,16 @@ internal sealed class PageWriter(IDisk disk, int portionBytes)
     }
 
     /// <summary>What a value takes before the summary.</summary>
-    public static int StoredBytesOf(KeyValueRecord record) => record.HasLongValue ? ChecksumBytes + record.ValueLength : 0;
+    public static int StoredBytesOf(in Row record) => record.HasLongValue ? ChecksumBytes + record.ValueLength : 0;
 
-    private void Add(IDiskFile file, KeyValueRecord record, ulong digest)
+    private void Add(IDiskFile file, in Row record, ReadOnlySpan<byte> value)
     {
-        _ = VersionRow.Write(new FieldWriter(_summary), record, digest);
+        _summary.Write(record.Encoded);
         if (!record.HasLongValue) return;
         Span<byte> checksum = stackalloc byte[ChecksumBytes];
-        BinaryPrimitives.WriteUInt32LittleEndian(checksum, Crc32C.Compute(record.Value.Span));
+        BinaryPrimitives.WriteUInt32LittleEndian(checksum, Crc32C.Compute(value));
         Append(file, checksum);
-        Append(file, record.Value.Span);
+        Append(file, value);
     }
 
     private void Append(IDiskFile file, ReadOnlySpan<byte> bytes)

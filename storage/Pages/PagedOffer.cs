@@ -10,15 +10,14 @@ using DEngine.Storage.Disk;
 namespace DEngine.Storage.Pages;
 
 /// <summary>
-/// A paged state as the bytes of a whole snapshot. The store's part is made anew from the pinned state for each pass. The other parts can be captured only
+/// A paged state as the bytes of a whole snapshot. The store's part is made anew from a view for each pass. The other parts can be captured only
 /// once, so they wait in a scratch file.
 /// </summary>
 /// <param name="files">Of the directory.</param>
 /// <param name="capture">Made for <see cref="CapturePurpose.Offer"/>, so it lacks the store's part. The offer disposes of it.</param>
-/// <param name="root">The store's state at the capture, held.</param>
-/// <param name="pin">Keeps its pages.</param>
+/// <param name="view">Of the store at the capture. The offer closes it.</param>
 /// <param name="name">Of the scratch file.</param>
-internal sealed class PagedOffer(PageFiles files, SnapshotCapture capture, PublishedRoot root, IDisposable pin, string name) : StateOffer(capture.Last)
+internal sealed class PagedOffer(PageFiles files, SnapshotCapture capture, StoreView view, string name) : StateOffer(capture.Last)
 {
     /// <summary>A peer's place keeps so many times the bytes of its longest read, more than a sender repeats after a loss. Going further back begins at the front.</summary>
     private const int ReadsKept = 6;
@@ -29,7 +28,7 @@ internal sealed class PagedOffer(PageFiles files, SnapshotCapture capture, Publi
     private readonly FeatureLevel _level = capture.Level;
     private readonly StorePlaceholder? _placeholder = (capture.Purpose as CapturePurpose.Offer)?.Placeholder;
     private SnapshotCapture? _capture = capture;
-    private PublishedRoot? _root = root;
+    private PublishedRoot? _root = view.Root;
     private Pass? _first;
     private long _scratchBytes;
     private int _longestRead;
@@ -88,7 +87,7 @@ internal sealed class PagedOffer(PageFiles files, SnapshotCapture capture, Publi
         (_root, _first) = (null, null);
         _passes.Clear();
         _capture?.Dispose();
-        pin.Dispose();
+        view.Dispose();
         files.Disk.Delete(name);
     }
 

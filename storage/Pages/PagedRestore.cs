@@ -13,8 +13,6 @@ internal sealed class PagedRestore(PageFiles files, PageVolume volume, Func<Mani
     private bool _isFull;
     private bool _hasSwept;
 
-    public IndexPacker Packer => field ??= new IndexPacker(Engine.Keys, files.Options.UnpackedKeysMax);
-
     /// <summary>The store's from here on.</summary>
     public PageVolume TakeVolume()
     {
@@ -32,12 +30,14 @@ internal sealed class PagedRestore(PageFiles files, PageVolume volume, Func<Mani
         }
 
         base.Read(piece);
-        Packer.Step();
         if (_isFull || volume.UnwrittenBytes + volume.Notes.KeptBytes < volume.PageBytes) return;
-        volume.Apply(volume.TakeNotes());
+        RowStore rows = Engine.Keys.Rows;
+        rows.Seal();
+        volume.Apply(volume.TakeNotes(), rows.Table);
         try
         {
             while (volume.TryWriteNext()) volume.WantsSave = true;
+            rows.EvictBelow(volume.Cache.EvictedBelow);
         }
         catch (DiskFullException) when (files.IsStarting)
         {
@@ -57,18 +57,18 @@ internal sealed class PagedRestore(PageFiles files, PageVolume volume, Func<Mani
     {
         foreach (ListedPage listed in manifest.Pages)
         {
-            foreach (KeyValueRecord record in volume.Adopt(listed))
+            foreach (Row record in volume.Adopt(listed))
             {
                 // Known damage stays known, or a lone node would take a write that it has refused before its restart.
                 if (listed.HasLost && record.HasLongValue) _ = volume.TryVerify(volume.Pages[^1], record, files.Reads);
-                if (!(record.ModifyRevision < manifest.FirstRevision ? Engine.Keys.TryAdoptBase(record) : Engine.Keys.TryAdoptChange(record)))
+                if (!Engine.Keys.TryAdopt(record, isChange: record.ModifyRevision >= manifest.FirstRevision))
                     throw new InvalidDataException("The versions of a key in a checkpoint are out of order: another version wrote it.");
             }
-
-            Packer.Step();
         }
 
-        Packer.PackAll();
+        // The addresses of these rows have gaps, which a slab must not get while it has readers.
+        Engine.Keys.Rows.Seal();
+        Engine.Keys.Rows.NextAddress = volume.AdoptedEndAddress;
         volume.WantsSave = volume.Pages.Any(page => page.IsFlawed && !volume.HasLostIn(page));
     }
 }

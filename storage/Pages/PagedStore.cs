@@ -17,9 +17,6 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
     /// <summary>Versions that have died call for a save when they are this share of the pages.</summary>
     private const int DroppedShare = 4;
 
-    /// <summary>A reader's pin keeps every page that is given up after it: up to the bytes of so many of the least size.</summary>
-    private const int PinnedPagesMax = 128;
-
     /// <summary>A mended value waits in memory for the rest of its page, which may be eight times the least size.</summary>
     private const int MendedPagesMax = 9;
 
@@ -29,7 +26,6 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
     private readonly PublishedRootCell<NoSteps> _published = new();
     private readonly PageFiles _files;
     private volatile PageVolume _volume;
-    private IndexPacker _packer;
     private long _offers;
     private int _changesAtSave;
 
@@ -38,13 +34,16 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
         _files = files;
         _volume = new PageVolume(files);
         Engine = new StoreEngine(files.Options.Fill, _volume);
-        _packer = new IndexPacker(Engine.Keys, files.Options.UnpackedKeysMax);
         Backlog = new BacklogFiles(files.Disk, files.Options);
     }
 
     public StoreEngine Engine { get; private set; }
 
     public Action? OnChanged { get; set; }
+
+    public PublishedRoot Newest => _published.Peek();
+
+    public OpenViews Views => _files.Views;
 
     public IBacklogFiles Backlog { get; }
 
@@ -58,11 +57,11 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
 
     public long UnwrittenBytes => _volume.Notes.KeptBytes + _volume.UnwrittenBytes;
 
-    public IEnumerable<KeyValueRecord> Lost => _volume.Lost.Records;
+    public IEnumerable<Row> Lost => _volume.Lost.Records;
 
     public bool HasRoomToMend => _volume.Lost.MendedBytes < (long)MendedPagesMax * _files.Options.PageBytes;
 
-    public (KeyValueRecord Record, string Damage)? FirstLost => _volume.Lost.First;
+    public (Row Record, string Damage)? FirstLost => _volume.Lost.First;
 
     public string? Damage => FirstLost?.Damage;
 
@@ -79,42 +78,20 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
     private bool HasHistoryShrunk =>
         _changesAtSave - Engine.Keys.Changes.Count > Math.Max(_files.Options.DeadBytesMin / ChangeBytes, Engine.Keys.Live.Count / DroppedShare) && !Engine.HasChangesToDrop;
 
-    public bool TryGetAtOnce(ReadOnlySpan<byte> key, out ResidentRecord found)
-    {
-        KeyValueRecord? record = _published.Find(key, out PublishedRoot root);
-        return ResidentRecord.TryHold(record, out found) || (root.Values.FindCached(record!) is { } cached && ResidentRecord.TryHold(cached, out found));
-    }
+    public StoreView Open(ViewOptions options = ViewOptions.None) => _published.Open(Views, options);
+
+    public bool TryGetAtOnce(ReadOnlySpan<byte> key, out KeyValueRecord? found) => _published.TryGetAtOnce(key, out found);
 
     public bool TryGet(ReadOnlySpan<byte> key, [NotNullWhen(true)] out KeyValueRecord? record)
     {
-        if (TryGetAtOnce(key, out ResidentRecord resident)) return (record = resident.Record?.CopyWith(resident.Array!)) is not null;
-        using IDisposable pin = _files.Eras.Pin();
-        record = _published.Find(key, out PublishedRoot root) is { } found ? root.Values.Load(found) : null;
+        if (!TryGetAtOnce(key, out record)) record = _published.Load(Views, key);
         return record is not null;
     }
 
     public KeyValueScan Scan(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int limit, long bytesMax, IList<KeyValueRecord> output)
     {
-        using IDisposable pin = _files.Eras.Pin();
-        return _published.Hold().Scan(prefix, after, limit, bytesMax, output);
-    }
-
-    public TResult Read<TArgument, TResult>(TArgument argument, Func<PublishedRoot, TArgument, TResult> read)
-    {
-        using IDisposable pin = _files.Eras.Pin();
-        return read(_published.Hold(), argument);
-    }
-
-    public StorePin Pin()
-    {
-        long retired = _files.RetiredBytes;
-        return new StorePin(_files.Eras.Pin().Dispose, () => _files.RetiredBytes - retired > (long)PinnedPagesMax * _files.Options.PageBytes);
-    }
-
-    public TResult ReadChanges<TArgument, TResult>(TArgument argument, Func<PublishedRoot, TArgument, TResult> read)
-    {
-        using IDisposable pin = _files.Eras.Pin();
-        return read(_published.Peek(), argument);
+        using StoreView view = Open();
+        return view.Root.Scan(prefix, after, limit, bytesMax, output);
     }
 
     /// <inheritdoc cref="KeyValueStore.Apply"/>
@@ -123,26 +100,22 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
     public void Publish(long appliedIndex)
     {
         long before = _published.Peek().Header.Revision;
-        _packer.Step();
+        Engine.Keys.Rows.EvictBelow(_volume.Cache.EvictedBelow);
         _published.Publish(Engine.Freeze(appliedIndex), Engine.Keys.Live, Engine.Keys.Deleted);
         if (Engine.Header.Revision != before) OnChanged?.Invoke();
     }
 
     public ulong ComputeDigest()
     {
-        using IDisposable pin = _files.Eras.Pin();
+        using StoreView view = Open(ViewOptions.WithoutTrees);
         return Engine.ComputeDigest();
     }
 
-    public IStateCapture Capture()
-    {
-        PublishedRoot root = _published.Hold();
-        return new PinnedCapture(root, _files.Options.PieceBytes, _files.Pins.Pin(root.AppliedIndex));
-    }
+    public IStateCapture Capture() => new ViewCapture(Open(), _files.Options.PieceBytes);
 
     public IStateCapture CaptureFor(CapturePurpose purpose) => purpose switch
     {
-        CapturePurpose.Checkpoint => new StoreCapture(_published.Hold(), _files.Options.PieceBytes, isCheckpoint: true),
+        CapturePurpose.Checkpoint => new StoreCapture(Newest, _files.Options.PieceBytes, isCheckpoint: true),
         CapturePurpose.Offer offer => offer.Placeholder,
         _ => Capture(),
     };
@@ -153,7 +126,7 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
     {
         var built = (PagedRestore)restore;
         PageVolume replaced = _volume;
-        (Engine, _packer, _volume) = (built.Engine, built.Packer, built.TakeVolume());
+        (Engine, _volume) = (built.Engine, built.TakeVolume());
         _changesAtSave = Engine.Keys.Changes.Count;
         Publish(appliedIndex);
         replaced.Close();
@@ -165,42 +138,27 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
     public IPageWriting BeginSave(long snapshotBytes)
     {
         _volume.Use();
+        Engine.Keys.Rows.Seal();
         _changesAtSave = Engine.Keys.Changes.Count;
-        return new PageSave(_files, _volume, _volume.TakeNotes(), _published.Hold(), snapshotBytes);
+        return new PageSave(_files, _volume, _volume.TakeNotes(), Newest, snapshotBytes);
     }
 
-    public StateOffer BeginOffer(SnapshotCapture capture)
-    {
-        PublishedRoot root = _published.Hold();
-        return new PagedOffer(_files, capture, root, _files.Pins.Pin(root.AppliedIndex), PageName.Scratch("offer", _offers++));
-    }
+    public StateOffer BeginOffer(SnapshotCapture capture) => new PagedOffer(_files, capture, Open(), PageName.Scratch("offer", _offers++));
 
-    public ValueFetch BeginFetch(Entry[] entries)
-    {
-        IDisposable pin = _files.Eras.Pin();
-        return new ValueFetch(_published.Hold(), entries, pin);
-    }
+    public ValueFetch BeginFetch(Entry[] entries) => new(Open(), entries);
 
-    public bool TryMend(KeyValueRecord record, ReadOnlySpan<byte> value)
+    public bool TryMend(in Row row, ReadOnlySpan<byte> value)
     {
-        if (!_volume.Lost.TryMend(record, value)) return false;
+        if (!_volume.Lost.TryMend(row, value)) return false;
         _volume.WantsSave = true;
         return true;
     }
 
-    public void PackAtRest()
+    public void Tidy()
     {
-        if (_packer.HasWork && Engine.AppliedIndex == _published.Peek().AppliedIndex) Publish(Engine.AppliedIndex);
+        Engine.Keys.Rows.EvictBelow(_volume.Cache.EvictedBelow);
+        if (Engine.TryCleanLeftovers(Newest.AppliedIndex)) Publish(Engine.AppliedIndex);
     }
 
     public StoreJob? BeginSweep() => _files.IsSweepDue ? StoreJob.Of(_files.Sweep) : null;
-
-    private sealed class PinnedCapture(PublishedRoot root, int pieceBytes, IDisposable pin) : StoreCapture(root, pieceBytes)
-    {
-        public override void Dispose()
-        {
-            pin.Dispose();
-            base.Dispose();
-        }
-    }
 }

@@ -1,3 +1,4 @@
+using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
 
 namespace DEngine.Storage.Pages;
@@ -5,57 +6,86 @@ namespace DEngine.Storage.Pages;
 /// <summary>The versions that the snapshots' thread has notes of, and has not written. Their addresses follow those of all pages, without a gap.</summary>
 internal sealed class UnwrittenVersions
 {
-    /// <summary>Null where a version has died meanwhile.</summary>
-    private readonly List<KeyValueRecord?> _versions = [];
+    /// <summary>By distance from the first address, the note of a version; the default: it has died meanwhile.</summary>
+    private readonly List<NewVersion> _versions = [];
+
+    /// <summary>Of the last capture, which has every one of them that is alive.</summary>
+    private SlabTable _rows = SlabTable.Empty;
+
     private long _firstAddress;
 
     public long Bytes { get; private set; }
 
-    public void Add(VersionNotes notes)
+    public void Add(VersionNotes notes, SlabTable rows)
     {
-        if (_versions.Count == 0 && notes.Kept.Count > 0) _firstAddress = notes.Kept[0].Address;
+        if (_versions.Count == 0) _firstAddress = notes.FirstAddress;
         _versions.AddRange(notes.Kept);
-        Bytes += notes.KeptBytes;
+        (Bytes, _rows) = (Bytes + notes.KeptBytes, rows);
     }
 
     /// <returns>False: the version has been written.</returns>
     public bool TryDrop(long address, long bytes)
     {
         if (_versions.Count == 0 || address < _firstAddress) return false;
-        (_versions[(int)(address - _firstAddress)], Bytes) = (null, Bytes - bytes);
+        (_versions[(int)(address - _firstAddress)], Bytes) = (default, Bytes - bytes);
         return true;
     }
 
-    /// <summary>The oldest that are alive, enough for a page.</summary>
-    public List<KeyValueRecord> Peek(long bytesMax)
+    /// <summary>Counts the oldest that are alive, enough for a page.</summary>
+    /// <returns>With the address of the first live one that is left.</returns>
+    public (int Count, long EndAddress) Measure(long bytesMax)
     {
-        const int FieldsAhead = 16;
-        List<KeyValueRecord> oldest = [];
-        for (int i = 0; i < _versions.Count && bytesMax > 0 && oldest.Count < Page.SlotsMax; i++)
+        (int count, int at) = (0, 0);
+        for (; at < _versions.Count; at++)
         {
-            if (i + FieldsAhead < _versions.Count) KeyValueRecord.PrefetchFields(_versions[i + FieldsAhead]);
-            if (_versions[i] is not { } record) continue;
-            oldest.Add(record);
-            bytesMax -= Page.BytesOf(record);
+            if (_versions[at].Bytes == 0) continue;
+            if (bytesMax <= 0 || count == Page.SlotsMax) break;
+            (count, bytesMax) = (count + 1, bytesMax - _versions[at].Bytes);
         }
 
-        if (oldest.Count == 0) _versions.Clear();
-        return oldest;
+        return (count, _firstAddress + at);
     }
 
-    /// <param name="page">Has the versions of the last <see cref="Peek"/>.</param>
-    public void OnWritten(Page page)
+    /// <summary>The live versions before an address. Every new version passes by, so this is where memory that has changed by itself is found out.</summary>
+    /// <exception cref="StateDivergedException">A version is not what it was when it was made.</exception>
+    public IEnumerable<LoadedRow> Before(long endAddress)
     {
-        long next = page.AddressOf(page.Slots - 1) + 1;
-        _versions.RemoveRange(0, (int)(next - _firstAddress));
-        (_firstAddress, Bytes) = (next, Bytes - page.Bytes);
+        Slab? slab = null;
+        for (long address = _firstAddress; address < endAddress; address++)
+        {
+            if (_versions[(int)(address - _firstAddress)] is not { Bytes: > 0, Check: var check }) continue;
+            Row row = slab?.SlotOf(address) is >= 0 and int slot ? slab.RowAt(slot, address) : _rows[address];
+            slab = row.Slab;
+            _ = row.TryGetValue(out ReadOnlyMemory<byte> value);
+            ulong found = row.Facts.Digest(row.KeyBytes, value.Span);
+            if ((uint)found != check || (row.HasLongValue && row.Digest != found)) throw StateDivergedException.InMemory(row.HasLongValue ? row.Digest : check, found);
+            yield return new LoadedRow(row, value);
+        }
+    }
+
+    /// <param name="endAddress">From the last <see cref="Measure"/>.</param>
+    /// <param name="bytes">Of the page that has them.</param>
+    public void OnWritten(long endAddress, long bytes)
+    {
+        _versions.RemoveRange(0, (int)(endAddress - _firstAddress));
+        (_firstAddress, Bytes) = (endAddress, Bytes - bytes);
+        if (_versions.Count == 0) _rows = SlabTable.Empty;
     }
 }
 
+/// <summary>The note of a version that is not written yet.</summary>
+/// <param name="Check">Half of its digest. A row with a short value has no digest of its own.</param>
+/// <param name="Bytes">See <see cref="Page.BytesOf(in Row)"/>; above 0.</param>
+internal readonly record struct NewVersion(uint Check, uint Bytes);
+
 /// <summary>The versions that have come and gone between two captures.</summary>
-internal sealed class VersionNotes
+/// <param name="expectedCount">Of new versions.</param>
+internal sealed class VersionNotes(int expectedCount)
 {
-    public List<KeyValueRecord> Kept { get; } = [];
+    /// <summary>Of the first new version.</summary>
+    public long FirstAddress { get; private set; }
+
+    public List<NewVersion> Kept { get; } = new(expectedCount);
 
     public List<(long Address, long Bytes)> Dropped { get; } = [];
 
@@ -63,15 +93,17 @@ internal sealed class VersionNotes
 
     public long DroppedBytes { get; private set; }
 
-    public void Keep(KeyValueRecord record)
+    public void Keep(long address, in NewRow row)
     {
-        Kept.Add(record);
-        KeptBytes += Page.BytesOf(record);
+        if (Kept.Count == 0) FirstAddress = address;
+        long bytes = Page.BytesOf(row.Key.Length, row.ValueLength);
+        Kept.Add(new NewVersion((uint)row.Digest, (uint)bytes));
+        KeptBytes += bytes;
     }
 
-    public void Drop(KeyValueRecord record)
+    public void Drop(in Row row)
     {
-        Dropped.Add((record.Address, Page.BytesOf(record)));
-        DroppedBytes += Page.BytesOf(record);
+        Dropped.Add((row.Address, Page.BytesOf(row)));
+        DroppedBytes += Page.BytesOf(row);
     }
 }

@@ -1,83 +1,68 @@
 using System.Collections.Concurrent;
-using System.Runtime.CompilerServices;
-using DEngine.Core.StateMachine.KeyValue;
 
 namespace DEngine.Storage.Pages;
 
 /// <summary>
-/// The versions whose values are on disk and in memory, oldest first. The value stays in its record, so a hit costs nothing where the index has that record; a
-/// packed version finds it through its page. One that is read often is read from disk once in each round of the queue. Any thread.
+/// Decides which values that are in pages also stay in memory: those that were written or read last, first in, first out. Written values stay in their slabs, and
+/// the cache only says up to which address the writer may evict them. Values that were read back from a page are held here. Any thread.
 /// </summary>
-internal sealed class ValueCache(PageList pages, long bytesMax)
+/// <param name="bytesMax">Of both kinds together.</param>
+internal sealed class ValueCache(long bytesMax)
 {
-    /// <summary>A dead version's record stays here too.</summary>
-    private const int EntryBytes = 160;
+    /// <summary>What an entry takes beside its value.</summary>
+    private const int EntryBytes = 128;
 
-    /// <summary>So many are evicted together, so that their cache misses overlap.</summary>
-    private const int EvictedMax = 16;
+    /// <summary>Written values enter the queue in runs of this share of the cache.</summary>
+    private const int RunShare = 64;
 
-    private readonly ConcurrentQueue<KeyValueRecord> _entries = new();
+    private readonly ConcurrentDictionary<long, ReadOnlyMemory<byte>> _read = new();
+
+    /// <summary>A value that was read, or a run of written values that ends before the address.</summary>
+    private readonly ConcurrentQueue<(long Address, long Bytes, bool IsRun)> _entries = new();
+
     private long _bytes;
+    private long _evictedBelow;
 
     public long Bytes => Volatile.Read(ref _bytes);
 
-    public KeyValueRecord? Find(long address) => pages.Find(address, out int slot)?.CachedAt(slot);
+    /// <summary>All live versions below this address are in pages, and their slabs need their values no more.</summary>
+    public long EvictedBelow => Volatile.Read(ref _evictedBelow);
 
-    /// <param name="record">Has its value, and is in a durable page.</param>
-    public void Add(KeyValueRecord record)
+    public bool TryFind(long address, out ReadOnlyMemory<byte> value) => _read.TryGetValue(address, out value);
+
+    public void AddRead(long address, ReadOnlyMemory<byte> value)
     {
-        pages.Find(record.Address, out int slot)?.SetCached(slot, record);
-        _entries.Enqueue(record);
-        Grow(BytesOf(record));
+        if (_read.TryAdd(address, value)) Add(address, value.Length, isRun: false);
     }
 
-    /// <param name="page">Has just been written.</param>
-    /// <param name="versions">Those of its slots, with their values.</param>
-    public void Add(Page page, List<KeyValueRecord> versions)
+    /// <param name="page">Has just been written, from values that are in slabs.</param>
+    /// <param name="endAddress">No live version below it is left to write.</param>
+    public void AddWritten(Page page, long endAddress)
     {
-        long bytes = 0;
-        for (int slot = 0; slot < versions.Count; slot++)
+        int start = 0;
+        for (int slot = 1; slot < page.Slots; slot++)
         {
-            if (versions[slot] is not { HasLongValue: true } record) continue;
-            page.SetCached(slot, record);
-            _entries.Enqueue(record);
-            bytes += BytesOf(record);
+            if (page.OffsetOf(slot) - start <= bytesMax / RunShare) continue;
+            Add(page.AddressOf(slot), page.OffsetOf(slot) - start, isRun: true);
+            start = page.OffsetOf(slot);
         }
 
-        Grow(bytes);
+        Add(endAddress, page.OffsetOf(page.Slots) - start, isRun: true);
     }
 
-    private static long BytesOf(KeyValueRecord record) => EntryBytes + record.KeyLength + (long)record.ValueLength;
-
 #pragma warning disable RS0030 // Readers fill the cache too.
-    /// <summary>Each caller makes room for its own bytes only, so a reader does not evict for a page.</summary>
-    private void Grow(long bytes)
+    /// <summary>Each caller evicts for its own bytes only, so a reader does not pay for a whole page.</summary>
+    private void Add(long address, long valueBytes, bool isRun)
     {
-        var evicted = default(Batch);
-        for (long excess = Math.Min(bytes, Interlocked.Add(ref _bytes, bytes) - bytesMax); excess > 0;)
+        long bytes = EntryBytes + valueBytes;
+        _entries.Enqueue((address, bytes, isRun));
+        long excess = Math.Min(bytes, Interlocked.Add(ref _bytes, bytes) - bytesMax);
+        while (excess > 0 && _entries.TryDequeue(out (long Address, long Bytes, bool IsRun) oldest))
         {
-            (int count, long freed) = (0, 0);
-            for (; count < EvictedMax && freed < excess && _entries.TryDequeue(out KeyValueRecord? oldest); count++)
-            {
-                KeyValueRecord.PrefetchFields(oldest.Previous);
-                (evicted[count], freed) = (oldest, freed + BytesOf(oldest));
-            }
-
-            if (count == 0) return;
-            excess = Math.Min(excess - freed, Interlocked.Add(ref _bytes, -freed) - bytesMax);
-            foreach (KeyValueRecord record in evicted[..count]) record.Previous?.PrefetchLength();
-            foreach (KeyValueRecord record in evicted[..count])
-            {
-                record.Evict();
-                if (pages.Find(record.Address, out int slot) is { } page && page.CachedAt(slot) == record) page.SetCached(slot, null);
-            }
+            if (!oldest.IsRun) _ = _read.TryRemove(oldest.Address, out _);
+            for (long below; oldest.IsRun && (below = EvictedBelow) < oldest.Address;) _ = Interlocked.CompareExchange(ref _evictedBelow, oldest.Address, below);
+            excess = Math.Min(excess - oldest.Bytes, Interlocked.Add(ref _bytes, -oldest.Bytes) - bytesMax);
         }
     }
 #pragma warning restore RS0030
-
-    [InlineArray(EvictedMax)]
-    private struct Batch
-    {
-        private KeyValueRecord _first;
-    }
 }

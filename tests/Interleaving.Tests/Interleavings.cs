@@ -41,6 +41,9 @@ internal static class Interleavings
         output.WriteLine($"{what}: {tried} interleavings of {begin().Threads.Length} threads");
         return tried;
     }
+
+    /// <summary>For a trial with a planted bug: some order must fail one of its assertions.</summary>
+    public static void AssertFound(Action explore) => Assert.IsAssignableFrom<Xunit.Sdk.XunitException>(Assert.Throws<InterleavingException>(explore).InnerException);
 }
 
 /// <summary>What is tried in each order.</summary>

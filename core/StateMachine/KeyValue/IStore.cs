@@ -12,41 +12,42 @@ internal interface IStore
     /// <summary>Called on the loop after a state with another revision has been published. It may take that state, and wake another thread.</summary>
     Action? OnChanged { get; set; }
 
+    /// <summary>The newest published state, for all but its trees and values. Any thread.</summary>
+    PublishedRoot Newest { get; }
+
+    OpenViews Views { get; }
+
+    /// <summary>Opens a view of the newest published state. Any thread.</summary>
+    /// <exception cref="ObjectDisposedException">The store has been closed.</exception>
+    StoreView Open(ViewOptions options = ViewOptions.None);
+
+    /// <summary>Does the evicting and cleaning that publishes have left, so that an idle store gives its memory back too. The loop's thread, between runs.</summary>
+    void Tidy();
+
     /// <summary>
     /// Names the entries that the loop is about to apply, in this order, until the next publish; it may stop early. It changes no state and no reply. The store
     /// may fetch what they need, and keep their payloads.
     /// </summary>
     void Prepare(RaftLog log, long first, long last) => Engine.Prepare(log, first, last);
 
-    /// <summary>Looks a key up if that takes no disk and cannot fail. False: it does. Any thread.</summary>
-    bool TryGetAtOnce(ReadOnlySpan<byte> key, out ResidentRecord found)
+    /// <summary>Looks a key up if that takes no disk and cannot fail. Any thread.</summary>
+    /// <param name="key">Any.</param>
+    /// <param name="found">Null: the key does not exist.</param>
+    /// <returns>False: the lookup needs a view.</returns>
+    bool TryGetAtOnce(ReadOnlySpan<byte> key, out KeyValueRecord? found)
     {
-        found = default;
+        found = null;
         return false;
     }
 
-    /// <summary>Reads the newest published state, whose values can be loaded during the call only. Any thread.</summary>
+    /// <summary>Runs a read in a view of its own. Any thread.</summary>
     /// <exception cref="ObjectDisposedException">The store has been closed.</exception>
     /// <exception cref="IOException">A value is on a disk and cannot be read.</exception>
-    TResult Read<TArgument, TResult>(TArgument argument, Func<PublishedRoot, TArgument, TResult> read);
-
-    /// <summary>Until it is disposed of, once, the values of every state that is read from now on can be loaded after the read. Any thread.</summary>
-    /// <returns>Null: its records hold their values.</returns>
-    StorePin? Pin() => null;
-
-    /// <summary><see cref="Read"/> for a caller that never looks at the trees, which spares the writer its copies.</summary>
-    TResult ReadChanges<TArgument, TResult>(TArgument argument, Func<PublishedRoot, TArgument, TResult> read) => Read(argument, read);
-}
-
-/// <summary>See <see cref="IStore.Pin"/>.</summary>
-/// <param name="release">Ends it.</param>
-/// <param name="isCostly">Any thread.</param>
-internal sealed class StorePin(Action release, Func<bool> isCostly) : IDisposable
-{
-    /// <summary>It keeps so much that is dead on the disk that its holder should do without it.</summary>
-    public bool IsCostly => isCostly();
-
-    public void Dispose() => release();
+    TResult Read<TArgument, TResult>(TArgument argument, Func<PublishedRoot, TArgument, TResult> read, ViewOptions options = ViewOptions.None)
+    {
+        using StoreView view = Open(options);
+        return read(view.Root, argument);
+    }
 }
 
 /// <summary>A state machine that is a key-value store, or wraps one.</summary>

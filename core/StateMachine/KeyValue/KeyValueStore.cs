@@ -17,6 +17,7 @@ public sealed class KeyValueStore : IStateMachine, IKeyValueReader, IStore, ISto
     internal const int PieceBytes = 64 << 10;
 
     private readonly PublishedRootCell<NoSteps> _published = new();
+    private readonly OpenViews _views = new();
     private readonly int _pieceBytes;
     private readonly NodeFill _fill;
     private readonly IValueStore _values;
@@ -48,23 +49,30 @@ public sealed class KeyValueStore : IStateMachine, IKeyValueReader, IStore, ISto
         set => _onChanged = value;
     }
 
+    PublishedRoot IStore.Newest => _published.Peek();
+
+    OpenViews IStore.Views => _views;
+
     IStore IStoreHolder.Store => this;
 
     /// <summary>The newest published state. Any thread; allocates nothing.</summary>
     public KeyValueView View() => new(_published.Hold());
 
     /// <inheritdoc/>
-    public bool TryGet(ReadOnlySpan<byte> key, [NotNullWhen(true)] out KeyValueRecord? record) => (record = _published.Find(key)) is not null;
+    public bool TryGet(ReadOnlySpan<byte> key, [NotNullWhen(true)] out KeyValueRecord? record) => _published.TryGetAtOnce(key, out record) && record is not null;
 
     /// <inheritdoc/>
     public KeyValueScan Scan(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int limit, long bytesMax, IList<KeyValueRecord> output) =>
         _published.Hold().Scan(prefix, after, limit, bytesMax, output);
 
-    bool IStore.TryGetAtOnce(ReadOnlySpan<byte> key, out ResidentRecord found) => ResidentRecord.TryHold(_published.Find(key), out found);
+    bool IStore.TryGetAtOnce(ReadOnlySpan<byte> key, out KeyValueRecord? found) => _published.TryGetAtOnce(key, out found);
 
-    TResult IStore.Read<TArgument, TResult>(TArgument argument, Func<PublishedRoot, TArgument, TResult> read) => read(_published.Hold(), argument);
+    StoreView IStore.Open(ViewOptions options) => _published.Open(_views, options);
 
-    TResult IStore.ReadChanges<TArgument, TResult>(TArgument argument, Func<PublishedRoot, TArgument, TResult> read) => read(_published.Peek(), argument);
+    void IStore.Tidy()
+    {
+        if (_engine.TryCleanLeftovers(_published.Peek().AppliedIndex)) Publish(_engine.AppliedIndex);
+    }
 
     /// <inheritdoc/>
     /// <remarks>
@@ -85,7 +93,7 @@ public sealed class KeyValueStore : IStateMachine, IKeyValueReader, IStore, ISto
     public ulong ComputeDigest() => _engine.ComputeDigest();
 
     /// <inheritdoc/>
-    public IStateCapture Capture() => new StoreCapture(_published.Hold(), _pieceBytes);
+    public IStateCapture Capture() => new ViewCapture(_published.Open(_views, ViewOptions.None), _pieceBytes);
 
     IStateCapture ICapturesForPurpose.CaptureFor(CapturePurpose purpose) => Capture();
 

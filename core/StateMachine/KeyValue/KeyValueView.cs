@@ -5,7 +5,7 @@ namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
 /// The whole store as of one applied index: consistent, and unchanged for as long as it is kept, whatever is written meanwhile. Any thread may read it;
-/// reading takes no lock and allocates nothing. Keeping it keeps the records of that time in memory.
+/// reading takes no lock, and allocates only the records that it gives. Keeping it keeps the versions of that time in memory.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly struct KeyValueView
@@ -23,11 +23,7 @@ public readonly struct KeyValueView
     private PublishedRoot Root => _root ?? PublishedRoot.Initial;
 
     /// <summary>Looks one key up.</summary>
-    public bool TryGet(ReadOnlySpan<byte> key, [NotNullWhen(true)] out KeyValueRecord? record)
-    {
-        record = TreeReader.Find(Root.Tree, key) is { } found ? Root.Values.Load(found) : null;
-        return record is not null;
-    }
+    public bool TryGet(ReadOnlySpan<byte> key, [NotNullWhen(true)] out KeyValueRecord? record) => (record = Root.Find(key)) is not null;
 
     /// <summary>Adds to <paramref name="output"/>, in ascending order of key (unsigned bytes), the records whose key begins with a prefix.</summary>
     /// <param name="prefix">Empty: all keys.</param>

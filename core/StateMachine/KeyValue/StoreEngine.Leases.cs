@@ -43,7 +43,7 @@ internal sealed partial class StoreEngine
     {
         Leases.Remove(lease);
         Work += 1 + lease.Keys.Count;
-        foreach (byte[] key in lease.Keys) Keys.Delete(key, _lastApplied, step: 0, keyArray: key);
+        foreach (byte[] key in lease.Keys) Keys.Delete(key, _lastApplied, step: 0);
         if (!lease.Keys.IsEmpty) OnChanged();
         return lease.Keys.Count;
     }

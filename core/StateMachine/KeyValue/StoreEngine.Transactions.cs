@@ -10,7 +10,7 @@ internal sealed partial class StoreEngine
         var steps = new TxnSteps(transaction, Keys.Live.Present, Held);
 
         // No step deletes what another one puts, so what is to be deleted can be listed beforehand.
-        KeyValueRecord[]?[] deletions = [.. steps.Operations.Select(operation => operation is DeleteOperation delete ? steps.Visit(delete.Keys).ToArray() : null)];
+        long[]?[] deletions = [.. steps.Operations.Select(operation => operation is DeleteOperation delete ? steps.Visit(delete.Keys).Select(static row => row.Address).ToArray() : null)];
         _ = steps.KeptValues();
         Work += steps.Work;
         if (steps.IsTooLarge) return Refused(StoreStatus.TooManyKeys);
@@ -19,25 +19,14 @@ internal sealed partial class StoreEngine
         for (int step = 0; step < steps.Operations.Count; step++)
         {
             if (steps.Operations[step] is PutOperation put) steps.Numbers[step] = Put(put, context, step);
-            if (deletions[step] is { } records) steps.Numbers[step] = Delete(records, step);
+            if (deletions[step] is { } addresses) steps.Numbers[step] = Delete(addresses, step);
         }
 
         return Done([.. steps.Numbers]) with { Succeeded = steps.Succeeded };
     }
 
-    /// <summary>Empties the list as it goes: a packed key is listed as a copy, which would otherwise live beside its tombstone until the last key is deleted.</summary>
     /// <returns>How many of the keys still existed.</returns>
-    private int Delete(KeyValueRecord[] records, int step)
-    {
-        int deleted = 0;
-        foreach (ref KeyValueRecord record in records.AsSpan())
-        {
-            if (Delete(record.KeyBytes, step)) deleted++;
-            record = KeyValueRecord.Compacted;
-        }
-
-        return deleted;
-    }
+    private int Delete(long[] addresses, int step) => addresses.Count(address => Delete(Keys.Rows.Table.KeyOf(address), step));
 
     /// <summary>A get at a revision that is not kept refuses the whole transaction here, on every replica, although only one of them will read it.</summary>
     private StoreReply? RefusalOf(List<TxnOperation> operations)
@@ -57,12 +46,12 @@ internal sealed partial class StoreEngine
     }
 
     /// <summary>A transaction without a put always passes, so a full store can be emptied.</summary>
-    private StoreReply? RefusalByQuota(List<TxnOperation> operations, KeyValueRecord[]?[] deletions)
+    private StoreReply? RefusalByQuota(List<TxnOperation> operations, long[]?[] deletions)
     {
         if (_header.QuotaBytes == 0 || !operations.Exists(static operation => operation is PutOperation)) return null;
-        long moreBytes = -deletions.SelectMany(static records => records ?? []).Distinct(SameVersion.Instance).Sum(Keys.BytesOf);
+        long moreBytes = -deletions.SelectMany(static addresses => addresses ?? []).Distinct().Sum(address => VersionedKeys.BytesOf(Keys.Rows.Table[address]));
         foreach (PutOperation put in operations.OfType<PutOperation>().Where(static put => !put.Options.KeepValue))
-            moreBytes += put.Key.Length + put.Value.Length - (Keys.Live.Find(put.Key.Span) is { } current ? Keys.BytesOf(current) : 0);
+            moreBytes += put.Key.Length + put.Value.Length - (Keys.Live.Find(put.Key.Span) is { } current ? VersionedKeys.BytesOf(current) : 0);
         return ExceedsQuota(moreBytes) ? Refused(StoreStatus.QuotaExceeded, _header.QuotaBytes) : null;
     }
 
@@ -70,14 +59,14 @@ internal sealed partial class StoreEngine
     private long Put(PutOperation put, in ApplyContext context, int step)
     {
         PutOptions options = put.Options;
-        KeyValueRecord? kept = options.KeepValue || options.KeepLease ? Keys.Live.Find(put.Key.Span) : null;
+        Row kept = options.KeepValue || options.KeepLease ? Keys.Live.Find(put.Key.Span)!.Value : default;
         long made = options.TimeToLive is { } timeToLive ? AddLease(Leases.NewId(context, step), TxnCodec.Milliseconds(timeToLive), isImplicit: true) : 0;
-        long lease = options.KeepLease ? kept!.Lease : made != 0 ? made : options.Lease;
+        long lease = options.KeepLease ? kept.Lease : made != 0 ? made : options.Lease;
 
-        // A value that is kept is shared, or a few bytes of a command could cost a megabyte of memory.
-        if (options.KeepValue && Held.Load(kept!) is var whole) Put(whole.KeyBytes, whole.Value.Span, lease, step, whole.Bytes);
+        // A large value that is kept is shared, or a few bytes of a command could cost a megabyte of memory. A small one would keep its old slab alive.
+        if (options.KeepValue && Held.Load(kept) is var value) Put(put.Key.Span, value.Span, lease, step, value.Length < SlabValues.LargeBytesMin ? default : value);
         else Put(put.Key.Span, put.Value.Span, lease, step, _payload);
-        if (options.KeepValue) KeptBytes += values.LengthOf(kept!);
+        if (options.KeepValue) KeptBytes += kept.ValueLength;
         return made;
     }
 }

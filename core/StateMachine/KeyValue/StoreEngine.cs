@@ -83,7 +83,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
         ArgumentNullException.ThrowIfNull(reply);
         Invariant.Holds(context.Index > _lastApplied, "commands reach the store in order of index", context.Index, _lastApplied);
         _lastApplied = context.Index;
-        _payload = _prepared.OnEntry(context.Index, Keys.Live);
+        _payload = _prepared.OnEntry(context.Index, Keys);
 
         bool isSimple = KeyValueCommand.TryRead(command, out KeyValueCommand simple);
         StoreCommand? read = isSimple || !_header.HasHistory ? null : Held.CommandAt(context.Index) ?? StoreCommand.TryRead(command);
@@ -107,17 +107,29 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
     {
         Invariant.Holds(appliedIndex >= _lastApplied, "what is published covers what was applied", appliedIndex, _lastApplied);
         (_lastApplied, _prepared, _payload) = (appliedIndex, default, default);
-        return new PublishedRoot(Keys.Live.Freeze(appliedIndex), appliedIndex, Keys.Live.Count, values)
+        Keys.Rows.Clean();
+        return new PublishedRoot(Keys.Live.Freeze(), appliedIndex, Keys.Live.Count, values)
         {
-            Deleted = Keys.Deleted.Freeze(appliedIndex),
+            Deleted = Keys.Deleted.Freeze(),
             Changes = Keys.Changes,
-            DropWatchers = Keys.DropWatchers,
             Leases = Leases.Freeze(),
             Header = _header,
             Digest = Digest,
             LiveBytes = Keys.LiveBytes,
             HistoryBytes = Keys.HistoryBytes,
+            Recent = Keys.Recent,
+            Wear = Keys.Wear,
         };
+    }
+
+    /// <summary>Cleans the slabs that were not worth it at a publish. It does nothing in the middle of a run.</summary>
+    /// <param name="publishedIndex">Of the newest published state.</param>
+    /// <returns>Whether the store has to publish again.</returns>
+    public bool TryCleanLeftovers(long publishedIndex)
+    {
+        if (!Keys.Rows.NeedsCleaning || _lastApplied != publishedIndex) return false;
+        Keys.Rows.Clean(isThorough: true);
+        return true;
     }
 
     /// <inheritdoc cref="IStateMachine.ComputeDigest"/>
@@ -125,7 +137,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
     {
         var hash = default(StateHash);
         hash.Add((ulong)Keys.Live.Count);
-        foreach (KeyValueRecord record in TreeReader.Range(Keys.Live.Root, KeyRange.All)) (reader ?? values).LoadOnce(record).AddTo(ref hash);
+        foreach (Row row in TreeReader.Range(Keys.Live.Present, KeyRange.All)) row.Facts.AddTo(ref hash, row.KeyBytes, (reader ?? values).LoadOnce(row).Span);
         if (_header.HasHistory) hash.Add(Digest);
         return hash.Value();
     }
@@ -134,10 +146,10 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
     {
         if (command.Operation == KeyValueOperation.Delete) return new(KeyValueStatus.Ok, Delete(command.Key, step: 0), _lastApplied);
         bool swaps = command.Operation == KeyValueOperation.CompareAndSwap;
-        KeyValueRecord? current = swaps || _header.QuotaBytes > 0 ? Keys.Live.Find(command.Key) : null;
-        if (swaps && (command.ExpectsAbsent ? current is not null : current is null || !command.Expected.SequenceEqual(Held.Load(current).Value.Span)))
+        Row? current = swaps || _header.QuotaBytes > 0 ? Keys.Live.Find(command.Key) : null;
+        if (swaps && (command.ExpectsAbsent ? current is not null : current is null || !command.Expected.SequenceEqual(Held.Load(current.Value).Span)))
             return new(KeyValueStatus.Ok, false, _lastApplied);
-        if (ExceedsQuota(command.Key.Length + command.Value.Length - (current is null ? 0 : Keys.BytesOf(current))))
+        if (ExceedsQuota(command.Key.Length + command.Value.Length - (current is null ? 0 : VersionedKeys.BytesOf(current.Value))))
             return new(KeyValueStatus.QuotaExceeded, false, _lastApplied);
         Put(command.Key, command.Value, lease: 0, step: 0, _payload);
         return new(KeyValueStatus.Ok, true, _lastApplied);
@@ -193,26 +205,26 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
         return exceeds;
     }
 
-    private void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease, int step, ReadOnlyMemory<byte> payload)
+    private void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease, int step, ReadOnlyMemory<byte> source)
     {
-        Change change = Keys.Put(key, value, lease, _lastApplied, step, payload);
+        long leaseBefore = Keys.Put(key, value, lease, _lastApplied, step, source);
         OnChanged();
-        if (lease == (change.Replaced?.Lease ?? 0)) return;
-        if (change.Replaced is { } replaced) Detach(replaced);
-        if (lease != 0) Leases.Attach(change.Record);
+        if (lease == leaseBefore) return;
+        Detach(key, leaseBefore);
+        if (lease != 0) Leases.Attach(key, lease);
     }
 
     private bool Delete(ReadOnlySpan<byte> key, int step)
     {
         if (Keys.Delete(key, _lastApplied, step) is not { } removed) return false;
         OnChanged();
-        Detach(removed);
+        Detach(key, removed.Lease);
         return true;
     }
 
-    private void Detach(KeyValueRecord record)
+    private void Detach(ReadOnlySpan<byte> key, long lease)
     {
-        if (record.Lease != 0 && Leases.Detach(record)) _emptiedLeases.Add(record.Lease);
+        if (lease != 0 && Leases.Detach(key, lease)) _emptiedLeases.Add(lease);
     }
 
     private void OnChanged()

@@ -34,12 +34,12 @@ internal sealed class TxnSteps
     public long Work => Operations.Count + _keys + (_bytes >> 10);
 
     /// <summary>The live records of a range, as long as the transaction may meet more.</summary>
-    public IEnumerable<KeyValueRecord> Visit(KeyRange keys) => TreeReader.Range(_live, keys).TakeWhile(_ => !(IsTooLarge |= ++_keys > StoreLimits.KeysPerRevisionMax));
+    public IEnumerable<Row> Visit(KeyRange keys) => TreeReader.Range(_live, keys).TakeWhile(_ => !(IsTooLarge |= ++_keys > StoreLimits.KeysPerRevisionMax));
 
     /// <summary>Counts the values that its puts keep, and gives the records that it may read.</summary>
-    public List<KeyValueRecord> KeptValues()
+    public List<Row> KeptValues()
     {
-        List<KeyValueRecord> kept = [];
+        List<Row> kept = [];
         foreach (TxnOperation operation in Operations)
         {
             if (operation is PutOperation { Options.KeepValue: true } put && TreeReader.Find(_live, put.Key.Span) is { } record && MayLoad(record)) kept.Add(record);
@@ -49,10 +49,10 @@ internal sealed class TxnSteps
     }
 
     /// <summary>Counts a stored value that is to be read. False: the transaction has read too much.</summary>
-    private bool MayLoad(KeyValueRecord record)
+    private bool MayLoad(Row record)
     {
         IsTooLarge |= _bytes >= StoreLimits.StoredBytesMax;
-        if (!IsTooLarge) _bytes += _values.LengthOf(record);
+        if (!IsTooLarge) _bytes += record.ValueLength;
         return !IsTooLarge;
     }
 
@@ -83,7 +83,7 @@ internal sealed class TxnSteps
     {
         if (condition.Keys.IsSingleKey) return Holds(condition, TreeReader.Find(_live, condition.Keys.Start.Span));
         bool isEmpty = true;
-        foreach (KeyValueRecord record in Visit(condition.Keys))
+        foreach (Row record in Visit(condition.Keys))
         {
             if (!Holds(condition, record)) return false;
             isEmpty = false;
@@ -95,10 +95,10 @@ internal sealed class TxnSteps
         return !isEmpty || Holds(condition, null);
     }
 
-    private bool Holds(TxnCondition condition, KeyValueRecord? record)
+    private bool Holds(TxnCondition condition, Row? record)
     {
         if (condition.Target == CompareTarget.Value)
-            return record is not null && MayLoad(record) && Fits(_values.Load(record).Value.Span.SequenceCompareTo(condition.Value.Span), condition.Result);
+            return record is { } found && MayLoad(found) && Fits(_values.Load(found).Span.SequenceCompareTo(condition.Value.Span), condition.Result);
         RecordFacts facts = record?.Facts ?? default;
         long number = condition.Target switch
         {

@@ -33,7 +33,7 @@ internal static class Swarm
         plan = ClientRegimes.Draw(OutrunDraw.Draw(plan));
         plan = plan with { Network = plan.Network with { ResetsPeers = new Draws(plan.Seed).Of(Concern.Suspicion, 1).Chance(0.7) } };
         plan = PagesDraw.Draw(StorePlanDraw.Draw(ProgramsDraw.Draw(ThresholdDraw.Draw(DeploymentDraw.Draw(LossRegimes.Draw(CombinedRegimes.Draw(plan)))))));
-        return ServiceDraw.Draw(plan);
+        return ViewsDraw.Draw(ServiceDraw.Draw(plan));
     }
 
     private static RunPlan OfRegime(RunPlan plan, long scale, ref DeterministicRandom random) =>

@@ -72,6 +72,8 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Count("pages", p => p.Pages.PageBytes, (p, n) => p with { Pages = p.Pages with { PageBytes = n } }, 0, 4 << 20),
         Count("page-cache", p => p.Pages.CacheBytes, (p, n) => p with { Pages = p.Pages with { CacheBytes = n } }, 0),
         new("starts-in-memory", p => Text(p.Pages.InMemory), (p, w) => p with { Pages = p.Pages with { InMemory = w.Fraction("share", 1) } }),
+        Count("slow-readers", p => p.Views.Readers, (p, n) => p with { Views = p.Views with { Readers = n } }, 0, 8),
+        Count("view-bytes", p => p.Views.RetainedBytesMax, (p, n) => p with { Views = p.Views with { RetainedBytesMax = n } }, 0),
         Count("old-minor", p => p.OldLevel.Minor, (p, n) => p with { OldLevel = new FeatureLevel(0, (byte)n) }, 1, FeatureLevel.Newest.Minor - 1),
         Count("budget", p => (int)(p.Node.Memory?.Bytes ?? 0), (p, n) => WithMemory(p, n, p.Node.Memory?.DataBytes ?? n), 0),
         Count("budget-data", p => (int)(p.Node.Memory?.DataBytes ?? 0), (p, n) => WithMemory(p, p.Node.Memory?.Bytes ?? n, n), 0),

@@ -25,10 +25,10 @@ internal sealed class PageCopies(SimulatedDisk disk) : IValueStore, IPageReads
         byte[] bytes = _pages[page.Number] = disk.Peek(PageName.Of(page.Number));
         foreach ((long at, byte bits) in disk.FlipsOf(PageName.Of(page.Number)).Where(flip => flip.Key < bytes.Length)) bytes[at] ^= bits;
         int end = 0;
-        foreach (KeyValueRecord record in PageReader.Rows(PageReader.ReadSummary(this, page.Head, out _)!, page.Number, page.Slots, page.AddressOf))
+        foreach (Row record in PageReader.Rows(PageReader.ReadSummary(this, page.Head, out _)!, page.Number, page.Slots, page.AddressOf))
         {
             end += PageWriter.StoredBytesOf(record);
-            if (record.HasLongValue) _values[record.Digest()] = bytes.AsMemory(end - record.ValueLength, record.ValueLength);
+            if (record.HasLongValue) _values[record.Digest] = bytes.AsMemory(end - record.ValueLength, record.ValueLength);
         }
     }
 
@@ -38,13 +38,7 @@ internal sealed class PageCopies(SimulatedDisk disk) : IValueStore, IPageReads
         return bytes.Length;
     }
 
-    public KeyValueRecord Load(KeyValueRecord record) => record.TryCopy() ?? (_values.TryGetValue(record.Digest(), out ReadOnlyMemory<byte> value)
-        ? record.CopyWith([.. record.KeyBytes, .. value.Span])
-        : throw new ViolationException($"PAGE a value of revision {record.ModifyRevision} has left memory, and is in no page"));
-
-    public int LengthOf(KeyValueRecord record) => record.ValueLength;
-
-    public ReadOnlyMemory<byte> Keep(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, ulong digest, ReadOnlyMemory<byte> payload) => throw new NotSupportedException();
-
-    public ulong Release(KeyValueRecord record) => throw new NotSupportedException();
+    public ReadOnlyMemory<byte> Load(in Row row) => row.TryGetValue(out ReadOnlyMemory<byte> value) || _values.TryGetValue(row.Digest, out value)
+        ? value
+        : throw new ViolationException($"PAGE a value of revision {row.ModifyRevision} has left memory, and is in no page");
 }

@@ -5,6 +5,7 @@ using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Messages;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Scenarios.Steps;
+using DEngine.Simulation.Workload;
 
 namespace DEngine.Simulation.World.Nodes;
 
@@ -16,6 +17,7 @@ internal sealed partial class SimulatedNode : IPassPort
 {
     private NodePass? _pass;
     private ThreadReadStep? _threadRead;
+    private SlowReaders? _slowReaders;
     private bool _isInPass;
     private int _reached;
     private int _readsToAsk;
@@ -41,7 +43,7 @@ internal sealed partial class SimulatedNode : IPassPort
         if (!Running.Gate.TryGet(store, read.Consistency, Now, key, out KeyValueRecord? given)) return false;
         if (!Running.Gate.Admits(read.Consistency, Now)) throw new ViolationException($"READ {Id} serves a {read.Consistency} read that its gate refuses");
         store.View().TryGet(key, out KeyValueRecord? shown);
-        return given == shown ? true : throw new ViolationException($"READ the gate of {Id} gives another record for {read.Key} than its store has");
+        return given?.Digest() == shown?.Digest() ? true : throw new ViolationException($"READ the gate of {Id} gives another record for {read.Key} than its store has");
     }
 
     /// <summary>Whether a caller's thread can read a key's value. If it can, that is the one which the checkers see.</summary>
@@ -70,6 +72,7 @@ internal sealed partial class SimulatedNode : IPassPort
             AskForRead(ReadConsistency.Linearizable);
         }
 
+        _slowReaders!.BeforePass();
         OperateMachine();
         long applied = Running.AppliedIndex;
         TimeSpan now = Now;
@@ -132,6 +135,8 @@ internal sealed partial class SimulatedNode : IPassPort
         _threadRead = null;
         _readsToAsk = 0;
         _store!.Reached = Reach;
+        _slowReaders = new SlowReaders(_world, _plan, this);
+        if (_plan.Views.RetainedBytesMax > 0) Running.ViewBudget?.BytesMax = _plan.Views.RetainedBytesMax;
     }
 
     /// <summary>The pass has come to a point: what waits for it happens.</summary>

@@ -163,6 +163,12 @@ internal sealed partial class SimulatedNode
 
     public PublishedRoot Root => _store!.Inner.Root;
 
+    /// <summary>The node's own store. Unlike <see cref="Root"/>, its views read the real pages.</summary>
+    public IStore Store => _store!.Inner.Store;
+
+    /// <summary>Its state must be the model's.</summary>
+    public bool HasJudgedState => !IsWitness && !IsEstranged && !HasGoneWrong;
+
     public KeyValueView View() => _store!.Inner.View();
 
     /// <summary>A command has had another effect on its state than elsewhere.</summary>

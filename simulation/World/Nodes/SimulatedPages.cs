@@ -44,8 +44,12 @@ internal sealed class SimulatedPages : IPageReads
     /// <summary>The node has started: a page that is missing from now on has been deleted too early.</summary>
     public bool HasStarted { get; set; }
 
+    /// <summary>A fault has struck the page that was read last.</summary>
+    public bool WasLastReadHit { get; private set; }
+
     public int Read(long page, long offset, Span<byte> bytes)
     {
+        WasLastReadHit = _hit.Contains(page);
         if (IsOnLoop) throw new ViolationException($"PAGE {_node} reads a page on its loop");
         if (HasStarted && !_hit.Contains(page) && !_disk.Shown().Contains(PageName.Of(page))) throw new ViolationException($"PAGE {_node} has deleted page {page}, and a reader needs it");
         return _isFaultless ? Copies.Read(page, offset, bytes) : _reads.Read(page, offset, bytes);

@@ -48,7 +48,7 @@ internal sealed class SalvagedCheckpoint(IDisk disk, SnapshotRestore restore, Lo
     private void ReadPages()
     {
         _keys = new SurvivingKeys(new DiskPageReads(disk), _manifest, lost);
-        foreach (KeyValueRecord record in _keys.TakeUnleased()) Give(record);
+        foreach (LoadedRow record in _keys.TakeUnleased()) Give(record);
     }
 
     /// <summary>Beside its pages, a checkpoint has the store's header and its leases.</summary>
@@ -85,7 +85,7 @@ internal sealed class SalvagedCheckpoint(IDisk disk, SnapshotRestore restore, Lo
         restore.Read(SnapshotSection.Digest, _piece.WrittenSpan);
     }
 
-    private void Give(KeyValueRecord whole) => Give(StoreItem.Base, item => StoreCapture.WriteVersion(item, StoreItem.Base, whole));
+    private void Give(LoadedRow whole) => Give(StoreItem.Base, item => StoreCapture.WriteVersion(item, StoreItem.Base, whole.Row, whole.Value.Span));
 
     private void Give(StoreItem kind, Action<FieldWriter> write)
     {

@@ -33,7 +33,7 @@ internal sealed class SurvivingKeys
     }
 
     /// <summary>The keys without a lease, with their values. The others wait for <see cref="TakeLeased"/>.</summary>
-    public IEnumerable<KeyValueRecord> TakeUnleased()
+    public IEnumerable<LoadedRow> TakeUnleased()
     {
         // In the order of the files.
         foreach (Version version in _newest.Values.Where(static version => version.Record.Lease == 0 || !version.Exists).OrderBy(static version => (version.Position, version.Slot)).ToArray())
@@ -45,7 +45,7 @@ internal sealed class SurvivingKeys
     }
 
     /// <summary>A key that the checkpoint lists under a lease, with its value; null: that version is lost.</summary>
-    public KeyValueRecord? TakeLeased(byte[] key, long lease)
+    public LoadedRow? TakeLeased(byte[] key, long lease)
     {
         if (_newest.Remove(key, out Version? version) && version.Record.Lease == lease) return Load(version);
 
@@ -64,7 +64,7 @@ internal sealed class SurvivingKeys
     {
         if (PageReader.ReadSummary(_reads, listed.Head, out _) is not { } summary) return false;
         var page = new Page(listed.Head.Number, listed.Slots) { Head = listed.Head };
-        foreach ((int slot, KeyValueRecord record) in PageReader.Rows(summary, page.Number, page.Slots, static slot => slot + 1).Index())
+        foreach ((int slot, Row record) in PageReader.Rows(summary, page.Number, page.Slots, static slot => slot + 1).Index())
         {
             page.Add(record);
             _newest[record.Key.ToArray()] = new Version(record, page, slot, position, listed.IsAlive(slot) && !record.IsTombstone);
@@ -73,11 +73,10 @@ internal sealed class SurvivingKeys
         return true;
     }
 
-    private KeyValueRecord? Load(Version version)
+    private LoadedRow? Load(Version version)
     {
-        (KeyValueRecord record, Page page, int slot, int position, _) = version;
-        byte[]? bytes = record.HasLongValue ? PageReader.ReadValue(_reads, page, page.OffsetOf(slot), record, record.Digest()) : null;
-        if (record.HasLongValue && bytes is null)
+        (Row record, Page page, int slot, int position, _) = version;
+        if ((record.HasLongValue ? PageReader.ReadValue(_reads, page, slot, record) : record.Tail) is not { } value)
         {
             _lost.DamagedPages.Add(PageName.Of(page.Number));
             _lost.Add(record.KeyBytes, KeyLoss.Lost);
@@ -85,9 +84,9 @@ internal sealed class SurvivingKeys
         }
 
         if (_mayLackChanges && position < _lastGap) _lost.Add(record.KeyBytes, KeyLoss.MayBeOld);
-        return bytes is null ? record : record.CopyWith(bytes);
+        return new LoadedRow(record, value);
     }
 
     /// <summary>A row of a summary. <c>Exists</c> is false for a deletion, and for a version that history has dropped.</summary>
-    private sealed record Version(KeyValueRecord Record, Page Page, int Slot, int Position, bool Exists);
+    private sealed record Version(Row Record, Page Page, int Slot, int Position, bool Exists);
 }

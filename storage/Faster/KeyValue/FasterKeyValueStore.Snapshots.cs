@@ -8,7 +8,7 @@ namespace DEngine.Storage.Faster.KeyValue;
 public sealed partial class FasterKeyValueStore
 {
     /// <inheritdoc/>
-    public IStateCapture Capture() => new GenerationCapture(_generations, _generations.Enter());
+    public IStateCapture Capture() => new ViewCapture(Open(ViewOptions.None), KeyValueStore.PieceBytes);
 
     IStateCapture ICapturesForPurpose.CaptureFor(CapturePurpose purpose) => Capture();
 
@@ -20,21 +20,10 @@ public sealed partial class FasterKeyValueStore
     {
         var built = restore as VolumeRestore;
         Invariant.Holds(built is not null, "a store is restored from what it has begun itself");
-        (_engine, _volume) = (built.Engine, built.TakeVolume());
+        (ValueVolume replaced, _engine, _volume) = (_volume, built.Engine, built.TakeVolume());
         Publish(appliedIndex);
-    }
-
-    /// <summary>Keeps the values of its state from being tidied away until it is disposed of.</summary>
-    private sealed class GenerationCapture(Generations generations, Generation generation) : StoreCapture(generation.Root, KeyValueStore.PieceBytes)
-    {
-        private bool _hasLeft;
-
-        public override void Dispose()
-        {
-            if (!_hasLeft) generations.Leave(generation.Values);
-            _hasLeft = true;
-            base.Dispose();
-        }
+        _released.Add(replaced);
+        _released.RemoveUnneeded();
     }
 
     private sealed class VolumeRestore : StoreRestore

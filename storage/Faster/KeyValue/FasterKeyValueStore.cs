@@ -12,7 +12,7 @@ namespace DEngine.Storage.Faster.KeyValue;
 /// the order of keys in memory and the values in FASTER. One thread (the loop) applies and publishes; any thread reads, and may wait for the disk then.
 /// </summary>
 /// <remarks>
-/// A value is written once, under a number of its own, and stays until no published state with a reader shows it. So every state is
+/// A value is written once, under a number of its own, and stays until neither the newest state nor an open view shows it. So every state is
 /// consistent for as long as it is read, and a snapshot is captured by keeping its state from being tidied up. The files are room to work in, not a copy to
 /// come back to: a start begins with none and takes snapshot and log. Only commands that compare a value that is not in memory wait for the disk.
 /// </remarks>
@@ -23,12 +23,14 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
 
     private readonly RealDisk _disk;
     private readonly FasterKeyValueOptions _options;
-    private readonly Generations _generations;
+    private readonly PublishedRootCell<NoSteps> _published = new();
+    private readonly OpenViews _views = new();
+    private readonly ReleasedValues _released;
     private readonly Housekeeper _housekeeper;
     private StoreEngine _engine;
     private ValueVolume _volume;
     private Action? _onChanged;
-    private long _publishedRevision;
+    private volatile bool _isDisposed;
     private int _volumeCount;
 
     /// <param name="directory">Its own, made where it is not there. Files that an earlier process has left there are deleted.</param>
@@ -54,7 +56,7 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
         }
 
         _engine = new StoreEngine(NodeFill.Default, _volume);
-        _generations = new Generations(new Generation(_engine.Freeze(0), _volume));
+        _released = new ReleasedValues(_views);
     }
 
     /// <summary>Bytes of values in memory and files, those that have not been tidied away included. The loop's thread.</summary>
@@ -79,55 +81,38 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
     /// <inheritdoc/>
     public void Publish(long appliedIndex)
     {
-        _generations.Publish(new Generation(_engine.Freeze(appliedIndex), _volume), _volume.TakeReleased());
-        if (_engine.Header.Revision == _publishedRevision) return;
-        _publishedRevision = _engine.Header.Revision;
-        _onChanged?.Invoke();
+        long before = _published.Peek().Header.Revision;
+        _published.Publish(_engine.Freeze(appliedIndex), _engine.Keys.Live, _engine.Keys.Deleted);
+        if (_volume.TakeReleased() is { } values) _released.Add(_volume, values);
+        FreeValues();
+        if (_engine.Header.Revision != before) _onChanged?.Invoke();
     }
 
     /// <inheritdoc/>
     public bool TryGet(ReadOnlySpan<byte> key, [NotNullWhen(true)] out KeyValueRecord? record)
     {
-        Generation generation = _generations.EnterCall();
-        try
-        {
-            record = TreeReader.Find(generation.Root.Tree, key) is { } found ? generation.Values.Volume.Load(found) : null;
-            return record is not null;
-        }
-        finally
-        {
-            _generations.LeaveCall(generation);
-        }
+        ObjectDisposedException.ThrowIf(_isDisposed, this);
+        return (record = _published.Load(_views, key)) is not null;
     }
 
     /// <inheritdoc/>
     public KeyValueScan Scan(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int limit, long bytesMax, IList<KeyValueRecord> output)
     {
-        Generation generation = _generations.EnterCall();
-        try
-        {
-            return generation.Root.Scan(prefix, after, limit, bytesMax, output);
-        }
-        finally
-        {
-            _generations.LeaveCall(generation);
-        }
+        using StoreView view = Open(ViewOptions.None);
+        return view.Root.Scan(prefix, after, limit, bytesMax, output);
     }
 
-    TResult IStore.Read<TArgument, TResult>(TArgument argument, Func<PublishedRoot, TArgument, TResult> read)
+    StoreView IStore.Open(ViewOptions options) => Open(options);
+
+    void IStore.Tidy()
     {
-        Generation generation = _generations.EnterCall();
-        try
-        {
-            return read(generation.Root, argument);
-        }
-        finally
-        {
-            _generations.LeaveCall(generation);
-        }
+        if (_engine.TryCleanLeftovers(_published.Peek().AppliedIndex)) Publish(_engine.AppliedIndex);
+        else FreeValues();
     }
 
-    StorePin IStore.Pin() => _generations.Pin();
+    PublishedRoot IStore.Newest => _published.Peek();
+
+    OpenViews IStore.Views => _views;
 
     /// <inheritdoc/>
     public ulong StateDigest => _engine.Digest;
@@ -151,9 +136,24 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
     /// </summary>
     public void Dispose()
     {
-        _generations.Dispose();
+        if (_isDisposed) return;
+        _isDisposed = true;
+        _released.Dispose();
+        _volume.Dispose();
         _housekeeper.Dispose();
         _disk.Dispose();
+    }
+
+    private void FreeValues()
+    {
+        _released.RemoveUnneeded();
+        _volume.CompactIfDue();
+    }
+
+    private StoreView Open(ViewOptions options)
+    {
+        ObjectDisposedException.ThrowIf(_isDisposed, this);
+        return _published.Open(_views, options);
     }
 
     private ValueVolume NewVolume() => new(_disk, $"{Prefix}{Interlocked.Increment(ref _volumeCount)}-", _options, _housekeeper);

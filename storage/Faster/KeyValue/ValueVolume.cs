@@ -14,7 +14,7 @@ using ValueSession = FASTER.core.ClientSession<
 namespace DEngine.Storage.Faster.KeyValue;
 
 /// <summary>
-/// The values of one state in a FasterKV of their own, each under a number; gone, files and all, when disposed of. One thread puts and removes; any thread
+/// The long values of one state in a FasterKV of their own, each under its address; gone, files and all, when disposed of. One thread puts and removes; any thread
 /// reads, each call with a session that no other has. The <see cref="Housekeeper"/> writes files anew when most of their bytes have been removed.
 /// </summary>
 /// <remarks>
@@ -38,13 +38,17 @@ internal sealed class ValueVolume : IValueStore, IDisposable
     private readonly FasterKV<ValueKey, SpanByte> _store;
     private readonly ValueSession _writer;
     private readonly ConcurrentBag<ValueSession> _readers = [];
+    private readonly ReadsUnderWay _reads = new();
     private readonly int _partBytesMax;
     private readonly Housekeeper _housekeeper;
     private readonly CompactionPace _pace;
     private byte[] _buffer = new byte[4 << 10];
-    private List<StoredValue> _released = [];
-    private long _lastNumber;
+    private List<StoredValue>? _released;
     private long _liveBytes;
+
+    /// <summary>A value has been removed since the last compaction began.</summary>
+    private bool _hasNewGarbage;
+
     private volatile bool _isDisposed;
 
     /// <param name="disk">Holds the files; several threads use it at once. Stays the caller's.</param>
@@ -76,32 +80,42 @@ internal sealed class ValueVolume : IValueStore, IDisposable
     /// <summary>Bytes that the values' records take, in memory and files, removed ones that have not been tidied away included.</summary>
     public long LogBytes => _store.Log.TailAddress - _store.Log.BeginAddress;
 
-    public ReadOnlyMemory<byte> Keep(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, ulong digest, ReadOnlyMemory<byte> payload) =>
-        Put(value, digest).ToBytesAfter(key);
-
-    public KeyValueRecord Load(KeyValueRecord record) => record.WithStoredValue(Read(StoredValue.Of(record), record.Key.Length));
-
-    public int LengthOf(KeyValueRecord record) => StoredValue.Of(record).Length;
-
-    public ulong Release(KeyValueRecord record)
+    public void OnAdded(long address, in NewRow row)
     {
-        _released.Add(StoredValue.Of(record));
-        return _released[^1].Digest;
+        if (row.ValueLength > Row.ShortValueBytesMax) Put(new StoredValue(address, row.ValueLength), row.Value);
     }
 
-    /// <summary>The values that were released since the last call. The writer's thread only.</summary>
-    public List<StoredValue> TakeReleased()
+    public void OnDropped(in Row row)
     {
-        List<StoredValue> released = _released;
-        _released = [];
+        if (row.HasLongValue) (_released ??= []).Add(new StoredValue(row.Address, row.ValueLength));
+    }
+
+    /// <exception cref="ObjectDisposedException">The volume has been closed.</exception>
+    public ReadOnlyMemory<byte> Load(in Row row)
+    {
+        if (row.TryGetValue(out ReadOnlyMemory<byte> value)) return value;
+        _reads.Enter();
+        try
+        {
+            return Read(new StoredValue(row.Address, row.ValueLength));
+        }
+        finally
+        {
+            _reads.Leave();
+        }
+    }
+
+    /// <summary>The values that were dropped since the last call; null: none. The writer's thread only.</summary>
+    public List<StoredValue>? TakeReleased()
+    {
+        (List<StoredValue>? released, _released) = (_released, null);
         return released;
     }
 
     /// <summary>Keeps a value. The writer's thread only.</summary>
     /// <exception cref="IOException">The device failed or is full.</exception>
-    public unsafe StoredValue Put(ReadOnlySpan<byte> value, ulong digest)
+    private unsafe void Put(StoredValue stored, ReadOnlySpan<byte> value)
     {
-        var stored = new StoredValue(++_lastNumber, digest, value.Length);
         ReadOnlySpan<byte> rest = value;
         long part = 0;
         do
@@ -124,21 +138,20 @@ internal sealed class ValueVolume : IValueStore, IDisposable
         _liveBytes += BytesOf(stored);
         _pace.OnWritten(BytesOf(stored));
         ThrowIfFailed();
-        return stored;
     }
 
-    /// <summary>Reads a value into a new array, from an offset on. Any thread.</summary>
+    /// <summary>Reads a value into a new array. Any thread.</summary>
     /// <exception cref="StorageDamagedException">The file holds something else than what was written.</exception>
     /// <exception cref="IOException">The device failed.</exception>
-    public byte[] Read(StoredValue stored, int offset)
+    private byte[] Read(StoredValue stored)
     {
         if (!_readers.TryTake(out ValueSession? session)) session = NewSession();
         byte[] buffer = ArrayPool<byte>.Shared.Rent(HeaderBytes + Math.Min(stored.Length, _partBytesMax));
         try
         {
-            byte[] value = GC.AllocateUninitializedArray<byte>(offset + stored.Length);
+            byte[] value = GC.AllocateUninitializedArray<byte>(stored.Length);
             for (int part = 0; part < PartsOf(stored); part++)
-                Read(session, new ValueKey(stored.Number, part), buffer)[HeaderBytes..].CopyTo(value.AsSpan(offset + (part * _partBytesMax)));
+                Read(session, new ValueKey(stored.Number, part), buffer)[HeaderBytes..].CopyTo(value.AsSpan(part * _partBytesMax));
             return value;
         }
         finally
@@ -159,8 +172,20 @@ internal sealed class ValueVolume : IValueStore, IDisposable
         _liveBytes -= BytesOf(stored);
         _pace.OnWritten(PartsOf(stored) * OverheadBytes);
         ThrowIfFailed();
+        _hasNewGarbage = true;
+        CompactIfDue();
+    }
+
+    /// <summary>What is removed while a compaction runs needs another one, though no long value may be removed for a long time. The writer's thread only.</summary>
+    public void CompactIfDue()
+    {
+        if (!_hasNewGarbage || _isDisposed) return;
         long fileBytes = _store.Log.SafeReadOnlyAddress - _store.Log.BeginAddress;
-        if (fileBytes - (2 * _liveBytes) > _options.GarbageBytes && _pace.TryBegin()) _housekeeper.Post(Compact);
+        if (fileBytes - (2 * _liveBytes) > _options.GarbageBytes && _pace.TryBegin())
+        {
+            _hasNewGarbage = false;
+            _housekeeper.Post(Compact);
+        }
     }
 
     /// <summary>Does not wait: deleting large files takes longer than the loop may be held up.</summary>
@@ -176,6 +201,7 @@ internal sealed class ValueVolume : IValueStore, IDisposable
 
     private void Close()
     {
+        _reads.Close();
         _device.Close();
         _writer.Dispose();
         foreach (ValueSession session in _readers) session.Dispose();

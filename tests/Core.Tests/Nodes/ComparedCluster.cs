@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using System.Text;
 using DEngine.Core.Log;
 using DEngine.Core.Members;
@@ -125,11 +124,7 @@ internal sealed class ComparedCluster
         public int Confirmations { get; private set; }
 
         /// <summary>A bit of a value turns over in this node's memory.</summary>
-        public void Turn(string key)
-        {
-            Assert.True(_store.View().TryGet(Encoding.UTF8.GetBytes(key), out KeyValueRecord? record));
-            MemoryMarshal.AsMemory(record.Value).Span[0] ^= 1;
-        }
+        public void Turn(string key) => StoreMemory.FlipBit(_store, Encoding.UTF8.GetBytes(key));
 
         public void Do(Action<Node> act)
         {

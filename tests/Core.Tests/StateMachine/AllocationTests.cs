@@ -16,14 +16,17 @@ public sealed class AllocationTests
     private const int Keys = 10_000;
     private const int Rounds = 2_000;
 
-    /// <summary>A record (88), and its key and value (40).</summary>
-    private const int KeptByAPut = 128;
+    /// <summary>A row, its start, and its share of the slab.</summary>
+    private const int KeptByAPut = 40;
+
+    /// <summary>A record (96), and the copy of its key and value (40).</summary>
+    private const int GivenByAGet = 136;
 
     /// <summary>The notes of what up to eight puts of a run have replaced in published leaves.</summary>
     private const int Noted = 160;
 
     /// <summary>A published root and its views of the two trees.</summary>
-    private const int Published = 168 + (2 * 64);
+    private const int Published = 208 + (2 * 64);
 
     /// <summary>One leaf and two branches copied, and a published root.</summary>
     private const int CopiedByARunOfOne = 464 + (2 * 712) + Published;
@@ -34,12 +37,14 @@ public sealed class AllocationTests
     private long _index;
 
     [Fact]
-    public void Reading_allocates_nothing()
+    public void Reading_allocates_only_the_records_that_it_gives()
     {
         Fill();
         var records = new List<KeyValueRecord>(256);
-        Assert.Equal(0, AllocatedBy(() =>
+        int given = 0;
+        long allocated = AllocatedBy(() =>
         {
+            given = Rounds;
             Span<byte> key = stackalloc byte[4];
             for (int i = 0; i < Rounds; i++)
             {
@@ -49,16 +54,18 @@ public sealed class AllocationTests
                 if (i % 20 != 0) continue;
                 records.Clear();
                 view.Scan(key[..3], key, 100, records);
+                given += records.Count;
             }
-        }));
+        });
+        Assert.InRange(allocated, 0, GivenByAGet * given);
     }
 
     [Fact]
-    public void A_put_inside_a_run_allocates_the_record_and_its_value()
+    public void A_put_inside_a_run_allocates_only_its_row()
     {
         Fill();
         PutAll(publish: false);
-        Assert.InRange(AllocatedBy(() => PutAll(publish: false)), KeptByAPut * Rounds, (KeptByAPut + (Noted / 8)) * Rounds);
+        Assert.InRange(AllocatedBy(() => PutAll(publish: false)), 0, (KeptByAPut + (Noted / 8)) * Rounds);
     }
 
     [Fact]
@@ -127,7 +134,9 @@ public sealed class AllocationTests
         {
             Put(i * 5);
             if (publish) _store.Publish(_index);
-            Assert.True(_store.TryGet([0, 0, 0, 0], out _));
+
+            // A lookup must not make the writer copy. This one finds nothing, so it copies no record either.
+            Assert.False(_store.TryGet([0, 0, 0], out _));
         }
     }
 

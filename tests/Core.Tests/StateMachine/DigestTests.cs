@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Runtime.InteropServices;
 using DEngine.Core.Divergence;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
@@ -181,11 +180,7 @@ public sealed class DigestTests
     }
 
     /// <summary>A bit of a record turns over, as in faulty memory.</summary>
-    private static void Turn(KeyValueStore store, string key)
-    {
-        Assert.True(store.View().TryGet(System.Text.Encoding.UTF8.GetBytes(key), out KeyValueRecord? record));
-        MemoryMarshal.AsMemory(record.Value).Span[0] ^= 4;
-    }
+    private static void Turn(KeyValueStore store, string key) => StoreMemory.FlipBit(store, System.Text.Encoding.UTF8.GetBytes(key));
 
     private static List<byte[]> Pieces(KeyValueStore store)
     {

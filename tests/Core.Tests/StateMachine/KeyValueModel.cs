@@ -47,7 +47,7 @@ internal sealed class KeyValueModel
             Assert.True(record.Value.Span.SequenceEqual(row.Value));
             Assert.Equal((row.CreateRevision, row.ModifyRevision, row.Version), (record.CreateRevision, record.ModifyRevision, record.Version));
             Assert.True(view.TryGet(key, out KeyValueRecord? found));
-            Assert.Same(record, found);
+            Assert.Equal(record.Digest(), found.Digest());
         }
     }
 

@@ -1,4 +1,3 @@
-using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Primitives;
 using FsCheck;
@@ -75,19 +74,19 @@ public sealed class KeyValueModelTests
     [Fact]
     public void Keys_put_in_ascending_order_leave_nodes_three_quarters_full()
     {
-        var tree = new KeyValueTree(NodeFill.Default);
-        for (int i = 0; i < 24 * 24; i++) tree.Put(BigEndian(i), [], i + 1);
-        Assert.InRange(Assert.IsType<BranchNode>(tree.Root).Count, 23, 24);
+        var keys = new VersionedKeys(NodeFill.Default, MemoryValues.Instance);
+        for (int i = 0; i < 24 * 24; i++) keys.Put(BigEndian(i), i + 1);
+        Assert.InRange(Assert.IsType<BranchNode>(keys.Live.Root).Count, 23, 24);
     }
 
     [Fact]
     public void An_emptied_tree_is_one_leaf_again()
     {
-        var tree = new KeyValueTree(NodeFill.Default);
-        for (int i = 0; i < 5_000; i++) tree.Put(BigEndian(i), [], i + 1);
-        Assert.IsType<BranchNode>(tree.Root);
-        for (int i = 0; i < 5_000; i++) tree.Remove(BigEndian((i * 7) % 5_000));
-        Assert.Equal(0, Assert.IsType<LeafNode>(tree.Root).Count);
+        var keys = new VersionedKeys(NodeFill.Default, MemoryValues.Instance);
+        for (int i = 0; i < 5_000; i++) keys.Put(BigEndian(i), i + 1);
+        Assert.IsType<BranchNode>(keys.Live.Root);
+        for (int i = 0; i < 5_000; i++) keys.Delete(BigEndian((i * 7) % 5_000), 5_001, step: 0);
+        Assert.Equal(0, Assert.IsType<LeafNode>(keys.Live.Root).Count);
     }
 
     [Property(MaxTest = 150, EndSize = 300)]
@@ -120,27 +119,20 @@ public sealed class KeyValueModelTests
     [Fact]
     public void Equal_contents_have_equal_digests_whatever_their_history_of_nodes()
     {
-        var straight = new KeyValueTree(NodeFill.Default);
-        var detour = new KeyValueTree(NodeFill.Default);
-        for (int i = 0; i < 600; i++) detour.Put(KeyValueDriver.Key(1_000 + i), [9], 1);
-        for (int i = 0; i < 900; i++) straight.Put(KeyValueDriver.Key(i), [(byte)i], i + 1);
+        var straight = new StoreEngine(NodeFill.Default, MemoryValues.Instance);
+        var detour = new StoreEngine(NodeFill.Default, MemoryValues.Instance);
+        for (int i = 0; i < 600; i++) detour.Keys.Put(KeyValueDriver.Key(1_000 + i), 1);
+        for (int i = 0; i < 900; i++) straight.Keys.Put(KeyValueDriver.Key(i), i + 1);
         for (int i = 0; i < 900; i++)
         {
-            detour.Put(KeyValueDriver.Key(i), [(byte)i], i + 1);
-            detour.Freeze();
+            detour.Keys.Put(KeyValueDriver.Key(i), i + 1);
+            detour.Freeze(i + 1);
         }
 
-        for (int i = 0; i < 600; i++) detour.Remove(KeyValueDriver.Key(1_000 + i));
-        Assert.Equal(Digest(straight), Digest(detour));
-        detour.Put(KeyValueDriver.Key(3), [77], 901);
-        Assert.NotEqual(Digest(straight), Digest(detour));
-    }
-
-    private static ulong Digest(KeyValueTree tree)
-    {
-        var hash = default(StateHash);
-        foreach (KeyValueRecord record in TreeReader.Range(tree.Root, KeyRange.All)) record.AddTo(ref hash);
-        return hash.Value();
+        for (int i = 0; i < 600; i++) detour.Keys.Delete(KeyValueDriver.Key(1_000 + i), 901, step: 0);
+        Assert.Equal(straight.ComputeDigest(), detour.ComputeDigest());
+        detour.Keys.Put(KeyValueDriver.Key(3), 902);
+        Assert.NotEqual(straight.ComputeDigest(), detour.ComputeDigest());
     }
 
     private static void Step(ref DeterministicRandom random, KeyValueDriver driver, KeyValueModel model, int keys, int deletePercent)

@@ -95,7 +95,7 @@ public sealed class KeyValueReaderTests
 
         Assert.Equal(Accounts * InitialBalance, sum);
         KeyValueRecord any = records[records.Count / 2];
-        Assert.True(view.TryGet(any.Key.Span, out KeyValueRecord? found) && ReferenceEquals(any, found), "search and scan agree");
+        Assert.True(view.TryGet(any.Key.Span, out KeyValueRecord? found) && any.Digest() == found.Digest(), "search and scan agree");
     }
 
     private static long ReadBalance(KeyValueRecord record)

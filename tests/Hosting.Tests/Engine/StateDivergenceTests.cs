@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using DEngine.Core.StateMachine;
 using DEngine.Protocol.Messages;
 
@@ -80,11 +79,9 @@ public sealed class StateDivergenceTests
         await leader.Client.CompactAsync(await leader.Client.PutAsync("other", ""));
     }
 
-    /// <summary>What a reader is given is the memory of the store itself.</summary>
     private static async Task TurnAsync(EmbeddedEngine engine, string key)
     {
         await engine.Client.GetAsync(key, ReadConsistency.Linearizable);
-        KeyValueEntry? entry = await engine.Client.GetAsync(key, ReadConsistency.Eventual);
-        MemoryMarshal.AsMemory(entry!.Value.Value).Span[0] ^= 1;
+        FaultyMemory.FlipBit(engine, key);
     }
 }

@@ -42,8 +42,9 @@ public sealed class StoredListTests
         foreach (string value in values) await store.PutAsync(value[..1], value);
         var query = new StoreQuery.Ranges([new RangeQuery(KeyRange.All, RangeOptions.Default)]);
         var room = new AnswerRoom(16 << 20);
-        var range = new RereadableAnswer(service, room, service.Read(Caller.Trusted, StoreRequest.Of(query)).Answer!, query);
+        var range = RereadableAnswer.Of(service, room, service.Read(Caller.Trusted, StoreRequest.Of(query)).Answer!, query);
         var get = RereadableAnswer.Of(service, room, (await store.GetAsync("a"))!.Value);
+        Assert.True(range.TryOpen() && get.TryOpen());
 
         await store.PutAsync("a", "new");
         await store.DeleteAsync("b");
@@ -52,6 +53,8 @@ public sealed class StoredListTests
 
         Assert.Equal(values, range.Read().Pages[0].Entries.Select(entry => entry.ValueText));
         Assert.Equal(values[0], get.Read().Pages[0].Entries[0].ValueText);
-        foreach (StoredList list in range.Lists.Concat(get.Lists)) list.Release();
+        range.Release();
+        get.Release();
+        Assert.False(service.Store!.Views.HasRevocable);
     }
 }

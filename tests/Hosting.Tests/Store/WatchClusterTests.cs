@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using DEngine.Configuration;
 using DEngine.Hosting.Tests.Engine;
 using DEngine.Network.Access;
@@ -78,12 +77,13 @@ public sealed class WatchClusterTests
     public async Task A_node_whose_state_is_in_doubt_ends_its_watches()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(2);
-        IKeyValueClient store = (await cluster.LeaderAsync()).Client;
+        EmbeddedEngine leader = await cluster.LeaderAsync();
+        IKeyValueClient store = leader.Client;
         await store.PutAsync("damaged", "1");
         await using Watcher watcher = await Watcher.BeginAsync(store, "key");
         Task<WatchBatch> next = watcher.NextChangeAsync();
 
-        MemoryMarshal.AsMemory((await store.GetAsync("damaged"))!.Value.Value).Span[0] ^= 1;
+        FaultyMemory.FlipBit(leader, "damaged");
         Task writing = ReplaceAndCompactAsync();
 
         await Assert.ThrowsAsync<NotReadyException>(() => next);

@@ -42,7 +42,7 @@ internal sealed class DamagedCopies(RunPlan plan) : IWorldWatcher
         copy.ProcessCrash();
         copy.CapacityBytes = long.MaxValue;
         using SimulatedDisk second = copy.Copy();
-        if (node.IsRotten || _random.Chance(0.8)) StartsOn(node, copy).Run(isAtRest: !node.IsDropping && !node.Durable.IsWriting, ref _random);
+        if (node.IsRotten || _random.Chance(0.8)) StartsOn(node, copy).Run(isThorough: !node.IsDropping && !node.Durable.IsWriting, ref _random);
         else if (_random.Chance(0.7)) CheckOlderLog(node, copy);
         else CheckForeignLog(node, copy);
         StartsOn(node, second).RunWithLostPart(ref _random);

@@ -27,14 +27,14 @@ internal sealed class DamagedStarts(NodeId node, SimulatedDisk disk, DurableShad
     private RecoveryReason _claimed;
     private bool _hasShortSegments;
 
-    /// <param name="isAtRest">The log has written down which snapshot it rests on.</param>
+    /// <param name="isThorough">The log has written down which snapshot it rests on.</param>
     /// <param name="random">Draws what befalls the copy.</param>
-    public void Run(bool isAtRest, ref DeterministicRandom random)
+    public void Run(bool isThorough, ref DeterministicRandom random)
     {
         try
         {
             DrawSegments(shortChance: 0.3, ref random);
-            if (isAtRest && random.Chance(0.4)) LoseSnapshot();
+            if (isThorough && random.Chance(0.4)) LoseSnapshot();
             do
             {
                 if (_past == PastHarm.None || random.Chance(0.3)) Damage(ref random);

@@ -81,7 +81,7 @@ public sealed class ColdValueTests : IDisposable, IPageReads
         var compare = new StoreCommand.Transact(Txn.If(Txn.Value(KeyRange.Prefix("k")).IsLessThan(holdsForAll ? "z" : "A")));
         byte[] payload = [.. new byte[SessionEnvelope.HeaderSize], .. compare.Encode().Span];
         var entry = new Entry(new LogPosition(1, _index + 1), EntryKind.Command, payload, default);
-        PublishedRoot root = _paged.Read(0, static (root, _) => root);
+        PublishedRoot root = ((IStore)_paged).Read(0, static (root, _) => root);
         var prefetch = new ValuePrefetch(root, [entry]);
 
         Assert.InRange(RunSteps(() => prefetch.Step(Readers.OneByOne)), readsMin, readsMax);
@@ -117,7 +117,7 @@ public sealed class ColdValueTests : IDisposable, IPageReads
         using (var file = _disk.Open(PageName.Of(_paged.Volume.Pages[0].Number))) file.Write(500, new byte[64]);
         using SnapshotCapture backup = CaptureOf(_paged, new CapturePurpose.Backup());
         Assert.Throws<StorageDamagedException>(() => Encode(backup));
-        KeyValueRecord damaged = _paged.FirstLost!.Value.Record;
+        Row damaged = _paged.FirstLost!.Value.Record;
         for (int i = 0; i < 10; i++) Apply(new StoreCommand.Transact(Txn.Do(Txn.Put(KeyOf(i), "anew"))));
         Apply(new StoreCommand.Transact(Txn.Do(Txn.Put("last", ""))));
         CompactAndSave();
@@ -208,6 +208,7 @@ public sealed class ColdValueTests : IDisposable, IPageReads
     {
         using IPageWriting save = _paged.BeginSave(snapshotBytes: 0);
         while (save.Step(isRoomShort: false)) { }
+        _paged.Tidy();
     }
 
     private void Apply(StoreCommand command)

@@ -9,12 +9,12 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Pages;
 
-/// <summary>A paged store with a packed index, tiny pages and next to no cache, beside the store in memory. It has more and longer keys than the simulator's.</summary>
+/// <summary>A paged store with tiny pages and next to no cache, beside the store in memory. It has more and longer keys than the simulator's.</summary>
 public sealed class PagedStoreBesideMemoryTests : IDisposable
 {
     private const int Keys = 600;
 
-    private static readonly PageOptions Tiny = new() { PageBytes = 8192, CacheBytes = 2000, DeadBytesMin = 4096, ReserveBytes = 0, UnpackedKeysMax = 0 };
+    private static readonly PageOptions Tiny = new() { PageBytes = 8192, CacheBytes = 2000, DeadBytesMin = 4096, ReserveBytes = 0 };
 
     private readonly SimulatedDisk _disk = new();
     private readonly KeyValueStore _memory = new();
@@ -93,7 +93,7 @@ public sealed class PagedStoreBesideMemoryTests : IDisposable
         Assert.Equal(Drain(_memory.Capture()), Drain(_paged.Capture()));
     }
 
-    /// <summary>Some have a length of two bytes, and some are too long to be packed.</summary>
+    /// <summary>The length of some takes two bytes.</summary>
     private static string KeyOf(long number) => $"k{number:000}".PadRight(number % 50 == 7 ? 1100 : number % 10 == 3 ? 200 : 4, '-');
 
     private static List<string> Drain(IStateCapture capture)
@@ -127,6 +127,7 @@ public sealed class PagedStoreBesideMemoryTests : IDisposable
         using IPageWriting save = _paged.BeginSave(snapshotBytes: 0);
         while (save.Step(isRoomShort: false)) _files.Sweep();
         _files.Sweep();
+        _paged.Tidy();
         var manifest = new Manifest();
         foreach (byte[] piece in save.Manifest()) manifest.Add(piece);
         return manifest;
@@ -135,7 +136,7 @@ public sealed class PagedStoreBesideMemoryTests : IDisposable
     private void Restart()
     {
         Manifest manifest = Save();
-        List<string> pieces = Drain(new StoreCapture(_paged.Read(0, (root, _) => root), Tiny.PieceBytes, isCheckpoint: true));
+        List<string> pieces = Drain(new StoreCapture(_paged.Newest, Tiny.PieceBytes, isCheckpoint: true));
         _files = new PageFiles(_disk, new DiskPageReads(_disk), Tiny);
         _files.Open();
         _paged = new PagedStore(_files) { Loading = manifest };

@@ -22,6 +22,7 @@ internal static class EntriesResponse
     public static async Task WriteAsync(HttpContext context, StoredPage entry, bool wantsBase64, RequestLimits limits)
     {
         using JsonAnswer answer = new(context, wantsBase64, limits.Memory, context.RequestAborted);
+        LongResponse.ReleaseAtEnd(context, entry.List);
         if (!answer.Begin(bytes: 0, opensObject: false))
             return;
         await answer.WriteItemsAsync(entry, limits.Room).ConfigureAwait(false);
@@ -33,6 +34,8 @@ internal static class EntriesResponse
     public static async Task WriteAsync(HttpContext context, RangeResult page, StoredPage? stored, bool withValues, bool wantsBase64, RequestLimits limits)
     {
         using JsonAnswer answer = new(context, wantsBase64, limits.Memory, context.RequestAborted);
+        if (stored is not null)
+            LongResponse.ReleaseAtEnd(context, stored.List);
         if (!answer.Begin(page.Entries.Sum(JsonAnswer.BytesOf)))
             return;
         if (stored is null)

@@ -23,9 +23,6 @@ internal sealed class JsonAnswer(HttpContext context, bool wantsBase64, ByteBudg
 
     public Utf8JsonWriter Json { get; } = new(context.Response.BodyWriter, ApiResponse.WriterOptions);
 
-    /// <inheritdoc cref="AnswerOutput.Lists"/>
-    public IEnumerable<StoredList>? Lists { get; init; }
-
     public static long BytesOf(KeyValueEntry entry) => entry.Key.Length + entry.Value.Length + FramingBytes;
 
     /// <summary>A key that is no text is base64, and says so.</summary>
@@ -122,7 +119,7 @@ internal sealed class JsonAnswer(HttpContext context, bool wantsBase64, ByteBudg
         Json.Flush();
         try
         {
-            await LongResponse.OutputOf(context, room, Lists, cancellationToken).WriteAsync(page.List, page.Part, format ?? new EntryJson(wantsBase64)).ConfigureAwait(false);
+            await LongResponse.OutputOf(context, room, cancellationToken).WriteAsync(page.List, page.Part, format ?? new EntryJson(wantsBase64)).ConfigureAwait(false);
         }
         catch when (!context.Response.HasStarted && _body.UnflushedBytes > 0)
         {

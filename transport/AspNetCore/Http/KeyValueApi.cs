@@ -114,7 +114,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
             StoredPage? stored;
             try
             {
-                stored = found is { Key.IsEmpty: true } unread ? StoredPage.Of(Service, key, unread.Revision, limits.Room) : null;
+                stored = found is { Key.IsEmpty: true } unread ? StoredPage.Of(Service, key, unread.Revision) : null;
             }
             catch (RevisionCompactedException)
             {
@@ -180,7 +180,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
     private async Task GetAtAsync(HttpContext context, IKeyValueClient client, byte[] key, RangeOptions options, bool wantsBase64)
     {
         RangeResult page = await StoreCalls.Of(client).GetRangeAsync(key, options, leavesLongUnread: true, context.RequestAborted).ConfigureAwait(false);
-        StoredPage? stored = page.IsUnread ? StoredPage.Of(Service, key, page.Revision, limits.Room) : null;
+        StoredPage? stored = page.IsUnread ? StoredPage.Of(Service, key, page.Revision) : null;
         await WriteEntryAsync(context, page.Entries is [var entry] ? entry : null, stored, wantsBase64).ConfigureAwait(false);
     }
 

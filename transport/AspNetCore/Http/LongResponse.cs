@@ -10,9 +10,18 @@ internal static class LongResponse
     /// <summary>Its client holds no memory that others need, so it may be slow. The rate only frees the connection of one that has stopped.</summary>
     private static readonly MinDataRate SlowestClient = new(bytesPerSecond: 256, gracePeriod: TimeSpan.FromSeconds(10));
 
-    public static AnswerOutput OutputOf(HttpContext context, AnswerRoom room, IEnumerable<StoredList>? lists, CancellationToken cancellationToken)
+    public static AnswerOutput OutputOf(HttpContext context, AnswerRoom room, CancellationToken cancellationToken)
     {
         context.Features.Get<IHttpMinResponseDataRateFeature>()?.MinDataRate = SlowestClient;
-        return new AnswerOutput(context.Response.BodyWriter, room, cancellationToken) { Lists = lists };
+        return new AnswerOutput(context.Response.BodyWriter, room, cancellationToken);
     }
+
+    /// <summary>Closes the view of a list when the request ends, in case the response fails before it comes to that list.</summary>
+    public static void ReleaseAtEnd(HttpContext context, StoredList list) => context.Response.OnCompleted(
+        static unsent =>
+        {
+            ((StoredList)unsent).Release();
+            return Task.CompletedTask;
+        },
+        list);
 }

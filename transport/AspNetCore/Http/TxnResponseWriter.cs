@@ -34,7 +34,8 @@ internal sealed class TxnResponseWriter(TxnResult outcome, RequestLimits limits)
     /// <exception cref="ApiException">There is no room for the entries of a transaction that only reads.</exception>
     public async Task WriteAsync(HttpContext context, TxnRequest request)
     {
-        using JsonAnswer answer = _answer = new(context, request.WantsBase64, limits.Memory, context.RequestAborted) { Lists = _stored?.Values.Select(static page => page.List) };
+        using JsonAnswer answer = _answer = new(context, request.WantsBase64, limits.Memory, context.RequestAborted);
+        foreach (StoredPage page in _stored?.Values.AsEnumerable() ?? []) LongResponse.ReleaseAtEnd(context, page.List);
         long bytes = _hasValues ? BytesOf(outcome) : 0;
 
         // A refusal says that nothing was done. A transaction that may have written gets its answer without the entries.

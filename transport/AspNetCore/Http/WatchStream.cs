@@ -69,7 +69,7 @@ internal sealed class WatchStream(
     private async ValueTask WriteAsync(WatchBatch batch)
     {
         // First, so that a compaction is told as an error between two events.
-        StoredPage? stored = batch.Unread is { } unread ? StoredPage.Of(new EventList(engine.Service, batch.Revision, unread), limits.Room) : null;
+        StoredPage? stored = batch.Unread is { } unread ? StoredPage.Of(new EventList(engine.Service, batch.Revision, unread)) : null;
         if (!_isInsideEvent)
         {
             _isInsideEvent = true;

@@ -43,7 +43,7 @@ internal sealed class LongJson
     {
         context.Response.ContentType = ApiResponse.Json;
         await context.Response.StartAsync(context.RequestAborted).ConfigureAwait(false);
-        AnswerOutput output = LongResponse.OutputOf(context, lists.Room, lists.Lists, context.RequestAborted);
+        AnswerOutput output = LongResponse.OutputOf(context, lists.Room, context.RequestAborted);
         await new LongJson(lists, message, [], "\n"u8).WriteAsync(output, isExact: false).ConfigureAwait(false);
         await output.FlushAsync().ConfigureAwait(false);
     }
@@ -53,7 +53,7 @@ internal sealed class LongJson
     {
         LongJson line = new(lists, message, "{\"result\":"u8, "}\n"u8);
         await LineChunks.BeginAsync(context, line._text.WrittenCount + line._gaps.Sum(static gap => BytesOf(gap.Stored))).ConfigureAwait(false);
-        AnswerOutput output = LongResponse.OutputOf(context, lists.Room, lists.Lists, cancellationToken);
+        AnswerOutput output = LongResponse.OutputOf(context, lists.Room, cancellationToken);
         await line.WriteAsync(output, isExact: true).ConfigureAwait(false);
         LineChunks.End(context);
         await output.FlushAsync().ConfigureAwait(false);
@@ -61,7 +61,7 @@ internal sealed class LongJson
 
     /// <summary>With the commas between its items.</summary>
     private static long BytesOf(LongAnswer.StoredField stored) =>
-        stored.List.Measure(new Format(stored.Item, isExact: true).BytesOf, keeper: null, stored.Part.Count).Bytes + stored.Part.Count - 1;
+        stored.List.Measure(new Format(stored.Item, isExact: true).BytesOf, stored.Part.Count).Bytes + stored.Part.Count - 1;
 
     private async Task WriteAsync(AnswerOutput output, bool isExact)
     {

@@ -42,7 +42,7 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         }
 
         RangeList list = RangeList.Of(call.Engine.Service, query with { Options = query.Options with { Revision = page.Revision } }, node.Limits.Room, context.CancellationToken);
-        ListPart whole = list.Measure(static _ => 0, node.Limits.Room, Requests.LimitOf(request));
+        ListPart whole = list.Measure(static _ => 0, Requests.LimitOf(request));
         for (long left = whole.Count; ;)
         {
             (LongAnswer lists, RangeResponse chunk) = (new(node.Limits.Room), new());

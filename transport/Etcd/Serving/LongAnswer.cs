@@ -1,5 +1,6 @@
 using DEngine.Etcd.Gateway;
 using DEngine.Network.Answers;
+using DEngine.Server.Http;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
@@ -18,8 +19,6 @@ internal sealed class LongAnswer(AnswerRoom room)
     private readonly Dictionary<IMessage, StoredField> _byOwner = new(ReferenceEqualityComparer.Instance);
 
     public AnswerRoom Room => room;
-
-    public IEnumerable<StoredList> Lists => _byOwner.Values.Select(static stored => stored.List);
 
     /// <summary>It answers a write that is done, which no error may deny.</summary>
     public bool IsWrite { get; private set; }
@@ -52,7 +51,7 @@ internal sealed class LongAnswer(AnswerRoom room)
     /// <exception cref="RevisionCompactedException">The list's revision is gone.</exception>
     public ListPart Add(IMessage owner, int field, ItemMessage item, StoredList list, long countMax = long.MaxValue, long bytesMax = long.MaxValue)
     {
-        ListPart part = list.Measure(outline => ItemMessage.BytesSize(item.SizeOf(outline)), room, countMax, bytesMax);
+        ListPart part = list.Measure(outline => ItemMessage.BytesSize(item.SizeOf(outline)), countMax, bytesMax);
         if (part.Count > 0) _byOwner.Add(owner, new StoredField(field, item, list, part));
         return part;
     }
@@ -64,6 +63,7 @@ internal sealed class LongAnswer(AnswerRoom room)
     {
         IsWrite = isWrite;
         context.GetHttpContext().Features.Set(this);
+        foreach (StoredField stored in _byOwner.Values) LongResponse.ReleaseAtEnd(context.GetHttpContext(), stored.List);
     }
 
     /// <summary>Sends the message as the next of a stream, to which nothing else is being written.</summary>

@@ -42,7 +42,7 @@ internal static class LongProto
         List<Segment> segments = [];
         int length = checked((int)AddFields(lists, message, segments));
         await context.Response.StartAsync(cancellationToken).ConfigureAwait(false);
-        AnswerOutput output = new(context.Response.BodyWriter, lists.Room, cancellationToken) { Lists = lists.Lists };
+        AnswerOutput output = new(context.Response.BodyWriter, lists.Room, cancellationToken);
         output.Write(PrefixOf(length));
         foreach ((byte[] bytes, LongAnswer.StoredField? stored) in segments)
         {
@@ -58,7 +58,7 @@ internal static class LongProto
     public static Task WriteEachAsync(StoredList list, ItemMessage item, AnswerRoom room, HttpContext context, CancellationToken cancellationToken)
     {
         MessageFormat format = new(item);
-        ListPart part = list.Measure(format.BytesOf, room);
+        ListPart part = list.Measure(format.BytesOf);
         return LongAnswer.ResetOnFailureAsync(context, async () =>
         {
             AnswerOutput output = new(context.Response.BodyWriter, room, cancellationToken);

@@ -68,16 +68,16 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
     public ValueTask<KeyValueEntry?> GetAsync(ReadOnlyMemory<byte> key, ReadConsistency? consistency = null, CancellationToken cancellationToken = default)
     {
         // Without a try block the entry is built in its place, and not copied three times.
-        if (service.Store is null || !service.Limits.Rules.IsKeyLength(key.Length) || !service.TryGet(_context, key, consistency, out ResidentRecord found))
+        if (service.Store is null || !service.Limits.Rules.IsKeyLength(key.Length) || !service.TryGet(_context, key, consistency, out KeyValueRecord? found))
             return QueryKeyAsync(key, consistency, static read => read.Record?.ToEntry(), cancellationToken);
-        if (found.Record is null) return default;
+        if (found is null) return default;
         return new(found.ToEntry());
     }
 
     /// <summary>A get whose caller sends a long value from the store. Of such an entry it gets only the revision, and no key.</summary>
     public ValueTask<KeyValueEntry?> GetShortAsync(ReadOnlyMemory<byte> key, ReadConsistency? consistency, CancellationToken cancellationToken) =>
-        service.Store is not null && service.Limits.Rules.IsKeyLength(key.Length) && service.TryGet(_context, key, consistency, out ResidentRecord found)
-            ? new(found.Record is null ? null : Short(found.ToEntry()))
+        service.Store is not null && service.Limits.Rules.IsKeyLength(key.Length) && service.TryGet(_context, key, consistency, out KeyValueRecord? found)
+            ? new(found is null ? null : Short(found.ToEntry()))
             : QueryKeyAsync(key, consistency, static read => read.Record is { } record ? Short(record.ToEntry()) : null, cancellationToken);
 
     /// <summary>A scan that <see cref="StoreQuery.LeavesLongUnread"/>.</summary>

@@ -220,8 +220,8 @@ internal static partial class EngineLog
     [LoggerMessage(101, LogLevel.Error, "[Node {Node}] A client's read has failed: {Reason} ({More} more since this was last said; at most once a minute)")]
     public static partial void Unreadable(ILogger logger, uint node, string reason, int more);
 
-    [LoggerMessage(104, LogLevel.Warning, "[Node {Node}] A long answer of revision {Revision} was broken off: a compaction has taken more of it than the node could keep. "
-        + "Compact an older revision, or give the node more memory: see docs/reference/limits.md ({More} more since this was last said; at most once a minute)")]
+    [LoggerMessage(104, LogLevel.Warning, "[Node {Node}] A long answer of revision {Revision} was broken off: its client was so slow that the node gave up the old versions, and that revision is compacted. "
+        + "Read fewer keys at a time, keep more history, or give the node more memory: see docs/reference/limits.md ({More} more since this was last said; at most once a minute)")]
     public static partial void AnswerOvertaken(ILogger logger, uint node, long revision, int more);
 
     [LoggerMessage(102, LogLevel.Debug, "[Node {Node}] {Explanation}")]

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.IO.Pipelines;
 using DEngine.Runtime.Polling;
 
@@ -16,14 +15,7 @@ internal sealed class AnswerOutput(PipeWriter body, AnswerRoom room, Cancellatio
     /// <summary>Keeps the list of a piece's items off the heap of large objects.</summary>
     private const int PieceItemsMax = 256;
 
-    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1);
-
     private long _unflushedBytes;
-    private long _progressAt;
-    private StoredList? _current;
-
-    /// <summary>All of an answer that has several. Each keeps its versions while the client takes any of them.</summary>
-    public IEnumerable<StoredList>? Lists { get; init; }
 
     /// <summary>For a connection that has no least rate of its own: how long its client may take for a piece.</summary>
     public TimeSpan? PieceTimeout { get; init; }
@@ -44,11 +36,10 @@ internal sealed class AnswerOutput(PipeWriter body, AnswerRoom room, Cancellatio
     }
 
     /// <summary>Writes the next items of a list, and moves the list behind them.</summary>
-    /// <exception cref="RevisionCompactedException">A compaction has taken an item.</exception>
+    /// <exception cref="RevisionCompactedException">The list's view has been revoked, and its revision is gone.</exception>
     /// <exception cref="IOException">A value cannot be read.</exception>
     public async ValueTask WriteAsync(StoredList list, ListPart part, IItemFormat format)
     {
-        _current = list;
         try
         {
             for (long left = part.Count; left > 0; list.Pass())
@@ -65,8 +56,6 @@ internal sealed class AnswerOutput(PipeWriter body, AnswerRoom room, Cancellatio
             list.Release();
             throw;
         }
-
-        if (part.LastKey is { } lastKey && !list.PeekedKey.SequenceEqual(lastKey)) throw list.Overtaken();
     }
 
     /// <summary>Writes bytes that are more than a piece.</summary>
@@ -126,11 +115,6 @@ internal sealed class AnswerOutput(PipeWriter body, AnswerRoom room, Cancellatio
         {
             room.OnPieceTaken();
         }
-
-        if (Stopwatch.GetElapsedTime(_progressAt) < ProgressInterval) return;
-        _progressAt = Stopwatch.GetTimestamp();
-        _current?.OnProgress();
-        foreach (StoredList list in Lists ?? []) list.OnProgress();
     }
 
     /// <summary>What fits into one piece needs no room: it is handed to the connection before anything is awaited.</summary>
@@ -148,11 +132,8 @@ internal sealed class AnswerOutput(PipeWriter body, AnswerRoom room, Cancellatio
         return items.Count;
     }
 
-    /// <summary>An item that is read again must have the same key.</summary>
     private ValueTask WriteLongItemAsync(StoredList list, long bytes, IItemFormat format)
     {
-        byte[]? key = null;
-
         // A client that keeps up costs one read for all windows, and one that stops keeps no value in memory.
         WeakReference<List<KeyEvent>?> read = new(null);
         return WriteLongAsync(bytes + SlackBytes, offset =>
@@ -160,7 +141,6 @@ internal sealed class AnswerOutput(PipeWriter body, AnswerRoom room, Cancellatio
             if (!read.TryGetTarget(out List<KeyEvent>? items))
             {
                 _ = list.Peek(format.BytesOf, countMax: 1, bytes, items = []);
-                if (items.Count == 0 || !list.PeekedKey.SequenceEqual(key ??= list.PeekedKey.ToArray())) throw list.Overtaken();
                 read.SetTarget(items);
             }
 

@@ -35,7 +35,6 @@ internal sealed class AnswerRoom(long bytesMax)
     /// <summary>The buffer that was sent last. Only a full collection frees a large array, so one for each value would pile up; and this one is freed by it too.</summary>
     private readonly WeakReference<byte[]?> _spare = new(null);
     private long _heldBytes;
-    private long _keptBytes;
     private int _untakenPieces;
 
     /// <summary>What an answer hands to its connection at a time. That cannot be taken back, so pieces are small while many wait for their clients.</summary>
@@ -66,18 +65,6 @@ internal sealed class AnswerRoom(long bytesMax)
         if (sent.IsEmpty || !MemoryMarshal.TryGetArray(sent, out ArraySegment<byte> part)) return;
         lock (_gate) _spare.SetTarget(part.Array);
     }
-
-    /// <summary>For <see cref="KeptItems"/> and <see cref="RescuedVersions"/>, which have as much again as the shares.</summary>
-    /// <param name="bytes">To take.</param>
-    /// <param name="isLastResort">False: the answer can do without, and leaves a third of the room to those that cannot.</param>
-    public bool TryKeep(long bytes, bool isLastResort)
-    {
-        if (Interlocked.Add(ref _keptBytes, bytes) <= (isLastResort ? bytesMax : bytesMax / 3 * 2)) return true;
-        Unkeep(bytes);
-        return false;
-    }
-
-    public void Unkeep(long bytes) => Interlocked.Add(ref _keptBytes, -bytes);
 
     /// <summary>Takes room at once.</summary>
     public Share Take(long bytes) => TryTake(bytes, TimeSpan.Zero)!;

@@ -21,7 +21,9 @@ internal sealed class EventList(StoreService service, long revision, UnreadEvent
     {
         if (batch.Unread is not { } unread) return batch;
         List<KeyEvent> read = new(unread.Count);
-        _ = new EventList(service, batch.Revision, unread).Peek(static _ => 0, unread.Count, long.MaxValue, read);
+        EventList list = new(service, batch.Revision, unread);
+        _ = list.Peek(static _ => 0, unread.Count, long.MaxValue, read);
+        list.Release();
         return batch with { Events = read, Unread = null };
     }
 
@@ -32,8 +34,8 @@ internal sealed class EventList(StoreService service, long revision, UnreadEvent
         int first = changes.PositionOf(Revision);
         for (int offset = Math.Max(events.Offset, PassedPosition); first + offset < changes.Count && changes[first + offset].Revision == Revision; offset++)
         {
-            (KeyValueRecord record, KeyValueRecord? replaced) = changes[first + offset];
-            if (_filter.Matches(record)) yield return new Item(record, events.Watch.Options.WithPrevious ? replaced : null, offset + 1);
+            Row record = changes[first + offset].Record;
+            if (_filter.Matches(record)) yield return new Item(record, events.Watch.Options.WithPrevious ? record.ReplacedAddress : 0, offset + 1);
         }
     }
 }

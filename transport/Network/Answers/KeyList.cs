@@ -13,7 +13,7 @@ internal sealed class KeyList(StoreService service, long revision, Func<int, IEn
     {
         foreach ((ReadOnlyMemory<byte> key, int next) in keysFrom(PassedPosition))
         {
-            if (Records(root, KeyRange.Key(key), descending: false).FirstOrDefault() is { } record) yield return new Item(record, Position: next);
+            foreach (Row record in Records(root, KeyRange.Key(key), descending: false)) yield return new Item(record, Position: next);
         }
     }
 }

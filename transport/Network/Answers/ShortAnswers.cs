@@ -70,20 +70,20 @@ internal static class ShortAnswers
         if (options.CountOnly || bytes > ByteBudget.FreeBytes) return;
         if (keys.IsSingleKey)
         {
-            if (TreeReader.Find(root.Tree, keys.Start.Span) is { } found) bytes += BytesOf(root, found, options);
+            if (TreeReader.Find(root.Tree, keys.Start.Span) is { } found) bytes += BytesOf(found, options);
             return;
         }
 
         int left = options.Limit;
-        foreach (KeyValueRecord record in new PastRange(root, keys, options.Revision == 0 ? root.AppliedIndex : options.Revision, beforeStep).Records(options.Descending))
+        foreach (Row record in new PastRange(root, keys, options.Revision == 0 ? root.AppliedIndex : options.Revision, beforeStep).Records(options.Descending))
         {
-            bytes += BytesOf(root, record, options);
+            bytes += BytesOf(record, options);
             if (--left == 0 || bytes > ByteBudget.FreeBytes) return;
         }
     }
 
-    private static long BytesOf(PublishedRoot root, KeyValueRecord record, RangeOptions options) =>
-        RangeReader.EntryBytes + record.KeyLength + (options.KeysOnly ? 0 : root.Values.LengthOf(record));
+    private static long BytesOf(in Row record, RangeOptions options) =>
+        RangeReader.EntryBytes + record.KeyLength + (options.KeysOnly ? 0 : record.ValueLength);
 
     /// <summary>The same query, but it only finds out whether each range has an entry.</summary>
     private static StoreQuery Probe(StoreQuery query) => query is StoreQuery.Evaluate evaluate

@@ -1,4 +1,3 @@
-using System.Buffers;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Network.Service;
 using DEngine.Protocol.KeyValue;
@@ -6,90 +5,80 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Network.Answers;
 
 /// <summary>
-/// A range in another order than that of its keys. Items that are kept are sorted once. Else one walk over the range finds a window of the next keys, which is
-/// kept as long as the room allows. An item's position is its number in the list, from 1.
+/// A range in another order than that of its keys. One walk over the range finds a window of the next versions, whose addresses are kept as long as the room allows.
+/// An item's position is its number in the list, from 1.
 /// </summary>
 internal sealed class SortedRangeList(StoreService service, RangeQuery query, AnswerRoom room, CancellationToken cancellationToken) : RangeList(service, query)
 {
-    private const int WindowBytesMax = 1 << 20;
+    /// <summary>A window has so many items, or this share of the store's keys, so that a list of any length takes only a few walks.</summary>
+    private const int WindowItemsMin = 1 << 16, WindowShare = 16;
 
-    /// <summary>Keys, each behind its length. It is not given back: the room drops it when it needs the space.</summary>
+    /// <summary>Addresses. It is not given back: the room drops it when it needs the space.</summary>
     private AnswerRoom.Share? _window;
 
     /// <summary>Of the item before the window.</summary>
     private int _windowPosition;
 
-    protected override Func<KeyValueRecord, bool> IsAhead => IsInRange;
+    /// <summary>The state that the addresses are of. A restore gives the same versions other addresses.</summary>
+    private readonly WeakReference<PublishedRoot?> _windowRoot = new(null);
 
     protected override IEnumerable<Item>? UnorderedItems(PublishedRoot root) =>
-        PassedKey is null ? Passing(root, Query.Keys).Select(static record => new Item(record)) : null;
-
-    protected override void Order(PublishedRoot root, List<Item> items)
-    {
-        // Unlike a sort, a heap lets a comparison's exception through.
-        PriorityQueue<Item, KeyValueRecord> heap = new(items.Select(static item => (item, item.Record)), Comparer<KeyValueRecord>.Create((left, right) => Compare(root, left, right)));
-        for (int i = 0; i < items.Count; i++) items[i] = heap.Dequeue() with { Position = i + 1 };
-    }
+        PassedKey is null ? Passing(root, Query.Keys, descending: false).Select(static record => new Item(record)) : null;
 
     protected override IEnumerable<Item> Items(PublishedRoot root)
     {
-        (ReadOnlyMemory<byte> key, int position) = (PassedKey, PassedPosition);
-        ReadOnlyMemory<byte> window = position >= _windowPosition ? _window?.Bytes ?? default : default;
-        for (int skipped = _windowPosition; skipped < position && !window.IsEmpty; skipped++) _ = TakeKey(ref window);
-        while (!window.IsEmpty || !(window = NextWindow(root, key, position)).IsEmpty)
+        int position = PassedPosition;
+        Row? last = PassedKey is null ? null : Passing(root, KeyRange.Key(PassedKey), descending: false).First();
+        ReadOnlyMemory<byte> window = position >= _windowPosition && _windowRoot.TryGetTarget(out PublishedRoot? known) && known == root ? _window?.Bytes ?? default : default;
+        window = window[(int)Math.Clamp((long)(position - _windowPosition) * sizeof(long), 0, window.Length)..];
+        for (; !window.IsEmpty || !(window = NextWindow(root, last, position)).IsEmpty; window = window[sizeof(long)..])
         {
-            key = TakeKey(ref window);
-            yield return new Item(Find(root, key), Position: ++position);
+            last = root.Rows[BitConverter.ToInt64(window.Span)];
+            yield return new Item(last.Value, Position: ++position);
         }
     }
 
-    private static ReadOnlyMemory<byte> TakeKey(ref ReadOnlyMemory<byte> window)
-    {
-        ReadOnlyMemory<byte> key = window.Slice(sizeof(int), BitConverter.ToInt32(window.Span));
-        window = window[(sizeof(int) + key.Length)..];
-        return key;
-    }
-
-    private KeyValueRecord Find(PublishedRoot root, ReadOnlyMemory<byte> key) => Passing(root, KeyRange.Key(key)).FirstOrDefault() ?? throw Overtaken(root);
-
-    private ReadOnlyMemory<byte> NextWindow(PublishedRoot root, ReadOnlyMemory<byte> lastKey, int position)
+    private ReadOnlyMemory<byte> NextWindow(PublishedRoot root, Row? last, int position)
     {
         // One more than the limit tells that there are more, without a second walk.
-        int countMax = position == 0 ? Query.Options.Limit + 1 : StoreLimits.PageEntriesMax;
-        KeyValueRecord? last = position == 0 ? null : Find(root, lastKey);
-        PriorityQueue<KeyValueRecord, KeyValueRecord> lastOnTop = new(Comparer<KeyValueRecord>.Create((left, right) => Compare(root, right, left)));
-        foreach (KeyValueRecord record in Passing(root, Query.Keys))
+        int countMax = position == 0 ? Query.Options.Limit + 1 : (int)Math.Max(WindowItemsMin, root.Count / WindowShare);
+        PriorityQueue<long, Rank> lastOnTop = new(Comparer<Rank>.Create((left, right) => Order(root, right, left) is not 0 and var order ? order : right.Place.CompareTo(left.Place)));
+        foreach ((int place, Row row) in Passing(root, Query.Keys, descending: false).Index())
         {
-            if (last is not null && Compare(root, record, last) <= 0) continue;
-            if (lastOnTop.Count < countMax) lastOnTop.Enqueue(record, record);
-            else _ = lastOnTop.EnqueueDequeue(record, record);
+            Rank rank = RankOf(row, place);
+            if (last is { } passed && (Order(root, rank, RankOf(passed, 0)) is not 0 and var order ? order : row.KeyBytes.SequenceCompareTo(passed.KeyBytes)) <= 0) continue;
+            if (lastOnTop.Count < countMax) lastOnTop.Enqueue(row.Address, rank);
+            else _ = lastOnTop.EnqueueDequeue(row.Address, rank);
         }
 
-        Stack<KeyValueRecord> ordered = new(lastOnTop.Count);
-        while (lastOnTop.Count > 0) ordered.Push(lastOnTop.Dequeue());
-        ArrayBufferWriter<byte> keys = new();
-        while (keys.WrittenCount < WindowBytesMax && ordered.TryPop(out KeyValueRecord? next))
-        {
-            keys.Write(BitConverter.GetBytes(next.KeyLength));
-            keys.Write(next.KeyBytes);
-        }
-
+        byte[] addresses = new byte[lastOnTop.Count * sizeof(long)];
+        while (lastOnTop.TryDequeue(out long address, out _)) _ = BitConverter.TryWriteBytes(addresses.AsSpan(lastOnTop.Count * sizeof(long)), address);
         _window?.Dispose();
-        (_window, _windowPosition) = (room.Take(keys.Capacity), position);
-        return _window.Keep(keys.WrittenMemory);
+        (_window, _windowPosition) = (room.Take(addresses.Length), position);
+        _windowRoot.SetTarget(root);
+        return _window.Keep(addresses);
     }
 
-    /// <summary>Of equal entries the lower key comes first, in both directions.</summary>
-    private int Compare(PublishedRoot root, KeyValueRecord left, KeyValueRecord right)
+    private Rank RankOf(in Row row, int place) => new(
+        Query.Options.OrderBy switch
+        {
+            RangeOrder.Version => row.Version,
+            RangeOrder.CreateRevision => row.CreateRevision,
+            RangeOrder.Revision => row.ModifyRevision,
+            _ => row.Address,
+        },
+        place);
+
+    /// <returns>0: the lower key comes first, in both directions.</returns>
+    private int Order(PublishedRoot root, Rank left, Rank right)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        int order = Query.Options.OrderBy switch
-        {
-            RangeOrder.Version => left.Version.CompareTo(right.Version),
-            RangeOrder.CreateRevision => left.CreateRevision.CompareTo(right.CreateRevision),
-            RangeOrder.Revision => left.ModifyRevision.CompareTo(right.ModifyRevision),
-            _ => root.Values.Load(left).Value.Span.SequenceCompareTo(root.Values.Load(right).Value.Span),
-        };
-        return order == 0 ? left.KeyBytes.SequenceCompareTo(right.KeyBytes) : Query.Options.Descending ? -order : order;
+        int order = Query.Options.OrderBy != RangeOrder.Value ? left.Number.CompareTo(right.Number)
+            : root.Values.Load(root.Rows[left.Number]).Span.SequenceCompareTo(root.Values.Load(root.Rows[right.Number]).Span);
+        return Query.Options.Descending ? -order : order;
     }
+
+    /// <param name="Number">What the range is sorted by. In the order of values it is the version's address.</param>
+    /// <param name="Place">Of the key among the keys.</param>
+    private readonly record struct Rank(long Number, int Place);
 }

@@ -19,15 +19,15 @@ internal sealed record StoredPage(StoredList List, ListPart Part)
     {
         RangeList list = RangeList.Of(service, query, room, CancellationToken.None);
         long entryBytes = isScan ? 0 : RangeReader.EntryBytes;
-        return new(list, list.Measure(item => entryBytes + item.Change.Entry.Key.Length + item.ValueBytes, room, query.Options.Limit, StoreLimits.PageBytesMax));
+        return new(list, list.Measure(item => entryBytes + item.Change.Entry.Key.Length + item.ValueBytes, query.Options.Limit, StoreLimits.PageBytesMax));
     }
 
     /// <summary>One entry that has been read.</summary>
     /// <exception cref="RevisionCompactedException">That version is gone.</exception>
-    public static StoredPage Of(StoreService service, ReadOnlyMemory<byte> key, long revision, AnswerRoom room) =>
-        Of(new RangeList(service, new RangeQuery(key, new RangeOptions { Revision = revision })) { IsOneVersion = true }, room);
+    public static StoredPage Of(StoreService service, ReadOnlyMemory<byte> key, long revision) =>
+        Of(new RangeList(service, new RangeQuery(key, new RangeOptions { Revision = revision })) { IsOneVersion = true });
 
     /// <summary>All of a list.</summary>
     /// <exception cref="RevisionCompactedException">Its revision is gone.</exception>
-    public static StoredPage Of(StoredList list, AnswerRoom room) => new(list, list.Measure(static _ => 0, room));
+    public static StoredPage Of(StoredList list) => new(list, list.Measure(static _ => 0));
 }

@@ -162,7 +162,7 @@ internal sealed partial class ClientConnection
                 : WriteEntry(frames, read.Id, result.Record?.ToEntry(), hasRoom: false);
             if (status != ReadStatus.Overloaded || result.Answer is { Pages.Count: 0 } || !CanSendFromStore) return status;
             _longFrame = LongFrameOf(read, result);
-            return ReadStatus.Ready;
+            return _longFrame is null ? ReadStatus.Overloaded : ReadStatus.Ready;
         }
         catch (NotReadyException)
         {
@@ -183,15 +183,17 @@ internal sealed partial class ClientConnection
         else MessageEncoder.Write(frames, new ClientGetResult(read.Id, status, Found: false, Revision: 0));
     }
 
-    private LongFrame LongFrameOf(ClientRead read, in ReadResult result)
+    /// <returns>Null: a compaction has come between, and the client asks again.</returns>
+    private LongFrame? LongFrameOf(ClientRead read, in ReadResult result)
     {
         (ulong id, bool isQuery, bool isScan) = (read.Id, read.IsQuery, read.IsScan);
         RereadableAnswer answer = result.Record is { } record
             ? RereadableAnswer.Of(_service, Room!, record.ToEntry())
-            : new RereadableAnswer(_service, Room!, result.Answer!, read.Request.Query!);
+            : RereadableAnswer.Of(_service, Room!, result.Answer!, read.Request.Query!);
+        if (!answer.TryOpen()) return null;
         return new LongFrame(answer.BytesMax, frame => _ = isQuery ? WriteAnswer(frame, id, answer.Read(), hasRoom: true)
             : isScan ? WritePage(frame, id, answer.Read(), hasRoom: true)
-            : WriteEntry(frame, id, answer.Read().Pages[0].Entries[0], hasRoom: true), answer.Lists);
+            : WriteEntry(frame, id, answer.Read().Pages[0].Entries[0], hasRoom: true), answer.Release);
     }
 
     /// <summary>Answers that can be sent from the store leave half of the memory to requests, however many of their clients have stopped.</summary>

@@ -1,15 +1,14 @@
 using System.IO.Pipelines;
 using DEngine.Network.Answers;
 using DEngine.Protocol.Wire.Frames;
-using DEngine.Runtime.Polling;
 
 namespace DEngine.Network.Clients;
 
 /// <summary>A frame for which the memory of native clients has no room. It is sent piece by piece, and made again from the store if its client is slow.</summary>
 /// <param name="payloadBytes">About.</param>
 /// <param name="write">Adds the frame, with the same bytes each time.</param>
-/// <param name="lists">What it is made from. They are released when the frame has been sent, or cannot be.</param>
-internal sealed class LongFrame(long payloadBytes, Action<FrameBuffer> write, IEnumerable<StoredList>? lists = null)
+/// <param name="release">Closes the views that it is made from, when the frame has been sent, or cannot be.</param>
+internal sealed class LongFrame(long payloadBytes, Action<FrameBuffer> write, Action? release = null)
 {
     /// <summary>What the reply of a transaction and the frame's own fields may take.</summary>
     private const int FramingBytes = 8 << 10;
@@ -19,7 +18,7 @@ internal sealed class LongFrame(long payloadBytes, Action<FrameBuffer> write, IE
     {
         int bytes = checked((int)payloadBytes + FramingBytes);
         PipeWriter pieces = PipeWriter.Create(stream, new StreamPipeWriterOptions(minimumBufferSize: room.PieceBytes, leaveOpen: true));
-        AnswerOutput output = new(pieces, room, CancellationToken.None) { PieceTimeout = pieceTimeout, Lists = lists };
+        AnswerOutput output = new(pieces, room, CancellationToken.None) { PieceTimeout = pieceTimeout };
         try
         {
             await output.WriteLongAsync(bytes, offset =>
@@ -37,9 +36,7 @@ internal sealed class LongFrame(long payloadBytes, Action<FrameBuffer> write, IE
         }
         finally
         {
-            // That may wait for a lock, and a write may have completed on the loop.
-            if (Poller.IsOnLoop) await Task.Yield();
-            foreach (StoredList list in lists ?? []) list.Release();
+            release?.Invoke();
         }
     }
 }

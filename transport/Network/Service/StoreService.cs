@@ -63,7 +63,7 @@ internal sealed class StoreService
     /// <summary>Reads so far, by their consistency.</summary>
     public long[] ReadCounts { get; init; } = new long[Enum.GetValues<ReadConsistency>().Length];
 
-    /// <summary>Told the revision of a range that a compaction has broken off while it was being sent.</summary>
+    /// <summary>Told the revision of a range that was broken off while it was being sent, because its view was revoked and its revision compacted.</summary>
     public Action<long>? OnAnswerOvertaken { get; init; }
 
     /// <summary>Runs a watch, which ends only with an exception.</summary>
@@ -71,7 +71,7 @@ internal sealed class StoreService
         static (_, _, _, _) => throw RequestErrors.NoStore();
 
     /// <summary>Whether what has been read can be found again by its revision. False below feature level 0.2.</summary>
-    public bool HasHistory => Store?.ReadChanges(0, static (root, _) => root.Header.HasHistory) == true;
+    public bool HasHistory => Store?.Newest.Header.HasHistory == true;
 
     public TimeSpan Now => _clock.Now;
 
@@ -105,12 +105,12 @@ internal sealed class StoreService
     public Call<T> QueryAsync<T>(in RequestContext context, in StoreRequest request, ReadConsistency? asked, Func<ReadResult, T> resultOf, CancellationToken cancellationToken) =>
         new PendingQuery<T>(this, context.Caller, request, Counted(Reads.Of(asked, context.InsistsOnConsistency)), resultOf, cancellationToken).Begin();
 
-    /// <summary>A get that needs neither the loop nor an object. False: it needs <see cref="QueryAsync"/>.</summary>
+    /// <summary>A get that needs neither the loop nor a disk. False: it needs <see cref="QueryAsync"/>.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public bool TryGet(in RequestContext context, ReadOnlyMemory<byte> key, ReadConsistency? asked, out ResidentRecord found)
+    public bool TryGet(in RequestContext context, ReadOnlyMemory<byte> key, ReadConsistency? asked, out KeyValueRecord? found)
     {
         ReadConsistency consistency = Reads.Of(asked, context.InsistsOnConsistency);
-        found = default;
+        found = null;
 
         // What is in memory cannot fail, so the callers need no try block.
         if (Store is not { } store || !Loop.Admits(consistency) || !store.TryGetAtOnce(key.Span, out found)) return false;
@@ -150,7 +150,7 @@ internal sealed class StoreService
         else if (Loop.TrySubmitRead(read, read.Consistency) is not PostResult.Accepted and var posted) read.OnDecided(posted == PostResult.Full ? ReadStatus.Overloaded : ReadStatus.Stopping);
     }
 
-    /// <summary>The one place where requests read the published state. Never on the loop.</summary>
+    /// <summary>Answers a get or a query from the newest published state. Watches, long answers and the live page open views of their own. Never on the loop.</summary>
     /// <exception cref="NotReadyException">The store has been closed.</exception>
     /// <exception cref="IOException">A value is on a disk and cannot be read.</exception>
     public ReadResult Read(Caller caller, in StoreRequest request)

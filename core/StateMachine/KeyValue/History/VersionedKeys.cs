@@ -4,29 +4,39 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// The keys with their versions, on the writer's side (V1). Each record points to the one before it. The newest of a key is in <see cref="Live"/>, or in
+/// The keys with their versions, on the writer's side (V1). Each row links to the one before it. The newest of a key is in <see cref="Live"/>, or in
 /// <see cref="Deleted"/> if it is a tombstone: so reads of the present never walk over deleted keys, and a put costs one descent as it does without history.
 /// </summary>
-internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
+internal sealed class VersionedKeys
 {
-    /// <summary>About what a kept version takes in memory beside its key and value.</summary>
+    /// <summary>What a kept version counts as beside its key and value. The bound of history is measured in it, so it stays as it was released.</summary>
     private const int ChangeOverheadBytes = 128;
 
+    private readonly NodeFill _fill;
     private ChangeList _changes;
     private long _liveKeyBytes;
     private long _historyValueBytes;
 
-    public IValueStore Values => values;
+    public VersionedKeys(NodeFill fill, IValueStore values)
+    {
+        (_fill, Values, Rows) = (fill, values, new RowStore(fill.SlabRowsMax, values.Place));
+        (Live, Deleted) = (new KeyValueTree(fill, Rows), new KeyValueTree(fill, Rows));
+        Recent = new RecentReads(fill.RecentMarks, values.RecentBytesMax);
+    }
 
-    public KeyValueTree Live { get; } = new(fill) { HasHints = true };
+    public IValueStore Values { get; }
 
-    public KeyValueTree Deleted { get; } = new(fill);
+    public RowStore Rows { get; }
 
-    public ChangeList Changes => _changes;
+    public KeyValueTree Live { get; }
 
-    public DropWatchers DropWatchers { get; } = new();
+    public KeyValueTree Deleted { get; }
 
-    /// <summary>False below feature level 0.2: a change lets go of what it replaces.</summary>
+    public RecentReads Recent { get; }
+
+    public ChangeList Changes => _changes with { Rows = Rows.Table };
+
+    /// <summary>False below feature level 0.2: a change drops what it replaces.</summary>
     public bool KeepsHistory { get; set; }
 
     /// <summary>The sum of the digests of all versions that are kept, so that a change costs only those that come and go.</summary>
@@ -44,70 +54,60 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
     /// <summary>Different revisions among <see cref="Changes"/>.</summary>
     public long HistoryRevisions { get; private set; }
 
-    /// <summary>Counts the changes that history has dropped or never had. Each may leave something to pack.</summary>
-    public long Settled { get; private set; }
-
     public StoreSize LiveSize => new(_liveKeyBytes + (Live.Count * StoreSize.KeyOverheadBytes), LiveBytes - _liveKeyBytes);
 
     public StoreSize HistorySize => new(HistoryBytes - _historyValueBytes, _historyValueBytes);
 
-    public long BytesOf(KeyValueRecord record) => record.KeyLength + values.LengthOf(record);
+    public IndexWear Wear =>
+        new(Rows.RetiredBytes, (Live.RetiredNodes + Deleted.RetiredNodes) * TreeNode.Bytes, (Live.Count + Deleted.Count) * TreeNode.Bytes / (_fill.CountMax / 2));
 
-    public long BytesOf(in Change change) => ChangeOverheadBytes + (change.Replaced is { } replaced ? BytesOf(replaced) : change.Record.KeyLength);
+    public static long BytesOf(Row row) => (long)row.KeyLength + row.ValueLength;
 
-    /// <summary>The payload, if there is one, never changes, so the record may point into it.</summary>
-    public Change Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease, long revision, int step, ReadOnlyMemory<byte> payload)
+    public static long BytesOf(in Change change) => ChangeOverheadBytes + (change.Replaced is { } replaced ? BytesOf(replaced) : change.Record.KeyLength);
+
+    /// <param name="key">Valid during the call.</param>
+    /// <param name="value">Valid during the call.</param>
+    /// <param name="lease">0: none.</param>
+    /// <param name="revision">Of the entry.</param>
+    /// <param name="step">Of the transaction.</param>
+    /// <param name="source">See <see cref="NewRow.Source"/>.</param>
+    /// <returns>The lease that the key had; 0: none.</returns>
+    public long Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease, long revision, int step, ReadOnlyMemory<byte> source)
     {
+        Recent.OnChanging(key, revision);
         TreeSlot slot = Live.Seek(key);
-        return Replace(slot, NewRecord(key, value, RecordFacts.OfPut(slot.Record, revision, lease), step, payload));
+        Row replaced = RowIn(slot);
+        var row = new NewRow(key, value, replaced.Facts.Next(revision, lease), step) { Source = source };
+        Replace(slot, replaced, ref row, isInPage: false);
+        return replaced.Lease;
     }
 
-    /// <summary>The tombstone takes the key's array if the caller has one that never changes.</summary>
     /// <returns>What was deleted; null: the key did not exist.</returns>
-    public KeyValueRecord? Delete(ReadOnlySpan<byte> key, long revision, int step, byte[]? keyArray = null)
-    {
-        if (Live.Remove(key) is not { } removed) return null;
-        Uncount(removed);
-        Invariant.Holds(Live.Count == 0 ? LiveBytes == 0 : LiveBytes >= 0, "the live bytes are those of the keys that exist (V4)", LiveBytes, Live.Count);
-        if (!KeepsHistory)
-        {
-            Digest -= values.Release(removed);
-            Settled++;
-            return removed;
-        }
-
-        Bury(new KeyValueRecord(keyArray ?? removed.KeyArray(), key.Length, RecordFacts.OfTombstone(revision)) { Step = step }, removed);
-        return removed;
-    }
+    public Row? Delete(ReadOnlySpan<byte> key, long revision, int step) => Delete(new NewRow(key, [], RecordFacts.OfTombstone(revision), step), isInPage: false);
 
     /// <summary>A put from a snapshot's history.</summary>
-    public void RestorePut(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordFacts facts, int step) =>
-        Replace(Live.Seek(key), NewRecord(key, value, facts, step, payload: default));
-
-    /// <summary>A version from a snapshot that is older than its history.</summary>
-    public void RestoreBase(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordFacts facts) => SetBase(NewRecord(key, value, facts, step: 0, payload: default));
-
-    /// <summary>A version that the value store has already, and that is older than history.</summary>
-    /// <returns>False: it has met a version of that key, so they are out of order.</returns>
-    public bool TryAdoptBase(KeyValueRecord record)
+    public void RestorePut(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordFacts facts, int step)
     {
-        long before = Live.Count;
-        SetBase(Counted(record, record.Digest()));
-        return Live.Count > before;
+        TreeSlot slot = Live.Seek(key);
+        var row = new NewRow(key, value, facts, step);
+        Replace(slot, RowIn(slot), ref row, isInPage: false);
     }
 
-    /// <summary>The same for the next change of history. False: it deletes a key that does not exist.</summary>
-    public bool TryAdoptChange(KeyValueRecord record)
-    {
-        if (!record.IsTombstone)
-        {
-            Replace(Live.Seek(record.KeyBytes), Counted(record, record.Digest()));
-            return true;
-        }
+    /// <summary>A version from a snapshot that is older than its history.</summary>
+    public void RestoreBase(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordFacts facts) => SetBase(new NewRow(key, value, facts, step: 0), isInPage: false);
 
-        if (Live.Remove(record.KeyBytes) is not { } removed) return false;
-        Uncount(removed);
-        Bury(record, removed);
+    /// <summary>The next version of a checkpoint's pages, which the value store has already.</summary>
+    /// <param name="paged">From a page's summary. It keeps its address.</param>
+    /// <param name="isChange">It belongs to history.</param>
+    /// <returns>False: the versions of its key are out of order.</returns>
+    public bool TryAdopt(in Row paged, bool isChange)
+    {
+        Rows.NextAddress = paged.Address;
+        var row = new NewRow(paged);
+        if (!isChange) return SetBase(row, isInPage: true);
+        if (paged.IsTombstone) return Delete(row, isInPage: true) is not null;
+        TreeSlot slot = Live.Seek(row.Key);
+        Replace(slot, RowIn(slot), ref row, isInPage: true);
         return true;
     }
 
@@ -115,21 +115,19 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
     /// <returns>How many it has dropped.</returns>
     public int DropBelow(long revision, int changesMax)
     {
-        int count = _changes.PositionOf(revision);
-        if (count > changesMax) count = _changes.PositionOf(_changes[changesMax - 1].Revision + 1);
-        if (count > 0) DropWatchers.Announce(_changes, count);
+        ChangeList changes = Changes;
+        int count = changes.PositionOf(revision);
+        if (count > changesMax) count = changes.PositionOf(changes[changesMax - 1].Revision + 1);
         long last = 0;
         for (int position = 0; position < count; position++)
         {
-            _changes.PrefetchAfter(position, static change => change.Replaced);
-            Change change = _changes[position];
+            Change change = changes[position];
             if (change.Revision != last) HistoryRevisions--;
             last = change.Revision;
-            Drop(change);
+            DropChange(change.Record);
         }
 
         _changes.DropFirst(count);
-        Settled += count;
         Invariant.Holds(HistoryRevisions <= _changes.Count && (HistoryRevisions > 0 || _changes.Count == 0), "whole revisions are dropped (V4)", HistoryRevisions, _changes.Count);
         Invariant.Holds(_changes.Count == 0 ? HistoryBytes == 0 : HistoryBytes > 0, "the bytes of history are those of its changes (V4)", HistoryBytes, _changes.Count);
         return count;
@@ -139,109 +137,120 @@ internal sealed class VersionedKeys(NodeFill fill, IValueStore values)
     /// <returns>The number of levels of the live tree.</returns>
     public int Validate()
     {
-        ulong sum = 0;
-        long bytes = 0;
-        TreeValidator.Validate(Deleted.Root, Deleted.Count, fill);
-        foreach (KeyValueRecord record in TreeReader.Range(Live.Root, KeyRange.All)) (sum, bytes) = (sum + values.Load(record).Digest(), bytes + BytesOf(record));
-        for (int i = 0; i < _changes.Count; i++)
+        (ulong sum, long bytes, long versions, ChangeList changes) = (0, 0, 0, Changes);
+        TreeValidator.Validate(Deleted.Present, Deleted.Count, _fill);
+        foreach (Row row in TreeReader.Range(Live.Present, KeyRange.All))
         {
-            if (i > ChangeList.UnorderedMax && _changes[i - ChangeList.UnorderedMax - 1].Revision == _changes[i].Revision)
-                Invariant.Holds(_changes[i - 1].IsBefore(_changes[i].Record.Step, _changes[i].Record.KeyBytes), "a large revision is in order (V4)", _changes[i].Revision, i);
-            if (_changes[i].Record.IsTombstone) sum += _changes[i].Record.Digest();
-            if (_changes[i].Replaced is { } replaced) sum += values.Load(replaced).Digest();
+            Meet(row);
+            bytes += BytesOf(row);
         }
 
+        for (int i = 0; i < changes.Count; i++)
+        {
+            Row row = changes[i].Record;
+            if (i > ChangeList.UnorderedMax && changes[i - ChangeList.UnorderedMax - 1].Revision == row.ModifyRevision)
+                Invariant.Holds(changes[i - 1].IsBefore(row.Step, row.KeyBytes), "a large revision is in order (V4)", row.ModifyRevision, i);
+            if (row.IsTombstone) Meet(row);
+            if (changes[i].Replaced is { } replaced) Meet(replaced);
+        }
+
+        foreach (Slab slab in Rows.Table.Slabs) versions -= slab.Count - slab.DeadCount;
+        Invariant.Holds(versions == 0, "the live rows of the slabs are the versions of the state (V5)", versions, 0);
         Invariant.Holds(sum == Digest, "the digest that is kept is that of the records (S2)", sum, Digest);
         Invariant.Holds(bytes == LiveBytes, "the bytes that are counted are those of the records", bytes, LiveBytes);
-        return TreeValidator.Validate(Live.Root, Live.Count, fill);
+        return TreeValidator.Validate(Live.Present, Live.Count, _fill);
+
+        void Meet(Row row) => (sum, versions) = (sum + new LoadedRow(row, Values.Load(row)).ComputeDigest(), versions + 1);
     }
 
-    private void SetBase(KeyValueRecord record)
+    /// <returns>The default, whose address is 0, if the key is not in the tree.</returns>
+    private Row RowIn(in TreeSlot slot) => slot.Address == 0 ? default : Rows.Table[slot.Address];
+
+    /// <returns>False: the key had a version already.</returns>
+    private bool SetBase(in NewRow row, bool isInPage)
     {
-        TreeSlot slot = Live.Seek(record.KeyBytes);
-        if (slot.Record is { } twice) Uncount(twice);
-        Live.Set(slot, record);
-        Settled++;
+        TreeSlot slot = Live.Seek(row.Key);
+        if (slot.Address != 0) Uncount(RowIn(slot));
+        Live.Set(slot, Add(row, isInPage));
+        CountLive(row.Key.Length, row.ValueLength);
+        return slot.Address == 0;
     }
 
-    private void Bury(KeyValueRecord tombstone, KeyValueRecord removed)
+    private void Replace(in TreeSlot slot, in Row replaced, ref NewRow row, bool isInPage)
     {
-        ulong digest = tombstone.Digest();
-        tombstone.Previous = removed;
-        Deleted.Add(tombstone);
-        Digest += digest;
-        values.OnKept(tombstone, digest);
-        Remember(new Change(tombstone, removed));
+        long tombstone = slot.Address == 0 && Deleted.Count > 0 ? Deleted.Remove(row.Key) : 0;
+        if (KeepsHistory) (row.PreviousAddress, row.IsPreviousTombstone) = (tombstone != 0 ? tombstone : slot.Address, tombstone != 0);
+        long address = Add(row, isInPage);
+        Live.Set(slot, address);
+        CountLive(row.Key.Length, row.ValueLength);
+        if (slot.Address != 0) Uncount(replaced);
+        if (KeepsHistory) Remember(row, address, replaced.ValueLength);
+        else if (slot.Address != 0) Drop(replaced);
     }
 
-    private Change Replace(in TreeSlot slot, KeyValueRecord record)
+    private Row? Delete(NewRow tombstone, bool isInPage)
     {
-        KeyValueRecord? replaced = slot.Record;
-        KeyValueRecord? previous = replaced ?? (Deleted.Count > 0 ? Deleted.Remove(record.KeyBytes) : null);
-        var change = new Change(record, replaced);
-        Live.Set(slot, change.Record);
-        if (replaced is not null) Uncount(replaced);
-        if (KeepsHistory)
+        if (Live.Remove(tombstone.Key) is not (> 0 and var removedAddress)) return null;
+        Recent.OnChanging(tombstone.Key, tombstone.Facts.ModifyRevision);
+        Row removed = Rows.Table[removedAddress];
+        Uncount(removed);
+        Invariant.Holds(Live.Count == 0 ? LiveBytes == 0 : LiveBytes >= 0, "the live bytes are those of the keys that exist (V4)", LiveBytes, Live.Count);
+        if (!KeepsHistory)
         {
-            change.Record.Previous = previous;
-            Remember(change);
-        }
-        else
-        {
-            if (replaced is not null) Digest -= values.Release(replaced);
-            Settled++;
+            Drop(removed);
+            return removed;
         }
 
-        return change;
+        tombstone.PreviousAddress = removedAddress;
+        long address = Add(tombstone, isInPage);
+        Deleted.Set(Deleted.Seek(tombstone.Key), address);
+        Remember(tombstone, address, removed.ValueLength);
+        return removed;
     }
 
-    private KeyValueRecord NewRecord(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordFacts facts, int step, ReadOnlyMemory<byte> payload)
+    private long Add(in NewRow row, bool isInPage)
     {
-        ulong digest = facts.Digest(key, value);
-        return Counted(new KeyValueRecord(values.Keep(key, value, digest, payload), key.Length, facts) { Step = step }, digest);
+        long address = Rows.Add(row);
+        Digest += row.Digest;
+        if (!isInPage) Values.OnAdded(address, row);
+        return address;
     }
 
-    private KeyValueRecord Counted(KeyValueRecord record, ulong digest)
+    /// <summary>A value in memory is digested anew: had the memory changed by itself, the store's digest is wrong from here on, and the other members notice.</summary>
+    private void Drop(in Row row)
     {
-        Digest += digest;
-        LiveBytes += BytesOf(record);
-        _liveKeyBytes += record.KeyLength;
-        values.OnKept(record, digest);
-        return record;
+        Digest -= row.TryGetValue(out ReadOnlyMemory<byte> value) ? row.Facts.Digest(row.KeyBytes, value.Span) : row.Digest;
+        Values.OnDropped(row);
+        Rows.Drop(row);
     }
 
-    private void Uncount(KeyValueRecord record)
+    private void DropChange(in Row row)
     {
-        LiveBytes -= BytesOf(record);
-        _liveKeyBytes -= record.KeyLength;
+        Row replaced = row.ReplacedAddress == 0 ? default : Rows.Table[row.ReplacedAddress];
+        CountHistory(row.KeyLength, replaced.ValueLength, row.IsTombstone, sign: -1);
+        if (row.ReplacedAddress != 0) Drop(replaced);
+        if (!row.IsTombstone) return;
+        if (Deleted.Find(row.KeyBytes)?.Address == row.Address) _ = Deleted.Remove(row.KeyBytes);
+        Drop(row);
     }
 
-    private void Count(in Change change, int sign)
+    private void Remember(in NewRow row, long address, int replacedValueLength)
     {
-        long bytes = BytesOf(change);
-        HistoryBytes += sign * bytes;
-        if (change.Record.IsTombstone) DeletionBytes += sign * StoreSize.DeletionBytesOf(change.Record.KeyLength);
-        _historyValueBytes += sign * (bytes - ChangeOverheadBytes - change.Record.KeyLength);
+        (long revision, long newest) = (row.Facts.ModifyRevision, _changes.Count == 0 ? 0 : _changes[_changes.Count - 1].Revision);
+        Invariant.Holds(revision >= newest, "changes are kept in order of revision (V4)", revision, newest);
+        if (revision != newest) HistoryRevisions++;
+        CountHistory(row.Key.Length, replacedValueLength, isDeletion: row.Facts.Version == 0, sign: 1);
+        _changes.Add(revision, address);
     }
 
-    private void Remember(in Change change)
-    {
-        long newest = _changes.Count == 0 ? 0 : _changes[_changes.Count - 1].Revision;
-        Invariant.Holds(change.Revision >= newest, "changes are kept in order of revision (V4)", change.Revision, newest);
-        if (change.Revision != newest) HistoryRevisions++;
-        Count(change, 1);
-        _changes.Add(change);
-    }
+    private void CountLive(int keyLength, int valueLength) => (LiveBytes, _liveKeyBytes) = (LiveBytes + keyLength + valueLength, _liveKeyBytes + keyLength);
 
-    private void Drop(in Change change)
+    private void Uncount(in Row row) => CountLive(-row.KeyLength, -row.ValueLength);
+
+    private void CountHistory(int keyLength, long replacedValueLength, bool isDeletion, int sign)
     {
-        KeyValueRecord record = change.Record;
-        Count(change, -1);
-        if (record.Previous is not null) record.Previous = KeyValueRecord.Compacted;
-        if (change.Replaced is { } replaced) Digest -= values.Release(replaced);
-        if (!record.IsTombstone) return;
-        Digest -= record.Digest();
-        values.OnDropped(record);
-        if (Deleted.Find(record.KeyBytes) == record) Deleted.Remove(record.KeyBytes);
+        HistoryBytes += sign * (ChangeOverheadBytes + keyLength + replacedValueLength);
+        _historyValueBytes += sign * replacedValueLength;
+        if (isDeletion) DeletionBytes += sign * StoreSize.DeletionBytesOf(keyLength);
     }
 }

@@ -74,19 +74,19 @@ internal sealed class LeaseTable
         if (!lease.IsImplicit) GrantedCount--;
     }
 
-    public void Attach(KeyValueRecord record)
+    public void Attach(ReadOnlySpan<byte> key, long id)
     {
-        LeaseRecord lease = Find(record.Lease)!;
-        _attachedBytes += StoreSize.AttachmentBytesOf(record.KeyLength);
-        _leases = _leases.With(lease with { Keys = lease.Keys.Add(record.KeyBytes.ToArray()) }, _stamp);
+        LeaseRecord lease = Find(id)!;
+        _attachedBytes += StoreSize.AttachmentBytesOf(key.Length);
+        _leases = _leases.With(lease with { Keys = lease.Keys.Add(key.ToArray()) }, _stamp);
     }
 
     /// <returns>The lease is implicit and has no key left: see <see cref="RemoveIfUnused"/>.</returns>
-    public bool Detach(KeyValueRecord record)
+    public bool Detach(ReadOnlySpan<byte> key, long id)
     {
-        LeaseRecord lease = Find(record.Lease)!;
-        _attachedBytes -= StoreSize.AttachmentBytesOf(record.KeyLength);
-        _leases = _leases.With(lease with { Keys = lease.Keys.Remove(record.KeyBytes.ToArray()) }, _stamp);
+        LeaseRecord lease = Find(id)!;
+        _attachedBytes -= StoreSize.AttachmentBytesOf(key.Length);
+        _leases = _leases.With(lease with { Keys = lease.Keys.Remove(key.ToArray()) }, _stamp);
         return lease is { IsImplicit: true, Keys.Count: 1 };
     }
 

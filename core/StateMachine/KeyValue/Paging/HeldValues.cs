@@ -11,8 +11,9 @@ namespace DEngine.Core.StateMachine.KeyValue;
 /// </summary>
 internal sealed class HeldValues(IValueStore values) : IValueReader
 {
-    private readonly Dictionary<KeyValueRecord, KeyValueRecord> _held = new(SameVersion.Instance);
-    private Func<KeyValueRecord, KeyValueRecord?>? _source;
+    /// <summary>By address.</summary>
+    private readonly Dictionary<long, ReadOnlyMemory<byte>> _held = [];
+    private Func<Row, ReadOnlyMemory<byte>?>? _source;
     private bool _hasMissed;
     private long _index;
     private StoreCommand? _command;
@@ -34,9 +35,9 @@ internal sealed class HeldValues(IValueStore values) : IValueReader
     /// <summary>Holds the values that an entry reads in a state. It lets go of those of any other entry.</summary>
     /// <param name="entry">The next one for that state.</param>
     /// <param name="live">The writer's tree, or a held one.</param>
-    /// <param name="source">Gives a record with its value, or null.</param>
+    /// <param name="source">Gives the value of a version, or null.</param>
     /// <returns>False: the source lacks one.</returns>
-    public bool TryGather(in Entry entry, Func<TreeView> live, Func<KeyValueRecord, KeyValueRecord?> source)
+    public bool TryGather(in Entry entry, Func<TreeView> live, Func<Row, ReadOnlyMemory<byte>?> source)
     {
         if (entry.Index != _index) Begin(entry.Index);
         ReadOnlySpan<byte> command = entry.Kind == EntryKind.Command ? CommandIn(entry.Payload.Span) : default;
@@ -58,24 +59,22 @@ internal sealed class HeldValues(IValueStore values) : IValueReader
     public void Take(HeldValues gathered)
     {
         Begin(gathered._index);
-        foreach ((KeyValueRecord record, KeyValueRecord whole) in gathered._held) _held[record] = whole;
+        foreach ((long address, ReadOnlyMemory<byte> value) in gathered._held) _held[address] = value;
     }
 
-    public int LengthOf(KeyValueRecord record) => values.LengthOf(record);
-
-    public KeyValueRecord Load(KeyValueRecord record)
+    public ReadOnlyMemory<byte> Load(in Row row)
     {
-        if (_held.Count > 0 && _held.TryGetValue(record, out KeyValueRecord? whole)) return whole;
-        if (_source is null) return values.Load(record);
-        if (_source(record) is not { } loaded)
+        if (_held.Count > 0 && _held.TryGetValue(row.Address, out ReadOnlyMemory<byte> held)) return held;
+        if (_source is null) return values.Load(row);
+        if (_source(row) is not { } loaded)
         {
             // Any value will do, for the outcome is thrown away.
             _hasMissed = true;
-            return KeyValueRecord.Compacted;
+            return default;
         }
 
-        Bytes += loaded.ValueLength;
-        return record.HasLongValue ? _held[record] = loaded : loaded;
+        Bytes += loaded.Length;
+        return row.HasLongValue ? _held[row.Address] = loaded : loaded;
     }
 
     private static IEnumerable<KeyRange> KeysReadBy(TxnOperation operation) => operation switch
@@ -107,7 +106,7 @@ internal sealed class HeldValues(IValueStore values) : IValueReader
         }
         else if ((_command ??= StoreCommand.TryRead(command)) is StoreCommand.Transact { Transaction: var transaction } && KeysReadBy(transaction).Any())
         {
-            foreach (KeyValueRecord kept in new TxnSteps(transaction, live(), this).KeptValues()) _ = Load(kept);
+            foreach (Row kept in new TxnSteps(transaction, live(), this).KeptValues()) _ = Load(kept);
         }
     }
 }

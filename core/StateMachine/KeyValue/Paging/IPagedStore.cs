@@ -11,13 +11,13 @@ internal interface IPagedStore : IStore
     long UnwrittenBytes { get; }
 
     /// <summary>The versions whose values are known to be damaged.</summary>
-    IEnumerable<KeyValueRecord> Lost { get; }
+    IEnumerable<Row> Lost { get; }
 
     /// <summary>Names a value of the state that cannot be read any more; null: none is known.</summary>
     string? Damage { get; }
 
     /// <summary>The same with the version to which the text belongs.</summary>
-    (KeyValueRecord Record, string Damage)? FirstLost { get; }
+    (Row Record, string Damage)? FirstLost { get; }
 
     /// <summary>False while the values that <see cref="TryMend"/> has taken fill their share of memory.</summary>
     bool HasRoomToMend { get; }
@@ -41,19 +41,16 @@ internal interface IPagedStore : IStore
     /// <param name="snapshotBytes">As for <see cref="WantsSave"/>: so much more is worth cleaning in one go.</param>
     IPageWriting BeginSave(long snapshotBytes);
 
-    /// <summary>Pins the published state for transfers.</summary>
+    /// <summary>Opens a view of the published state for transfers.</summary>
     /// <param name="capture">Made of the same state, for <see cref="CapturePurpose.Offer"/>. The offer disposes of it.</param>
     StateOffer BeginOffer(SnapshotCapture capture);
 
     /// <summary>Reads the values that the first of these entries needs in the published state, and as a guess those of the others.</summary>
     ValueFetch BeginFetch(Entry[] entries);
 
-    /// <summary>Takes back a value that comes to the digest of its version. Its page is written again when it lacks no other.</summary>
+    /// <summary>Repairs a damaged value with a copy from a peer, whose digest the caller has checked. Its page is written again when it lacks no other value.</summary>
     /// <returns>False: that version is not lost.</returns>
-    bool TryMend(KeyValueRecord record, ReadOnlySpan<byte> value);
-
-    /// <summary>Goes on with packing the index while no entries come.</summary>
-    void PackAtRest();
+    bool TryMend(in Row row, ReadOnlySpan<byte> value);
 
     /// <summary>Deletes the files that readers have let go of; null: there are none.</summary>
     StoreJob? BeginSweep();

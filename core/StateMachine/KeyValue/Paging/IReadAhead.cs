@@ -5,7 +5,7 @@ internal interface IReadAhead
 {
     bool IsFull { get; }
 
-    void Add(KeyValueRecord record);
+    void Add(in Row row);
 
     /// <summary>Does one step's reads.</summary>
     /// <returns>False: there was nothing left to read.</returns>
@@ -13,5 +13,5 @@ internal interface IReadAhead
     bool ReadNext();
 
     /// <summary>The next version with its value, in the order in which they were added.</summary>
-    KeyValueRecord Take();
+    LoadedRow Take();
 }

@@ -5,17 +5,16 @@ using DEngine.Protocol.Log;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>Reads from disk what the next entry compares or keeps. It touches nothing but pages, so any thread may do it.</summary>
-/// <param name="root">Held, and the state just before the first entry.</param>
+/// <param name="view">Of the state just before the first entry. It is closed at the end.</param>
 /// <param name="entries">The values of all but the first only go into the cache, for those before them may change what they need.</param>
-/// <param name="pin">Keeps the state's pages; released at the end.</param>
-internal sealed class ValueFetch(PublishedRoot root, Entry[] entries, IDisposable pin) : StoreJob
+internal sealed class ValueFetch(StoreView view, Entry[] entries) : StoreJob
 {
-    private readonly ValuePrefetch _prefetch = new(root, entries);
+    private readonly ValuePrefetch _prefetch = new(view.Root, entries);
 
-    public HeldValues Values { get; } = new(root.Values);
+    public HeldValues Values { get; } = new(view.Root.Values);
 
     /// <summary>The state that the values are of.</summary>
-    public IValueStore Source => root.Values;
+    public IValueStore Source { get; } = view.Root.Values;
 
     /// <summary>Why a value cannot be read; null: all are there.</summary>
     public string? Damage { get; private set; }
@@ -26,7 +25,7 @@ internal sealed class ValueFetch(PublishedRoot root, Entry[] entries, IDisposabl
     public override bool Step()
     {
         if (_prefetch.Step(Readers)) return true;
-        using (pin)
+        using (view)
         {
             StorageDamagedException? failure = Gather();
             (Damage, IsReadFailure) = (failure?.Message, failure is { IsReadFailure: true });
@@ -39,7 +38,7 @@ internal sealed class ValueFetch(PublishedRoot root, Entry[] entries, IDisposabl
     {
         try
         {
-            _ = Values.TryGather(entries[0], () => root.Tree, _prefetch.Load);
+            _ = Values.TryGather(entries[0], () => view.Root.Tree, _prefetch.Load);
             return null;
         }
         catch (StorageDamagedException damaged)

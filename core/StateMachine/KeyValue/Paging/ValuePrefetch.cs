@@ -14,11 +14,11 @@ internal sealed class ValuePrefetch(PublishedRoot root, Entry[] entries)
 {
     private const int FirstBatchValues = 64;
 
-    private readonly Dictionary<KeyValueRecord, KeyValueRecord> _loaded = new(SameVersion.Instance);
+    private readonly Dictionary<long, ReadOnlyMemory<byte>> _loaded = [];
     private readonly HeldValues _probe = new(root.Values);
-    private readonly List<KeyValueRecord> _batch = [];
-    private IEnumerator<KeyValueRecord>? _candidates;
-    private KeyValueRecord?[] _values = [];
+    private readonly List<Row> _batch = [];
+    private IEnumerator<Row>? _candidates;
+    private ReadOnlyMemory<byte>?[] _values = [];
     private long _growth = 1;
     private int _nextRead;
 
@@ -28,16 +28,16 @@ internal sealed class ValuePrefetch(PublishedRoot root, Entry[] entries)
         if (_nextRead == _batch.Count && !TryBeginBatch()) return false;
         if (_batch.Count > 0) _nextRead = readers.Read(_nextRead, _batch.Count, at => _values[at] = TryLoad(_batch[at]));
         if (_nextRead < _batch.Count) return true;
-        foreach ((int at, KeyValueRecord? value) in _values.Index())
+        foreach ((int at, ReadOnlyMemory<byte>? value) in _values.Index())
         {
-            if (value is not null) _loaded[_batch[at]] = value;
+            if (value is not null) _loaded[_batch[at].Address] = value.Value;
         }
 
-        return !_values.Contains(null) && !_probe.TryGather(entries[0], () => root.Tree, InMemory);
+        return Array.TrueForAll(_values, static value => value is not null) && !_probe.TryGather(entries[0], () => root.Tree, InMemory);
     }
 
     /// <inheritdoc cref="IValueReader.Load"/>
-    public KeyValueRecord Load(KeyValueRecord record) => _loaded.GetValueOrDefault(record) ?? root.Values.Load(record);
+    public ReadOnlyMemory<byte>? Load(Row row) => InMemory(row) ?? root.Values.Load(row);
 
     private bool TryBeginBatch()
     {
@@ -47,23 +47,23 @@ internal sealed class ValuePrefetch(PublishedRoot root, Entry[] entries)
         (long count, long bytes) = (0, 0);
         for (; count < FirstBatchValues * _growth && bytes < StoreLimits.PageBytesMax * _growth && _candidates.MoveNext(); count++)
         {
-            KeyValueRecord record = _candidates.Current;
-            bytes += record.ValueLength;
-            if (InMemory(record) is { } value) _loaded[record] = value;
-            else _batch.Add(record);
+            Row row = _candidates.Current;
+            bytes += row.ValueLength;
+            if (InMemory(row) is { } value) _loaded[row.Address] = value;
+            else _batch.Add(row);
         }
 
-        (_values, _nextRead, _growth) = (new KeyValueRecord?[_batch.Count], 0, _growth * 2);
+        (_values, _nextRead, _growth) = (new ReadOnlyMemory<byte>?[_batch.Count], 0, _growth * 2);
         return count > 0;
     }
 
-    private KeyValueRecord? InMemory(KeyValueRecord record) => _loaded.GetValueOrDefault(record) ?? record.TryCopy() ?? root.Values.FindCached(record)?.TryCopy();
+    private ReadOnlyMemory<byte>? InMemory(Row row) => _loaded.TryGetValue(row.Address, out ReadOnlyMemory<byte> value) ? value : root.Values.FindInMemory(row);
 
-    private KeyValueRecord? TryLoad(KeyValueRecord record)
+    private ReadOnlyMemory<byte>? TryLoad(Row row)
     {
         try
         {
-            return root.Values.Load(record);
+            return root.Values.Load(row);
         }
         catch (IOException)
         {

@@ -54,7 +54,7 @@ internal sealed class ChangeSearch(KeyRange keys)
     public int NextInRevision(ChangeList changes, int position)
     {
         long revision = changes[position++].Revision;
-        while (position < changes.Count && changes[position].Record is var record && record.ModifyRevision == revision && !keys.Contains(record.KeyBytes))
+        while (position < changes.Count && changes[position].Revision == revision && changes[position].Record is var record && !keys.Contains(record.KeyBytes))
         {
             bool isBelow = record.KeyBytes.SequenceCompareTo(keys.Start.Span) < 0;
             position = PositionOf(changes, position + 1, revision, isBelow ? record.Step : record.Step + 1, isBelow ? keys.Start.Span : default);
@@ -75,17 +75,17 @@ internal sealed class ChangeSearch(KeyRange keys)
         return low;
     }
 
-    /// <returns>Null: it takes too much work, or a later compaction has cut the versions. The state's list of changes still has them.</returns>
+    /// <returns>Null: it takes too much work.</returns>
     private HashSet<long>? RevisionsFrom(PublishedRoot root, long first, long workEnd)
     {
         HashSet<long> found = [];
-        foreach (KeyValueRecord newest in TreeReader.Range(root.Tree, keys).Concat(TreeReader.Range(root.Deleted, keys)))
+        foreach (Row newest in TreeReader.Range(root.Tree, keys).Concat(TreeReader.Range(root.Deleted, keys)))
         {
-            for (KeyValueRecord? record = newest; record is not null; record = record.Previous)
+            for (Row? version = newest; version is { } row; version = root.PreviousOf(row))
             {
-                if (++Work > workEnd || record == KeyValueRecord.Compacted) return null;
-                if (record.ModifyRevision < first) break;
-                found.Add(record.ModifyRevision);
+                if (++Work > workEnd) return null;
+                if (row.ModifyRevision < first) break;
+                found.Add(row.ModifyRevision);
             }
         }
 

@@ -2,59 +2,61 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>The records of a range as they were at a revision, in order of key. One reader's; any thread.</summary>
+/// <summary>The versions of a range as they were at a revision, in order of key. One reader's; any thread.</summary>
+/// <remarks>Of a revision that the state has compacted it finds only the versions that are still there, which is of use only for a lookup of one version.</remarks>
 internal sealed class PastRange(PublishedRoot root, KeyRange keys, long revision, int beforeStep)
 {
     /// <summary>Up to so many changes since the revision, the deleted keys are sought among them and not in the tree of all tombstones.</summary>
     private const int RecentChangesMax = 512;
 
-    /// <summary>A compaction has overtaken the read, so what it has found is incomplete.</summary>
-    public bool IsCompacted { get; private set; }
+    public IEnumerable<Row> Records(bool descending) => IsPresent ? TreeReader.Range(root.Tree, keys, descending) : Merged(descending);
 
-    /// <summary>Given a later record of a key whose past is compacted, it finds the version elsewhere. Null: there was none; <see cref="KeyValueRecord.Compacted"/>: unknown.</summary>
-    public Func<KeyValueRecord, KeyValueRecord?>? FindCompacted { get; init; }
-
-    /// <summary>Whether a record was written after the moment that a read shows.</summary>
-    public static bool IsLater(KeyValueRecord record, long revision, int beforeStep) =>
-        record.ModifyRevision > revision || (record.ModifyRevision == revision && record.Step >= beforeStep);
-
-    public IEnumerable<KeyValueRecord> Records(bool descending)
+    /// <summary>It reads only the rows that have changed since the revision.</summary>
+    public long Count()
     {
-        using IEnumerator<KeyValueRecord> live = TreeReader.Range(root.Tree, keys, descending).GetEnumerator();
-        using IEnumerator<KeyValueRecord> deleted = DeletedSince(descending).GetEnumerator();
+        ChangeList changes = root.Changes;
+        long firstChanged = changes.PositionOf(revision) is var first && first < changes.Count && !IsPresent ? changes[first].Address : long.MaxValue;
+        return TreeReader.Addresses(root.Tree, keys).LongCount(address => address < firstChanged || VersionOf(root.Rows[address]) is not null)
+            + (IsPresent ? 0 : DeletedSince(descending: false).LongCount(tombstone => VersionOf(tombstone) is not null));
+    }
+
+    private bool IsPresent => revision > root.StoreRevision || (revision == root.StoreRevision && beforeStep == RangeQuery.WholeRevision);
+
+    private static int Compare(Row left, Row right) => left.KeyBytes.SequenceCompareTo(right.KeyBytes);
+
+    private IEnumerable<Row> Merged(bool descending)
+    {
+        using IEnumerator<Row> live = TreeReader.Range(root.Tree, keys, descending).GetEnumerator();
+        using IEnumerator<Row> deleted = DeletedSince(descending).GetEnumerator();
         (bool hasLive, bool hasDeleted) = (live.MoveNext(), deleted.MoveNext());
-        while ((hasLive || hasDeleted) && !IsCompacted)
+        while (hasLive || hasDeleted)
         {
             bool takesLive = !hasDeleted || (hasLive && Compare(live.Current, deleted.Current) < 0 != descending);
-            if (VersionOf(takesLive ? live.Current : deleted.Current) is { } record) yield return record;
+            if (VersionOf(takesLive ? live.Current : deleted.Current) is { } row) yield return row;
             if (takesLive) hasLive = live.MoveNext();
             else hasDeleted = deleted.MoveNext();
         }
     }
 
-    private static int Compare(KeyValueRecord left, KeyValueRecord right) => left.KeyBytes.SequenceCompareTo(right.KeyBytes);
-
-    private KeyValueRecord? VersionOf(KeyValueRecord newest)
+    /// <returns>Null: the key did not exist.</returns>
+    private Row? VersionOf(Row newest)
     {
-        KeyValueRecord? record = newest;
-        while (record is not null && IsLater(record, revision, beforeStep)) record = record.Previous;
-        if (record == KeyValueRecord.Compacted && FindCompacted is not null) record = FindCompacted(newest);
-        IsCompacted |= record == KeyValueRecord.Compacted;
-        return record is { IsTombstone: false } ? record : null;
+        Row? version = newest;
+        while (version is { } row && (row.ModifyRevision > revision || (row.ModifyRevision == revision && row.Step >= beforeStep))) version = root.PreviousOf(row);
+        return version is { IsTombstone: false } ? version : null;
     }
 
     /// <summary>A queue or a lock leaves many tombstones under one prefix, and nearly all its reads are of a recent revision.</summary>
-    private IEnumerable<KeyValueRecord> DeletedSince(bool descending)
+    private IEnumerable<Row> DeletedSince(bool descending)
     {
-        if (revision > root.Header.Revision || (revision == root.Header.Revision && beforeStep == RangeQuery.WholeRevision)) return [];
         ChangeList changes = root.Changes;
         int first = keys.IsSingleKey ? 0 : changes.PositionOf(revision);
         if (keys.IsSingleKey || changes.Count - first > RecentChangesMax) return TreeReader.Range(root.Deleted, keys, descending);
-        List<KeyValueRecord> tombstones = [];
+        List<Row> tombstones = [];
         for (int i = first; i < changes.Count; i++)
         {
-            KeyValueRecord record = changes[i].Record;
-            if (record.IsTombstone && keys.Contains(record.KeyBytes) && TreeReader.Find(root.Deleted, record.KeyBytes) == record) tombstones.Add(record);
+            Row record = changes[i].Record;
+            if (record.IsTombstone && keys.Contains(record.KeyBytes) && TreeReader.Find(root.Deleted, record.KeyBytes)?.Address == record.Address) tombstones.Add(record);
         }
 
         tombstones.Sort(Compare);

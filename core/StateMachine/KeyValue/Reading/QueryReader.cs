@@ -44,8 +44,7 @@ internal static class QueryReader
         long total = 0;
         foreach (RangeQuery query in queries)
         {
-            if (RangeReader.Read(root, query, out long bytes) is not { } page)
-                return Begin(root, StoreStatus.Compacted) with { CompactRevision = Math.Max(root.Header.CompactRevision, query.Options.Revision + 1) };
+            RangeResult page = RangeReader.Read(root, query, out long bytes);
             total += bytes;
             if (pages.Count > 0 && total > StoreLimits.PageBytesMax) break;
             pages.Add(page);

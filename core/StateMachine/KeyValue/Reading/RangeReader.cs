@@ -8,11 +8,10 @@ internal static class RangeReader
     /// <summary>What an entry counts as beside its key and value: its numbers and lengths on the wire.</summary>
     public const int EntryBytes = 48;
 
-    /// <summary>Null: a compaction has overtaken the read.</summary>
     /// <param name="root">The state.</param>
     /// <param name="query">At a revision that the state keeps.</param>
     /// <param name="bytes">Of the page's entries.</param>
-    public static RangeResult? Read(PublishedRoot root, RangeQuery query, out long bytes)
+    public static RangeResult Read(PublishedRoot root, RangeQuery query, out long bytes)
     {
         RangeOptions options = query.Options;
         long revision = options.Revision == 0 ? root.AppliedIndex : options.Revision;
@@ -20,49 +19,49 @@ internal static class RangeReader
         List<KeyValueEntry> entries = [];
         bool more = false;
         bytes = 0;
-        foreach (KeyValueRecord record in options.CountOnly ? [] : InOrder(range, options, root.Values))
+        foreach (Row record in options.CountOnly ? [] : InOrder(range, options, root.Values))
         {
-            long size = EntryBytes + record.KeyBytes.Length + (options.KeysOnly ? 0 : root.Values.LengthOf(record));
+            long size = EntryBytes + record.KeyBytes.Length + (options.KeysOnly ? 0 : record.ValueLength);
             more = entries.Count == options.Limit || (entries.Count > 0 && bytes + size > StoreLimits.PageBytesMax);
             if (more) break;
-            entries.Add(options.KeysOnly ? record.ToEntry(withValue: false) : root.Values.Load(record).ToEntry());
+            entries.Add(LoadedRow.ToEntry(record, options.KeysOnly ? default : root.Values.Load(record)));
             bytes += size;
         }
 
-        long? count = options.CountOnly || options.WithCount ? range.Records(descending: false).LongCount() : null;
-        return range.IsCompacted ? null : new RangeResult(entries, more, count, revision) { StoreRevision = root.StoreRevision };
+        long? count = options.CountOnly || options.WithCount ? range.Count() : null;
+        return new RangeResult(entries, more, count, revision) { StoreRevision = root.StoreRevision };
     }
 
-    public static bool Passes(KeyValueRecord record, RangeOptions options) =>
+    public static bool Passes(Row record, RangeOptions options) =>
         record.ModifyRevision >= options.MinRevision && (options.MaxRevision == 0 || record.ModifyRevision <= options.MaxRevision)
         && record.CreateRevision >= options.MinCreateRevision && (options.MaxCreateRevision == 0 || record.CreateRevision <= options.MaxCreateRevision);
 
-    private static IEnumerable<KeyValueRecord> InOrder(PastRange range, RangeOptions options, IValueStore values)
+    private static IEnumerable<Row> InOrder(PastRange range, RangeOptions options, IValueStore values)
     {
-        IEnumerable<KeyValueRecord> passing = range.Records(options.Descending && options.OrderBy == RangeOrder.Key).Where(record => Passes(record, options));
+        IEnumerable<Row> passing = range.Records(options.Descending && options.OrderBy == RangeOrder.Key).Where(record => Passes(record, options));
         if (options.OrderBy == RangeOrder.Key) return passing;
 
         // The heap's top is the last in order. It holds one more than the limit, to tell whether there are more.
-        var first = new PriorityQueue<KeyValueRecord, KeyValueRecord>(Comparer<KeyValueRecord>.Create((left, right) => Compare(right, left, options, values)));
-        foreach (KeyValueRecord record in passing)
+        var first = new PriorityQueue<Row, Row>(Comparer<Row>.Create((left, right) => Compare(right, left, options, values)));
+        foreach (Row record in passing)
         {
             if (first.Count <= options.Limit) first.Enqueue(record, record);
             else first.EnqueueDequeue(record, record);
         }
 
-        var ordered = new KeyValueRecord[first.Count];
+        var ordered = new Row[first.Count];
         for (int i = ordered.Length - 1; i >= 0; i--) ordered[i] = first.Dequeue();
         return ordered;
     }
 
-    private static int Compare(KeyValueRecord left, KeyValueRecord right, RangeOptions options, IValueStore values)
+    private static int Compare(Row left, Row right, RangeOptions options, IValueStore values)
     {
         int order = options.OrderBy switch
         {
             RangeOrder.Version => left.Version.CompareTo(right.Version),
             RangeOrder.CreateRevision => left.CreateRevision.CompareTo(right.CreateRevision),
             RangeOrder.Revision => left.ModifyRevision.CompareTo(right.ModifyRevision),
-            _ => values.Load(left).Value.Span.SequenceCompareTo(values.Load(right).Value.Span),
+            _ => values.Load(left).Span.SequenceCompareTo(values.Load(right).Span),
         };
         return order == 0 ? left.KeyBytes.SequenceCompareTo(right.KeyBytes) : options.Descending ? -order : order;
     }

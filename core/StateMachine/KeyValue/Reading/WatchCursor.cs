@@ -33,7 +33,7 @@ internal sealed class WatchCursor(WatchRequest request, int missesMax = 1024)
     public long Work => _walked + _search.Work;
 
     /// <summary>Whether the watch asks for a change.</summary>
-    public bool Matches(KeyValueRecord record) =>
+    public bool Matches(in Row record) =>
         !(record.IsTombstone ? request.Options.SkipDeletes : request.Options.SkipPuts) && request.Keys.Contains(record.KeyBytes);
 
     /// <summary>Whether a read of this state would go on.</summary>
@@ -94,10 +94,10 @@ internal sealed class WatchCursor(WatchRequest request, int missesMax = 1024)
             position = position < ordered ? position + 1 : _search.NextInRevision(changes, position))
         {
             _walked++;
-            (KeyValueRecord record, KeyValueRecord? replaced) = changes[position];
+            Row record = changes[position].Record;
             if (!Matches(record)) continue;
-            if (!request.Options.WithPrevious) replaced = null;
-            long size = BytesOf(record, root.Values) + (replaced is null ? 0 : BytesOf(replaced, root.Values));
+            Row? replaced = request.Options.WithPrevious ? changes[position].Replaced : null;
+            long size = BytesOf(record) + (replaced is null ? 0 : BytesOf(replaced.Value));
             if (events is not null && (events.Count == StoreLimits.PageEntriesMax || bytes - before + size > StoreLimits.PageBytesMax))
             {
                 (NextRevision, _offset) = (revision, position - changes.PositionOf(revision));
@@ -105,13 +105,12 @@ internal sealed class WatchCursor(WatchRequest request, int missesMax = 1024)
             }
 
             bytes += size;
-            KeyValueEntry? previous = replaced is null ? null : root.Values.Load(replaced).ToEntry();
-            (events ??= []).Add(record.IsTombstone ? new(KeyEventType.Delete, record.ToEntry(), previous) : new(KeyEventType.Put, root.Values.Load(record).ToEntry(), previous));
+            KeyValueEntry? previous = replaced is { } old ? LoadedRow.ToEntry(old, root.Values.Load(old)) : null;
+            (events ??= []).Add(new(record.IsTombstone ? KeyEventType.Delete : KeyEventType.Put, LoadedRow.ToEntry(record, root.Values.Load(record)), previous));
         }
 
         return events is null ? null : new WatchBatch(revision, events);
     }
 
-    private static long BytesOf(KeyValueRecord record, IValueStore values) =>
-        RangeReader.EntryBytes + record.KeyBytes.Length + (record.IsTombstone ? 0 : values.LengthOf(record));
+    private static long BytesOf(in Row row) => RangeReader.EntryBytes + VersionedKeys.BytesOf(row);
 }

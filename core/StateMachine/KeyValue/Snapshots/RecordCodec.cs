@@ -11,18 +11,17 @@ internal static class RecordCodec
 {
     private const int HeaderBytes = 4 + 4 + 8 + 8 + 8;
 
-    internal static int Write(IBufferWriter<byte> output, KeyValueRecord record)
+    internal static int Write(IBufferWriter<byte> output, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordFacts facts)
     {
-        ReadOnlySpan<byte> value = record.Value.Span;
-        int size = HeaderBytes + record.KeyBytes.Length + value.Length;
+        int size = HeaderBytes + key.Length + value.Length;
         Span<byte> bytes = output.GetSpan(size);
-        BinaryPrimitives.WriteInt32LittleEndian(bytes, record.KeyBytes.Length);
+        BinaryPrimitives.WriteInt32LittleEndian(bytes, key.Length);
         BinaryPrimitives.WriteInt32LittleEndian(bytes[4..], value.Length);
-        BinaryPrimitives.WriteInt64LittleEndian(bytes[8..], record.CreateRevision);
-        BinaryPrimitives.WriteInt64LittleEndian(bytes[16..], record.ModifyRevision);
-        BinaryPrimitives.WriteInt64LittleEndian(bytes[24..], record.Version);
-        record.KeyBytes.CopyTo(bytes[HeaderBytes..]);
-        value.CopyTo(bytes[(HeaderBytes + record.KeyBytes.Length)..]);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes[8..], facts.CreateRevision);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes[16..], facts.ModifyRevision);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes[24..], facts.Version);
+        key.CopyTo(bytes[HeaderBytes..]);
+        value.CopyTo(bytes[(HeaderBytes + key.Length)..]);
         output.Advance(size);
         return size;
     }

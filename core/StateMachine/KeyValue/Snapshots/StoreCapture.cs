@@ -26,7 +26,7 @@ internal enum StoreItem : byte
 /// records that no kept change has made, the changes in order, and the leases. Every version passes by, so this is where memory that has changed by itself is
 /// found out.
 /// </summary>
-/// <param name="root">Never changes, for only <see cref="KeyValueRecord.Previous"/> does, and that is not read here.</param>
+/// <param name="root">Of an open view. A checkpoint reads neither trees nor values, and needs none.</param>
 /// <param name="pieceBytes">Of keys and values in one piece, about.</param>
 /// <param name="isCheckpoint">The versions are in pages, and <see cref="PagesMark"/> stands for them.</param>
 internal class StoreCapture(PublishedRoot root, int pieceBytes, bool isCheckpoint = false) : IStateCapture
@@ -52,11 +52,11 @@ internal class StoreCapture(PublishedRoot root, int pieceBytes, bool isCheckpoin
     public bool IsPaused { get; private set; }
 
     /// <summary>Writes a version as an item, behind its kind.</summary>
-    public static void WriteVersion(FieldWriter fields, StoreItem kind, KeyValueRecord whole)
+    public static void WriteVersion(FieldWriter fields, StoreItem kind, in Row row, ReadOnlySpan<byte> value)
     {
-        fields.Bytes(whole.KeyBytes).Number(whole.ModifyRevision);
-        if (kind != StoreItem.Base) fields.Number(whole.Step);
-        if (kind != StoreItem.Delete) fields.Number(whole.CreateRevision).Number(whole.Version).Number(whole.Lease).Bytes(whole.Value.Span);
+        fields.Bytes(row.KeyBytes).Number(row.ModifyRevision);
+        if (kind != StoreItem.Base) fields.Number(row.Step);
+        if (kind != StoreItem.Delete) fields.Numbers(row.CreateRevision, row.Version, row.Lease).Bytes(value);
     }
 
     public bool WriteNext(IBufferWriter<byte> output)
@@ -73,17 +73,18 @@ internal class StoreCapture(PublishedRoot root, int pieceBytes, bool isCheckpoin
         IsPaused = false;
         while (bytes < pieceBytes && _items.MoveNext())
         {
-            if (_items.Current.IsPause)
+            Item item = _items.Current;
+            if (item.IsPause)
             {
                 (IsPaused, _bytesInPiece) = (true, bytes);
                 return true;
             }
 
             // The header precedes it, so the piece is not empty.
-            _isMarkDue = _items.Current.Kind == StoreItem.Pages;
+            _isMarkDue = item.Kind == StoreItem.Pages;
             if (_isMarkDue) break;
             if (bytes == 0 && root.Header.HasHistory) output.Write(Mark);
-            bytes += root.Header.HasHistory ? ItemBytes + Write(new FieldWriter(output), _items.Current) : RecordCodec.Write(output, Load(_items.Current.Record!));
+            bytes += root.Header.HasHistory ? ItemBytes + Write(new FieldWriter(output), item) : RecordCodec.Write(output, item.Row.KeyBytes, Load(item), item.Row.Facts);
         }
 
         if (bytes == 0 && !isCheckpoint && _written != root.Digest) throw StateDivergedException.InMemory(root.Digest, _written);
@@ -107,16 +108,15 @@ internal class StoreCapture(PublishedRoot root, int pieceBytes, bool isCheckpoin
     {
         ChangeList changes = root.Changes;
         long firstKept = changes.FirstRevision;
-        foreach (KeyValueRecord record in TreeReader.Range(root.Tree, KeyRange.All))
+        foreach (Row record in TreeReader.Range(root.Tree, KeyRange.All))
         {
             if (record.ModifyRevision < firstKept) yield return new Item(StoreItem.Base, record);
         }
 
         for (int i = 0; i < changes.Count; i++)
         {
-            changes.PrefetchAfter(i, static change => change.Record);
-            (KeyValueRecord record, KeyValueRecord? replaced) = changes[i];
-            if (replaced?.ModifyRevision < firstKept) yield return new Item(StoreItem.Base, replaced);
+            Row record = changes[i].Record;
+            if (changes[i].Replaced is { } replaced && replaced.ModifyRevision < firstKept) yield return new Item(StoreItem.Base, replaced);
             yield return new Item(record.IsTombstone ? StoreItem.Delete : StoreItem.Put, record);
         }
     }
@@ -127,25 +127,35 @@ internal class StoreCapture(PublishedRoot root, int pieceBytes, bool isCheckpoin
         List<StoreItem> kinds = [];
         do
         {
-            for (kinds.Clear(); !ahead.IsFull && versions.MoveNext(); kinds.Add(versions.Current.Kind)) ahead.Add(versions.Current.Record!);
+            for (kinds.Clear(); !ahead.IsFull && versions.MoveNext(); kinds.Add(versions.Current.Kind)) ahead.Add(versions.Current.Row);
             while (ahead.ReadNext()) yield return new Item(default, IsPause: true);
-            foreach (StoreItem kind in kinds) yield return new Item(kind, ahead.Take());
+            foreach (StoreItem kind in kinds)
+            {
+                (Row row, ReadOnlyMemory<byte> value) = ahead.Take();
+                yield return new Item(kind, row, value);
+            }
         }
         while (kinds.Count > 0);
     }
 
-    private KeyValueRecord Load(KeyValueRecord record)
+    private ReadOnlySpan<byte> Load(in Item item)
     {
-        KeyValueRecord whole = record.IsTombstone || ReadAhead is not null ? record : root.Values.LoadOnce(record);
-        _written += whole.Digest();
-        return whole;
+        Row row = item.Row;
+        ReadOnlySpan<byte> value = (ReadAhead is null && !row.IsTombstone ? root.Values.LoadOnce(row) : item.Value).Span;
+        _written += row.Facts.Digest(row.KeyBytes, value);
+        return value;
     }
 
     /// <returns>Bytes of key and value.</returns>
     private int Write(FieldWriter fields, in Item item)
     {
         fields.Byte((byte)item.Kind);
-        if (item.Record is { } record) return Write(fields, item.Kind, record);
+        if (item.Kind is StoreItem.Base or StoreItem.Put or StoreItem.Delete)
+        {
+            WriteVersion(fields, item.Kind, item.Row, Load(item));
+            return item.Row.KeyLength + item.Row.ValueLength;
+        }
+
         if (item.Key is { } key)
         {
             fields.Bytes(key);
@@ -165,12 +175,6 @@ internal class StoreCapture(PublishedRoot root, int pieceBytes, bool isCheckpoin
         return 0;
     }
 
-    private int Write(FieldWriter fields, StoreItem kind, KeyValueRecord record)
-    {
-        KeyValueRecord whole = Load(record);
-        WriteVersion(fields, kind, whole);
-        return whole.KeyLength + whole.ValueLength;
-    }
-
-    private readonly record struct Item(StoreItem Kind, KeyValueRecord? Record = null, LeaseRecord? Lease = null, byte[]? Key = null, bool IsPause = false);
+    private readonly record struct Item(
+        StoreItem Kind, Row Row = default, ReadOnlyMemory<byte> Value = default, LeaseRecord? Lease = null, byte[]? Key = null, bool IsPause = false);
 }

@@ -89,8 +89,8 @@ internal class StoreRestore(StoreEngine engine) : IStateRestore
 
     private void ReadLeaseKey(FieldReader fields)
     {
-        KeyValueRecord? record = engine.Keys.Live.Find(fields.Bytes().Span);
-        fields.Require(_lease != 0 && record?.Lease == _lease);
-        if (fields.IsValid) engine.Leases.Attach(record!);
+        ReadOnlySpan<byte> key = fields.Bytes().Span;
+        fields.Require(_lease != 0 && engine.Keys.Live.Find(key)?.Lease == _lease);
+        if (fields.IsValid) engine.Leases.Attach(key, _lease);
     }
 }

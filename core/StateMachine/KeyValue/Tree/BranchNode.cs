@@ -3,13 +3,13 @@ using System.Runtime.CompilerServices;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// An inner node. <c>Separators[i] &lt;= every key in Children[i] &lt; Separators[i + 1]</c>. A separator may outlive the record that it was taken from: it
+/// An inner node. <c>Separators[i] &lt;= every key in Children[i] &lt; Separators[i + 1]</c>. A separator may outlive the key that it was taken from: it
 /// stays a true bound. <c>Separators[0]</c> is the bound that the parent keeps for this node (null at the left edge of the tree); no search looks at it,
 /// and keeping it lets slots move between neighbours without asking the parent.
 /// </summary>
 internal sealed class BranchNode(long stamp) : TreeNode(stamp)
 {
-    /// <summary>A leaf up to its packed rows, and a branch up to its separators.</summary>
+    /// <summary>A whole leaf, and a branch up to its separators.</summary>
     private const int SearchedBytes = 448;
 
     private ChildSlots _children;
@@ -19,7 +19,7 @@ internal sealed class BranchNode(long stamp) : TreeNode(stamp)
 
     internal ReadOnlySpan<byte[]> Separators => SeparatorSpan[..Count];
 
-    internal override byte[] LowerBound => _separators[0];
+    internal override byte[] LowerBound(SlabTable rows) => _separators[0];
 
     private Span<TreeNode> ChildSpan => _children;
 
@@ -28,8 +28,16 @@ internal sealed class BranchNode(long stamp) : TreeNode(stamp)
     /// <summary>Which child holds the key, if any does: the last one whose separator is not above it.</summary>
     internal int ChildFor(ReadOnlySpan<byte> key)
     {
-        int found = Search(key, Count - 1);
-        return found >= 0 ? found + 1 : ~found;
+        (int low, int high, bool isExact) = _heads.Locate(key, Count - 1);
+        if (isExact) return low + 1;
+        while (low < high)
+        {
+            int middle = (low + high) >>> 1;
+            if (key.SequenceCompareTo(_separators[middle + 1]) >= 0) low = middle + 1;
+            else high = middle;
+        }
+
+        return low;
     }
 
     /// <summary>The child that holds the key, with its heads and slots on their way into the cache.</summary>
@@ -40,21 +48,12 @@ internal sealed class BranchNode(long stamp) : TreeNode(stamp)
         return child;
     }
 
-    /// <summary>Makes a child the writer's own. This node must be the writer's own already.</summary>
-    internal TreeNode OwnChild(int position, long stamp)
-    {
-        TreeNode child = _children[position];
-        TreeNode owned = child.Own(stamp);
-        if (!ReferenceEquals(child, owned)) _children[position] = owned;
-        return owned;
-    }
-
     internal void Replace(int position, TreeNode child) => Volatile.Write(ref _children[position], child);
 
     internal void SetSeparator(int position, byte[] separator)
     {
         _separators[position] = separator;
-        Reindex(Count - 1);
+        Reindex();
     }
 
     internal void Insert(int position, byte[] separator, TreeNode child)
@@ -64,7 +63,7 @@ internal sealed class BranchNode(long stamp) : TreeNode(stamp)
         _children[position] = child;
         _separators[position] = separator;
         Count++;
-        Reindex(Count - 1);
+        Reindex();
     }
 
     internal void RemoveAt(int position)
@@ -72,6 +71,7 @@ internal sealed class BranchNode(long stamp) : TreeNode(stamp)
         ChildSpan[(position + 1)..Count].CopyTo(ChildSpan[position..]);
         SeparatorSpan[(position + 1)..Count].CopyTo(SeparatorSpan[position..]);
         DropLast(1);
+        Reindex();
     }
 
     internal override TreeNode NewSibling(long stamp) => new BranchNode(stamp);
@@ -82,7 +82,6 @@ internal sealed class BranchNode(long stamp) : TreeNode(stamp)
         source.ChildSpan[..count].CopyTo(ChildSpan[Count..]);
         source.SeparatorSpan[..count].CopyTo(SeparatorSpan[Count..]);
         Count += count;
-        Reindex(Count - 1);
     }
 
     internal override void PrependFrom(TreeNode left, int count)
@@ -93,7 +92,6 @@ internal sealed class BranchNode(long stamp) : TreeNode(stamp)
         source.ChildSpan[(source.Count - count)..source.Count].CopyTo(ChildSpan);
         source.SeparatorSpan[(source.Count - count)..source.Count].CopyTo(SeparatorSpan);
         Count += count;
-        Reindex(Count - 1);
     }
 
     internal override void DropFirst(int count)
@@ -108,10 +106,17 @@ internal sealed class BranchNode(long stamp) : TreeNode(stamp)
         ChildSpan[(Count - count)..Count].Clear();
         SeparatorSpan[(Count - count)..Count].Clear();
         Count -= count;
-        Reindex(Count - 1);
     }
 
-    internal override ReadOnlySpan<byte> KeyAt(int position) => _separators[position + 1];
+    internal override void Reindex(SlabTable rows) => Reindex();
+
+    /// <summary>The head at a position is that of the separator behind it.</summary>
+    private void Reindex()
+    {
+        if (Count > 1) _heads.Reset(_separators[1], _separators[Count - 1]);
+        else _heads.Reset([], []);
+        for (int i = 1; i < Count; i++) _heads.Set(i - 1, _separators[i]);
+    }
 
     [InlineArray(Capacity)]
     private struct ChildSlots

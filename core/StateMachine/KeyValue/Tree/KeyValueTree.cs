@@ -1,21 +1,19 @@
-using System.Buffers;
-
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <inheritdoc cref="KeyValueTree{TSteps}"/>
-internal sealed class KeyValueTree(NodeFill fill) : KeyValueTree<NoSteps>(fill)
+internal sealed class KeyValueTree(NodeFill fill, RowStore rows) : KeyValueTree<NoSteps>(fill, rows)
 {
     /// <summary>The tree with nothing in it. Its stamp is before every writer's first, so it is never written.</summary>
     internal static readonly TreeNode Empty = new LeafNode(0);
 }
 
 /// <summary>
-/// The writer's side of the store: a persistent (copy-on-write) B+tree over records, ordered by the unsigned bytes of the key. One thread only; what it hands
-/// out in <see cref="Freeze()"/> may be read by any. A write goes down from the root once, splitting full nodes and refilling poor ones on its way, so that
+/// The writer's side of the store: a persistent (copy-on-write) B+tree over the addresses of rows, ordered by the unsigned bytes of the key. One thread only; what it hands
+/// out in <see cref="Freeze"/> may be read by any. A write goes down from the root once, splitting full nodes and refilling poor ones on its way, so that
 /// it never has to come back up; it copies the nodes on its path that have been published, and no others. Most changes copy one leaf or nothing: see
 /// <see cref="TreeView"/>.
 /// </summary>
-internal class KeyValueTree<TSteps>(NodeFill fill)
+internal class KeyValueTree<TSteps>(NodeFill fill, RowStore rows)
     where TSteps : struct, ISteps
 {
     private long _stamp = 1;
@@ -25,34 +23,21 @@ internal class KeyValueTree<TSteps>(NodeFill fill)
 
     /// <summary>Null: no published node is written.</summary>
     private TreeView? _published;
-    private KeyHints? _hints;
-
-    /// <summary>Its views find single keys through <see cref="KeyHints"/>.</summary>
-    internal bool HasHints { get; init; }
-
     internal TreeNode Root { get; private set; } = KeyValueTree.Empty;
 
     internal long Count { get; private set; }
 
+    /// <summary>Counts the nodes that have been copied or merged away.</summary>
+    internal long RetiredNodes { get; private set; }
+
     /// <summary>For the writer's own reads, until the tree next changes.</summary>
-    internal TreeView Present => new(Root);
+    internal TreeView Present => new(Root, rows.Table);
 
     /// <summary>Ends the writer's ownership of every node made so far.</summary>
-    internal TreeNode Freeze()
-    {
-        _stamp++;
-        return Root;
-    }
+    internal TreeView Freeze() => new(Root, rows.Table, rows.NextAddress, _stamp++);
 
-    /// <summary><see cref="Freeze()"/>, for a tree whose published nodes may be written.</summary>
-    internal TreeView Freeze(long revision)
-    {
-        long stamp = _stamp;
-        return new TreeView(Freeze(), revision, stamp) { Hints = _hints };
-    }
-
-    /// <summary>Allows pointers in published nodes to be replaced.</summary>
-    /// <param name="view">From the last <see cref="Freeze(long)"/>. No reader can come to hold the view before it any more.</param>
+    /// <summary>Allows slots in published nodes to be replaced.</summary>
+    /// <param name="view">From the last <see cref="Freeze"/>. No reader can come to hold the view before it any more.</param>
     /// <param name="isPreviousHeld">A reader has held the view before it.</param>
     internal void OnPublished(TreeView view, bool isPreviousHeld)
     {
@@ -60,70 +45,63 @@ internal class KeyValueTree<TSteps>(NodeFill fill)
         _published = view;
     }
 
-    internal KeyValueRecord? Find(ReadOnlySpan<byte> key) => TreeReader.Find(Root, key);
+    internal Row? Find(ReadOnlySpan<byte> key) =>
+        TreeReader.LeafFor(Root, key, out _) is var leaf && leaf.Find(key, rows.Table) is >= 0 and int found ? rows.Table[leaf[found]] : null;
 
-    /// <summary>Makes room for the key's record. The slot is valid until the tree next changes.</summary>
+    /// <summary>Finds or makes the slot for a key's next version. The slot is valid until the tree next changes.</summary>
     internal TreeSlot Seek(ReadOnlySpan<byte> key)
     {
         LeafNode leaf = TreeReader.LeafFor(Root, key, out BranchNode? parent);
-        int found = leaf.Find(key);
+        int found = leaf.Find(key, rows.Table);
         if (found >= 0 && MayOverwrite(leaf)) return new TreeSlot(leaf, found);
         if ((found >= 0 || leaf.Count < fill.CountMax) && OwnAlone(leaf, parent, key) is { } owned) return new TreeSlot(owned, found);
         leaf = OwnLeafFor(key);
-        return new TreeSlot(leaf, leaf.Find(key));
+        return new TreeSlot(leaf, leaf.Find(key, rows.Table));
     }
 
-    /// <summary>Puts a record into the slot that was sought for its key.</summary>
-    internal void Set(in TreeSlot slot, KeyValueRecord record)
+    /// <summary>Puts the version that was added last into the slot that was sought for its key.</summary>
+    internal void Set(in TreeSlot slot, long address)
     {
-        if (slot.Found >= 0)
+        if (slot.Found < 0)
         {
-            if (slot.Leaf.Stamp != _stamp) _published!.Note<TSteps>(record, slot.Record!);
-            TSteps.Step();
-            slot.Leaf.Replace(slot.Found, record);
+            slot.Leaf.Insert(~slot.Found, address, rows.Table);
+            Count++;
             return;
         }
 
-        slot.Leaf.Insert(~slot.Found, record);
-        Count++;
-        if (!HasHints) return;
         TSteps.Step();
-        _hints = KeyHints.For(Root, Count, _hints);
-        _hints?.Set(slot.Leaf, ~slot.Found);
+        if (slot.Leaf.Stamp != _stamp) _published!.Note(address, slot.Address);
+        TSteps.Step();
+        slot.Leaf.Replace(slot.Found, address);
     }
 
-    /// <summary>Adds a record as it is; one with the same key gives way to it.</summary>
-    internal void Add(KeyValueRecord record) => Set(Seek(record.KeyBytes), record);
+    private bool MayOverwrite(TreeNode node) => node.Stamp > _heldStamp && _published?.TakesNote(rows.NextAddress) == true;
 
-    /// <summary>Packs the leaf of a key, if that is worth its copy.</summary>
-    /// <param name="key">Need not exist.</param>
-    /// <param name="firstKept">The revision of the oldest change in history.</param>
-    /// <param name="block">For the work.</param>
-    /// <returns>The bound of the next leaf; null: this was the last.</returns>
-    internal byte[]? Pack(ReadOnlySpan<byte> key, long firstKept, ArrayBufferWriter<byte> block)
+    /// <summary>The node itself if the writer owns it; else a copy that it owns.</summary>
+    private TreeNode Own(TreeNode node)
     {
-        (TreeNode node, byte[]? next) = (Root, null);
-        while (node is BranchNode branch)
-        {
-            int position = branch.ChildFor(key);
-            (node, next) = (branch.Children[position], position + 1 < branch.Count ? branch.Separators[position + 1] : next);
-        }
-
-        if (!((LeafNode)node).IsWorthPacking(firstKept)) return next;
-        for (node = Root = Root.Own(_stamp); node is BranchNode branch;) node = branch.OwnChild(branch.ChildFor(key), _stamp);
-        ((LeafNode)node).Pack(firstKept, block);
-        return next;
+        if (node.Stamp == _stamp) return node;
+        RetiredNodes++;
+        return node.CopyFor(_stamp);
     }
 
-    private bool MayOverwrite(TreeNode node) => node.Stamp > _heldStamp && _published is { TakesOverwrites: true };
+    /// <param name="branch">The writer's own already.</param>
+    /// <param name="position">Of the child.</param>
+    private TreeNode OwnChild(BranchNode branch, int position)
+    {
+        TreeNode child = branch.Children[position];
+        if (child.Stamp != _stamp) branch.Replace(position, child = Own(child));
+        return child;
+    }
 
     /// <summary>Makes the key's leaf the writer's own without the path to it; null: that cannot be done.</summary>
     private LeafNode? OwnAlone(LeafNode leaf, BranchNode? parent, ReadOnlySpan<byte> key)
     {
         if (leaf.Stamp == _stamp) return leaf;
         if (parent is null || (parent.Stamp != _stamp && !MayOverwrite(parent))) return null;
-        var copy = (LeafNode)leaf.Own(_stamp);
-        if (parent.Stamp != _stamp) _published!.Note<TSteps>(copy, leaf);
+        var copy = (LeafNode)Own(leaf);
+        TSteps.Step();
+        if (parent.Stamp != _stamp) _published!.Note(copy, leaf);
         TSteps.Step();
         parent.Replace(parent.ChildFor(key), copy);
         return copy;
@@ -133,7 +111,7 @@ internal class KeyValueTree<TSteps>(NodeFill fill)
     private LeafNode OwnLeafFor(ReadOnlySpan<byte> key)
     {
         if (Root.Count == fill.CountMax) GrowRoot();
-        TreeNode node = Root = Root.Own(_stamp);
+        TreeNode node = Root = Own(Root);
         bool isRightmost = true;
         while (node is BranchNode branch)
         {
@@ -145,38 +123,36 @@ internal class KeyValueTree<TSteps>(NodeFill fill)
                 position = branch.ChildFor(key);
             }
 
-            node = branch.OwnChild(position, _stamp);
+            node = OwnChild(branch, position);
         }
 
         return (LeafNode)node;
     }
 
     /// <summary>Removes the key. Copies nothing when it is not there.</summary>
-    /// <returns>The record that was removed, or null.</returns>
-    internal KeyValueRecord? Remove(ReadOnlySpan<byte> key)
+    /// <returns>The address of its version; 0: it was not there.</returns>
+    internal long Remove(ReadOnlySpan<byte> key)
     {
         LeafNode leaf = TreeReader.LeafFor(Root, key, out BranchNode? parent);
-        int found = leaf.Find(key);
-        if (found < 0) return null;
-        KeyValueRecord removed = leaf[found];
-        leaf = (leaf.Count > fill.CountMin ? OwnAlone(leaf, parent, key) : null) ?? OwnLeafToShrink(key);
-        leaf.RemoveAt(leaf.Find(key));
+        int found = leaf.Find(key, rows.Table);
+        if (found < 0) return 0;
 
-        // Last, for a refill hints all keys of the leaf again.
-        _hints?.Remove(key);
+        long removed = leaf[found];
+        if (leaf.Count > fill.CountMin && OwnAlone(leaf, parent, key) is { } owned) owned.RemoveAt(found);
+        else (leaf = OwnLeafToShrink(key)).RemoveAt(leaf.Find(key, rows.Table));
         Count--;
         return removed;
     }
 
-    /// <summary>The leaf that has the key: the writer's own, and with a record to spare.</summary>
+    /// <summary>The leaf that has the key: the writer's own, and with a slot to spare.</summary>
     private LeafNode OwnLeafToShrink(ReadOnlySpan<byte> key)
     {
-        TreeNode node = Root = Root.Own(_stamp);
+        TreeNode node = Root = Own(Root);
         while (node is BranchNode branch)
         {
             int position = branch.ChildFor(key);
             if (branch.Children[position].Count <= fill.CountMin) position = RefillChild(branch, position);
-            node = branch.OwnChild(position, _stamp);
+            node = OwnChild(branch, position);
         }
 
         while (Root is BranchNode { Count: 1 } only) Root = only.Children[0];
@@ -198,17 +174,13 @@ internal class KeyValueTree<TSteps>(NodeFill fill)
     private void SplitChild(BranchNode branch, int position, bool isRightmost)
     {
         int moved = isRightmost ? fill.CountMin : fill.CountMax / 2;
-        TreeNode left = branch.OwnChild(position, _stamp);
+        TreeNode left = OwnChild(branch, position);
         TreeNode right = left.NewSibling(_stamp);
         right.PrependFrom(left, moved);
         left.DropLast(moved);
-        branch.Insert(position + 1, right.LowerBound, right);
-        OnKeysMoved(right);
-    }
-
-    private void OnKeysMoved(TreeNode to)
-    {
-        if (to is LeafNode) _hints?.SetAll(to);
+        left.Reindex(rows.Table);
+        right.Reindex(rows.Table);
+        branch.Insert(position + 1, right.LowerBound(rows.Table), right);
     }
 
     /// <summary>
@@ -219,18 +191,18 @@ internal class KeyValueTree<TSteps>(NodeFill fill)
     private int RefillChild(BranchNode branch, int position)
     {
         int first = Math.Max(position - 1, 0), second = first + 1;
-        TreeNode left = branch.OwnChild(first, _stamp);
+        TreeNode left = OwnChild(branch, first);
         int total = left.Count + branch.Children[second].Count;
         if (total <= fill.MergedCountMax)
         {
             left.AppendFrom(branch.Children[second], branch.Children[second].Count);
-            branch.Children[second].OnReplaced(copy: null);
+            left.Reindex(rows.Table);
             branch.RemoveAt(second);
-            OnKeysMoved(left);
+            RetiredNodes++;
             return first;
         }
 
-        TreeNode right = branch.OwnChild(second, _stamp);
+        TreeNode right = OwnChild(branch, second);
         int moved = total / 2 - left.Count;
         if (moved > 0)
         {
@@ -243,17 +215,18 @@ internal class KeyValueTree<TSteps>(NodeFill fill)
             left.DropLast(-moved);
         }
 
-        branch.SetSeparator(second, right.LowerBound);
-        OnKeysMoved(moved > 0 ? left : right);
+        left.Reindex(rows.Table);
+        right.Reindex(rows.Table);
+        branch.SetSeparator(second, right.LowerBound(rows.Table));
         return position;
     }
 }
 
-/// <summary>Where a key's record is, or belongs.</summary>
+/// <summary>Where a key's version is, or belongs.</summary>
 /// <param name="Leaf">The writer's own and not full, unless it has the key.</param>
 /// <param name="Found">See <see cref="LeafNode.Find"/>.</param>
 internal readonly record struct TreeSlot(LeafNode Leaf, int Found)
 {
-    /// <summary>Null: the key is not in the tree.</summary>
-    public KeyValueRecord? Record { get; } = Found >= 0 ? Leaf[Found] : null;
+    /// <summary>0: the key is not in the tree.</summary>
+    public long Address { get; } = Found >= 0 ? Leaf[Found] : 0;
 }

@@ -6,6 +6,11 @@ internal readonly record struct NodeFill(int CountMax)
 {
     internal static NodeFill Default => new(TreeNode.Capacity);
 
+    /// <summary>So small nodes come with small slabs, and with few marks for <see cref="RecentReads"/>.</summary>
+    internal int SlabRowsMax => CountMax * CountMax;
+
+    internal int RecentMarks => 8 << int.Log2(SlabRowsMax);
+
     internal int CountMin => CountMax >> 2;
 
     internal int MergedCountMax => CountMax - CountMin;

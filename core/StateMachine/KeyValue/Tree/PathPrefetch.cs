@@ -17,7 +17,7 @@ internal static class PathPrefetch
     /// <summary>With fewer, the second descent costs more than it saves.</summary>
     private const int EntriesMin = 4;
 
-    public static void Run(TreeNode root, RaftLog log, long first, long last)
+    public static void Run(TreeNode root, SlabTable rows, RaftLog log, long first, long last)
     {
         if (!Prefetch.IsSupported || last - first + 1 < EntriesMin || root is LeafNode) return;
         var all = default(Descents);
@@ -34,10 +34,14 @@ internal static class PathPrefetch
             foreach (ref (ReadOnlyMemory<byte> Key, TreeNode Node) descent in descents) descent.Node = ((BranchNode)descent.Node).Descend(descent.Key.Span);
         }
 
+        Span<long> addresses = stackalloc long[EntriesMax];
+        int found = 0;
         foreach ((ReadOnlyMemory<byte> key, TreeNode leaf) in descents)
         {
-            if (((LeafNode)leaf).Find(key.Span) is >= 0 and int found) KeyValueRecord.PrefetchFields(((LeafNode)leaf).Objects[found]);
+            if (((LeafNode)leaf).Guess(key.Span) is > 0 and var address) addresses[found++] = address;
         }
+
+        rows.Prefetch(addresses[..found]);
     }
 
     private static ReadOnlyMemory<byte> KeyIn(ReadOnlyMemory<byte> payload)

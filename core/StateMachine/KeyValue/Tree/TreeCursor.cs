@@ -1,13 +1,11 @@
 using System.Diagnostics.CodeAnalysis;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>Walks a tree once, in order of key, at whatever pace. One thread.</summary>
+/// <summary>Walks the addresses of a held tree once, in order of key, at whatever pace. One thread.</summary>
 internal sealed class TreeCursor
 {
-    /// <summary>Key and value are prefetched so many records ahead.</summary>
-    private const int BytesAhead = 3;
-
     private readonly Stack<(BranchNode Branch, int Child)> _path = new();
     private readonly TreeView _view;
     private readonly int _direction;
@@ -23,28 +21,22 @@ internal sealed class TreeCursor
         Descend(view.Root, bound);
     }
 
-    internal bool TryNext([NotNullWhen(true)] out KeyValueRecord? record)
+    /// <returns>0: the tree has ended.</returns>
+    internal long Next()
     {
         while (_position < 0 || _position == _leaf.Count)
         {
-            if (!_path.TryPop(out (BranchNode Branch, int Child) above))
-            {
-                record = null;
-                return false;
-            }
-
+            if (!_path.TryPop(out (BranchNode Branch, int Child) above)) return 0;
             int next = above.Child + _direction;
             if (next < 0 || next == above.Branch.Count) continue;
             _path.Push((above.Branch, next));
             Descend(above.Branch.Children[next], bound: default);
         }
 
-        ReadOnlySpan<KeyValueRecord?> records = _leaf.Objects;
-        int ahead = _position + (BytesAhead * _direction);
-        if ((uint)ahead < (uint)records.Length) records[ahead]?.PrefetchBytes();
-        record = _view.Resolve(_leaf[_position]);
+        long address = _view.Resolve(_leaf[_position]);
+        Invariant.Holds(address != 0, "a tree that is walked is held (R6)");
         _position += _direction;
-        return true;
+        return address;
     }
 
     [MemberNotNull(nameof(_leaf))]
@@ -57,9 +49,10 @@ internal sealed class TreeCursor
             node = branch.Children[child];
         }
 
-        _leaf = _view.Resolve((LeafNode)node);
-        foreach (KeyValueRecord? record in _leaf.Objects) KeyValueRecord.PrefetchFields(record);
-        int found = !bound.IsEmpty ? _leaf.Find(bound) : _direction > 0 ? 0 : _leaf.Count;
-        _position = (found < 0 ? ~found : found) - (_direction > 0 ? 0 : 1);
+        LeafNode? leaf = _view.Resolve((LeafNode)node);
+        Invariant.Holds(leaf is not null, "a tree that is walked is held (R6)");
+        int found = !bound.IsEmpty ? leaf.Find(bound, _view.Rows, _view) : _direction > 0 ? 0 : leaf.Count;
+        Invariant.Holds(found != LeafNode.Overtaken, "a tree that is walked is held (R6)");
+        (_leaf, _position) = (leaf, (found < 0 ? ~found : found) - (_direction > 0 ? 0 : 1));
     }
 }

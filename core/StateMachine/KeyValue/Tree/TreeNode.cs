@@ -13,17 +13,20 @@ internal abstract class TreeNode
 {
     internal const int Capacity = 32;
 
+    /// <summary>About what a leaf takes in memory.</summary>
+    internal const int Bytes = 464;
+
     private protected KeyHeads _heads = new();
 
     protected TreeNode(long stamp) => Stamp = stamp;
 
     internal long Stamp { get; private set; }
 
-    /// <summary>Records of a leaf, children of a branch.</summary>
+    /// <summary>Versions of a leaf, children of a branch.</summary>
     internal int Count { get; private protected set; }
 
     /// <summary>A key that is above every key left of this node and at most every key in it. Not asked of a tree's leftmost node.</summary>
-    internal abstract byte[] LowerBound { get; }
+    internal abstract byte[] LowerBound(SlabTable rows);
 
     /// <summary>An empty node of the same level.</summary>
     internal abstract TreeNode NewSibling(long stamp);
@@ -38,47 +41,13 @@ internal abstract class TreeNode
 
     internal abstract void DropLast(int count);
 
-    /// <summary>This node, if the writer owns it; else a copy that it owns.</summary>
-    internal TreeNode Own(long stamp)
+    internal TreeNode CopyFor(long stamp)
     {
-        if (Stamp == stamp) return this;
         var copy = (TreeNode)MemberwiseClone();
         copy.Stamp = stamp;
-        OnReplaced(copy);
         return copy;
     }
 
-    /// <summary>The writer's tree has this node no more.</summary>
-    /// <param name="copy">Takes its place; null: none does.</param>
-    internal virtual void OnReplaced(TreeNode? copy)
-    {
-    }
-
-    /// <summary>One of the keys that a search compares with.</summary>
-    internal abstract ReadOnlySpan<byte> KeyAt(int position);
-
-    /// <summary>Where the key is among so many, or the complement of where it would go.</summary>
-    private protected int Search(ReadOnlySpan<byte> key, int count)
-    {
-        (int low, int high, bool isExact) = _heads.Locate(key, count);
-        if (isExact) return low;
-        while (low < high)
-        {
-            int middle = (low + high) >>> 1;
-            int order = key.SequenceCompareTo(KeyAt(middle));
-            if (order == 0) return middle;
-            if (order > 0) low = middle + 1;
-            else high = middle;
-        }
-
-        return ~low;
-    }
-
-    /// <summary>Computes the heads of so many keys anew.</summary>
-    private protected void Reindex(int count)
-    {
-        if (count > 0) _heads.Reset(KeyAt(0), KeyAt(count - 1));
-        else _heads.Reset([], []);
-        for (int i = 0; i < count; i++) _heads.Set(i, KeyAt(i));
-    }
+    /// <summary>Computes the heads anew. It is due after slots have moved between neighbours.</summary>
+    internal abstract void Reindex(SlabTable rows);
 }

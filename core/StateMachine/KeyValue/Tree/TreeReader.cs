@@ -1,3 +1,5 @@
+using DEngine.Protocol.Primitives;
+
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>Reads a tree from a root. Writes nothing; on a published view it may run on any thread.</summary>
@@ -10,86 +12,82 @@ internal static class TreeReader
         return (LeafNode)node;
     }
 
-    /// <summary>For the writer.</summary>
-    internal static KeyValueRecord? Find(TreeNode root, ReadOnlySpan<byte> key) => LeafFor(root, key, out _).RecordOf(key);
-
     /// <summary>For a view that is held.</summary>
-    internal static KeyValueRecord? Find(TreeView view, ReadOnlySpan<byte> key)
+    internal static Row? Find(TreeView view, ReadOnlySpan<byte> key)
     {
-        TryFind<NoSteps>(view, key, out KeyValueRecord? record);
-        return record;
+        Invariant.Holds(TryFind<NoSteps>(view, key, out long address), "a tree that is searched is held (R6)");
+        return address == 0 ? null : view.Rows[address];
     }
 
-    /// <summary>False: the view is not held, and the writer has gone on by more than one run and has overwritten what the view had.</summary>
-    internal static bool TryFind<TSteps>(TreeView view, ReadOnlySpan<byte> key, out KeyValueRecord? record)
+    /// <summary>Finds the address of a key's version, which is 0 if the key is not in the tree.</summary>
+    /// <returns>False: the view is not held, and the writer has gone on by more than one run and has overwritten what the view had.</returns>
+    internal static bool TryFind<TSteps>(TreeView view, ReadOnlySpan<byte> key, out long address)
         where TSteps : struct, ISteps
     {
+        address = 0;
         TSteps.Step();
-        record = view.Hints?.Find<TSteps>(view, key);
-        return (record is not null && !view.IsLater(record)) || TryDescend<TSteps>(view, key, out record);
+        LeafNode found = LeafFor(view.Root, key, out _);
+        TSteps.Step();
+        if (view.Resolve(found) is not { } leaf) return false;
+        TSteps.Step();
+        int position = leaf.Find(key, view.Rows, view);
+        if (position < 0) return position != LeafNode.Overtaken;
+        TSteps.Step();
+        long present = leaf[position];
+        TSteps.Step();
+        return (address = view.Resolve(present)) != 0;
     }
 
-    private static bool TryDescend<TSteps>(TreeView view, ReadOnlySpan<byte> key, out KeyValueRecord? record)
-        where TSteps : struct, ISteps
+    /// <summary>The versions of a range in order of key, at whatever pace. The tree must not change meanwhile.</summary>
+    internal static IEnumerable<Row> Range(TreeView view, KeyRange keys, bool descending = false) =>
+        !keys.IsSingleKey ? Interval(view, keys, descending) : Find(view, keys.Start.Span) is { } row ? [row] : [];
+
+    /// <summary>The addresses of a range in order of key. It reads no rows but at the two ends, so it is the way to count.</summary>
+    internal static IEnumerable<long> Addresses(TreeView view, KeyRange keys)
     {
-        record = null;
-        TSteps.Step();
-        LeafNode leaf = LeafFor(view.Root, key, out _);
-        TSteps.Step();
-        leaf = view.Resolve(leaf);
-        if (view.IsLater(leaf)) return false;
-        TSteps.Step();
-        if (leaf.RecordOf(key) is not { } present) return true;
-        TSteps.Step();
-        record = view.Resolve(present);
-        return !view.IsLater(record);
+        var cursor = new TreeCursor(view, keys.Start.Span, descending: false);
+        long address = cursor.Next();
+        if (address == 0 || !keys.Contains(view.Rows.KeyOf(address))) yield break;
+        long behind = keys.IsSingleKey ? cursor.Next() : keys.End.IsEmpty ? 0 : new TreeCursor(view, keys.End.Span, descending: false).Next();
+        for (; address != behind; address = keys.IsSingleKey ? behind : cursor.Next()) yield return address;
     }
 
-    /// <summary>Adds the records that begin with the prefix and lie above <paramref name="after"/> (empty: all), in order, up to the limit.</summary>
-    /// <returns>True when the limit cut it short: there is at least one more.</returns>
-    internal static bool Scan(
-        TreeView view, ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int limit, IList<KeyValueRecord> output)
+    /// <summary>Walks the versions that begin with a prefix and lie above <paramref name="after"/> (empty: all), in order. It allocates nothing.</summary>
+    /// <returns>False: the visitor has ended the walk.</returns>
+    internal static bool Scan<TVisitor>(TreeView view, ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, ref TVisitor visitor)
+        where TVisitor : struct, IRowVisitor
     {
         bool startsAbove = !after.IsEmpty && after.SequenceCompareTo(prefix) >= 0;
-        return Walk(view, view.Root, startsAbove ? after : prefix, startsAbove, prefix, ref limit, output) == WalkState.LimitReached;
+        return Walk(view, view.Root, startsAbove ? after : prefix, startsAbove, prefix, ref visitor) != WalkState.Ended;
     }
 
-    /// <summary>For the writer.</summary>
-    internal static IEnumerable<KeyValueRecord> Range(TreeNode root, KeyRange keys) => Range(new TreeView(root), keys);
-
-    /// <summary>The records of a range in order of key, at whatever pace. The tree must not change meanwhile.</summary>
-    internal static IEnumerable<KeyValueRecord> Range(TreeView view, KeyRange keys, bool descending = false) =>
-        !keys.IsSingleKey ? Interval(view, keys, descending) : Find(view, keys.Start.Span) is { } record ? [record] : [];
-
-    private static IEnumerable<KeyValueRecord> Interval(TreeView view, KeyRange keys, bool descending)
+    private static IEnumerable<Row> Interval(TreeView view, KeyRange keys, bool descending)
     {
         var cursor = new TreeCursor(view, descending ? keys.End.Span : keys.Start.Span, descending);
-        while (cursor.TryNext(out KeyValueRecord? record) && keys.Contains(record.KeyBytes)) yield return record;
+        while (cursor.Next() is > 0 and var address && view.Rows[address] is var row && keys.Contains(row.KeyBytes)) yield return row;
     }
 
-    private static WalkState Walk(
-        TreeView view, TreeNode node, ReadOnlySpan<byte> start, bool startIsExclusive, ReadOnlySpan<byte> prefix, ref int limit, IList<KeyValueRecord> output)
+    private static WalkState Walk<TVisitor>(TreeView view, TreeNode node, ReadOnlySpan<byte> start, bool startIsExclusive, ReadOnlySpan<byte> prefix, ref TVisitor visitor)
+        where TVisitor : struct, IRowVisitor
     {
         if (node is BranchNode branch)
         {
             for (int i = branch.ChildFor(start); i < branch.Count; i++)
             {
-                WalkState state = Walk(view, branch.Children[i], start, startIsExclusive, prefix, ref limit, output);
+                WalkState state = Walk(view, branch.Children[i], start, startIsExclusive, prefix, ref visitor);
                 if (state != WalkState.Continues) return state;
             }
 
             return WalkState.Continues;
         }
 
-        LeafNode leaf = view.Resolve((LeafNode)node);
-        int found = leaf.Find(start);
+        LeafNode leaf = view.Resolve((LeafNode)node)!;
+        int found = leaf.Find(start, view.Rows, view);
         for (int position = found < 0 ? ~found : startIsExclusive ? found + 1 : found; position < leaf.Count; position++)
         {
-            KeyValueRecord record = view.Resolve(leaf[position]);
-            if (!record.KeyBytes.StartsWith(prefix)) return WalkState.PastPrefix;
-            if (limit == 0) return WalkState.LimitReached;
-            output.Add(record);
-            limit--;
+            Row row = view.Rows[view.Resolve(leaf[position])];
+            if (!row.KeyBytes.StartsWith(prefix)) return WalkState.PastPrefix;
+            if (!visitor.TryTake(row)) return WalkState.Ended;
         }
 
         return WalkState.Continues;
@@ -99,6 +97,13 @@ internal static class TreeReader
     {
         Continues,
         PastPrefix,
-        LimitReached,
+        Ended,
     }
+}
+
+/// <summary>Takes the versions of a <see cref="TreeReader.Scan"/>.</summary>
+internal interface IRowVisitor
+{
+    /// <returns>False: it has left this version out, and wants no more.</returns>
+    bool TryTake(in Row row);
 }

@@ -8,29 +8,29 @@ namespace DEngine.Core.StateMachine.KeyValue;
 internal static class TreeValidator
 {
     /// <returns>The number of levels.</returns>
-    internal static int Validate(TreeNode root, long count, NodeFill fill)
+    internal static int Validate(TreeView tree, long count, NodeFill fill)
     {
         byte[]? previous = null;
         int leafDepth = -1;
-        long seen = Check(root, fill, 0, null, null, ref leafDepth, ref previous);
+        long seen = Check(tree.Root, tree.Rows, fill, 0, null, null, ref leafDepth, ref previous);
         Invariant.Holds(seen == count, "the tree's count is the number of its records", seen, count);
-        foreach (KeyValueRecord record in TreeReader.Range(root, KeyRange.All))
-            Invariant.Holds(SameVersion.Instance.Equals(TreeReader.Find(root, record.KeyBytes), record), "a search finds every key");
+        foreach (Row row in TreeReader.Range(tree, KeyRange.All))
+            Invariant.Holds(TreeReader.Find(tree, row.KeyBytes)?.Address == row.Address, "a search finds every key");
         return leafDepth + 1;
     }
 
     private static long Check(
-        TreeNode node, NodeFill fill, int depth, byte[]? lowest, byte[]? limit, ref int leafDepth, ref byte[]? previous)
+        TreeNode node, SlabTable rows, NodeFill fill, int depth, byte[]? lowest, byte[]? limit, ref int leafDepth, ref byte[]? previous)
     {
         int countMin = depth == 0 ? (node is BranchNode ? 2 : 0) : fill.CountMin;
         Invariant.Holds(node.Count >= countMin && node.Count <= fill.CountMax, "a node is neither poor nor overfull", node.Count, depth);
-        if (node is BranchNode branch) return CheckBranch(branch, fill, depth, lowest, limit, ref leafDepth, ref previous);
+        if (node is BranchNode branch) return CheckBranch(branch, rows, fill, depth, lowest, limit, ref leafDepth, ref previous);
 
         if (leafDepth < 0) leafDepth = depth;
         Invariant.Holds(leafDepth == depth, "all leaves are at one depth", leafDepth, depth);
         for (int i = 0; i < node.Count; i++)
         {
-            KeyValueRecord record = ((LeafNode)node)[i];
+            Row record = rows[((LeafNode)node)[i]];
             byte[] key = record.KeyBytes.ToArray();
             Invariant.Holds(previous is null || Compare(previous, key) < 0, "keys ascend");
             Invariant.Holds(lowest is null || Compare(lowest, key) <= 0, "no key is below its separator");
@@ -43,17 +43,17 @@ internal static class TreeValidator
     }
 
     private static long CheckBranch(
-        BranchNode branch, NodeFill fill, int depth, byte[]? lowest, byte[]? limit, ref int leafDepth, ref byte[]? previous)
+        BranchNode branch, SlabTable rows, NodeFill fill, int depth, byte[]? lowest, byte[]? limit, ref int leafDepth, ref byte[]? previous)
     {
         long seen = 0;
-        Invariant.Holds(ReferenceEquals(branch.LowerBound, lowest), "a branch knows the bound that its parent keeps for it");
+        Invariant.Holds(ReferenceEquals(branch.LowerBound(rows), lowest), "a branch knows the bound that its parent keeps for it");
         for (int i = 0; i < branch.Count; i++)
         {
             byte[]? childLowest = branch.Separators[i];
             byte[]? childLimit = i + 1 < branch.Count ? branch.Separators[i + 1] : limit;
             Invariant.Holds(
                 childLowest is null || childLimit is null || Compare(childLowest, childLimit) < 0, "separators ascend", i, depth);
-            seen += Check(branch.Children[i], fill, depth + 1, childLowest, childLimit, ref leafDepth, ref previous);
+            seen += Check(branch.Children[i], rows, fill, depth + 1, childLowest, childLimit, ref leafDepth, ref previous);
         }
 
         return seen;

@@ -1,94 +1,78 @@
-using System.Runtime.CompilerServices;
-
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// A tree as of one revision, for <see cref="TreeReader"/>. A copy of the whole path for each change would be most of its cost. So the writer replaces one
-/// pointer in a published node: a record in its leaf, or a leaf in its parent. It notes the old one in the newest view only: an older view stays right only if
-/// a reader has held it (<see cref="PublishedRootCell{TSteps}"/>), for the writer then leaves its nodes alone.
+/// A tree as of one publish, for <see cref="TreeReader"/>. A copy of the whole path for each change would be most of its cost. So the writer replaces one slot in a
+/// published node: an address in its leaf, or a leaf in its parent. It notes the old content in the newest view only: an older view stays right only if a reader
+/// has held it (<see cref="PublishedRootCell{TSteps}"/>), for the writer then leaves its nodes alone.
 /// </summary>
 /// <param name="root">Of the tree.</param>
-/// <param name="revision">Records that are made later have a higher one.</param>
+/// <param name="rows">Has the versions that it names.</param>
+/// <param name="nextAddress">Versions that are made later have this address or a higher one.</param>
 /// <param name="stamp">Nodes that are made later have a higher one.</param>
-internal sealed class TreeView(TreeNode root, long revision = long.MaxValue, long stamp = long.MaxValue)
+internal sealed class TreeView(TreeNode root, SlabTable rows, long nextAddress = long.MaxValue, long stamp = long.MaxValue)
 {
-    /// <summary>Bounds the search of a reader that meets a later record or leaf.</summary>
-    private const int OverwritesMax = 1024;
+    /// <summary>Bounds the notes of a view, and the search of a reader that meets a later leaf.</summary>
+    private const int NotesMax = 1024, NotesMin = 16;
 
-    private Overwrites? _newest;
-    private int _count;
+    /// <summary>By the distance of a later address from <see cref="NextAddress"/>, the address that it has replaced; 0: none.</summary>
+    private long[] _replacedAddresses = [];
 
-    public static TreeView Empty { get; } = new(KeyValueTree.Empty);
+    private LeafNote? _newestLeafNote;
 
-    /// <summary>Its leaves and records have to be resolved.</summary>
+    public static TreeView Empty { get; } = new(KeyValueTree.Empty, SlabTable.Empty);
+
+    /// <summary>Its leaves and addresses have to be resolved.</summary>
     public TreeNode Root => root;
+
+    public SlabTable Rows => rows;
+
+    public long NextAddress => nextAddress;
 
     public long Stamp => stamp;
 
-    /// <summary>They go on with the writer, so they may have later records.</summary>
-    public KeyHints? Hints { get; init; }
+    /// <summary>Whether the writer may replace one more slot, before it makes the version with this address.</summary>
+    public bool TakesNote(long address) => address - nextAddress < NotesMax && (_newestLeafNote?.Count ?? 0) < NotesMax;
 
-    /// <summary>The writer's thread.</summary>
-    public bool TakesOverwrites => _count < OverwritesMax;
-
-    /// <summary>The writer's thread, before the pointer is replaced.</summary>
-    public void Note<TSteps>(object written, object replaced)
-        where TSteps : struct, ISteps
+    /// <summary>The writer's thread, before the slot is replaced.</summary>
+    public void Note(long written, long replaced)
     {
-        TSteps.Step();
-        if (_count++ % Overwrites.Capacity == 0) Volatile.Write(ref _newest, new Overwrites(_newest));
-        TSteps.Step();
-        _newest!.Add(written, replaced);
+        int distance = (int)(written - nextAddress);
+        if (distance >= _replacedAddresses.Length) Column.Reserve(ref _replacedAddresses, Math.Max(NotesMin, 2 * distance));
+        _replacedAddresses[distance] = replaced;
     }
 
-    public bool IsLater(KeyValueRecord record) => record.ModifyRevision > revision;
+    /// <inheritdoc cref="Note(long, long)"/>
+    public void Note(LeafNode written, LeafNode replaced) => Volatile.Write(ref _newestLeafNote, new LeafNote(written, replaced, _newestLeafNote));
 
-    public bool IsLater(LeafNode leaf) => leaf.Stamp > stamp;
-
-    /// <summary>The record that was in a slot when the view was made, from the one that is there now.</summary>
-    public KeyValueRecord Resolve(KeyValueRecord record) => IsLater(record) ? (KeyValueRecord)Undo(record) : record;
+    /// <summary>The address that was in a slot when the view was made, from the one that is there now.</summary>
+    /// <returns>0: the view is not held, and the slot was replaced after the next publish.</returns>
+    public long Resolve(long address) => address < nextAddress ? address : Undo(address);
 
     /// <summary>The leaf that was in a slot when the view was made, from the one that is there now.</summary>
-    public LeafNode Resolve(LeafNode leaf) => IsLater(leaf) ? (LeafNode)Undo(leaf) : leaf;
+    /// <returns>Null: the view is not held, and the slot was replaced after the next publish.</returns>
+    public LeafNode? Resolve(LeafNode leaf) => leaf.Stamp <= stamp ? leaf : Undo(leaf);
 
-    private object Undo(object found)
+    private long Undo(long address)
+    {
+        long[] replaced = Volatile.Read(ref _replacedAddresses);
+        while (address >= nextAddress) address = address - nextAddress < replaced.Length ? replaced[address - nextAddress] : 0;
+        return address;
+    }
+
+    private LeafNode? Undo(LeafNode leaf)
     {
         // The writer stores the note and then the slot, both as releases. The slot was loaded plainly, so this keeps the loads of the notes behind it.
         Volatile.ReadBarrier();
-        for (Overwrites? notes = Volatile.Read(ref _newest); notes is not null; notes = notes.Earlier) found = notes.Undo(found);
-        return found;
+        for (LeafNote? note = Volatile.Read(ref _newestLeafNote); note is not null; note = note.Earlier)
+        {
+            if (note.Written == leaf) return note.Replaced;
+        }
+
+        return null;
     }
 
-    /// <summary>Several to an object: garbage between any two records would make the collector move each record by itself.</summary>
-    private sealed class Overwrites(Overwrites? earlier)
+    private sealed record LeafNote(LeafNode Written, LeafNode Replaced, LeafNote? Earlier)
     {
-        public const int Capacity = 8;
-
-        private Pairs _pairs;
-        private int _count;
-
-        public Overwrites? Earlier => earlier;
-
-        public void Add(object written, object replaced)
-        {
-            _pairs[_count] = (written, replaced);
-            Volatile.Write(ref _count, _count + 1);
-        }
-
-        public object Undo(object found)
-        {
-            for (int i = Volatile.Read(ref _count) - 1; i >= 0; i--)
-            {
-                if (_pairs[i].Written == found) found = _pairs[i].Replaced;
-            }
-
-            return found;
-        }
-
-        [InlineArray(Capacity)]
-        private struct Pairs
-        {
-            private (object Written, object Replaced) _first;
-        }
+        public int Count { get; } = (Earlier?.Count ?? 0) + 1;
     }
 }

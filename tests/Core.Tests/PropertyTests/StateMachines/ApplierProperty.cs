@@ -1,5 +1,4 @@
 using System.IO.Hashing;
-using System.Runtime.InteropServices;
 using System.Text;
 using DEngine.Core.Members;
 using DEngine.Core.Snapshots;
@@ -179,7 +178,7 @@ internal sealed class ApplierProperty
     private void SpoilMemory()
     {
         if (_records.Records.Values.FirstOrDefault(record => record.Value.Length > 0) is not { } chosen) return;
-        if (_store.TryGet(Bytes(chosen.Key), out KeyValueRecord? record)) MemoryMarshal.AsMemory(record.Value).Span[0] ^= 1;
+        StoreMemory.FlipBit(_store, Bytes(chosen.Key));
         if (Thrown.By<StateDivergedException>(() => PiecesOf(_applier.Capture())) is null) throw Wrong("a flipped bit in memory gets into a snapshot");
     }
 

@@ -63,7 +63,7 @@ public sealed class StoreContentTests
     [InlineData(0, 9, "", true)]
     public void A_page_ends_at_either_limit_and_what_the_list_held_before_does_not_count(int limit, long bytesMax, string keys, bool hasMore)
     {
-        List<KeyValueRecord> page = [KeyValueRecord.Create("-"u8, new byte[100], 1)];
+        List<KeyValueRecord> page = [KeyValueRecord.Restore("-"u8, new byte[100], 1, 1, 1)];
         Assert.Equal(new KeyValueScan(9, hasMore), Restored(A, B, C).Scan([], [], limit, bytesMax, page));
         Assert.Equal("-" + keys, Keys(page));
     }

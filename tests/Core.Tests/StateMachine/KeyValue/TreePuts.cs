@@ -4,6 +4,5 @@ namespace DEngine.Core.Tests.StateMachine;
 
 internal static class TreePuts
 {
-    public static void Put(this KeyValueTree tree, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long revision) =>
-        tree.Add(KeyValueRecord.Create(key, value, revision));
+    public static void Put(this VersionedKeys keys, ReadOnlySpan<byte> key, long revision) => keys.Put(key, [], lease: 0, revision, step: 0, source: default);
 }

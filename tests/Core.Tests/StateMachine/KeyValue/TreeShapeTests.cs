@@ -9,16 +9,18 @@ public sealed class TreeShapeTests
 {
     private static readonly NodeFill Fill = new(8);
 
-    private readonly KeyValueTree _tree = new(Fill);
+    private readonly VersionedKeys _keys = new(Fill, MemoryValues.Instance);
 
-    private int[] Leaves => [.. ((BranchNode)_tree.Root).Children.ToArray().Select(leaf => leaf.Count)];
+    private KeyValueTree Tree => _keys.Live;
+
+    private int[] Leaves => [.. ((BranchNode)Tree.Root).Children.ToArray().Select(leaf => leaf.Count)];
 
     [Fact]
     public void Ascending_keys_leave_nodes_three_quarters_full_and_any_other_node_is_split_in_halves()
     {
         PutTens(15);
         Assert.Equal([6, 6, 3], Leaves);
-        foreach (byte key in (byte[])[11, 12, 13]) _tree.Put([key], [], 1);
+        foreach (byte key in (byte[])[11, 12, 13]) _keys.Put([key], 1);
         Assert.Equal([5, 4, 6, 3], Leaves);
     }
 
@@ -27,8 +29,8 @@ public sealed class TreeShapeTests
     public void The_halves_of_a_node_have_the_stamp_of_the_writer()
     {
         // Descending, so that no later key is written into the right halves.
-        for (byte key = 20; key > 0; key--) _tree.Put([key], [], 1);
-        Assert.All(((BranchNode)_tree.Root).Children.ToArray(), leaf => Assert.Equal(_tree.Root.Stamp, leaf.Stamp));
+        for (byte key = 20; key > 0; key--) _keys.Put([key], 1);
+        Assert.All(((BranchNode)Tree.Root).Children.ToArray(), leaf => Assert.Equal(Tree.Root.Stamp, leaf.Stamp));
     }
 
     [Theory]
@@ -37,39 +39,37 @@ public sealed class TreeShapeTests
     public void A_poor_node_is_merged_with_its_neighbour_if_they_fill_three_quarters_and_else_shares_with_it(byte[] lastRemoved, int[] leaves)
     {
         PutTens(21);
-        foreach (byte key in (byte[])[120, 110, 100, .. lastRemoved]) Assert.NotNull(_tree.Remove([key]));
+        foreach (byte key in (byte[])[120, 110, 100, .. lastRemoved]) Assert.NotNull(_keys.Delete([key], 1, step: 0));
         Assert.Equal(leaves, Leaves);
-        Assert.Equal(2, TreeValidator.Validate(_tree.Root, _tree.Count, Fill));
+        Assert.Equal(2, _keys.Validate());
     }
 
     [Theory]
     [InlineData(10)]
     [InlineData(20)]
-    public void A_record_that_is_added_replaces_the_one_of_its_key(byte key)
+    public void A_version_that_is_added_replaces_the_one_of_its_key(byte key)
     {
         PutTens(2);
-        KeyValueRecord record = Record(key);
-        _tree.Add(record);
-        Assert.Same(record, _tree.Find([key]));
-        Assert.Equal((2, 2), (_tree.Count, _tree.Root.Count));
+        _keys.Put([key], 7);
+        Assert.Equal(7, Tree.Find([key])?.ModifyRevision);
+        Assert.Equal((2, 2), (Tree.Count, Tree.Root.Count));
     }
 
     [Fact]
     public void A_node_does_not_keep_alive_what_it_has_given_up()
     {
-        LeafNode dropping = new(1), removing = new(1);
         var branch = new BranchNode(1);
-        WeakReference[] gone = FillAndEmpty(dropping, removing, branch);
+        WeakReference[] gone = FillAndEmpty(branch);
         GC.Collect();
         Assert.All(gone, reference => Assert.False(reference.IsAlive));
-        Assert.Equal(0, dropping.Count + removing.Count + branch.Count);
+        Assert.Equal(0, branch.Count);
     }
 
     [Fact]
     public void The_validator_counts_levels_and_finds_each_kind_of_broken_tree()
     {
-        Assert.Equal(1, TreeValidator.Validate(Leaf(1), 1, Fill));
-        Assert.Equal(3, TreeValidator.Validate(Branch(null, Branch(null, Leaf(1, 2), 3, Leaf(3, 4)), 5, Upper()), 8, Fill));
+        Assert.Equal(1, Validate(Leaf(1), 1));
+        Assert.Equal(3, Validate(Branch(null, Branch(null, Leaf(1, 2), 3, Leaf(3, 4)), 5, Upper()), 8));
         Broken(Leaf(1, 2), 3, "count");
         Broken(Leaf(2, 1), 2, "keys ascend");
         Broken(Branch(null, Leaf(1), 3, Leaf(3, 4)), 3, "neither poor nor overfull");
@@ -78,44 +78,45 @@ public sealed class TreeShapeTests
         Broken(Branch(null, Leaf(1, 2), 5, Upper()), 6, "one depth");
         Broken(Branch(null, Branch(null, Leaf(1, 2), 3, Leaf(3, 6)), 5, Upper()), 8, "below the next separator");
 
-        static BranchNode Upper() => Branch([5], Leaf(5, 6), 7, Leaf(7, 8));
+        BranchNode Upper() => Branch([5], Leaf(5, 6), 7, Leaf(7, 8));
 
-        static void Broken(TreeNode root, long count, string words) => Assert.Contains(
-            words, Assert.Throws<InvariantViolationException>(() => TreeValidator.Validate(root, count, Fill)).Message, StringComparison.Ordinal);
+        int Validate(TreeNode root, long count) => TreeValidator.Validate(new TreeView(root, _keys.Rows.Table), count, Fill);
+
+        void Broken(TreeNode root, long count, string words) => Assert.Contains(
+            words, Assert.Throws<InvariantViolationException>(() => Validate(root, count)).Message, StringComparison.Ordinal);
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static WeakReference[] FillAndEmpty(LeafNode dropping, LeafNode removing, BranchNode branch)
+    private WeakReference[] FillAndEmpty(BranchNode branch)
     {
-        dropping.Insert(0, Record(1));
-        removing.Insert(0, Record(1));
         branch.Insert(0, [1], Leaf(1));
-        WeakReference[] gone = [new(dropping[0]), new(removing[0]), new(branch.Children[0]), new(branch.Separators[0])];
-        dropping.DropLast(1);
-        removing.RemoveAt(0);
+        WeakReference[] gone = [new(branch.Children[0]), new(branch.Separators[0])];
         branch.DropLast(1);
         return gone;
     }
 
-    private static KeyValueRecord Record(byte key) => KeyValueRecord.Create([key], [], 1);
-
-    private static LeafNode Leaf(params byte[] keys)
+    private LeafNode Leaf(params byte[] keys)
     {
         var leaf = new LeafNode(1);
-        foreach (byte key in keys) leaf.Insert(leaf.Count, Record(key));
+        foreach (byte key in keys)
+        {
+            long address = _keys.Rows.Add(new NewRow([key], [], new RecordFacts(1, 1, 1, 0), step: 0));
+            leaf.Insert(leaf.Count, address, _keys.Rows.Table);
+        }
+
         return leaf;
     }
 
-    private static BranchNode Branch(byte[]? bound, TreeNode left, byte separator, TreeNode right)
+    private BranchNode Branch(byte[]? bound, TreeNode left, byte separator, TreeNode right)
     {
         var branch = new BranchNode(1);
         branch.Insert(0, bound!, left);
-        branch.Insert(1, right is BranchNode ? right.LowerBound : [separator], right);
+        branch.Insert(1, right is BranchNode ? right.LowerBound(_keys.Rows.Table) : [separator], right);
         return branch;
     }
 
     private void PutTens(int count)
     {
-        for (int i = 1; i <= count; i++) _tree.Put([(byte)(10 * i)], [], 1);
+        for (int i = 1; i <= count; i++) _keys.Put([(byte)(10 * i)], 1);
     }
 }

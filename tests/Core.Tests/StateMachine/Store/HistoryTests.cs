@@ -50,14 +50,16 @@ public sealed class HistoryTests
     }
 
     [Fact]
-    public void A_read_that_a_compaction_overtakes_says_compacted_and_never_absent()
+    public void A_compaction_that_overtakes_a_read_takes_nothing_from_it()
     {
         long first = _store.Do(Put("a", "1")).Index;
         _store.Do(Put("a", "2"));
         _store.Do(Put("b", "1"));
         PublishedRoot held = _store.Root;
         _store.Apply(new StoreCommand.Compact(_store.Index));
-        Assert.Equal(StoreStatus.Compacted, QueryReader.Answer(held, new StoreQuery.Ranges([new("a", new() { Revision = first })])).Status);
+        var query = new StoreQuery.Ranges([new("a", new() { Revision = first })]);
+        Assert.Equal("1", Assert.Single(QueryReader.Answer(held, query).Pages[0].Entries).ValueText);
+        Assert.Equal(StoreStatus.Compacted, QueryReader.Answer(_store.Root, query).Status);
     }
 
     [Fact]

@@ -9,13 +9,17 @@ namespace DEngine.Core.Tests.StateMachine.Store;
 /// <summary>A store at feature level 0.2, with small tree nodes and snapshot pieces. Each command is published at once.</summary>
 internal sealed class StoreDriver
 {
-    public StoreDriver()
+    private readonly NodeFill _fill;
+
+    public StoreDriver(int nodeSlots = 8)
     {
+        _fill = new NodeFill(nodeSlots);
+        Store = NewStore();
         ((IStore)Store).Engine.OnSecondLevel(Index);
         Store.Publish(Index);
     }
 
-    public KeyValueStore Store { get; private set; } = NewStore();
+    public KeyValueStore Store { get; private set; }
 
     public long Index { get; private set; } = 1;
 
@@ -74,5 +78,5 @@ internal sealed class StoreDriver
         return pieces;
     }
 
-    private static KeyValueStore NewStore() => new(pieceBytes: 256, new NodeFill(8));
+    private KeyValueStore NewStore() => new(pieceBytes: 256, _fill);
 }

@@ -64,7 +64,7 @@ public sealed class OvertakenAnswerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_lies_behind_its_limit_takes_none_of_its_room()
+    public async Task A_range_with_a_limit_outlasts_the_deletion_of_all_that_follows()
     {
         GrpcNode node = await StartAsync(StateMachineKind.Memory);
         RangeRequest range = Prefix("many/");
@@ -97,7 +97,8 @@ public sealed class OvertakenAnswerTests : IAsyncLifetime
 
     private async Task<GrpcNode> StartAsync(StateMachineKind store)
     {
-        _node = new() { Configure = options => (options.Backpressure.MaxPendingWriteBytes, options.Storage.StateMachine) = (1 << 20, store) };
+        // Views may retain an eighth of this memory: half of the keys, and not all of them.
+        _node = new() { Configure = options => (options.Backpressure.MaxPendingWriteBytes, options.Memory.MaxBytes, options.Storage.StateMachine) = (1 << 20, 96 << 20, store) };
         await _node.InitializeAsync();
         foreach (int[] numbers in Enumerable.Range(0, Keys).Chunk(100))
             await Client.CommitAsync(Txn.Do([.. numbers.Select(static number => Txn.Put(KeyOf(number), $"{number}".PadRight(400, 'v')))]));

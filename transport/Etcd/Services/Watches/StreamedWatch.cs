@@ -149,12 +149,12 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
         while (batches.Current.More && await batches.MoveNextAsync().ConfigureAwait(false)) events = events with { Count = events.Count + (batches.Current.Unread?.Count ?? 0) };
         EventList list = new(call.Engine.Service, revision, events);
 
-        // All are kept, not only those of the first fragment.
-        if (request.Fragment) _ = list.Measure(static _ => 0, call.Node.Limits.Room);
+        // The view stays open for all of them, not only for the first fragment.
+        if (request.Fragment) _ = list.Measure(static _ => 0);
         WatchResponse response;
         do
         {
-            long count = request.Fragment ? list.Measure(BytesOf, keeper: null, bytesMax: FragmentBytesMax).Count : events.Count;
+            long count = request.Fragment ? list.Measure(BytesOf, bytesMax: FragmentBytesMax).Count : events.Count;
             LongAnswer lists = new(call.Node.Limits.Room);
             response = ResponseOf(revision, []);
             response.Fragment = lists.Add(response, WatchResponse.EventsFieldNumber, ItemMessage.Event, list, count).More;

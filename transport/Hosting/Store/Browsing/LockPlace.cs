@@ -9,7 +9,7 @@ namespace DEngine.Store.Browsing;
 /// <param name="Name">Of the lock.</param>
 /// <param name="HoldersMax">How many may hold it at once; null: the caller only reads, beside any number of readers.</param>
 /// <param name="Record">The key.</param>
-internal sealed partial record LockPlace(ReadOnlyMemory<byte> Name, int? HoldersMax, KeyValueRecord Record)
+internal sealed partial record LockPlace(ReadOnlyMemory<byte> Name, int? HoldersMax, Row Record)
 {
     /// <summary>What DEngine.Extensions.DistributedLock puts between a lock's name and the lease.</summary>
     [GeneratedRegex(@"/~(?:([0-9]{1,5})|read)\.[0-9a-f]{32}\z")]
@@ -17,7 +17,7 @@ internal sealed partial record LockPlace(ReadOnlyMemory<byte> Name, int? Holders
 
     /// <param name="stem">The key without the slash and the lease at its end.</param>
     /// <param name="record">The key.</param>
-    public static LockPlace Of(ReadOnlyMemory<byte> stem, KeyValueRecord record) =>
+    public static LockPlace Of(ReadOnlyMemory<byte> stem, Row record) =>
         Ticket.Match(Encoding.Latin1.GetString(stem.Span)) is { Success: true } ticket
             ? new(stem[..ticket.Index], ticket.Groups[1].Success ? int.Parse(ticket.Groups[1].ValueSpan, CultureInfo.InvariantCulture) : null, record)
             : new(stem, 1, record);

@@ -50,7 +50,7 @@ internal sealed class StoreBrowser(PublishedRoot root, Rights rights, KeyInterva
         return Cut(first.Select(queue =>
         {
             LockPlace[] places = [.. queue.Value.OrderBy(static place => place.Record.CreateRevision)];
-            (KeyValueRecord holder, int waiting) = (places[0].Record, LockPlace.WaitingIn(places));
+            (Row holder, int waiting) = (places[0].Record, LockPlace.WaitingIn(places));
             LeaseInfo times = root.Leases.Find(holder.Lease)!.ToInfo(root.Header.Clock);
             return new LockRow(queue.Key, RowOf(holder), holder.CreateRevision, times.Remaining.TotalSeconds, times.TimeToLive.TotalSeconds, waiting);
         }), RowsMax);
@@ -73,21 +73,21 @@ internal sealed class StoreBrowser(PublishedRoot root, Rights rights, KeyInterva
         ReadOnlyMemory<byte> next = Later(prefix, from);
         foreach (KeyRange readable in intervals.Select(static keys => KeyRange.Between(keys.Start, keys.End)))
         {
-            while (TreeReader.Range(root.Tree, KeyRange.From(Later(next, readable.Start)), descending: false).FirstOrDefault() is { } record
+            while (TreeReader.Range(root.Tree, KeyRange.From(Later(next, readable.Start)), descending: false).FirstOrDefault() is { Address: > 0 } record
                 && readable.Contains(record.KeyBytes) && record.KeyBytes.StartsWith(prefix))
             {
                 int slash = record.KeyBytes[prefix.Length..].IndexOf((byte)'/');
-                KeyRow row = slash < 0 ? RowOf(record) : new(record.Key[..(prefix.Length + slash + 1)], null);
+                KeyRow row = slash < 0 ? RowOf(record) : new(record.Key[..(prefix.Length + slash + 1)].ToArray(), null);
                 next = slash < 0 ? (byte[])[.. record.KeyBytes, 0] : KeyRange.Prefix(row.Key).End;
                 yield return row;
             }
         }
     }
 
-    private IEnumerable<KeyValueRecord> VersionsOf(byte[] key)
+    private IEnumerable<Row> VersionsOf(byte[] key)
     {
-        KeyValueRecord? record = rights.MayRead(key.AsSpan()) ? TreeReader.Find(root.Tree, key) ?? TreeReader.Find(root.Deleted, key) : null;
-        for (; record is not null && record != KeyValueRecord.Compacted; record = record.Previous)
+        Row? version = rights.MayRead(key.AsSpan()) ? TreeReader.Find(root.Tree, key) ?? TreeReader.Find(root.Deleted, key) : null;
+        for (; version is { } record; version = root.PreviousOf(record))
         {
             yield return record;
 
@@ -115,12 +115,12 @@ internal sealed class StoreBrowser(PublishedRoot root, Rights rights, KeyInterva
     private IEnumerable<byte[]> ReadableKeysOf(LeaseRecord lease) => lease.Keys.Where(key => rights.MayRead(key.AsSpan()));
 
     /// <summary>A long value may lie on the disk, and is not loaded for a preview.</summary>
-    private KeyRow RowOf(KeyValueRecord record) => new(record.Key, Describe(record, root.Values.LengthOf(record) > ValueBytes ? 0 : PreviewBytes));
+    private KeyRow RowOf(Row record) => new(record.Key.ToArray(), Describe(record, record.ValueLength > ValueBytes ? 0 : PreviewBytes));
 
-    private VersionRow Describe(KeyValueRecord record, int bytesMax)
+    private VersionRow Describe(Row record, int bytesMax)
     {
-        long bytes = record.IsTombstone ? 0 : root.Values.LengthOf(record);
+        long bytes = record.ValueLength;
         int shown = (int)Math.Min(bytes, bytesMax);
-        return new(record.ModifyRevision, record.Version, record.Lease == 0 ? null : TextOf(record.Lease), bytes, shown == 0 ? default : root.Values.Load(record).Value[..shown]);
+        return new(record.ModifyRevision, record.Version, record.Lease == 0 ? null : TextOf(record.Lease), bytes, shown == 0 ? default : root.Values.Load(record)[..shown].ToArray());
     }
 }

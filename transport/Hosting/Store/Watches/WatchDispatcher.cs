@@ -36,8 +36,15 @@ internal sealed class WatchDispatcher<TThreads>(IStore store, Action<bool> onUse
 
     public int Count => _count;
 
-    /// <summary>The newest state, for its numbers and the keys of its changes only: values may be read inside <see cref="IStore.Read"/> alone.</summary>
-    public PublishedRoot Newest => ReadStore(0, static (root, _) => root, needsTrees: false);
+    /// <summary>The newest state, for its numbers and the keys of its changes only: values need a view.</summary>
+    public PublishedRoot Newest
+    {
+        get
+        {
+            TThreads.Step();
+            return store.Newest;
+        }
+    }
 
     /// <returns>False: so many are open already, and none gives way.</returns>
     /// <exception cref="NotReadyException">It has been stopped.</exception>
@@ -167,7 +174,7 @@ internal sealed class WatchDispatcher<TThreads>(IStore store, Action<bool> onUse
         try
         {
             TThreads.Step();
-            return needsTrees ? store.Read(argument, read) : store.ReadChanges(argument, read);
+            return store.Read(argument, read, needsTrees ? ViewOptions.None : ViewOptions.WithoutTrees);
         }
         catch (ObjectDisposedException)
         {

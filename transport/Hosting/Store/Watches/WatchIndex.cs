@@ -50,7 +50,7 @@ internal sealed class WatchIndex
     {
         for (int position = changes.PositionOf(fromRevision); position < changes.Count; position++)
         {
-            KeyValueRecord record = changes[position].Record;
+            Row record = changes[position].Record;
             Collect(record.KeyBytes, _matching);
             foreach (WatchGroup group in _matching)
             {

@@ -1,0 +1,28 @@
+using System.Runtime.CompilerServices;
+
+namespace DEngine.Core.StateMachine.KeyValue;
+
+/// <summary>Resizes the arrays of a slab. A reader may have the old array or the new one: both hold all that was published, at the same places.</summary>
+internal static class Column
+{
+    /// <summary>An array with less than this share unused is not worth a copy.</summary>
+    private const int UnusedShare = 16;
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static void Reserve<T>(ref T[] array, int length)
+    {
+        if (length > array.Length) Resize(ref array, Math.Max(length, array.Length + (array.Length / 2)));
+    }
+
+    public static void Trim<T>(ref T[] array, int length)
+    {
+        if (array.Length - length > array.Length / UnusedShare) Resize(ref array, length);
+    }
+
+    private static void Resize<T>(ref T[] array, int length)
+    {
+        var resized = new T[length];
+        array.AsSpan(0, Math.Min(length, array.Length)).CopyTo(resized);
+        Volatile.Write(ref array, resized);
+    }
+}

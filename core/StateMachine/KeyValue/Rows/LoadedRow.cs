@@ -1,0 +1,24 @@
+namespace DEngine.Core.StateMachine.KeyValue;
+
+/// <summary>A version with its value. What it hands to a caller is a copy, because a caller that kept a part of a slab would keep all of the slab in memory.</summary>
+/// <param name="Row">The version.</param>
+/// <param name="Value">Never changes. Empty also where the caller has asked for keys only.</param>
+internal readonly record struct LoadedRow(Row Row, ReadOnlyMemory<byte> Value)
+{
+    public ulong ComputeDigest() => Row.Facts.Digest(Row.KeyBytes, Value.Span);
+
+    public static KeyValueEntry ToEntry(in Row row, ReadOnlyMemory<byte> value) => row.Facts.ToEntry(Copy(row, ref value).AsMemory(0, row.KeyLength), value);
+
+    public static KeyValueRecord ToRecord(in Row row, ReadOnlyMemory<byte> value) => new(Copy(row, ref value), row.KeyLength, value, row.Facts);
+
+    public KeyValueRecord ToRecord() => ToRecord(Row, Value);
+
+    /// <summary>Copies the key, and the value behind it. A large value has an array of its own already, and stays there.</summary>
+    private static byte[] Copy(in Row row, ref ReadOnlyMemory<byte> value)
+    {
+        if (value.Length >= SlabValues.LargeBytesMin) return row.KeyBytes.ToArray();
+        byte[] bytes = [.. row.KeyBytes, .. value.Span];
+        value = bytes.AsMemory(row.KeyLength);
+        return bytes;
+    }
+}

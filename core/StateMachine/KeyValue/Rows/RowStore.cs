@@ -1,0 +1,183 @@
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.StateMachine.KeyValue;
+
+/// <summary>
+/// The slabs on the writer's side. New versions go to the last slab. A slab with many dead rows is cleaned: its survivors are copied to a new slab, and the garbage
+/// collector frees the old one when no view has it any more. Nothing here changes a reply, a digest or a snapshot.
+/// </summary>
+/// <param name="rowsMax">Of one slab.</param>
+/// <param name="place">Of the long values.</param>
+internal sealed class RowStore(int rowsMax, ValuePlace place)
+{
+    /// <summary>One cleaning copies so many bytes, and more in proportion to what has died, so that it keeps up with any compaction.</summary>
+    private const int StepBytes = 1 << 20, StepBytesPerDeadByte = 4;
+
+    /// <summary>Cleaning copies the table, so it waits until it frees so many bytes for each slab there.</summary>
+    private const int WorthwhileBytesPerSlab = 64;
+
+    /// <summary>A neighbour up to this size is merged into a slab that is cleaned, or slabs would dwindle to a row each.</summary>
+    private const int SmallBytesMax = 4 << 10;
+
+    /// <summary>The memory budget charges a version at least this much more than it takes. So a slab may keep this many dead bytes for each live row.</summary>
+    private const int PaidBytesPerRow = 64;
+
+    private readonly List<Slab> _due = [];
+
+    /// <summary>For values that come from no entry, such as those of a snapshot.</summary>
+    private readonly PayloadSlabs _copies = new();
+
+    private Slab? _open;
+    private SlabSize _expected;
+    private long _dueBytes;
+    private long _diedBytes;
+    private long _evictedBelow;
+
+    public SlabTable Table { get; private set; } = SlabTable.Empty;
+
+    /// <summary>Of the next version. A checkpoint that is being loaded skips the addresses of its dead versions.</summary>
+    public long NextAddress
+    {
+        get;
+        set
+        {
+            Invariant.Holds(value >= field, "an address is given once (V5)", value, field);
+            field = value;
+        }
+    } = 1;
+
+    /// <summary>Counts the bytes of all slabs that have left the table.</summary>
+    public long RetiredBytes { get; private set; }
+
+    public bool NeedsCleaning => _due.Count > 0;
+
+    /// <returns>The address of the version.</returns>
+    public long Add(in NewRow row)
+    {
+        long address = NextAddress++;
+        if (_open?.Reaches(address) == false) Seal();
+        if (_open is null) Table = Table.Append(_open = new Slab(address, _expected));
+        _open.Add(address, row, place == ValuePlace.Elsewhere ? null : _copies);
+        if (_open.IsFull(rowsMax)) Seal();
+        return address;
+    }
+
+    /// <param name="row">Found in <see cref="Table"/> since the last cleaning.</param>
+    public void Drop(in Row row)
+    {
+        Slab slab = row.Slab!;
+        Invariant.Holds(!slab.IsDead(row.Slot), "a version is dropped once (V5)", row.Address, row.ModifyRevision);
+        long before = slab.DeadBytes;
+        slab.MarkDead(row);
+        _diedBytes += slab.DeadBytes - before;
+        if (slab.IsDue) _dueBytes += slab.DeadBytes - before;
+        else if (slab != _open && IsSparse(slab)) MarkDue(slab, slab.DeadBytes);
+    }
+
+    /// <summary>Ends the last slab, which is neither cleaned nor evicted before that.</summary>
+    public void Seal()
+    {
+        if (_open is not { } slab) return;
+        slab.Seal(sharesValues: place == ValuePlace.SlabsUntilEvicted);
+
+        // A little more than this slab has taken, so that under a steady load the next one neither grows nor is trimmed.
+        (int rows, int rowBytes) = slab.Size;
+        (_open, _expected) = (null, new SlabSize(Padded(rows), Padded(Math.Min(rowBytes, Slab.RowBytesMax)) + Row.OverheadBytesMax));
+        if (IsSparse(slab)) MarkDue(slab, slab.DeadBytes);
+
+        static int Padded(int amount) => amount + (amount / 32);
+    }
+
+    /// <summary>Frees the long values of all slabs that end at or before an address.</summary>
+    /// <param name="address">Every live version below it is in a durable page.</param>
+    public void EvictBelow(long address)
+    {
+        if (address <= _evictedBelow) return;
+        foreach (Slab slab in Table.Slabs[Math.Max(0, Table.IndexOf(_evictedBelow))..])
+        {
+            if (slab == _open || slab.EndAddress > address) break;
+
+            // A version that died before its page was written is on no disk. Views that show it keep the old slab, and the newest state gets a new one.
+            if (slab.DeadCount == 0) slab.EvictValues();
+            else if (slab.HasValues) MarkDue(slab, slab.Bytes);
+        }
+
+        _evictedBelow = address;
+    }
+
+    /// <summary>Cleans some of the slabs that are due. Rows that were found before must not be dropped afterwards.</summary>
+    /// <param name="isThorough">Even a small gain is worth a copy of the table.</param>
+    public void Clean(bool isThorough = false)
+    {
+        if (_due.Count == 0 || (!isThorough && _dueBytes < (long)Table.Slabs.Length * WorthwhileBytesPerSlab)) return;
+        _due.Sort(static (left, right) => left.FirstAddress.CompareTo(right.FirstAddress));
+        ReadOnlySpan<Slab> slabs = Table.Slabs;
+        List<(int First, int End, List<Slab> Slabs)> runs = [];
+        (long bytesLeft, int cleaned, int end) = (StepBytes + (StepBytesPerDeadByte * _diedBytes), 0, 0);
+        while (cleaned < _due.Count && bytesLeft > 0)
+        {
+            int due = Table.IndexOf(_due[cleaned].FirstAddress), first = due > end && IsSmall(slabs[due - 1]) ? due - 1 : due;
+            for (end = first; end <= due || (end < slabs.Length && bytesLeft > 0 && (slabs[end].IsDue || IsSmall(slabs[end]))); end++)
+            {
+                bytesLeft -= slabs[end].LiveColumnBytes;
+                RetiredBytes += slabs[end].Bytes;
+                if (slabs[end].IsDue) cleaned++;
+            }
+
+            runs.Add((first, end, CopySurvivors(slabs[first..end])));
+        }
+
+        Table = Table.Replace(runs);
+        _due.RemoveRange(0, cleaned);
+        _diedBytes = 0;
+        if (_due.Count == 0) _dueBytes = 0;
+    }
+
+    /// <summary>A slab of small rows may be half dead. Where values make up most of it, a fifth.</summary>
+    private static bool IsSparse(Slab slab) =>
+        slab.DeadBytes > (slab.LiveColumnBytes / 4) + Math.Min(slab.LiveColumnBytes / 4 * 3, (slab.Count - slab.DeadCount) * PaidBytesPerRow);
+
+    private bool IsSmall(Slab slab) => slab != _open && slab.Bytes - slab.DeadBytes <= SmallBytesMax && slab.Count - slab.DeadCount <= rowsMax / 4;
+
+    private void MarkDue(Slab slab, long freedBytes)
+    {
+        if (!slab.IsDue) _due.Add(slab);
+        slab.IsDue = true;
+        _dueBytes += freedBytes;
+    }
+
+    private List<Slab> CopySurvivors(ReadOnlySpan<Slab> sources)
+    {
+        List<Slab> copies = [];
+        Slab? copy = null;
+        for (int index = 0; index < sources.Length; index++)
+        {
+            Slab source = sources[index];
+            for (int slot = 0; slot < source.Count && source.DeadCount < source.Count; slot++)
+            {
+                if (source.IsDead(slot)) continue;
+                long address = source.AddressOf(slot);
+                if (copy is null || copy.IsFull(rowsMax) || !copy.Reaches(address)) copies.Add(copy = new Slab(address, SizeOfCopy(sources[index..])));
+                copy.Add(source.RowAt(slot, address), keepsValue: address >= _evictedBelow);
+            }
+        }
+
+        foreach (Slab full in copies) full.Seal(sharesValues: false);
+        return copies;
+    }
+
+    /// <summary>Estimates what the next copy gets of these slabs, as if all rows of a slab had one size.</summary>
+    private SlabSize SizeOfCopy(ReadOnlySpan<Slab> sources)
+    {
+        (long rows, long rowBytes) = (0, 0);
+        for (int index = 0; index < sources.Length && rows < rowsMax && rowBytes < Slab.RowBytesMax; index++)
+        {
+            (SlabSize size, long live) = (sources[index].Size, sources[index].Count - sources[index].DeadCount);
+            (rows, rowBytes) = (rows + live, rowBytes + (size.RowBytes * live / size.Rows));
+        }
+
+        long fitting = Math.Min(rows, rowsMax);
+        return new SlabSize((int)fitting, (int)Math.Min(Slab.RowBytesMax, rowBytes * fitting / rows * 33 / 32));
+    }
+}

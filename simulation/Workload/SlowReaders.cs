@@ -1,0 +1,39 @@
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.Plans.Drawing;
+using DEngine.Simulation.World;
+using DEngine.Simulation.World.Nodes;
+
+namespace DEngine.Simulation.Workload;
+
+/// <summary>
+/// Decides when the slow readers of one life of a node begin and read. They act just before the node's passes and have no events of their own, so a scenario
+/// repeats them from its seed alone.
+/// </summary>
+internal sealed class SlowReaders(SimulatedWorld world, RunPlan plan, SimulatedNode node)
+{
+    /// <summary>A pause lasts up to so many election timeouts, which is long enough for a compaction and some checkpoints.</summary>
+    private const int PauseTimeoutsMax = 4;
+
+    private readonly (SlowReader? Reader, TimeSpan Pause, TimeSpan DueAt)[] _places = new (SlowReader?, TimeSpan, TimeSpan)[plan.Views.Readers];
+    private long _ordinal;
+
+    /// <summary>When the faults have ended, all readers read to their ends. So the judge of leftovers finds a page that stays without a view.</summary>
+    public void BeforePass()
+    {
+        foreach (ref (SlowReader? Reader, TimeSpan Pause, TimeSpan DueAt) place in _places.AsSpan())
+        {
+            while (place.Reader is { } reader && (world.IsSettled || world.Queue.Now >= place.DueAt))
+            {
+                place.DueAt = world.Queue.Now + place.Pause;
+                if (!reader.ReadPiece()) place.Reader = null;
+            }
+
+            if (place.Reader is not null || world.IsSettled || !node.Store.Newest.Header.HasHistory || !node.HasJudgedState) continue;
+            DeterministicRandom random = new Draws(plan.Seed).Of(Concern.SlowReaders, ((long)node.Life << 8) + node.Position, ++_ordinal);
+            TimeSpan timeout = plan.Node.Raft.ElectionTimeoutMin;
+            TimeSpan pause = random.Between(timeout / 8, timeout * PauseTimeoutsMax);
+            place = (new SlowReader(node, world.Contents, ref random), pause, world.Queue.Now + pause);
+        }
+    }
+}

@@ -1,0 +1,37 @@
+namespace DEngine.Storage.Faster.KeyValue;
+
+/// <summary>Lets a volume be closed under its readers: FASTER's memory must not be freed during a read. Any thread.</summary>
+internal sealed class ReadsUnderWay
+{
+    private readonly object _gate = new();
+    private int _count;
+    private bool _isClosed;
+
+    /// <exception cref="ObjectDisposedException">The volume has been closed.</exception>
+    public void Enter()
+    {
+        lock (_gate)
+        {
+            ObjectDisposedException.ThrowIf(_isClosed, typeof(FasterKeyValueStore));
+            _count++;
+        }
+    }
+
+    public void Leave()
+    {
+        lock (_gate)
+        {
+            if (--_count == 0 && _isClosed) Monitor.PulseAll(_gate);
+        }
+    }
+
+    /// <summary>Refuses further reads, and waits for those under way.</summary>
+    public void Close()
+    {
+        lock (_gate)
+        {
+            _isClosed = true;
+            while (_count > 0) Monitor.Wait(_gate);
+        }
+    }
+}

@@ -1,0 +1,90 @@
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.KeyValue;
+using DEngine.Storage.Pages;
+using DEngine.Tests.Shared;
+
+namespace DEngine.Storage.Tests.Pages;
+
+/// <summary>Bytes that are no rows are refused as invalid data, with no other exception, even if the summary's checksum was right.</summary>
+public sealed class SummaryRowTests
+{
+    private static readonly int[] ValueLengths = [0, 32, 33, 5000];
+    private static readonly byte[] Summary = [.. ValueLengths.SelectMany(RowOf)];
+
+    [Fact]
+    public void A_summary_that_is_cut_anywhere_or_goes_on_is_refused()
+    {
+        Assert.Equal(ValueLengths, Read(Summary).Select(row => row.ValueLength));
+        for (int length = 0; length < Summary.Length; length++) Assert.Throws<InvalidDataException>(() => Read(Summary[..length]));
+        Assert.Throws<InvalidDataException>(() => Read([.. Summary, 0]));
+    }
+
+    [Theory]
+    [InlineData(0, 0, 1, 0)]
+    [InlineData(-1, -1, 1, 0)]
+    [InlineData(6, 5, 1, 0)]
+    [InlineData(-1, 5, 1, 0)]
+    [InlineData(5, 5, -1, 0)]
+    [InlineData(5, 5, 1, -1)]
+    [InlineData(5, 5, 1, StoreLimits.PartsMax + 1)]
+    public void A_row_with_a_number_that_no_version_has_is_refused(long createRevision, long revision, long version, int step) =>
+        Assert.Throws<InvalidDataException>(() => Read(Encode(new NewRow("key"u8, [], new RecordFacts(createRevision, revision, version, 0), step)), slots: 1));
+
+    [Theory]
+    [InlineData(-1)]
+    [InlineData(int.MaxValue)]
+    public void A_row_with_a_length_that_no_value_has_is_refused(int length)
+    {
+        // The short value stands in for the digest that a long one has.
+        byte[] row = Encode(new NewRow("key"u8, new byte[sizeof(ulong)], new RecordFacts(5, 5, 1, 0), step: 0) { ValueLength = length });
+        Assert.Throws<InvalidDataException>(() => Read(row, slots: 1));
+    }
+
+    [Fact]
+    public void Damaged_bytes_are_refused_or_give_rows_that_can_be_used() => Seeds.Check(20, random =>
+    {
+        int refusals = 0;
+        for (int attempt = 0; attempt < 100; attempt++)
+        {
+            byte[] damaged = [.. Summary];
+            int start = (int)random.Next(damaged.Length);
+            damaged.AsSpan(start, (int)Math.Min(random.Between(1, 12), damaged.Length - start)).Fill(random.Chance(0.5) ? byte.MaxValue : (byte)random.Next(256));
+            try
+            {
+                Assert.Equal(damaged, Read(damaged).SelectMany(row => row.Encoded.ToArray()));
+            }
+            catch (InvalidDataException)
+            {
+                refusals++;
+            }
+        }
+
+        Assert.NotEqual(0, refusals);
+    });
+
+    private static byte[] RowOf(int valueLength) => Encode(new NewRow("some key"u8, new byte[valueLength], new RecordFacts(300, 70_000, 2, Lease: -5), step: 3));
+
+    private static byte[] Encode(in NewRow row)
+    {
+        byte[] bytes = new byte[row.Key.Length + Row.OverheadBytesMax];
+
+        // A summary lacks the last byte, which links a row in a slab to the version before it.
+        return bytes[..(Row.Write(bytes, row, address: 1) - 1)];
+    }
+
+    /// <summary>Uses each row as the loading of a checkpoint does.</summary>
+    private static List<Row> Read(byte[] summary, int? slots = null)
+    {
+        var page = new Page(1, slots ?? ValueLengths.Length);
+        var slabs = new RowStore(rowsMax: 16, ValuePlace.Slabs);
+        List<Row> rows = [.. PageReader.Rows(summary, page.Number, page.Slots, slot => slot + 1)];
+        foreach (Row row in rows)
+        {
+            page.Add(row, isAlive: true);
+            long address = slabs.Add(new NewRow(row));
+            Assert.Equal(row.Digest, slabs.Table[address].Digest);
+        }
+
+        return rows;
+    }
+}
