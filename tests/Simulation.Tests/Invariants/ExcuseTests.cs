@@ -38,7 +38,7 @@ public sealed class ExcuseTests
     [InlineData("witnesses 1", "crash n1", "")]
     [InlineData("witnesses 1", "crash n2; propose n1; wait 100ms; crash n1; restart n2; wait 5s", nameof(Excuse.OnlyWitnessLeft))]
     [InlineData("nodes 1, pages 128", "wait 50ms; upgrade n1; c0 put y 1 length 99; until c0 ok; snapshot n1; wait 50ms", "")]
-    [InlineData("nodes 1, pages 128", "wait 50ms; upgrade n1; c0 put y 1 length 99; until c0 ok; snapshot n1; wait 50ms; disk n1 damages value 0 over 9; c0 get y", nameof(Excuse.NoSoundState))]
+    [InlineData("nodes 1, pages 128", "wait 50ms; upgrade n1; c0 put y 1 length 99; until c0 ok; snapshot n1; wait 500ms; disk n1 damages value 0 over 9; c0 get y", nameof(Excuse.NoSoundState))]
     public void A_cluster_may_stand_still_only_when_too_few_nodes_have_what_it_takes(string settings, string faults, string excuse)
     {
         var stage = new Stage($"{Write}; {faults}; wait 100ms", settings);
