@@ -70,7 +70,7 @@ internal sealed class PeerGate(TimeSpan silence)
         heard.At = now;
         heard.AskedAt = null;
         heard.Next = default;
-        if (heard.Stamp != sender) (heard.Stamp, Changes) = (sender, Changes + 1);
+        if (heard.Stamp != sender) (heard.Stamp, heard.Level, Changes) = (sender, sender.Incarnation.Level, Changes + 1);
         return isAnswer && !known.IsNone && known != sender.Directory ? SenderVerdict.OtherDirectory : SenderVerdict.Admitted;
     }
 
@@ -112,6 +112,11 @@ internal sealed class PeerGate(TimeSpan silence)
     /// <summary>What a peer has last said of its directory; default: nothing.</summary>
     public ref readonly DirectoryStamp StampOf(NodeId peer) => ref HeardOf(peer).Stamp;
 
+    /// <summary>The feature level of a peer's program, also of one that has only greeted; none: not known.</summary>
+    public FeatureLevel LevelOf(NodeId peer) => HeardOf(peer).Level;
+
+    public void OnGreeting(NodeId from, FeatureLevel level) => HeardOf(from).Level = level;
+
     /// <summary>The peer has been sent what it has to answer.</summary>
     public void OnAsked(NodeId peer, TimeSpan now) => HeardOf(peer).AskedAt ??= now;
 
@@ -132,6 +137,9 @@ internal sealed class PeerGate(TimeSpan silence)
 
         /// <summary>A later life that has been heard of since, and is not believed yet.</summary>
         public Incarnation Next;
+
+        /// <summary>From the peer's last greeting or the last change of its stamp, whichever came later.</summary>
+        public FeatureLevel Level;
     }
 
     private readonly record struct Refusals(DirectoryStamp Sender, TimeSpan Since, TimeSpan Latest, bool HasTold);

@@ -113,7 +113,8 @@ public sealed partial class RaftNode
     /// <param name="now">The instant of arrival.</param>
     public bool Admits(NodeId from, in DirectoryStamp sender, Incarnation answering, MessageKind kind, TimeSpan now)
     {
-        OnGreeting(from, sender, now);
+        AdvanceTo(now);
+        OnHistoryHeard(from, sender.History);
         bool isAnswer = kind.IsAnswer() || (kind == MessageKind.RecoveryNotice && Role == Role.Leader);
         Incarnation before = Role == Role.Leader ? _gate.LifeOf(from, sender.Directory) : Incarnation.None;
         SenderVerdict verdict = _gate.Judge(from, sender, Stamp, Membership.Named(from), isAnswer, answering, Role != Role.Leader && ProtectsLeader(), now);
@@ -158,10 +159,11 @@ public sealed partial class RaftNode
         }
     }
 
-    /// <summary>A peer has said what its directory is, in a greeting or with a frame, whether that is refused or not.</summary>
+    /// <summary>A peer has said what its directory is in a greeting, whether that is refused or not.</summary>
     public void OnGreeting(NodeId from, in DirectoryStamp sender, TimeSpan now)
     {
         AdvanceTo(now);
+        _gate.OnGreeting(from, sender.Incarnation.Level);
         OnHistoryHeard(from, sender.History);
     }
 

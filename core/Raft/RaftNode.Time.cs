@@ -93,7 +93,8 @@ public sealed partial class RaftNode
 
     private TimeSpan TimeForHeartbeat(NodeId peer)
     {
-        if (Membership.Level < FeatureLevel.Fourth || !KnowsTimes(peer)) return TimeSpan.Zero;
+        // An older program drops a heartbeat with a time, and may then never send a frame. Only its greeting shows that it has taken the peer's place.
+        if (Membership.Level < FeatureLevel.Fourth || !KnowsTimes(peer) || _gate.LevelOf(peer) < FeatureLevel.Fourth) return TimeSpan.Zero;
 
         // A leader that steps down tells this time to its successor, as any voter does.
         _clusterClock.Follow(Term, ClusterTime, _now);

@@ -30,9 +30,17 @@ internal sealed class AddressedCluster
     /// <param name="voters">n1 to n{voters} form the cluster.</param>
     /// <param name="edits">What their files say otherwise than the log will.</param>
     public AddressedCluster(int voters, params Member[] edits)
+        : this(voters, FeatureLevel.Newest, edits)
+    {
+    }
+
+    /// <summary>The same with n1 on a program that knows only that feature level.</summary>
+    public AddressedCluster(int voters, FeatureLevel levelOfFirst, params Member[] edits)
     {
         _founders = [.. Enumerable.Range(1, voters).Select(id => Named((uint)id, MembershipRole.Voter))];
-        foreach (Member founder in _founders) Start(founder.Id, _founders, [.. edits.UnionBy(_founders, member => member.Id)]);
+        Member[] file = [.. edits.UnionBy(_founders, member => member.Id)];
+        foreach (Member founder in _founders)
+            Start(founder.Id, _founders, file, Options with { KnownLevel = founder.Id.Value == 1 ? levelOfFirst : FeatureLevel.Newest });
         Run(seconds: 3);
         Assert.True(this[1].Raft.IsLeader);
     }
@@ -48,11 +56,11 @@ internal sealed class AddressedCluster
     public Host StartLearner(uint id, MemberAttributes attributes = default)
     {
         Member[] file = [.. _founders, Named(id, MembershipRole.Learner, attributes)];
-        return Start(new NodeId(id), file, file);
+        return Start(new NodeId(id), file, file, Options);
     }
 
     /// <summary>A founder comes back on a new directory.</summary>
-    public Host Wipe(uint id) => Start(new NodeId(id), _founders, _founders);
+    public Host Wipe(uint id, RaftOptions? options = null) => Start(new NodeId(id), _founders, _founders, options ?? Options);
 
     public OrderResult Order(uint at, MemberOrder order)
     {
@@ -85,11 +93,11 @@ internal sealed class AddressedCluster
         this[to].Node.Deliver(new NodeId(from), this[from].Raft.Stamp, frame.WrittenSpan, Now, this[from].Raft.Incarnation);
     }
 
-    private Host Start(NodeId id, Member[] told, Member[] file)
+    private Host Start(NodeId id, Member[] told, Member[] file, RaftOptions options)
     {
-        var directory = new DirectoryStamp(new NodeIdentity(++_directories), new Incarnation(1, (uint)_directories, FeatureLevel.Newest), HistoryId.None);
+        var directory = new DirectoryStamp(new NodeIdentity(++_directories), new Incarnation(1, (uint)_directories, options.KnownLevel), HistoryId.None);
         var start = new NodeStart(
-            id, new Membership(told, isInitial: true), new NodeOptions { Raft = Options }, default, new RaftLog(), new KeyValueStore(), Directory: directory,
+            id, new Membership(told, isInitial: true), new NodeOptions { Raft = options }, default, new RaftLog(), new KeyValueStore(), Directory: directory,
             Listed: new Membership(file, isInitial: true));
         return _hosts[id] = new Host(this, start);
     }
@@ -133,7 +141,7 @@ internal sealed class AddressedCluster
         public void Send(NodeId target, ReadOnlySpan<byte> frame)
         {
             Sent.Add((target, FrameFormat.KindOf(frame)));
-            if (IsConnected(target)) _cluster._frames.Enqueue((this, _stamp, _cluster._hosts[target], frame.ToArray()));
+            if (IsConnected(target) && _cluster._hosts[target].CanRead(frame)) _cluster._frames.Enqueue((this, _stamp, _cluster._hosts[target], frame.ToArray()));
         }
 
         public bool IsConnected(NodeId peer) => ConnectedAt(peer) is not null;
@@ -162,6 +170,15 @@ internal sealed class AddressedCluster
         {
             Assert.IsNotType<UndecodableFrame>(happened);
             Events.Add(happened);
+        }
+
+        /// <summary>The releases before 0.4 drop a heartbeat that is longer than theirs.</summary>
+        private bool CanRead(ReadOnlySpan<byte> frame)
+        {
+            if (Raft.Incarnation.Level >= FeatureLevel.Fourth || FrameFormat.KindOf(frame) != MessageKind.Heartbeat) return true;
+            var plain = new FrameBuffer();
+            MessageEncoder.Write(plain, new Heartbeat(Term: 1, CommitIndex: 0, Round: 0));
+            return frame.Length == plain.WrittenSpan.Length;
         }
     }
 }

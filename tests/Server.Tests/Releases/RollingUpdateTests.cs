@@ -118,7 +118,10 @@ public sealed class RollingUpdateTests
         await cluster.StopAsync(3);
         Directory.Delete(nodes.DataOf(3), recursive: true);
         cluster.StartReleased(3);
-        await RealCluster.UntilAsync(async () => (await nodes.Run("replace", "3")).Error.Contains(Needed, StringComparison.Ordinal));
+        string refusal = "";
+        await Waiting.UntilAsync(
+            async () => (refusal = (await nodes.Run("replace", "3")).Error).Contains(Needed, StringComparison.Ordinal),
+            () => string.Join(Environment.NewLine, refusal, nodes[1].Said, nodes[2].Said, nodes[3].Said));
         await nodes.PutAsync("second", "2");
         await cluster.StopAsync(3);
         nodes.Start(3);
