@@ -20,10 +20,12 @@ public sealed partial class Node
     internal LoginSharing SharedLogins { get; }
 
     /// <summary>Carries an operator's order to the leader. It has its result one election timeout after its deadline at the latest.</summary>
-    public PendingOrder SubmitOrder(MemberOrder order, TimeSpan deadline) => SubmitOrder(order, deadline, Access.Published.IsEnabled ? CallerMark.Trusted : default);
+    public PendingOrder SubmitOrder(MemberOrder order, TimeSpan deadline) =>
+        SubmitOrder(order, deadline, Access.Published.IsEnabled ? CallerMark.Trusted : default, hasCaughtUp: true);
 
-    /// <summary>The same for a caller from the network.</summary>
-    internal PendingOrder SubmitOrder(MemberOrder order, TimeSpan deadline, CallerMark caller) => _orderClient.Add(new PendingOrder(order, deadline) { Caller = caller });
+    /// <summary>The same for a caller from the network; see <see cref="PendingOrder.HasCaughtUp"/>.</summary>
+    internal PendingOrder SubmitOrder(MemberOrder order, TimeSpan deadline, CallerMark caller, bool hasCaughtUp = false) =>
+        _orderClient.Add(new PendingOrder(order, deadline) { Caller = caller, HasCaughtUp = hasCaughtUp });
 
     /// <summary>A witness, or a node that has not caught up, knows no users and has let anyone in.</summary>
     internal OrderResponse ServeOrder(NodeId from, OrderRequest request, TimeSpan now) =>

@@ -102,8 +102,19 @@ internal sealed class OrderClient(RaftNode raft, RaftOptions options, AddressBoo
         else sender.Send(order.Target, request);
     }
 
-    private OrderRequest RequestFor(PendingOrder order, ulong id) =>
-        new(id, order.Token, order.Order) { IsChecked = order.Caller != default, Caller = raft.KnowsCallers(order.Target) ? order.Caller : default };
+    /// <summary>
+    /// A leader of 0.2 obeys whatever is marked as checked, so only a node that has caught up gives it that mark (A1). A request without a token may always
+    /// have the mark: it changes nothing, and its answer tells which program leads.
+    /// </summary>
+    private OrderRequest RequestFor(PendingOrder order, ulong id)
+    {
+        bool isJudgedAgain = raft.KnowsCallers(order.Target);
+        return new(id, order.Token, order.Order)
+        {
+            IsChecked = order.Caller != default && (isJudgedAgain || order.HasCaughtUp || order.Token == 0),
+            Caller = isJudgedAgain ? order.Caller : default,
+        };
+    }
 
     /// <summary>Each node of log and file in turn: any of them may know the leader.</summary>
     private NodeId NextToAsk()

@@ -25,6 +25,9 @@ public sealed class PendingOrder(MemberOrder order, TimeSpan deadline)
     /// <summary>Who has given it; <c>default</c>: this node knows of no logins.</summary>
     internal CallerMark Caller { get; init; }
 
+    /// <summary>This node has caught up since the order was given, so it has judged the caller by the present users.</summary>
+    internal bool HasCaughtUp { get; init; }
+
     internal TimeSpan Deadline { get; } = deadline;
 
     /// <summary>The node that was asked last, or is asked next.</summary>

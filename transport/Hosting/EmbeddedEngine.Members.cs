@@ -157,7 +157,9 @@ public sealed partial class EmbeddedEngine
     private async Task<OrderResult> SubmitAsync(Administrator? by, MemberOrder order, TimeSpan patience, CancellationToken cancellationToken)
     {
         PendingOrder pending = await AskLoopAsync(
-            by, (running, now) => by is null ? running.SubmitOrder(order, now + patience) : running.SubmitOrder(order, now + patience, AccessGate.MarkOf(by, running)),
+            by,
+            (running, now) => by is null ? running.SubmitOrder(order, now + patience)
+                : running.SubmitOrder(order, now + patience, AccessGate.MarkOf(by, running), by.HasCaughtUp),
             cancellationToken).ConfigureAwait(false);
         try
         {

@@ -2,6 +2,7 @@ using DEngine.Core.Orders;
 using DEngine.Core.StateMachine.Access;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Members;
@@ -13,9 +14,9 @@ namespace DEngine.Core.Tests.Orders;
 /// <summary>The leader judges what a follower passes on, whatever that follower has believed of its caller (A1).</summary>
 public sealed class CallerTests
 {
-    private readonly AddressedCluster _cluster = new(voters: 3);
+    private AddressedCluster _cluster = new(voters: 3);
 
-    public CallerTests() => Apply([.. RootAccount.Requiring, new(AccessAction.AddUser, "admin"), new(AccessAction.GrantRole, "admin", "root")]);
+    public CallerTests() => AddAdministrator();
 
     [Theory]
     [InlineData("nothing", OrderStatus.Done)]
@@ -38,6 +39,38 @@ public sealed class CallerTests
 
         Assert.Equal(expected, order.Result?.Answer.Status);
         Assert.Equal(expected != OrderStatus.Done, _cluster[1].Raft.Membership.IsMember(new NodeId(3)));
+    }
+
+    [Fact]
+    public void A_leader_of_0_2_does_not_obey_a_former_administrator_whom_a_node_without_a_leader_has_admitted()
+    {
+        _cluster = new AddressedCluster(voters: 3, levelOfFirst: FeatureLevel.Second);
+        AddAdministrator();
+        CallerMark admin = MarkOf("admin");
+        _cluster[2].IsCutOff = true;
+        Apply([new(AccessAction.RevokeRole, "admin", "root")]);
+        _cluster.Run(seconds: 5);
+        Assert.True(_cluster[2].Node.Logins.Deciding(hasCaughtUp: false, isJudgedAgain: true)?.RightsOf(admin)?.IsRoot);
+
+        PendingOrder order = _cluster[2].Node.SubmitOrder(MemberOrder.Change([], [new NodeId(3)]), _cluster.Now + TimeSpan.FromSeconds(10), admin);
+        _cluster[2].IsCutOff = false;
+        _cluster.Run(seconds: 8);
+
+        Assert.Equal(new OrderResult(new OrderAnswer(OrderStatus.Unchecked, new NodeId(2)), MayHaveActed: false), order.Result);
+        Assert.True(_cluster[1].Raft.Membership.IsMember(new NodeId(3)));
+    }
+
+    [Fact]
+    public void A_leader_of_0_2_obeys_an_administrator_whom_a_node_has_admitted_after_catching_up()
+    {
+        _cluster = new AddressedCluster(voters: 3, levelOfFirst: FeatureLevel.Second);
+        AddAdministrator();
+
+        PendingOrder order = _cluster[2].Node.SubmitOrder(
+            MemberOrder.Change([], [new NodeId(3)]), _cluster.Now + TimeSpan.FromSeconds(5), MarkOf("admin"), hasCaughtUp: true);
+        _cluster.Run(seconds: 3);
+
+        Assert.Equal(OrderStatus.Done, order.Result?.Answer.Status);
     }
 
     [Fact]
@@ -71,6 +104,8 @@ public sealed class CallerTests
         _cluster.Run(seconds: 5);
         Assert.NotNull(_cluster[2].Node.Logins.Deciding(hasCaughtUp: false, isJudgedAgain: false)?.FindUser("admin"));
     }
+
+    private void AddAdministrator() => Apply([.. RootAccount.Requiring, new(AccessAction.AddUser, "admin"), new(AccessAction.GrantRole, "admin", "root")]);
 
     private CallerMark MarkOf(string user) => new(CallerKind.User, _cluster[1].Node.Access.State.FindUser(user)!.Login);
 
