@@ -33,7 +33,7 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, Machin
 
         SimulatedNode[] members = [.. world.Nodes.ToArray().Where(node =>
             node.OwnReplica is not null && !node.IsWitness && leader.Node.Raft.Membership.IsMember(node.Id) && !node.IsEstranged && IsLinked(leader, node)
-            && node.Aftermath != Aftermath.DiskHangs)];
+            && node.Aftermath is not (Aftermath.DiskHangs or Aftermath.Frozen))];
         bool isHelpless = record.Comparison.DisputedIndex > 0
             || Array.Exists(members, node => node.OwnReplica!.WantsPeerState && !Array.Exists(members, other => other.OwnReplica!.MayOffer && IsLinked(node, other)));
         _helplessSince = isHelpless ? _helplessSince ?? now : null;

@@ -71,7 +71,8 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
         HaltKind.Save => "Its commands are kept. Mend the application's code and restart it.",
         HaltKind.Restore => "Nothing is lost: run a version of the application that can read it. A new member of a JSON state needs a default value.",
         HaltKind.Outdated => "Nothing is lost: run a version of the application that has it.",
-        HaltKind.Overruled => "The node takes the state from a member that runs.",
+        HaltKind.Overruled => "The node takes the state from a member that runs. If none does, start the members that are down. Only if they are lost, "
+            + $"give this node's state to all: `dengine machine adopt {name} {node.Value}` (AdoptStateAsync).",
         HaltKind.ChangedDefault => $"Nothing is lost. {KeepDefaults}",
         _ => throw new InvariantViolationException($"unknown fault {Kind}"),
     };

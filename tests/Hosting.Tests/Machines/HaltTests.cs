@@ -73,6 +73,28 @@ public sealed class HaltTests
     }
 
     [Fact]
+    public async Task An_operator_who_has_chosen_the_state_of_a_dead_node_is_told_to_choose_again()
+    {
+        await using EngineCluster cluster = await StartAsync(3);
+        await Say(cluster.Any, "random reply");
+        await EngineCluster.UntilAsync(() => cluster.Running.All(engine => engine.Metrics.HaltedStateMachines == 1));
+        EmbeddedEngine leader = await cluster.LeaderAsync();
+        uint dead = (leader.NodeId % 3) + 1;
+        await cluster.StopNodeAsync((int)dead);
+        await leader.AdoptStateAsync("notes", dead);
+
+        StateMachineStatus? notes = null;
+        await EngineCluster.UntilAsync(async () =>
+            (notes = (await leader.GetStateMachinesAsync()).Single(machine => machine.Name == "notes")).Members.Count(member => member.HaltedAt is not null) == 2);
+        Assert.Contains($"dengine machine adopt notes {leader.NodeId}", notes!.Problem, StringComparison.Ordinal);
+        await leader.AdoptStateAsync("notes", leader.NodeId);
+        await EngineCluster.UntilAsync(() => cluster.Running.All(engine => engine.Metrics.HaltedStateMachines == 0));
+        await Say(leader, "later");
+        foreach (EmbeddedEngine engine in cluster.Running) Assert.Equal("later", await ReadAsync(engine));
+        Assert.Empty(cluster.Fatal);
+    }
+
+    [Fact]
     public async Task A_state_that_cannot_be_saved_halts_its_machine_and_the_log_stays_short()
     {
         await using EngineCluster cluster = await StartAsync(1, snapshotEntries: 20);
