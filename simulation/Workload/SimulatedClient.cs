@@ -321,10 +321,11 @@ internal sealed class SimulatedClient : ISessionPort
         int endpoint = operation.Step.Via ?? operation.Tries!.Endpoint;
         TimeSpan now = _world.Queue.Now;
 
-        // A node that is not in the cluster and waits for a leader keeps a write until its time is over. It owes no service, so at the end it is on no list
-        // of endpoints (seeds 26481, 22595).
+        // A node that waits for a leader keeps a write until its time is over, so the command line sends none to such a node. Here that holds at the end, and
+        // only for a node that will never find the leader: one that is not in the cluster, or has no link from the leader.
         SimulatedNode asked = _world.Nodes[endpoint];
-        bool isListed = !(_world.IsSettled && asked.Node is { Raft.Leader.IsNone: true } && !_world.TakesPart(asked));
+        bool isListed = !(_world.IsSettled && asked.Node is { Raft.Leader.IsNone: true }
+            && (!_world.TakesPart(asked) || (_world.LeaderOr(-1) is >= 0 and var leader && _world.Network.IsCut(leader, endpoint))));
         if (operation.Step.Via is null && operation.Tries!.PatienceWith(now) is var patience && !(isListed && asked.ShowsLife(now + patience)))
         {
             // No connection comes about, or the node does not answer the question whether it is there: nothing was sent.
