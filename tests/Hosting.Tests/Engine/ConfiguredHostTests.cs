@@ -100,6 +100,14 @@ public sealed class ConfiguredHostTests
         Assert.Contains("n1.toml:2: cluster.node_id: found 0", mistakes.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_host_that_is_given_a_file_gets_every_section_of_it()
+    {
+        DEngineOptions file = new(), host = new();
+        host.Take(file);
+        Assert.All(typeof(DEngineOptions).GetProperties(), section => Assert.Same(section.GetValue(file), section.GetValue(host)));
+    }
+
     private static IHost HostWith(Action<IServiceCollection> add)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());

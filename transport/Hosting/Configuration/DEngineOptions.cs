@@ -77,7 +77,7 @@ public sealed class DEngineOptions
     {
         (Cluster, Election, Replication, Batching) = (other.Cluster, other.Election, other.Replication, other.Batching);
         (ReadConsistency, Persistence, Snapshot, Backpressure) = (other.ReadConsistency, other.Persistence, other.Snapshot, other.Backpressure);
-        (Promotion, Watch, Limits, Store) = (other.Promotion, other.Watch, other.Limits, other.Store);
+        (Promotion, Watch, Limits, Store, Memory) = (other.Promotion, other.Watch, other.Limits, other.Store, other.Memory);
         (Storage, Monitoring, Tls, Auth) = (other.Storage, other.Monitoring, other.Tls, other.Auth);
     }
 }
