@@ -49,6 +49,7 @@ public sealed partial class Node
                 case JoinProbe m: node._orderServer.OnProbe(from, m); break;
                 case StateRequest m: node.Machines?.OnStateRequest(from, m, now); break;
                 case StateChunk m: node.Machines?.OnStateChunk(from, m, attachment.Bytes, now); break;
+                case ArchiveNotice m: node.Archive?.OnNotice(from, m); break;
                 case LoginNotice: node.SharedLogins.OnNotice(from, attachment.Bytes); break;
                 default: Invariant.Broken($"nothing handles a {TMessage.Kind}"); break;
             }

@@ -60,7 +60,8 @@ public sealed partial class Node
         if (!KeepsAllFiles) SaveIfDue();
         ReleaseAppliedReads();
         FinishConfirmedReads();
-        if (!KeepsAllFiles) _raft.Compact(AppliedIndex);
+        Archive?.Tick(AppliedIndex, isTrusted: !IsInDoubt && !_applier.LacksData, now);
+        if (!KeepsAllFiles) _raft.Compact(Archive?.DroppableThrough(AppliedIndex, now) ?? AppliedIndex);
         Invariant.Holds(AppliedIndex <= _raft.CommitIndex, "what is applied is committed", AppliedIndex, _raft.CommitIndex);
         Invariant.Holds(_raft.Log.Base.Index <= AppliedIndex, "what has left the log is applied (K3)", _raft.Log.Base, AppliedIndex);
         SettledIndex = AppliedIndex;

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using DEngine.Core.Archive;
 using DEngine.Core.DiskSpace;
 using DEngine.Core.Log;
 using DEngine.Core.Members;
@@ -119,6 +120,12 @@ public sealed partial class Node
             Pages = _pages,
             Machines = Machines,
         };
+        if (ports.Archive is { } archive)
+        {
+            var writer = new ArchiveWriter(_raft, _applier, archive, _options.Archive) { Store = _storeKeeper?.Store, Capture = Capture, DigestSpacing = _options.DigestSpacing };
+            Archive = new ArchiveKeeper(_raft, writer, _sender, _options.Archive, _options.Snapshots, now);
+        }
+
         Logins = new LoginKeeper(_raft, _applier);
         SharedLogins = new LoginSharing(_raft, _applier.Access, _sender, ports.Network);
         Gate = new ReadGate(ports.Permit ?? new PlainPermit());
@@ -150,6 +157,9 @@ public sealed partial class Node
 
     /// <summary>Highest index that has been applied and published; reads see at least this.</summary>
     public long AppliedIndex => _applier.AppliedIndex;
+
+    /// <summary>Null: the node has no archive.</summary>
+    internal ArchiveKeeper? Archive { get; }
 
     /// <summary>Kept by the loop, which knows when a pass begins and ends.</summary>
     internal CommitTimer Commits { get; } = new();
@@ -350,6 +360,9 @@ public readonly record struct NodePorts(
 
     /// <summary>What the wall clock showed at the monotonic instant of the present pass, in milliseconds since 1970. Null: the node has no wall clock.</summary>
     internal Func<TimeSpan, long>? DateMsAt { get; init; }
+
+    /// <summary>Null: the node has no archive.</summary>
+    internal IArchivePort? Archive { get; init; }
 
     /// <summary>Needs a <see cref="Clock"/>.</summary>
     internal IMachineCallWatcher? CallWatcher { get; init; }

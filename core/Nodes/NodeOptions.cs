@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using DEngine.Core.Archive;
 using DEngine.Core.Divergence;
 using DEngine.Core.Memory;
 using DEngine.Core.Raft;
@@ -48,6 +49,9 @@ public sealed record NodeOptions
     public TimeSpan DigestInterval { get; init; } = TimeSpan.FromSeconds(1);
 
     internal StoreBounds Store { get; init; } = new();
+
+    /// <summary>In effect only where the node has <see cref="NodePorts.Archive"/>.</summary>
+    internal ArchiveOptions Archive { get; init; } = new();
 
     /// <summary>Null: no write is refused for this node's memory.</summary>
     internal MemoryBudget? Memory { get; init; }

@@ -67,7 +67,7 @@ public sealed partial class RaftNode
     /// but memory has a limit. Call it when the messages of a pass have left: they speak of the log as it was. What is to be persisted belongs to the next
     /// pass.
     /// </summary>
-    /// <param name="appliedIndex">What has been applied: the rest is still to be read from the log.</param>
+    /// <param name="appliedIndex">What has been applied, and archived if there is an archive: the rest is still to be read from the log.</param>
     public void Compact(long appliedIndex)
     {
         if (Snapshot.IsNone) return;

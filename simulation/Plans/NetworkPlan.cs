@@ -15,7 +15,8 @@ public sealed record NetworkPlan
     internal static readonly MessageKind[] PeerKinds = [.. Enum.GetValues<MessageKind>().Where(kind =>
         kind < MessageKind.ClientCommand
         && kind is not (MessageKind.DigestNotice or MessageKind.DigestReport or MessageKind.MemoryNotice or MessageKind.StateWanted
-            or MessageKind.StateRequest or MessageKind.StateChunk or MessageKind.LoginNotice or MessageKind.ValueRequest or MessageKind.ValueAnswer))];
+            or MessageKind.StateRequest or MessageKind.StateChunk or MessageKind.LoginNotice or MessageKind.ValueRequest or MessageKind.ValueAnswer
+            or MessageKind.ArchiveNotice))];
 
     public required TimeSpan DelayMin { get; init; }
 

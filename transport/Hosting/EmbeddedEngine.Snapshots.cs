@@ -1,3 +1,4 @@
+using DEngine.Archive;
 using DEngine.Core.Persistence;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
@@ -27,6 +28,9 @@ public sealed partial class EmbeddedEngine
 
     private int _backups;
 
+    /// <summary>Null: the node has no <c>backup.to</c>.</summary>
+    internal NodeArchive? Archive { get; }
+
     /// <summary>
     /// Writes everything replicated, sessions included, as of one entry: a backup. It has every write that was acknowledged, at any node, before this was
     /// called, unless less is asked for. The node goes on meanwhile. The format is that of docs/internals/snapshot-format.md; <c>dengine snapshot restore</c> reads it.
@@ -53,7 +57,8 @@ public sealed partial class EmbeddedEngine
             if (backups > BackupsMax) throw new OverloadedException($"This node is writing {BackupsMax} backups already. Ask again later, or another node.");
 
             // Under overwrites each backup comes to hold a state of its own.
-            if (backups > 1 && 2 * _loop.Counters[NodeNumber.MemoryDataBytes] > _loop.Counters[NodeNumber.MemoryDataLimitBytes])
+            bool isAnotherRunning = backups > 1 || Archive is { Archiver.HoldsCapture: true };
+            if (isAnotherRunning && 2 * _loop.Counters[NodeNumber.MemoryDataBytes] > _loop.Counters[NodeNumber.MemoryDataLimitBytes])
                 throw new OverloadedException("This node is writing a backup already, and its memory has no room for another. Ask again later, or another node.");
             return await WriteCaptureAsync(by, destination, consistency, cancellationToken).ConfigureAwait(false);
         }

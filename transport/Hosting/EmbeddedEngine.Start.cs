@@ -1,4 +1,5 @@
 using System.Collections;
+using DEngine.Archive;
 using DEngine.Configuration;
 using DEngine.Configuration.Loading;
 using DEngine.Core.Members;
@@ -37,6 +38,7 @@ public sealed partial class EmbeddedEngine
         _storage = storage;
         _http = http;
         _log = loggers.CreateLogger(EngineLog.EngineCategory);
+        Archive = NodeArchive.Open(options, services, _log, OnFatal);
         Handlers = new NodeHandlers(this, services, storage.Machines);
         storage.WaitForDescriptors(new DescriptorWait(_log, options.Cluster.NodeId));
         _board = new ClusterBoard(AddressOf);
@@ -62,7 +64,7 @@ public sealed partial class EmbeddedEngine
         NodeStart start = storage.Recovery.Begin(identity.Node, listed, node, storage.StateMachine, storage.Life.Stamp);
         start = start with { OnApplying = services.Progress!.OnApplying };
         _slowDisk = new SlowDiskLog(_log, NodeId);
-        var ports = new NodeLoopPorts(_network, storage.Log, storage.Snapshots, observer, _clock, OnFatal, OnSyncTimed, OnScrubbed, SetDirectory);
+        var ports = new NodeLoopPorts(_network, storage.Log, storage.Snapshots, observer, _clock, OnFatal, OnSyncTimed, OnScrubbed, SetDirectory) { Archive = Archive?.Archiver };
         NodeLoopOptions loop = EngineSettings.ToLoop(options) with { HandOverTimeout = services.HandOverTimeout, SharesHeap = memory.SharesHeap };
         _loop = new NodeLoop(start, ports, loop, SystemRandom.Next());
         _loop.OnStall = new StallLog(_log, NodeId, services.StateMachines.Keys).OnStall;
@@ -250,6 +252,7 @@ public sealed partial class EmbeddedEngine
         _watching = VitalTask.RunAsync(WatchDirectoryAsync, OnFatal);
         _tls?.Start(Metrics.Meter, Completion, OnFatal);
         _network.Start();
+        Archive?.Start(_loop);
         _loop.Start();
         _port.Start();
         Handlers.Start(_services.HandlerStopTimeout, OnFatal);

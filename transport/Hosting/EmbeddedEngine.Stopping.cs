@@ -57,6 +57,7 @@ public sealed partial class EmbeddedEngine
         await Task.WhenAny(_dispatching, Task.Delay(_services.HandOverTimeout)).ConfigureAwait(false);
         await EndAsync(StopWatchingDirectoryAsync, PartPatience + RescuePatience).ConfigureAwait(false);
         await StopAcceptingAsync().ConfigureAwait(false);
+        if (Archive is not null) await EndAsync(Archive.FlushAsync, PartPatience).ConfigureAwait(false);
         await EndAsync(_loop.StopAsync, _services.HandOverTimeout + LoopPatience).ConfigureAwait(false);
         _storage.Machines.EndEvents();
         await EndAsync(CloseHttpAsync, PartPatience).ConfigureAwait(false);
@@ -76,6 +77,7 @@ public sealed partial class EmbeddedEngine
     private async Task CloseStorageAsync()
     {
         await _loop.StorageReleased.ConfigureAwait(false);
+        if (Archive is not null) await Task.Run(Archive.Dispose).ConfigureAwait(false);
         await Task.Run(_storage.Dispose).ConfigureAwait(false);
     }
 

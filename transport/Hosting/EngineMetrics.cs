@@ -108,6 +108,12 @@ public sealed partial class EngineMetrics : IDisposable
     /// <summary>Highest applied index.</summary>
     public long AppliedIndex => Of(NodeNumber.AppliedIndex);
 
+    /// <summary>The age of the oldest write that the archive cannot restore yet, in whole seconds; null: this node has no archive.</summary>
+    public TimeSpan? BackupAge => Of(NodeNumber.BackupAgeSeconds) is >= 0 and var seconds ? TimeSpan.FromSeconds(seconds) : null;
+
+    /// <summary>The last revision that the archive can restore; 0: none is known.</summary>
+    public long BackupRevision => Of(NodeNumber.BackupRevision);
+
     internal bool IsWitness => Of(NodeNumber.Witness) != 0;
 
     /// <summary>Last index of the log.</summary>

@@ -4,6 +4,7 @@ using DEngine.Core.StateMachine;
 using DEngine.Engine;
 using DEngine.Network.Tls;
 using DEngine.Protocol.Identity;
+using DEngine.Storage.Archive;
 using Microsoft.Extensions.Logging;
 
 namespace DEngine;
@@ -58,6 +59,9 @@ public sealed record EngineServices
 
     /// <summary>Gets the node before its port takes the connections that have waited for the start.</summary>
     internal Action<EmbeddedEngine>? OnOpened { get; init; }
+
+    /// <summary>Set by the package DEngine.S3. It throws <see cref="ArgumentException"/> for an address that it cannot use.</summary>
+    internal Func<string, IArchive>? OpenS3 { get; init; }
 
     /// <summary>Set by the server: no application shares the heap.</summary>
     internal bool OwnsProcess { get; init; }

@@ -71,6 +71,7 @@ public sealed partial class MessageDecoder
             MessageKind.StateChunk => Read<StateChunk, THandler>(ref body, ref handler),
             MessageKind.ValueRequest => Read<ValueRequest, THandler>(ref body, ref handler),
             MessageKind.ValueAnswer => Read<ValueAnswer, THandler>(ref body, ref handler),
+            MessageKind.ArchiveNotice => Read<ArchiveNotice, THandler>(ref body, ref handler),
             MessageKind.LoginNotice => Read<LoginNotice, THandler>(ref body, ref handler),
             _ => Refuse(kind),
         };

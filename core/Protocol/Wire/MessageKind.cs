@@ -105,6 +105,9 @@ public enum MessageKind : byte
     /// <summary><see cref="Messages.ValueAnswer"/> with the value, between peers.</summary>
     ValueAnswer = 45,
 
+    /// <summary><see cref="Messages.ArchiveNotice"/>, leader to member.</summary>
+    ArchiveNotice = 47,
+
     /// <summary><see cref="Messages.ClientCommand"/> with its payload, client to node.</summary>
     ClientCommand = 64,
 

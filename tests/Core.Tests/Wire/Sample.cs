@@ -213,6 +213,10 @@ internal static class SampleGenerators
         [MessageKind.ValueAnswer] =
             from id in Id
             select Sample.Of(new ValueAnswer(id), [1, 2, 3]),
+        [MessageKind.ArchiveNotice] =
+            from id in Id
+            from index in Number
+            select Sample.Of(new ArchiveNotice(3, new(id, ~id, 7), new(new LogPosition(2, 40), TimeSpan.FromSeconds(5), 1_800_000_000_000, id), index)),
         [MessageKind.LoginNotice] =
             from id in Id
             from index in Number

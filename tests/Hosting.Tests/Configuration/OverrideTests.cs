@@ -89,7 +89,7 @@ public sealed class OverrideTests : IDisposable
         Assert.Equal(
         [
             "n1.toml:8: raft.batching.max_batch_size: found 0, allowed: 1 to 100000 requests",
-            "DENGINE__: found an unknown name, allowed: the nearest known name is DENGINE__STORAGE__LOG",
+            "DENGINE__: found an unknown name, allowed: the nearest known name is DENGINE__BACKUP__TO",
             "DENGINE__RAFT__BATCHING__MAX_BATCHSIZE: RAFT.BATCHING.MAX_BATCHSIZE: found an unknown name, allowed: the nearest known name is DENGINE__RAFT__BATCHING__MAX_BATCH_SIZE",
             "DENGINE__RAFT__ELECTION__ELECTION_TIMEOUT_MIN: raft.election.election_timeout_min: found \"soon\", allowed: an integer, 10 to 60000 ms",
             "DENGINE__RAFT__WATCH__EVENT_QUEUE_SIZE: raft.watch.event_queue_size: found \"\", allowed: an integer, 1 to 1000000 events",

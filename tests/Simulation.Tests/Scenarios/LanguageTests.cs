@@ -82,7 +82,7 @@ public sealed partial class LanguageTests
         Assert.Equal(
             [
                 MessageKind.MemoryNotice, MessageKind.StateWanted, MessageKind.StateRequest, MessageKind.StateChunk, MessageKind.LoginNotice, MessageKind.ValueRequest,
-                MessageKind.ValueAnswer,
+                MessageKind.ValueAnswer, MessageKind.ArchiveNotice,
             ],
             Enum.GetValues<MessageKind>().Where(kind => kind < MessageKind.ClientCommand).Except(FrameText.Fields.Keys));
         Assert.Empty(Enum.GetValues<DirectoryPart>().Except(needed.OfType<PartLossStep>().Select(loss => loss.Part)));

@@ -4,7 +4,7 @@ namespace DEngine.DependencyInjection;
 
 /// <summary>
 /// Healthy while this node is ready, see <see cref="EmbeddedEngine.GetReadinessAsync(CancellationToken)"/>, and no leader service hangs. Degraded while a state
-/// machine is halted or an event handler is stuck.
+/// machine is halted, an event handler is stuck, or the archive is late.
 /// </summary>
 internal sealed class EngineHealthCheck(EngineHost host) : IHealthCheck
 {
@@ -21,7 +21,8 @@ internal sealed class EngineHealthCheck(EngineHost host) : IHealthCheck
             ["applied_index"] = engine.Metrics.AppliedIndex,
         };
         if (engine.LeaderServices.Hung is { } hung) return new HealthCheckResult(context.Registration.FailureStatus, LeaderRuns.ProblemOfHung(hung), null, data);
-        string[] stuck = [.. engine.Handlers.Problems];
+        if (engine.Metrics.BackupAge is { } age) data["backup_age_seconds"] = (long)age.TotalSeconds;
+        string[] stuck = [.. engine.Handlers.Problems.Append(engine.Archive?.Problem).OfType<string>()];
         if (readiness.IsReady && (engine.Metrics.HaltedStateMachines > 0 || stuck.Length > 0))
         {
             // Not unhealthy: the store goes on, and an orchestrator would restart every node in vain.

@@ -1,4 +1,5 @@
 using DEngine.Configuration;
+using DEngine.Core.Archive;
 using DEngine.Core.Members;
 using DEngine.Core.Memory;
 using DEngine.Core.Nodes;
@@ -73,6 +74,12 @@ internal static class EngineSettings
             HistoryRevisionsMax = options.Store.KeepRevisions,
             QuotaBytes = options.Store.MaxBytes,
         },
+        Archive = new ArchiveOptions
+        {
+            RunInterval = TimeSpan.FromSeconds(options.Backup.IntervalSecs),
+            FullInterval = TimeSpan.FromHours(options.Backup.FullIntervalHours),
+            Period = TimeSpan.FromDays(options.Backup.KeepDays),
+        },
         OwnSession = new SessionClientOptions
         {
             OperationsMax = options.Backpressure.MaxPendingWrites,
@@ -91,6 +98,9 @@ internal static class EngineSettings
         return node with
         {
             Memory = budget,
+
+            // The log keeps what is not archived yet, so several runs have to fit into it.
+            Archive = node.Archive with { RunBytesMax = (int)Math.Clamp(logBytes / 4, 1, node.Archive.RunBytesMax) },
             Snapshots = node.Snapshots with
             {
                 LogBytesMax = logBytes,

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.ComponentModel;
+using DEngine.Core.Archive;
 using DEngine.Core.EventLoop;
 using DEngine.Core.Nodes;
 using DEngine.Core.Pacing;
@@ -84,6 +85,7 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
             // The pass may have begun long ago, if the process was paused since.
             DateMsAt = now => (DateTimeOffset.UtcNow - (_clock.Now - now)).ToUnixTimeMilliseconds(),
             CallWatcher = this,
+            Archive = ports.Archive,
         };
         _node = new Node(start, node, new DeterministicRandom(seed), ports.Clock.Now);
         _body = new LoopBody(_node, replies, new LoopPorts(this, _inbox, ports.Network, ports.Observer, ArrayPool<byte>.Shared), options.PassItemsMax);
@@ -277,4 +279,8 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct NodeLoopPorts(
     INodeNetwork Network, ILogStorage Storage, ISnapshotStorage Snapshots, INodeObserver Observer, MonotonicClock Clock, Action<Exception> OnFatal,
-    Action<TimeSpan>? OnDiskSync = null, Action<ScrubStep>? OnScrubbed = null, Action<DirectoryStamp>? OnDirectory = null);
+    Action<TimeSpan>? OnDiskSync = null, Action<ScrubStep>? OnScrubbed = null, Action<DirectoryStamp>? OnDirectory = null)
+{
+    /// <inheritdoc cref="NodePorts.Archive"/>
+    internal IArchivePort? Archive { get; init; }
+}

@@ -150,6 +150,20 @@ public sealed class NodeNumber
     internal static readonly NodeNumber BacklogBytes = new(
         "backlog_bytes", "Entries that this leader keeps on disk for followers that are behind", static node => node.Raft.Backlog.Bytes, unit: "By");
 
+    internal static readonly NodeNumber BackupAgeSeconds = new(
+        "backup_age_seconds", "Age of the oldest write that the archive cannot restore yet; 0: it has all; -1: this node has no archive",
+        static node => node.Archive is { } archive && !node.Raft.IsWitness ? archive.Age.Ticks / TimeSpan.TicksPerSecond : -1, unit: "s");
+
+    internal static readonly NodeNumber BackupRevision = new(
+        "backup_revision", "Last revision that the archive can restore; 0: none is known", static node => node.Archive?.RestorableIndex ?? 0);
+
+    internal static readonly NodeNumber BackupGaps = new(
+        "backup_gaps", "Gaps that this node has recorded in the archive", static node => node.Archive?.Writer.Gaps ?? 0, metric: "backup_gaps_total", counterScale: 1);
+
+    internal static readonly NodeNumber BackupFailures = new(
+        "backup_failures", "Writes, listings and deletions in the archive that have failed", static node => node.Archive?.Writer.Failures ?? 0,
+        metric: "backup_failures_total", counterScale: 1);
+
     private readonly Func<Node, long> _read;
 
     private NodeNumber(string name, string help, Func<Node, long> read, string? unit = null, string? metric = null, double? counterScale = null)

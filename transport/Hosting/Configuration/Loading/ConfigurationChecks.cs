@@ -1,4 +1,5 @@
 using System.Globalization;
+using DEngine.Archive;
 using DEngine.Configuration.Schema;
 
 namespace DEngine.Configuration.Loading;
@@ -33,6 +34,7 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
         CheckPorts();
         CheckMemory();
         if (purpose == ReadingPurpose.Offline) return;
+        CheckArchive();
         CheckDirectory(FieldPaths.DbRootDir, DirectoryToWrite());
         if (purpose != ReadingPurpose.Embedded)
             CheckDirectory(FieldPaths.LogDir, options.Cluster.LogDir);
@@ -40,6 +42,12 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
             TlsChecks.CheckMembership(certificates, options.Cluster, ledger);
         NoticeMemoryLog();
         NoticeFieldsWithoutEffect();
+    }
+
+    private void CheckArchive()
+    {
+        if (ledger.AreUsable(FieldPaths.BackupTo) && options.Backup.To is { } location && ArchiveLocation.FindFault(location) is { } fault)
+            ledger.ReportAcross(FieldPaths.BackupTo, fault, ArchiveLocation.Allowed);
     }
 
     private void CheckMemory()

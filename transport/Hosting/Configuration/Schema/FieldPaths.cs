@@ -17,6 +17,7 @@ internal static class FieldPaths
     public const string MemoryMaxBytes = "memory.max_bytes";
     public const string StorageLog = "storage.log";
     public const string StorageStateMachine = "storage.state_machine";
+    public const string BackupTo = "backup.to";
     public const string PrometheusPort = "monitoring.prometheus_port";
     public const string EnableTls = "tls.enable_tls";
     public const string EnableMtls = "tls.enable_mtls";

@@ -1,0 +1,100 @@
+using DEngine.Core.Snapshots;
+using DEngine.Protocol.Archive;
+using DEngine.Protocol.Log;
+
+namespace DEngine.Core.Archive;
+
+/// <summary>Where a node leaves work on the archive. Called on the loop; must not block.</summary>
+internal interface IArchivePort
+{
+    /// <summary>The job comes back through <see cref="ArchiveKeeper.OnDone"/>. At most one long job and one other are under way, and they run side by side.</summary>
+    void Submit(ArchiveJob job);
+
+    /// <summary>Releases the capture of a backup that is under way, even if the archive hangs. The job then fails.</summary>
+    void Abandon(ArchiveJob.Full job);
+}
+
+/// <summary>Work on the archive, which the loop hands to another thread. That thread fills in the outcome.</summary>
+internal abstract class ArchiveJob
+{
+    /// <summary>Runs must not wait for a long job.</summary>
+    public virtual bool IsLong => true;
+
+    /// <summary>Why the job was not done, for people; null: it was done.</summary>
+    public string? Failure { get; set; }
+
+    /// <summary>The leader's term, and the instant, in which it was handed over.</summary>
+    public (long Term, TimeSpan At) Begun { get; set; }
+
+    /// <summary>Moves the archive's tip on from <paramref name="previous"/>.</summary>
+    internal abstract class Advance(ArchiveHistory history, ArchivePoint previous) : ArchiveJob
+    {
+        public override bool IsLong => false;
+
+        public ArchiveHistory History => history;
+
+        public ArchivePoint Previous => previous;
+
+        /// <summary>The new tip. A run knows it when it is done.</summary>
+        public ArchivePoint Last { get; set; }
+    }
+
+    /// <summary>Writes committed entries. The digest is that after the last of them, or 0.</summary>
+    internal sealed class Run(ArchiveHistory history, ArchivePoint previous, List<Entry> entries, ulong digest) : Advance(history, previous)
+    {
+        public List<Entry> Entries => entries;
+
+        public ulong Digest => digest;
+
+        public long Bytes { get; set; }
+    }
+
+    /// <summary>Records that entries were dropped before they were archived.</summary>
+    internal sealed class Gap(ArchiveHistory history, ArchivePoint previous) : Advance(history, previous);
+
+    /// <summary>Writes a full backup, and disposes of the capture.</summary>
+    internal sealed class Full(ArchiveHistory history, ArchivePoint point, SnapshotCapture capture) : ArchiveJob
+    {
+        public ArchiveHistory History => history;
+
+        public ArchivePoint Point => point;
+
+        public SnapshotCapture Capture => capture;
+
+        public long Bytes { get; set; }
+    }
+
+    /// <summary>Lists the files of one cluster, and finds those that no point within the period before <paramref name="now"/> needs.</summary>
+    internal sealed class Survey(ulong root, ArchiveTip? tip, ArchivePoint now, TimeSpan period) : ArchiveJob
+    {
+        public ulong Root => root;
+
+        /// <summary>How far the leader believed the archive to reach before the listing.</summary>
+        public ArchiveTip? Tip => tip;
+
+        /// <summary>Only its time and its date count.</summary>
+        public ArchivePoint Now => now;
+
+        public TimeSpan Period => period;
+
+        public IReadOnlyList<SurveyedHistory> Histories { get; set; } = [];
+
+        public IReadOnlyList<string> Expired { get; set; } = [];
+    }
+
+    /// <summary>Deletes files, in this order.</summary>
+    internal sealed class Prune(IReadOnlyList<string> names) : ArchiveJob
+    {
+        public IReadOnlyList<string> Names => names;
+    }
+}
+
+/// <summary>The last entry that the archive has, or has recorded as a gap.</summary>
+internal readonly record struct ArchiveTip(ArchiveHistory History, ArchivePoint Point);
+
+/// <summary>What a listing shows of one history.</summary>
+/// <param name="Tip">Where its files end.</param>
+/// <param name="RestorableIndex">The last entry that can be restored; 0: it has no full backup.</param>
+/// <param name="NewestFull">The point of that backup.</param>
+/// <param name="BytesSinceFull">Of the runs behind it.</param>
+internal readonly record struct SurveyedHistory(ArchiveTip Tip, long RestorableIndex, ArchivePoint NewestFull, long BytesSinceFull);

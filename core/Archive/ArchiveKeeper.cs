@@ -1,0 +1,93 @@
+using DEngine.Core.Log;
+using DEngine.Core.Members;
+using DEngine.Core.Output;
+using DEngine.Core.Raft;
+using DEngine.Core.Snapshots;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.Archive;
+
+/// <summary>
+/// Every node's part in the archive. It knows how far the archive reaches, keeps the later entries in the log within a bound (B3), and says how old the last
+/// restorable point is. While the node leads, its <see cref="ArchiveWriter"/> adds to the archive, and the followers are told.
+/// </summary>
+internal sealed class ArchiveKeeper(RaftNode raft, ArchiveWriter writer, MessageSender sender, ArchiveOptions options, SnapshotPolicy policy, TimeSpan startedAt)
+{
+    private readonly ArchiveProgress _progress = writer.Progress;
+
+    /// <summary>All that was applied before this instant can be restored. Until the node knows better, that is its start.</summary>
+    private TimeSpan _restorableAt = startedAt;
+
+    /// <summary>Since when the archive alone keeps entries in the log; null: it keeps none.</summary>
+    private TimeSpan? _holdingSince;
+    private ArchiveNotice _told;
+    private TimeSpan _tellAgainAt;
+
+    public ArchiveWriter Writer => writer;
+
+    /// <summary>The age of the oldest write that cannot be restored yet; zero: all can.</summary>
+    public TimeSpan Age { get; private set; }
+
+    /// <inheritdoc cref="ArchiveProgress.RestorableIndex"/>
+    public long RestorableIndex => _progress.RestorableIndex;
+
+    public void OnNotice(NodeId from, in ArchiveNotice notice)
+    {
+        if (notice.Term != raft.Term || from != raft.Leader || raft.IsLeader) return;
+        (_progress.Tip, _progress.RestorableIndex) = (new ArchiveTip(notice.History, notice.Tip), notice.RestorableIndex);
+    }
+
+    public void OnDone(ArchiveJob job, TimeSpan now) => writer.OnDone(job, now);
+
+    /// <summary>At the end of each pass. Heartbeats cause enough passes, so it has no deadline of its own.</summary>
+    /// <param name="appliedIndex">The node's.</param>
+    /// <param name="isTrusted">The node has the data, and no other node is known to differ from it.</param>
+    /// <param name="now">The instant of the pass.</param>
+    public void Tick(long appliedIndex, bool isTrusted, TimeSpan now)
+    {
+        if (writer.Tick(isTrusted, now) && _progress.Tip is { } tip) Tell(new ArchiveNotice(raft.Term, tip.History, tip.Point, RestorableIndex), now);
+        long oldest = RestorableIndex + 1;
+        if (oldest > appliedIndex) _restorableAt = now;
+        else if (RestorableIndex > 0 && oldest >= raft.Log.FirstIndex) _restorableAt = now - (raft.ClusterTimeAt(now) - raft.Log[oldest].Stamp.Time);
+        Age = now > _restorableAt ? now - _restorableAt : TimeSpan.Zero;
+    }
+
+    /// <summary>The last entry that may leave the log, if a snapshot covers it.</summary>
+    public long DroppableThrough(long appliedIndex, TimeSpan now)
+    {
+        // The tip's own entry stays, because a start takes the first entry on disk as the log's base.
+        long through = Math.Min(appliedIndex, (_progress.Tip?.Point.Index ?? 0) - 1);
+        RaftLog log = raft.Log;
+        if (raft.LacksData || through > log.Base.Index || log.Base.Index >= raft.Snapshot.Last.Index)
+        {
+            _holdingSince = null;
+            return raft.LacksData ? appliedIndex : through;
+        }
+
+        // A disk that is short of space, or damaged, waits only as long as a working archive needs for its next run.
+        _holdingSince ??= now;
+        bool isDiskWaiting = raft.IsRoomShort || raft.DropDue > log.Base.Index;
+        return log.Bytes > policy.LogBytesMax || (isDiskWaiting && now - _holdingSince > 2 * options.RunInterval) ? appliedIndex : through;
+    }
+
+    private void Tell(in ArchiveNotice notice, TimeSpan now)
+    {
+        if (notice == _told && now < _tellAgainAt) return;
+        (_told, _tellAgainAt) = (notice, now + options.Pause);
+        foreach (ref readonly Member member in raft.Membership.Members)
+        {
+            if (member.Id != raft.Id && !member.IsWitness) sender.Send(member.Id, notice);
+        }
+    }
+}
+
+/// <summary>How far the archive reaches, as this node has written it or has been told.</summary>
+internal sealed class ArchiveProgress
+{
+    /// <summary>Null: not known.</summary>
+    public ArchiveTip? Tip { get; set; }
+
+    /// <summary>The last entry that can be restored; 0: none is known.</summary>
+    public long RestorableIndex { get; set; }
+}

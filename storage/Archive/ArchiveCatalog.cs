@@ -1,0 +1,105 @@
+using DEngine.Protocol.Archive;
+
+namespace DEngine.Storage.Archive;
+
+/// <summary>What one listing of an archive shows, by the names of its files alone. Files of other names are left out.</summary>
+internal sealed class ArchiveCatalog
+{
+    private ArchiveCatalog(List<ArchiveFile> files, List<(string Name, ArchiveFile File)> leftovers)
+    {
+        (Files, Leftovers) = (files, leftovers);
+        Spans = [.. files.GroupBy(static file => file.History).SelectMany(SpansOf).OrderBy(static span => span.First.DateMs)];
+    }
+
+    /// <summary>By history, then by first index.</summary>
+    public IReadOnlyList<ArchiveFile> Files { get; }
+
+    /// <summary>Uploads that are not finished, each with the name that it would get.</summary>
+    public IReadOnlyList<(string Name, ArchiveFile File)> Leftovers { get; }
+
+    /// <summary>All that can be restored, by the date at which it begins.</summary>
+    public IReadOnlyList<ArchiveSpan> Spans { get; }
+
+    public static ArchiveCatalog Read(IArchive archive, string prefix = "")
+    {
+        List<ArchiveFile> files = [];
+        List<(string, ArchiveFile)> leftovers = [];
+        foreach ((string name, long bytes) in archive.List(prefix))
+        {
+            if (ArchiveFile.TryParse(name, bytes) is { } file) files.Add(file);
+            else if (name.IndexOf(ArchiveFile.PartialMark, StringComparison.Ordinal) is > 0 and var mark && ArchiveFile.TryParse(name[..mark]) is { } meant) leftovers.Add((name, meant));
+        }
+
+        // Of the runs that begin alike the longest comes first, and the others are then not needed.
+        return new ArchiveCatalog(
+            [.. files.OrderBy(static file => (file.History.Root, file.History.Branch, file.History.Number, file.FirstIndex, -file.Last.Index, file.Last.Position.Term, file.Last.Digest))],
+            leftovers);
+    }
+
+    /// <summary>The entries behind a span that no run has, up to the next file of its history; null: the history ends with the span.</summary>
+    public ArchiveHole? HoleAfter(ArchiveSpan span)
+    {
+        long first = span.Last.Index + 1;
+        ArchiveFile? next = Files.FirstOrDefault(file => file.History == span.History && file.Last.Index >= first);
+        return next?.Kind switch
+        {
+            null => null,
+            ArchiveFileKind.Gap when next.FirstIndex <= first => new ArchiveHole(span.History, first, next.Last.Index, IsRecorded: true),
+            ArchiveFileKind.Full => HoleBefore(next),
+            _ => new ArchiveHole(span.History, first, next.FirstIndex - 1, IsRecorded: false),
+        };
+
+        // A backup may be written before the runs that lead to it. They are missing only if later ones are there.
+        ArchiveHole? HoleBefore(ArchiveFile full) => Files.Any(file => file.History == span.History && file.Kind != ArchiveFileKind.Full && file.Last.Index >= first)
+            ? new ArchiveHole(span.History, first, full.Last.Index, IsRecorded: false)
+            : null;
+    }
+
+    private static IEnumerable<ArchiveSpan> SpansOf(IEnumerable<ArchiveFile> history)
+    {
+        Queue<ArchiveFile> fulls = new(history.Where(static file => file.Kind == ArchiveFileKind.Full));
+        Queue<ArchiveFile> runs = new(history.Where(static file => file.Kind == ArchiveFileKind.Run));
+        while (fulls.TryDequeue(out ArchiveFile? first))
+        {
+            (List<ArchiveFile> ownFulls, List<ArchiveFile> chain, long reach) = ([first], [], first.Last.Index);
+            while (runs.TryPeek(out ArchiveFile? run) && run.FirstIndex <= reach + 1)
+            {
+                if (runs.Dequeue().Last.Index <= reach) continue;
+                chain.Add(run);
+                reach = run.Last.Index;
+            }
+
+            while (fulls.TryPeek(out ArchiveFile? full) && full.Last.Index <= reach) ownFulls.Add(fulls.Dequeue());
+            yield return new ArchiveSpan(ownFulls, chain);
+        }
+    }
+}
+
+/// <summary>Consecutive points of one history, each of which can be restored.</summary>
+/// <param name="Fulls">Oldest first; the span begins with the first of them.</param>
+/// <param name="Runs">Lead from there to the end. Each reaches further than the one before, and may overlap it.</param>
+internal sealed record ArchiveSpan(IReadOnlyList<ArchiveFile> Fulls, IReadOnlyList<ArchiveFile> Runs)
+{
+    public ArchiveHistory History => Fulls[0].History;
+
+    public ArchivePoint First => Fulls[0].Last;
+
+    public ArchivePoint Last => Runs.Count > 0 ? Runs[^1].Last : First;
+
+    public bool Contains(long index) => index >= First.Index && index <= Last.Index;
+
+    /// <summary>The backup from which the fewest entries lead to a point of the span.</summary>
+    public ArchiveFile FullFor(long index) => Fulls.Last(full => full.Last.Index <= index);
+}
+
+/// <summary>Entries that the archive lacks.</summary>
+/// <param name="History">In which they are missing.</param>
+/// <param name="FirstIndex">Of the first.</param>
+/// <param name="LastIndex">Of the last.</param>
+/// <param name="IsRecorded">The cluster has recorded that it could not archive them. Otherwise files have been lost.</param>
+internal readonly record struct ArchiveHole(ArchiveHistory History, long FirstIndex, long LastIndex, bool IsRecorded)
+{
+    public override string ToString() => IsRecorded
+        ? $"Entries {FirstIndex} to {LastIndex} were never archived, because the archive did not keep up."
+        : $"Entries {FirstIndex} to {LastIndex} are missing: the file {History.Folder}/{FirstIndex:D12}-*.log is not there.";
+}

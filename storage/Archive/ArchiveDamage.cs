@@ -1,0 +1,22 @@
+namespace DEngine.Storage.Archive;
+
+/// <summary>The errors that name a file of the archive which cannot be used.</summary>
+internal static class ArchiveDamage
+{
+    public static InvalidDataException Of(IArchive archive, ArchiveFile file, string cause) => new(
+        $"{file.Name} in {archive.Location} is damaged: {cause}. Put a sound copy back. Without one, move the file out of the archive: "
+        + "'dengine backup list' then shows what the other files can restore.");
+
+    /// <exception cref="InvalidDataException">The file has gone since it was listed.</exception>
+    public static Stream Open(IArchive archive, ArchiveFile file)
+    {
+        try
+        {
+            return archive.Open(file.Name);
+        }
+        catch (FileNotFoundException)
+        {
+            throw new InvalidDataException($"{file.Name} in {archive.Location} is missing, though it was listed. The cluster may just have deleted it for its age. Try again.");
+        }
+    }
+}

@@ -1,0 +1,68 @@
+using System.Globalization;
+using DEngine.Protocol.Archive;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Storage.Archive;
+
+internal enum ArchiveFileKind
+{
+    /// <summary>A backup, in the format of every other backup.</summary>
+    Full,
+
+    /// <summary>Committed entries: see <see cref="ArchiveRun"/>.</summary>
+    Run,
+
+    /// <summary>An empty file that stands for entries which were never archived.</summary>
+    Gap,
+}
+
+/// <summary>All that the name of a file in the archive says, so that a listing shows what can be restored. See docs/internals/archive.md.</summary>
+/// <param name="History">Its folder.</param>
+/// <param name="Kind">Its extension.</param>
+/// <param name="FirstIndex">Of its first entry; a backup repeats its last.</param>
+/// <param name="Last">The state after its last entry.</param>
+/// <param name="DateMsMin">The earliest date from the entry before its first to its last. The date may step back, so it can be anywhere among them.</param>
+/// <param name="DateMsMax">The latest of those dates.</param>
+internal sealed record ArchiveFile(ArchiveHistory History, ArchiveFileKind Kind, long FirstIndex, ArchivePoint Last, long DateMsMin, long DateMsMax)
+{
+    /// <summary>Follows the name of a file that is still being written, in a place where that has a name at all.</summary>
+    public const string PartialMark = ".partial-";
+
+    private const string DateFormat = "yyyyMMdd'T'HHmmssfff'Z'";
+
+    private static readonly string[] Extensions = ["snap", "log", "gap"];
+
+    /// <summary>As listed.</summary>
+    public long Bytes { get; init; }
+
+    public string Name => string.Create(
+        CultureInfo.InvariantCulture,
+        $"{History.Folder}/{FirstIndex:D12}-{Last.Index:D12}-{Last.Date.ToString(DateFormat, CultureInfo.InvariantCulture)}-{Last.Position.Term}-"
+        + $"{Last.Time.Ticks / TimeSpan.TicksPerMillisecond}-{Last.DateMs - DateMsMin}-{DateMsMax - Last.DateMs}-{Last.Digest:x16}.{Extensions[(int)Kind]}");
+
+    public static ArchiveFile Full(ArchiveHistory history, ArchivePoint point) => new(history, ArchiveFileKind.Full, point.Index, point, point.DateMs, point.DateMs);
+
+    public static ArchiveFile Gap(ArchiveHistory history, ArchivePoint previous, ArchivePoint last) =>
+        new(history, ArchiveFileKind.Gap, previous.Index + 1, last, last.DateMs, last.DateMs);
+
+    /// <returns>Null: no archive has a file of this name.</returns>
+    public static ArchiveFile? TryParse(string name, long bytes = 0)
+    {
+        if (name.Split('/', '-', '.') is not [var root, var branch, var number, var first, var last, var date, var term, var time, var back, var ahead, var digest, var extension]
+            || Array.IndexOf(Extensions, extension) is not (>= 0 and var kind)
+            || !DateTimeOffset.TryParseExact(date, DateFormat, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset lastDate))
+            return null;
+        long dateMs = lastDate.ToUnixTimeMilliseconds();
+        var point = new ArchivePoint(new LogPosition(Number(term), Number(last)), TimeSpan.FromMilliseconds(Number(time)), dateMs, Hexadecimal(digest));
+        var history = new ArchiveHistory(Hexadecimal(root), Hexadecimal(branch), (uint)Hexadecimal(number));
+        var file = new ArchiveFile(history, (ArchiveFileKind)kind, Number(first), point, dateMs - Number(back), dateMs + Number(ahead)) { Bytes = bytes };
+
+        // A part that cannot be read becomes 0, and so changes the name.
+        return file.Name == name && file.FirstIndex > 0 && file.FirstIndex <= point.Index && file.DateMsMin > 0 && file.DateMsMax <= EntryDate.MsMax ? file : null;
+    }
+
+    private static long Number(string text) => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number) && number <= 1L << 48 ? number : 0;
+
+    private static ulong Hexadecimal(string text) => ulong.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong number) ? number : 0;
+}

@@ -1,0 +1,175 @@
+using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Core.StateMachine.Named;
+using DEngine.Core.StateMachine.Sessions;
+using DEngine.Protocol.Archive;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+using DEngine.Storage.Backups;
+using DEngine.Storage.Disk;
+using DEngine.Storage.Snapshots;
+
+namespace DEngine.Storage.Archive;
+
+/// <summary>
+/// Builds the states of a span: a full backup, and then one entry after the other. Wherever the archive has recorded a digest, the state has to come to it
+/// (B5). One thread; every method blocks.
+/// </summary>
+/// <remarks>Methods throw <see cref="InvalidDataException"/> for a file that is missing, short or damaged, and for a state that differs from the cluster's.</remarks>
+internal sealed class ArchiveReplay : IDisposable
+{
+    /// <summary>The store fetches the memory of so many entries ahead, and publishes after them.</summary>
+    private const int BatchEntries = 256;
+
+    private readonly IArchive _archive;
+    private readonly ArchiveSpan _span;
+    private readonly IStateMachine _machine;
+
+    /// <summary>Keeps the application's part of the backup, from which a state machine without code reads its last good state.</summary>
+    private readonly SnapshotFiles _machineParts;
+    private readonly Queue<ArchiveFile> _runs = new();
+    private readonly Queue<ArchiveFile> _fulls = new();
+    private SnapshotId _machinePartsId;
+    private (ArchiveFile File, ArchiveRun Content)? _run;
+
+    /// <summary>The last entry at which the state is known to be the cluster's.</summary>
+    private long _confirmedIndex;
+
+    /// <param name="archive">Stays the caller's.</param>
+    /// <param name="span">Of that archive.</param>
+    /// <param name="machine">Empty; stays the caller's.</param>
+    /// <param name="scratch">An empty place for temporary files.</param>
+    /// <param name="sessions">Those of the cluster; null: the defaults.</param>
+    public ArchiveReplay(IArchive archive, ArchiveSpan span, IStateMachine machine, IDisk scratch, SessionOptions? sessions = null)
+    {
+        (_archive, _span, _machine) = (archive, span, machine);
+        Applier = new Applier(machine, sessions ?? new SessionOptions());
+        _machineParts = new SnapshotFiles(scratch);
+    }
+
+    public Applier Applier { get; }
+
+    /// <summary>Has the state machine's store; null: that has no pages.</summary>
+    public DirectoryPages? Pages { get; init; }
+
+    /// <summary>Told how many bytes have been read from the archive since it was last told. It may throw to end the work.</summary>
+    public Action<long>? OnRead { get; init; }
+
+    /// <summary>The bytes that lead from one of a span's backups to a point.</summary>
+    public static long BytesToRead(ArchiveSpan span, ArchiveFile full, long index) =>
+        full.Bytes + (index == full.Last.Index ? 0 : span.Runs.Where(run => run.Last.Index > full.Last.Index && run.FirstIndex <= index).Sum(static run => run.Bytes));
+
+    /// <summary>Begins with one of the span's backups. Call it once, before all else.</summary>
+    public void Load(ArchiveFile full)
+    {
+        SnapshotRestore restore = Applier.BeginRestore();
+        try
+        {
+            _ = _machineParts.Open();
+            _machineParts.BeginWrite(full.Last.Position, FeatureLevel.Fourth);
+            Read(full, restore);
+            _machinePartsId = _machineParts.FinishWrite();
+        }
+        catch
+        {
+            restore.Dispose();
+            throw;
+        }
+
+        Applier.Restore(restore, full.Last.Position);
+        _confirmedIndex = full.Last.Index;
+        foreach (ArchiveFile run in _span.Runs.Where(run => run.Last.Index > full.Last.Index)) _runs.Enqueue(run);
+        foreach (ArchiveFile later in _span.Fulls.Where(later => later.Last.Index > full.Last.Index)) _fulls.Enqueue(later);
+    }
+
+    /// <summary>Applies the entries up to an index of the span, and publishes the state.</summary>
+    /// <param name="index">Nothing happens if the state is there already.</param>
+    /// <param name="onApplied">Told each entry after it has been applied, which may be before it is published.</param>
+    public void ApplyThrough(long index, Action<Entry, ApplyStatus>? onApplied = null)
+    {
+        Invariant.Holds(index <= _span.Last.Index, "a replay ends within its span", index, _span.Last.Index);
+        while (Applier.AppliedIndex < index)
+        {
+            if (!(_run?.File.Last.Index > Applier.AppliedIndex)) ReadNextRun();
+            (ArchiveFile file, ArchiveRun run) = _run!.Value;
+            long last = Math.Min(Math.Min(index, file.Last.Index), Applier.AppliedIndex + BatchEntries);
+            if (_fulls.TryPeek(out ArchiveFile? full)) last = Math.Min(last, full.Last.Index);
+            IStoreHolder.StoreIn(_machine)?.Prepare(run.Entries, Applier.AppliedIndex + 1, last);
+            while (Applier.AppliedIndex < last)
+            {
+                ref readonly Entry entry = ref run.Entries[Applier.AppliedIndex + 1];
+                ApplyStatus status = Applier.Apply(entry, out _);
+                onApplied?.Invoke(entry, status);
+            }
+
+            Applier.Publish();
+            Pages?.WriteIfDue(Applier);
+            if (last == file.Last.Index) Confirm(file.Last, file);
+            while (_fulls.TryPeek(out full) && full.Last.Index == last) Confirm(full.Last, _fulls.Dequeue());
+        }
+    }
+
+    /// <summary>Writes the present state as a backup. It counts only after <see cref="ConfirmRestOfRun"/>.</summary>
+    /// <param name="receive">Told the bytes of the backup, in order; valid during the call.</param>
+    public void WriteBackup(Action<ReadOnlyMemory<byte>> receive)
+    {
+        (_machine as IMachineSetHolder)?.Set.PrepareCapture(_machineParts, _machinePartsId);
+        using SnapshotCapture capture = Applier.Capture(level: Applier.Level);
+        var writer = new BackupWriter(capture);
+        while (writer.Next() is { IsEmpty: false } bytes) receive(bytes);
+    }
+
+    /// <summary>Only the end of a run has a digest. Digests are a chain, so the state at a point within the run is confirmed by going on to there.</summary>
+    public void ConfirmRestOfRun()
+    {
+        if (_run is { File.Last: { Digest: not 0 } last } && _confirmedIndex < Applier.AppliedIndex) ApplyThrough(last.Index);
+    }
+
+    public void Dispose() => _machineParts.Dispose();
+
+    private void Read(ArchiveFile full, SnapshotRestore restore)
+    {
+        var verifier = new SnapshotVerifier((in SnapshotChunkFound chunk, ReadOnlySpan<byte> piece) =>
+        {
+            if (!chunk.IsSound) throw ArchiveDamage.Of(_archive, full, $"the chunk at offset {chunk.Offset} is not what was written");
+            if (chunk.Section == SnapshotSection.End) return;
+            restore.Read(chunk.Section, piece);
+            if (chunk.Section == SnapshotSection.State && MachineName.Of(piece) is not null) _machineParts.Write(chunk.Section, piece);
+        });
+        using Stream source = ArchiveDamage.Open(_archive, full);
+        byte[] buffer = new byte[64 << 10];
+        for (int count; (count = source.ReadAtLeast(buffer, buffer.Length, throwOnEndOfStream: false)) > 0; OnRead?.Invoke(count))
+        {
+            if (verifier.Bytes == 0 && count >= SnapshotFormat.HeaderBytes) restore.BackupLevel = SnapshotFormat.LevelIn(buffer);
+            verifier.Add(buffer.AsSpan(0, count));
+        }
+
+        verifier.Complete();
+        if (!verifier.IsWhole) throw ArchiveDamage.Of(_archive, full, char.ToLowerInvariant(verifier.Damage[0][0]) + verifier.Damage[0][1..]);
+        if (verifier.IsOld || verifier.Last != full.Last.Position || restore.Membership is not null || restore.Digest.Applied != full.Last.Digest)
+            throw ArchiveDamage.Of(_archive, full, "it is not the backup that its name says");
+    }
+
+    private void ReadNextRun()
+    {
+        ArchiveFile file = _runs.Dequeue();
+        var run = ArchiveRun.Read(_archive, file);
+        OnRead?.Invoke(file.Bytes);
+        _run = (file, run);
+        if (!run.Entries.Contains(Applier.Applied)) throw Differs(file);
+        if (run.Previous.Index == Applier.AppliedIndex) Confirm(run.Previous, file);
+    }
+
+    private void Confirm(in ArchivePoint point, ArchiveFile file)
+    {
+        if (point.Position != Applier.Applied || (point.Digest != 0 && point.Digest != Applier.Digest)) throw Differs(file);
+        if (point.Digest != 0) _confirmedIndex = point.Index;
+    }
+
+    private InvalidDataException Differs(ArchiveFile file) => new(
+        $"The replay of {_archive.Location} agrees with the cluster up to revision {_confirmedIndex}, and differs from {file.Name} at entry {Applier.AppliedIndex}. "
+        + $"Either a copy of the cluster's data directories has written this history too, or the leader's state was wrong. Restore --revision {_confirmedIndex}, "
+        + "or a point behind the next full backup.");
+}

@@ -1,0 +1,68 @@
+using DEngine.Core.Archive;
+using DEngine.Protocol.Archive;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Storage.Archive;
+
+/// <summary>Does a leader's jobs on an archive, and fills in their outcomes. It blocks, and throws what the archive throws.</summary>
+internal static class ArchiveWork
+{
+    /// <summary>Any job but a full backup.</summary>
+    public static void Do(IArchive archive, ArchiveJob job)
+    {
+        switch (job)
+        {
+            case ArchiveJob.Run run:
+                WriteRun(archive, run);
+                break;
+            case ArchiveJob.Gap gap:
+                using (IArchiveUpload upload = archive.Create(ArchiveFile.Gap(gap.History, gap.Previous, gap.Last).Name)) upload.Complete();
+                break;
+            case ArchiveJob.Survey survey:
+                Survey(archive, survey);
+                break;
+            case ArchiveJob.Prune prune:
+                archive.Delete(prune.Names);
+                break;
+            default:
+                Invariant.Broken($"unknown job {job}");
+                break;
+        }
+    }
+
+    /// <param name="archive">Gets the backup.</param>
+    /// <param name="job">The caller disposes of its capture.</param>
+    /// <param name="next">Gives the bytes of that capture, as <see cref="Backups.BackupWriter.Next"/> does.</param>
+    public static void WriteFull(IArchive archive, ArchiveJob.Full job, Func<ReadOnlyMemory<byte>> next)
+    {
+        using IArchiveUpload upload = archive.Create(ArchiveFile.Full(job.History, job.Point).Name);
+        while (next() is { IsEmpty: false } bytes)
+        {
+            upload.Write(bytes);
+            job.Bytes += bytes.Length;
+        }
+
+        upload.Complete();
+    }
+
+    private static void WriteRun(IArchive archive, ArchiveJob.Run job)
+    {
+        ArchiveFile file = ArchiveRun.Describe(job);
+        using IArchiveUpload upload = archive.Create(file.Name);
+        job.Bytes = ArchiveRun.Write(job, file.Name, upload);
+        upload.Complete();
+        job.Last = file.Last;
+    }
+
+    private static void Survey(IArchive archive, ArchiveJob.Survey job)
+    {
+        var catalog = ArchiveCatalog.Read(archive, ArchiveHistory.PrefixOf(job.Root));
+        job.Expired = ArchiveRetention.FindExpired(catalog, job.Tip?.History, job.Now, job.Period);
+        job.Histories = [.. catalog.Files.GroupBy(static file => file.History).Select(files =>
+        {
+            var tip = new ArchiveTip(files.Key, files.MaxBy(static file => file.Last.Index)!.Last);
+            if (catalog.Spans.Where(span => span.History == files.Key).MaxBy(static span => span.Last.Index) is not { } span) return new SurveyedHistory(tip, 0, default, 0);
+            return new SurveyedHistory(tip, span.Last.Index, span.Fulls[^1].Last, span.Runs.Where(run => run.Last.Index > span.Fulls[^1].Last.Index).Sum(static run => run.Bytes));
+        })];
+    }
+}

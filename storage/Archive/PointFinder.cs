@@ -1,0 +1,114 @@
+using System.Globalization;
+using DEngine.Protocol.Archive;
+
+namespace DEngine.Storage.Archive;
+
+/// <summary>An entry of the archive after which the state can be restored.</summary>
+internal readonly record struct FoundPoint(ArchiveSpan Span, long Index)
+{
+    public RestorePoint Exactly => new() { Revision = Index, History = Span.History.Id };
+
+    /// <summary>As it is typed.</summary>
+    public override string ToString() => $"--revision {Index} --history {Span.History.Id}";
+}
+
+/// <summary>Finds the one entry that a <see cref="RestorePoint"/> means, or refuses it. A point is never replaced by a near one.</summary>
+internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
+{
+    private const int ChoicesShownMax = 4;
+
+    public static string Show(DateTimeOffset date) => date.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
+
+    /// <summary>The spans of one history, or of all if none is named.</summary>
+    /// <exception cref="RestorePointException">There are none.</exception>
+    public IReadOnlyList<ArchiveSpan> SpansOf(string? history)
+    {
+        if (catalog.Spans.Count == 0)
+        {
+            throw new RestorePointException(catalog.Files.Count == 0
+                ? $"{archive.Location} holds no archive. Name the place that backup.to names."
+                : $"{archive.Location} has entries, but no full backup (*.snap) from which they go on. The first one may still be under way.");
+        }
+
+        ArchiveSpan[] spans = [.. catalog.Spans.Where(span => history is null || IsNamed(span.History, history))];
+        return spans.Length > 0 ? spans : throw new RestorePointException(
+            $"The archive has no such history. It has {string.Join(", ", catalog.Spans.Select(static span => span.History.Id).Distinct())}.");
+    }
+
+    /// <exception cref="RestorePointException">The archive does not have the point, or has it more than once.</exception>
+    /// <exception cref="InvalidDataException">A run that has to be read for its dates is damaged.</exception>
+    public FoundPoint Find(RestorePoint point)
+    {
+        if (point is { Revision: not null, At: not null }) throw new ArgumentException("Set either Revision or At, not both.", nameof(point));
+        IReadOnlyList<ArchiveSpan> spans = SpansOf(point.History);
+        return point.Revision is { } revision ? FindRevision(spans, revision) : point.At is { } at ? FindDate(spans, at) : FindLast(spans, point.History is not null);
+    }
+
+    private static bool IsNamed(ArchiveHistory history, string name) =>
+        name.Equals(history.Id, StringComparison.OrdinalIgnoreCase) || name.Equals(history.Folder, StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>A cluster that ended before another began has been replaced by it. Two that ran side by side are a choice for the operator.</summary>
+    private FoundPoint FindLast(IReadOnlyList<ArchiveSpan> spans, bool isHistoryNamed)
+    {
+        ArchiveSpan[] lasts = [.. spans.GroupBy(static span => span.History).Select(static history => history.MaxBy(static span => span.Last.Index)!)];
+
+        // Terms only rise, whatever the clocks do, except on a node that was put back to an older image. So they decide only between branches.
+        ArchiveSpan[] ofBranches = [.. lasts.GroupBy(static span => (span.History.Root, span.History.Branch)).Select(static branch => branch.MaxBy(static span => span.Last.DateMs)!)];
+        ArchiveSpan[] ofClusters = [.. ofBranches.GroupBy(static span => span.History.Root).Select(static cluster => cluster.MaxBy(static span => span.Last.Position)!)];
+        ArchiveSpan last = ofClusters.MaxBy(static span => span.Last.DateMs)!;
+        long beganMs = spans.Where(span => span.History.Root == last.History.Root).Min(static span => span.First.DateMs);
+        FoundPoint found = Only(
+            [.. ofClusters.Where(span => span == last || span.Last.DateMs >= beganMs).Select(static span => new FoundPoint(span, span.Last.Index))],
+            "Several clusters have written this archive at the same time");
+
+        // An operator who asks for the last state must learn that the cluster had a later one.
+        ArchiveFile newest = catalog.Files.Where(file => file.History.Root == last.History.Root && (!isHistoryNamed || file.History == last.History)).MaxBy(static file => file.Last.DateMs)!;
+        string? lack = catalog.HoleAfter(last)?.ToString()
+            ?? (newest.History != last.History && newest.Last.DateMs > last.Last.DateMs ? $"The later history {newest.History.Id} has no full backup." : null);
+        return lack is null ? found : throw new RestorePointException(
+            $"The archive cannot give the cluster's last state. {lack} The nearest point is that of {Show(last.Last.Date)}: {found}", found.Exactly);
+    }
+
+    private static FoundPoint Only(List<FoundPoint> found, string ambiguity) => found is [var only] ? only : throw new RestorePointException(
+        $"{ambiguity}. Choose one: {string.Join(", or ", found.Take(ChoicesShownMax))}{(found.Count > ChoicesShownMax ? ", or another" : "")}. 'dengine backup list' shows the histories.");
+
+    private FoundPoint FindRevision(IReadOnlyList<ArchiveSpan> spans, long revision)
+    {
+        List<FoundPoint> found = [.. spans.Where(span => span.Contains(revision)).Select(span => new FoundPoint(span, revision))];
+        return found.Count > 0 ? Only(found, $"Revision {revision} lies in several histories") : throw Absent(spans, $"revision {revision}", revision, static point => point.Index);
+    }
+
+    /// <summary>The state at a time is that after an entry which is not later, if the next entry is. Behind a span's last entry nothing is known.</summary>
+    private FoundPoint FindDate(IReadOnlyList<ArchiveSpan> spans, DateTimeOffset at)
+    {
+        long atMs = at.ToUnixTimeMilliseconds();
+        List<FoundPoint> found = [];
+        foreach (ArchiveSpan span in spans)
+        {
+            foreach (ArchiveFile file in span.Runs.Where(file => file.DateMsMin <= atMs && atMs < file.DateMsMax))
+            {
+                var run = ArchiveRun.Read(archive, file);
+                for (ArchivePoint point = run.Previous, next; point.Index < file.Last.Index; point = next)
+                {
+                    next = ArchiveRun.After(point, run.Entries[point.Index + 1]);
+                    var here = new FoundPoint(span, point.Index);
+                    if (point.DateMs <= atMs && atMs < next.DateMs && span.Contains(point.Index) && !found.Contains(here)) found.Add(here);
+                }
+            }
+        }
+
+        if (found.Count == 0) throw Absent(spans, $"the state at {Show(at)}", atMs, static point => point.DateMs);
+        bool isOneHistory = found.TrueForAll(point => point.Span.History == found[0].Span.History);
+        return Only(found, isOneHistory ? $"The cluster's date stepped back, so it passed {Show(at)} more than once" : $"{Show(at)} lies in several histories");
+    }
+
+    private RestorePointException Absent(IReadOnlyList<ArchiveSpan> spans, string what, long wanted, Func<ArchivePoint, long> measure)
+    {
+        (ArchiveSpan span, ArchivePoint point) = spans.SelectMany(static span => new[] { (span, span.First), (span, span.Last) })
+            .MinBy(end => Int128.Abs((Int128)measure(end.Item2) - wanted));
+        ArchiveSpan? before = spans.Where(other => other.History == span.History && measure(other.Last) <= wanted).MaxBy(static other => other.Last.Index);
+        string cause = before is null ? "The archive begins later." : catalog.HoleAfter(before)?.ToString() ?? "The archive ends before that.";
+        var nearest = new FoundPoint(span, point.Index);
+        return new RestorePointException($"The archive cannot give {what}. {cause} The nearest point is that of {Show(point.Date)}: {nearest}", nearest.Exactly);
+    }
+}

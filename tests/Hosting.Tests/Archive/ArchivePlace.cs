@@ -1,0 +1,76 @@
+using DEngine.Configuration;
+using DEngine.Hosting.Tests.Engine;
+
+namespace DEngine.Hosting.Tests.Archive;
+
+/// <summary>A directory for an archive, and what tests do with the clusters that write it.</summary>
+internal sealed class ArchivePlace : IDisposable
+{
+    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-archive-");
+
+    public string Path => System.IO.Path.Combine(_directory.FullName, "archive");
+
+    public string[] FilesOf(string pattern) => Directory.Exists(Path) ? [.. Directory.GetFiles(Path, pattern, SearchOption.AllDirectories).Order(StringComparer.Ordinal)] : [];
+
+    public void Configure(DEngineOptions options) => options.Backup = new BackupOptions { To = Path, IntervalSecs = 1 };
+
+    public static async Task<string> DescribeAsync(EmbeddedEngine engine) =>
+        string.Join(' ', await engine.Client.ScanAllAsync(KeyRange.All).Select(entry => $"{entry.KeyText}={entry.ValueText}@{entry.Revision}").ToArrayAsync());
+
+    public async Task<IReadOnlyList<RestorableSpan>> ListAsync()
+    {
+        using var archive = new BackupArchive(Path);
+        return await archive.ListAsync();
+    }
+
+    /// <returns>The span that has the revision.</returns>
+    public async Task<RestorableSpan> UntilArchivedAsync(long revision, Func<RestorableSpan, bool>? isWanted = null)
+    {
+        RestorableSpan? found = null;
+        await EngineCluster.UntilAsync(async () => (found = (await ListAsync()).LastOrDefault(span => span.LastRevision >= revision && isWanted?.Invoke(span) != false)) is not null);
+        return found!;
+    }
+
+    public async Task<byte[]> SaveAsync(RestorePoint? point, EngineServices? services = null)
+    {
+        using var archive = new BackupArchive(Path, services) { ScratchDirectory = _directory.FullName };
+        using var backup = new MemoryStream();
+        await archive.SaveAsync(backup, point);
+        Assert.Empty(_directory.GetDirectories("dengine-replay-*"));
+        return backup.ToArray();
+    }
+
+    /// <summary>Starts the one node of a cluster from a point.</summary>
+    public async Task<EmbeddedEngine> RestoreAsync(EngineCluster cluster, RestorePoint? point, EngineServices? services = null)
+    {
+        await EmbeddedEngine.RestoreSnapshotAsync(new MemoryStream(await SaveAsync(point, services)), cluster.OptionsOf(1).Cluster.DbRootDir, 1);
+        EmbeddedEngine engine = await cluster.StartNodeAsync(1);
+        await engine.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        return engine;
+    }
+
+    public async Task<string> DescribeAsync(RestorePoint? point)
+    {
+        await using var cluster = new EngineCluster(1);
+        return await DescribeAsync(await RestoreAsync(cluster, point));
+    }
+
+    /// <summary>Puts a file in the archive's place, so that nothing can be listed or written until the result is disposed of.</summary>
+    public IDisposable Block()
+    {
+        Directory.Move(Path, Path + "-away");
+        File.WriteAllText(Path, "");
+        return new Unblocking(Path);
+    }
+
+    public void Dispose() => _directory.Delete(recursive: true);
+
+    private sealed class Unblocking(string path) : IDisposable
+    {
+        public void Dispose()
+        {
+            File.Delete(path);
+            Directory.Move(path + "-away", path);
+        }
+    }
+}

@@ -1,0 +1,123 @@
+using DEngine.Configuration;
+using DEngine.Hosting.Tests.Engine;
+using DEngine.Protocol.Identity;
+
+namespace DEngine.Hosting.Tests.Archive;
+
+/// <summary>The archive follows the cluster through trouble, and never holds it up.</summary>
+public sealed class ArchiveWritingTests : IDisposable
+{
+    private readonly ArchivePlace _place = new();
+
+    public void Dispose() => _place.Dispose();
+
+    [Fact]
+    public async Task Entries_wait_in_the_log_through_checkpoints_and_a_restart_while_the_archive_is_away()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1, options =>
+        {
+            _place.Configure(options);
+            options.Snapshot = new SnapshotOptions { MaxLogEntriesBeforeSnapshot = 20, RetainedLogEntries = 1 };
+        });
+        await _place.UntilArchivedAsync(await cluster.Any.Client.PutAsync("k", "before"));
+        long early, last;
+        using (_place.Block())
+        {
+            early = last = await cluster.Any.Client.PutAsync("k", "early");
+            while (cluster.Any.Metrics.SnapshotIndex < early + 40) last = await cluster.Any.Client.PutAsync("k", "later");
+            await cluster.UntilLoggedAsync("Cannot write to the archive");
+            await EngineCluster.UntilAsync(() => cluster.Any.Metrics.BackupAge > TimeSpan.Zero);
+            await cluster.StopNodeAsync(1);
+            await (await cluster.StartNodeAsync(1)).WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        }
+
+        await _place.UntilArchivedAsync(last);
+        Assert.Single(await _place.ListAsync());
+        Assert.StartsWith("k=early", await _place.DescribeAsync(new RestorePoint { Revision = early }), StringComparison.Ordinal);
+        await EngineCluster.UntilAsync(() => cluster.Any.Metrics.BackupAge == TimeSpan.Zero && cluster.Any.Metrics.FirstIndex > early);
+    }
+
+    [Fact]
+    public async Task Beyond_the_bound_the_log_is_dropped_and_the_archive_goes_on_behind_a_recorded_gap()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1, options =>
+        {
+            _place.Configure(options);
+            options.Snapshot = new SnapshotOptions { MaxLogBytesBeforeSnapshot = 1 << 20 };
+        });
+        await _place.UntilArchivedAsync(await cluster.Any.Client.PutAsync("k", "before"));
+        long lost, last;
+        using (_place.Block())
+        {
+            lost = await cluster.Any.Client.PutAsync("k", "lost");
+            while (cluster.Any.Metrics.FirstIndex <= lost) await cluster.Any.Client.PutAsync("filler", new string('x', 50_000));
+            await cluster.Any.Client.DeleteAsync("filler");
+            last = await cluster.Any.Client.PutAsync("k", "after");
+        }
+
+        await _place.UntilArchivedAsync(last);
+        Assert.StartsWith("k=after", await _place.DescribeAsync(point: null), StringComparison.Ordinal);
+        RestorePointException refusal = await Assert.ThrowsAsync<RestorePointException>(() => _place.SaveAsync(new RestorePoint { Revision = lost }));
+        Assert.Contains("never archived", refusal.Message, StringComparison.Ordinal);
+        await cluster.UntilLoggedAsync("left the log before the archive took them");
+    }
+
+    [Fact]
+    public async Task A_leader_that_finds_the_archive_emptied_writes_a_new_full_backup()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(3, _place.Configure);
+        EmbeddedEngine leader = await cluster.LeaderAsync();
+        long revision = await leader.Client.PutAsync("k", "v");
+        await EngineCluster.UntilAsync(() => cluster.Running.All(engine => engine.Metrics.BackupRevision >= revision));
+        Directory.Delete(_place.Path, recursive: true);
+        await cluster.StopNodeAsync((int)leader.NodeId);
+        await _place.UntilArchivedAsync(revision);
+        Assert.StartsWith("k=v", await _place.DescribeAsync(point: null), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_node_that_is_put_back_to_an_older_image_begins_a_new_history()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1, _place.Configure);
+        string old = (await _place.UntilArchivedAsync(await cluster.Any.Client.PutAsync("k", "image"))).History;
+        await cluster.StopNodeAsync(1);
+        Dictionary<string, byte[]> image = Directory.GetFiles(cluster.DirectoryOf(1)).ToDictionary(file => file, File.ReadAllBytes);
+        await _place.UntilArchivedAsync(await (await cluster.StartNodeAsync(1)).Client.PutAsync("k", "forgotten"));
+        await cluster.StopNodeAsync(1);
+        foreach (string file in Directory.GetFiles(cluster.DirectoryOf(1))) File.Delete(file);
+        foreach ((string file, byte[] bytes) in image) await File.WriteAllBytesAsync(file, bytes);
+
+        await _place.UntilArchivedAsync(await (await cluster.StartNodeAsync(1)).Client.PutAsync("k", "again"), span => span.History != old);
+        Assert.StartsWith("k=again", await _place.DescribeAsync(point: null), StringComparison.Ordinal);
+        Assert.StartsWith("k=forgotten", await _place.DescribeAsync(new RestorePoint { History = old }), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_updated_cluster_writes_nothing_until_it_is_upgraded_and_says_so()
+    {
+        await using var cluster = new EngineCluster(1) { KnownLevel = FeatureLevel.Third };
+        long revision = await (await cluster.StartNodeAsync(1)).Client.PutAsync("k", "old");
+        await cluster.StopNodeAsync(1);
+        cluster.KnownLevel = FeatureLevel.Newest;
+        EmbeddedEngine engine = await cluster.StartNodeAsync(1, _place.Configure);
+        await engine.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await cluster.UntilLoggedAsync("dengine upgrade");
+        Assert.Empty(_place.FilesOf("*"));
+
+        await engine.UpgradeAsync();
+        await _place.UntilArchivedAsync(revision);
+        Assert.StartsWith("k=old", await _place.DescribeAsync(point: null), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("s3://key:secret@bucket/prefix", "AWS_ACCESS_KEY_ID")]
+    [InlineData("gs://bucket/secret", "gs:/")]
+    [InlineData("s3://bucket/secret", "DEngine.S3")]
+    public async Task A_place_that_cannot_be_used_is_refused_at_the_start_without_being_repeated(string location, string cause)
+    {
+        await using var cluster = new EngineCluster(1, options => options.Backup.To = location);
+        ConfigurationException refusal = await Assert.ThrowsAsync<ConfigurationException>(() => cluster.StartNodeAsync(1));
+        Assert.Contains(cause, refusal.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("secret", refusal.Message, StringComparison.Ordinal);
+    }
+}

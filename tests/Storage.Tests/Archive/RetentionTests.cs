@@ -1,0 +1,109 @@
+using DEngine.Protocol.Archive;
+using DEngine.Protocol.Primitives;
+using DEngine.Storage.Archive;
+
+namespace DEngine.Storage.Tests.Archive;
+
+/// <summary>What retention promises, on archives of random shape in which entry N is written in hour N.</summary>
+public sealed class RetentionTests
+{
+    private const long StartMs = 1_800_000_000_000;
+    private static readonly ArchiveHistory Older = new(1, 1, 1), Own = new(1, 2, 2);
+
+    [Fact]
+    public void Every_point_of_the_period_and_the_last_point_stay_even_if_the_deletion_is_interrupted()
+    {
+        int deleted = 0;
+        for (int seed = 0; seed < 500; seed++)
+        {
+            var random = new Random(seed);
+            int middle = random.Next(1, 50), now = 100 + random.Next(40), period = random.Next(1, 120);
+            List<string> names = [.. Write(Older, 1, middle, random), .. Write(Own, middle, 100, random)];
+            HashSet<(ArchiveHistory History, long Index)> before = PointsOf(names);
+            List<string> expired = ArchiveRetention.FindExpired(CatalogOf(names), Own, At(now), TimeSpan.FromHours(period));
+            var needed = before.Where(point => point.Index >= now - period).Append(before.Where(point => point.History == Own).MaxBy(point => point.Index)).ToHashSet();
+
+            Assert.Subset(PointsOf(names.Except(expired.Take(random.Next(expired.Count)))), needed);
+            Assert.Subset(PointsOf(names.Except(expired)), needed);
+
+            // Of the backups before the period, one is enough.
+            Assert.True(names.Except(expired).Select(name => ArchiveFile.TryParse(name)!).Where(file => file.Kind == ArchiveFileKind.Full && file.Last.Index < now - period)
+                .GroupBy(file => file.History).All(history => history.Count() <= 1), $"seed {seed}");
+            deleted += expired.Count;
+        }
+
+        Assert.True(deleted > 5000);
+    }
+
+    [Fact]
+    public void A_clock_that_jumps_ahead_deletes_nothing()
+    {
+        ArchiveCatalog catalog = CatalogOf(Write(Own, 1, 100, new Random(1)));
+        Assert.Empty(ArchiveRetention.FindExpired(catalog, Own, At(100) with { DateMs = At(100_000).DateMs }, TimeSpan.FromDays(7)));
+    }
+
+    [Fact]
+    public void Older_histories_stay_until_the_present_one_has_a_full_backup()
+    {
+        ArchiveCatalog catalog = CatalogOf([.. Write(Older, 1, 50, new Random(1)), .. Write(Own, 50, 100, new Random(2)).Where(name => !name.EndsWith(".snap", StringComparison.Ordinal))]);
+        Assert.Empty(ArchiveRetention.FindExpired(catalog, Own, At(1000), TimeSpan.FromDays(1)));
+    }
+
+    [Fact]
+    public void An_unfinished_upload_goes_when_a_later_backup_is_whole_and_files_of_other_names_stay()
+    {
+        string[] partial = [.. new[] { 5, 20 }.Select(index => $"{ArchiveFile.Full(Own, At(index)).Name}{ArchiveFile.PartialMark}x")];
+        ArchiveCatalog catalog = CatalogOf([ArchiveFile.Full(Own, At(10)).Name, .. partial, $"{Own.Folder}/notes.txt", $"{ArchiveFile.Full(Own, At(1)).Name}.copy"]);
+        Assert.Equal([partial[0]], ArchiveRetention.FindExpired(catalog, Own, At(1000), TimeSpan.FromDays(1)));
+    }
+
+    private static ArchivePoint At(long index) => new(new LogPosition(1, index), TimeSpan.FromHours(index), StartMs + (index * 3_600_000), 7);
+
+    private static List<string> Write(ArchiveHistory history, int first, int last, Random random)
+    {
+        List<string> names = [ArchiveFile.Full(history, At(first)).Name];
+        for (int tip = first, next; tip < last; tip = next)
+        {
+            next = Math.Min(last, tip + random.Next(1, 6));
+            int from = Math.Max(first, tip - random.Next(2));
+            bool isGap = random.Next(12) == 0;
+            names.Add((isGap ? ArchiveFile.Gap(history, At(tip), At(next)) : new(history, ArchiveFileKind.Run, from + 1, At(next), At(from).DateMs, At(next).DateMs)).Name);
+            if (random.Next(isGap ? 2 : 6) == 0) names.Add(ArchiveFile.Full(history, At(random.Next(tip + 1, next + 1))).Name);
+        }
+
+        return names;
+    }
+
+    /// <summary>A point can be restored if it has a backup, or if the point before it can and a run has its entry.</summary>
+    private static HashSet<(ArchiveHistory History, long Index)> PointsOf(IEnumerable<string> names)
+    {
+        ArchiveFile[] files = [.. names.Select(name => ArchiveFile.TryParse(name)!)];
+        HashSet<(ArchiveHistory, long)> points = [];
+        for (long index = 1; index <= 100; index++)
+        {
+            foreach (ArchiveFile file in files.Where(file => file.FirstIndex <= index && index <= file.Last.Index))
+                if (file.Kind == ArchiveFileKind.Full || (file.Kind == ArchiveFileKind.Run && points.Contains((file.History, index - 1)))) points.Add((file.History, index));
+        }
+
+        return points;
+    }
+
+    private static ArchiveCatalog CatalogOf(IEnumerable<string> names) => ArchiveCatalog.Read(new Listing([.. names]));
+
+    private sealed class Listing(string[] names) : IArchive
+    {
+        public string Location => "the archive";
+
+        public IEnumerable<ArchiveItem> List(string prefix) => names.Select(name => new ArchiveItem(name, 1));
+
+        public Stream Open(string name) => throw new NotSupportedException();
+
+        public IArchiveUpload Create(string name) => throw new NotSupportedException();
+
+        public void Delete(IReadOnlyList<string> names) => throw new NotSupportedException();
+
+        public void Dispose()
+        {
+        }
+    }
+}

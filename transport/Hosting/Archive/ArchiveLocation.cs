@@ -1,0 +1,40 @@
+using System.Text.RegularExpressions;
+using DEngine.Configuration.Loading;
+using DEngine.Storage.Archive;
+
+namespace DEngine.Archive;
+
+/// <summary>Reads the text that names an archive, for <c>backup.to</c> and for every command. No message repeats an address, because it may hold a secret.</summary>
+internal static partial class ArchiveLocation
+{
+    public const string Allowed = "a directory, or s3://BUCKET/PREFIX";
+
+    private const string S3Scheme = "s3://";
+
+    /// <summary>What is wrong with the text, as a noun phrase; null: nothing that shows without the package for S3.</summary>
+    public static string? FindFault(string location)
+    {
+        if (string.IsNullOrWhiteSpace(location)) return "an empty text";
+        if (IsS3(location)) return location.Contains('@', StringComparison.Ordinal) ? "an address with credentials, which belong in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY" : null;
+        if (Scheme().Match(location) is { Success: true } scheme) return $"an address that begins with {scheme.Value}";
+        return Expand(location) is null ? "a path that begins with a variable which is not set" : null;
+    }
+
+    /// <summary>Contacts nothing yet.</summary>
+    /// <exception cref="ArgumentException">The text names no archive that this program can use.</exception>
+    public static IArchive Open(string location, EngineServices? services)
+    {
+        if (FindFault(location) is { } fault) throw new ArgumentException($"An archive is {Allowed}, and this is {fault}.");
+        if (!IsS3(location)) return new DirectoryArchive(Path.GetFullPath(Expand(location)!));
+        return services?.OpenS3?.Invoke(location)
+            ?? throw new ArgumentException("An archive in S3 needs the package DEngine.S3. Add it, and call WithS3() on the engine's services.");
+    }
+
+    private static bool IsS3(string location) => location.StartsWith(S3Scheme, StringComparison.OrdinalIgnoreCase);
+
+    private static string? Expand(string path) => new PathExpansion(Environment.GetEnvironmentVariable).Expand(path);
+
+    /// <summary>One letter is a drive of Windows.</summary>
+    [GeneratedRegex("^[A-Za-z][A-Za-z0-9+.-]+:/")]
+    private static partial Regex Scheme();
+}

@@ -1,0 +1,106 @@
+using System.Collections.Concurrent;
+using DEngine.Core.Archive;
+using DEngine.Core.StateMachine.Replicas;
+using DEngine.Storage.Archive;
+using DEngine.Storage.Backups;
+
+namespace DEngine.Archive;
+
+/// <summary>
+/// Does a leader's jobs on the archive, on two threads of its own: one for runs, and one for long jobs. The archive may hang, so nothing ever waits for these
+/// threads, and a backup's capture can be taken away from them.
+/// </summary>
+internal sealed class Archiver : IArchivePort, IDisposable
+{
+    private readonly IArchive _archive;
+    private readonly Action<ArchiveJob, Exception?> _onDone;
+    private readonly BlockingCollection<ArchiveJob>[] _queues = [[], []];
+    private readonly Lock _captureGate = new();
+
+    /// <summary>The backup whose capture is not released yet.</summary>
+    private volatile ArchiveJob.Full? _full;
+
+    /// <param name="archive">This disposes of it.</param>
+    /// <param name="node">For the names of the threads.</param>
+    /// <param name="onDone">Gets each job back on its thread, with the exception that has ended it.</param>
+    public Archiver(IArchive archive, uint node, Action<ArchiveJob, Exception?> onDone) => (_archive, Node, _onDone) = (archive, node, onDone);
+
+    public string Location => _archive.Location;
+
+    /// <summary>A backup holds a state of the store beside the newest.</summary>
+    public bool HoldsCapture => _full is not null;
+
+    private uint Node { get; }
+
+    public void Start()
+    {
+        foreach (BlockingCollection<ArchiveJob> queue in _queues) new Thread(() => Work(queue)) { Name = $"dengine-archive-{Node}", IsBackground = true }.Start();
+    }
+
+    public void Submit(ArchiveJob job)
+    {
+        if (job is ArchiveJob.Full full) _full = full;
+        _queues[job.IsLong ? 1 : 0].Add(job);
+    }
+
+    /// <remarks>The backup's thread may be reading a page, for which the loop must not wait.</remarks>
+    public void Abandon(ArchiveJob.Full job) => _ = Task.Run(() => Release(job));
+
+    /// <summary>Call it after the loop has ended, and before the store is closed.</summary>
+    public void Dispose()
+    {
+        foreach (BlockingCollection<ArchiveJob> queue in _queues) queue.CompleteAdding();
+        if (_full is { } full) Release(full);
+        _archive.Dispose();
+    }
+
+    private void Work(BlockingCollection<ArchiveJob> queue)
+    {
+        foreach (ArchiveJob job in queue.GetConsumingEnumerable())
+        {
+            Exception? failure = null;
+            try
+            {
+                if (job is ArchiveJob.Full full) WriteFull(full);
+                else ArchiveWork.Do(_archive, job);
+            }
+#pragma warning disable CA1031 // No failure of the archive may end the node. The receiver picks out those that concern the node's own state.
+            catch (Exception error)
+#pragma warning restore CA1031
+            {
+                (failure, job.Failure) = (error, error.Message);
+            }
+
+            if (!queue.IsAddingCompleted) _onDone(job, failure);
+        }
+    }
+
+    private void WriteFull(ArchiveJob.Full job)
+    {
+        var writer = new BackupWriter(job.Capture);
+        try
+        {
+            ArchiveWork.WriteFull(_archive, job, Next);
+        }
+        finally
+        {
+            Release(job);
+        }
+
+        ReadOnlyMemory<byte> Next()
+        {
+            lock (_captureGate)
+                return _full == job ? writer.Next() : throw new IOException("The backup was given up, because it kept old values on this node's disk, which is short of space.");
+        }
+    }
+
+    private void Release(ArchiveJob.Full job)
+    {
+        lock (_captureGate)
+        {
+            if (_full != job) return;
+            _full = null;
+            Quietly.Dispose(job.Capture);
+        }
+    }
+}

@@ -1,0 +1,111 @@
+using DEngine.Storage.Archive;
+using DEngine.Storage.Disk;
+
+namespace DEngine.Archive;
+
+/// <summary>An archive in a directory. Several nodes may write it at once, so it takes no lock.</summary>
+/// <param name="root">A full path; it is made with the first file.</param>
+internal sealed class DirectoryArchive(string root) : IArchive
+{
+    public string Location => root;
+
+    public IEnumerable<ArchiveItem> List(string prefix) => Guarded(() =>
+    {
+        List<ArchiveItem> items = [];
+        if (!Path.Exists(root)) return items;
+
+        // A folder such as lost+found is not the archive's, and may be closed to this user.
+        foreach (DirectoryInfo folder in new DirectoryInfo(root).GetDirectories($"{prefix}*").Where(static folder => folder.Name.Count('-') == 2))
+        {
+            // Another node may delete a file meanwhile.
+            items.AddRange(folder.EnumerateFiles().Where(static file => file.Exists).Select(file => new ArchiveItem($"{folder.Name}/{file.Name}", file.Length)));
+        }
+
+        return items;
+    });
+
+    public Stream Open(string name) => Guarded(() => new FileStream(PathOf(name), FileMode.Open, FileAccess.Read, FileShare.Read | FileShare.Delete, bufferSize: 0));
+
+    public IArchiveUpload Create(string name) => Guarded(() => new Upload(PathOf(name)));
+
+    public void Delete(IReadOnlyList<string> names) => _ = Guarded(() =>
+    {
+        foreach (string path in names.Select(PathOf).Where(File.Exists)) File.Delete(path);
+        foreach (string folder in names.Select(name => Path.GetDirectoryName(PathOf(name))!).Distinct())
+            if (Directory.Exists(folder) && !Directory.EnumerateFileSystemEntries(folder).Any()) Cleanup.Try(() => Directory.Delete(folder));
+        return names;
+    });
+
+    public void Dispose()
+    {
+    }
+
+    /// <summary>A missing permission is a failure of the place like any other.</summary>
+    private static T Guarded<T>(Func<T> work)
+    {
+        try
+        {
+            return work();
+        }
+        catch (UnauthorizedAccessException refused)
+        {
+            throw new IOException(refused.Message, refused);
+        }
+    }
+
+    private string PathOf(string name) => Path.Combine(root, name);
+
+    private sealed class Upload : IArchiveUpload
+    {
+        /// <summary>The node's log may be on the same device, and its next sync would wait for all that has gathered.</summary>
+        private const long UnsyncedBytesMax = 8 << 20;
+
+        private readonly string _path;
+        private readonly FileStream _file;
+        private long _syncedBytes;
+        private bool _isComplete;
+
+        public Upload(string path)
+        {
+            _path = path;
+            if (!Directory.Exists(Folder)) PrivateFiles.MakeDirectory(Folder);
+
+            // It holds every value, so only the user of the process may read it.
+            FileStreamOptions options = new() { Mode = FileMode.CreateNew, Access = FileAccess.Write, Share = FileShare.Read, BufferSize = 0 };
+            if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+            _file = new FileStream($"{path}{ArchiveFile.PartialMark}{Path.GetRandomFileName()}", options);
+        }
+
+        private string Folder => Path.GetDirectoryName(_path)!;
+
+        public void Write(ReadOnlyMemory<byte> bytes)
+        {
+            _file.Write(bytes.Span);
+            if (_file.Position - _syncedBytes >= UnsyncedBytesMax) Sync();
+        }
+
+        public void Complete()
+        {
+            Sync();
+            _file.Dispose();
+            _isComplete = Guarded(() =>
+            {
+                File.Move(_file.Name, _path, overwrite: true);
+                return true;
+            });
+            RealDisk.SyncNames(Folder);
+        }
+
+        public void Dispose()
+        {
+            Cleanup.Try(_file.Dispose);
+            if (!_isComplete) Cleanup.Try(() => File.Delete(_file.Name));
+        }
+
+        private void Sync()
+        {
+            _syncedBytes = _file.Position;
+            DurableFile.Sync(_file.SafeFileHandle, _file.Name);
+        }
+    }
+}

@@ -1,0 +1,17 @@
+namespace DEngine.Configuration;
+
+/// <summary>The archive of continuous backups (<c>[backup]</c>), from feature level 0.4 on. Give every node with data the same settings.</summary>
+public sealed class BackupOptions
+{
+    /// <summary>A directory that all nodes reach, or <c>s3://BUCKET/PREFIX</c>. Default null: there is no archive.</summary>
+    public string? To { get; set; }
+
+    /// <summary>A write waits at most so many seconds until it is sent to the archive. Default 5, range 1 to 3600.</summary>
+    public int IntervalSecs { get; set; } = 5;
+
+    /// <summary>Hours between two full backups. Default 24, range 1 to 8760.</summary>
+    public int FullIntervalHours { get; set; } = 24;
+
+    /// <summary>Every point of so many days stays restorable. Default 7, range 0 to 36500; 0 deletes nothing.</summary>
+    public int KeepDays { get; set; } = 7;
+}
