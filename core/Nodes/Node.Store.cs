@@ -1,6 +1,7 @@
 using DEngine.Core.DiskSpace;
 using DEngine.Core.Memory;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Core.StateMachine.Times;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
@@ -36,6 +37,8 @@ public sealed partial class Node
     internal StoreEngine? Store => _storeKeeper?.Engine;
 
     internal MemoryKeeper Memory { get; }
+
+    internal TimelineKeeper Times => _applier.Times;
 
     /// <summary>Null: the node has no key-value store.</summary>
     internal ViewBudget? ViewBudget => _upkeep?.ViewBudget;

@@ -257,6 +257,7 @@ public sealed partial class Node
         _now = now;
         _raft.SetSaving(_saves.IsSaving, now);
         _raft.Tick(now);
+        Times.SetClock(_raft.ClusterTime, now);
         bool mayPropose = _raft.IsLeader && !_stopping && !IsInDoubt && !_freeSpace.IsUnwritable(now);
         if (mayPropose) _raft.RecordTimes(whenIdle: RunsOwnStateMachine && !_freeSpace.BlocksGrowth(0), now);
         CheckWaiting(now);

@@ -4,6 +4,7 @@ using DEngine.Core.Members;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Access;
 using DEngine.Core.StateMachine.Sessions;
+using DEngine.Core.StateMachine.Times;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 
@@ -23,6 +24,8 @@ public sealed class SnapshotCapture : IDisposable
     private readonly TimeSpan _time;
     private StateHash _sessionsHash;
     private int _accessWritten;
+    private ReadOnlyMemory<byte>? _times;
+    private int _timesWritten;
     private bool _hasEnded;
     private bool _isMarkDue;
     private Membership? _membership;
@@ -55,6 +58,9 @@ public sealed class SnapshotCapture : IDisposable
     /// <summary>See <see cref="AccessSection"/>.</summary>
     internal ReadOnlyMemory<byte> Access { get; init; }
 
+    /// <summary>Null: there is no store, or no date.</summary>
+    internal Timeline? Timeline { get; init; }
+
     /// <summary>What a witness keeps in place of a snapshot.</summary>
     internal static SnapshotCapture WithoutData(LogPosition last, Membership? membership) =>
         new(last, membership, null, null, 0, 0, TimeSpan.Zero) { Level = membership?.Level ?? default };
@@ -82,7 +88,9 @@ public sealed class SnapshotCapture : IDisposable
         section = SnapshotSection.Sessions;
         if (WriteSessions(output)) return true;
         section = SnapshotSection.Access;
-        if (WriteAccess(output)) return true;
+        if (WritePiece(output, Access, ref _accessWritten)) return true;
+        section = SnapshotSection.Times;
+        if (Timeline is not null && WritePiece(output, _times ??= Timeline.ToBytes(), ref _timesWritten)) return true;
         section = SnapshotSection.State;
         if (_state is not null && _state.WriteNext(output)) return true;
         if (_hasEnded) return false;
@@ -95,11 +103,12 @@ public sealed class SnapshotCapture : IDisposable
     /// <summary>Lets go of the state.</summary>
     public void Dispose() => _state?.Dispose();
 
-    private bool WriteAccess(IBufferWriter<byte> output)
+    /// <summary>Cuts a section into pieces that are short enough for a reader to repair. The digest of the sessions covers them.</summary>
+    private bool WritePiece(IBufferWriter<byte> output, ReadOnlyMemory<byte> whole, ref int written)
     {
-        ReadOnlySpan<byte> piece = Access.Span.Slice(_accessWritten, Math.Min(AccessSection.PieceBytes, Access.Length - _accessWritten));
+        ReadOnlySpan<byte> piece = whole.Span.Slice(written, Math.Min(AccessSection.PieceBytes, whole.Length - written));
         if (piece.IsEmpty) return false;
-        _accessWritten += piece.Length;
+        written += piece.Length;
         _sessionsHash.Add(piece);
         output.Write(piece);
         return true;

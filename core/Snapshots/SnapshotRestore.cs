@@ -5,6 +5,7 @@ using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Access;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Sessions;
+using DEngine.Core.StateMachine.Times;
 using DEngine.Protocol.Identity;
 
 namespace DEngine.Core.Snapshots;
@@ -17,6 +18,7 @@ namespace DEngine.Core.Snapshots;
 public sealed class SnapshotRestore : IDisposable
 {
     private readonly ArrayBufferWriter<byte> _access = new();
+    private readonly ArrayBufferWriter<byte> _times = new();
     private SnapshotDigest? _digest;
     private StateHash _sessionsHash;
 
@@ -32,6 +34,9 @@ public sealed class SnapshotRestore : IDisposable
 
     /// <summary>Known once the digest has been read.</summary>
     internal AccessState Access { get; private set; } = AccessState.Blank;
+
+    /// <summary>Known once the digest has been read; null: the snapshot has none.</summary>
+    internal Timeline? Timeline { get; private set; }
 
     /// <summary>Digest of the state as read so far; 0: the state machine has none.</summary>
     public ulong StateDigest => State.StateDigest;
@@ -86,6 +91,10 @@ public sealed class SnapshotRestore : IDisposable
                 _sessionsHash.Add(piece);
                 _access.Write(piece);
                 break;
+            case SnapshotSection.Times:
+                _sessionsHash.Add(piece);
+                _times.Write(piece);
+                break;
             case SnapshotSection.Pages or SnapshotSection.Ages when Pages is null:
                 throw new InvalidDataException(
                     "This is a node's checkpoint, which only names the pages beside it. Make a backup of the node's whole directory: 'dengine snapshot save FILE --data-dir DIRECTORY'.");
@@ -136,6 +145,7 @@ public sealed class SnapshotRestore : IDisposable
         }
 
         Access = AccessSection.Read(_access.WrittenMemory, Sessions);
+        Timeline = Timeline.Read(_times.WrittenMemory);
         _digest = digest;
     }
 

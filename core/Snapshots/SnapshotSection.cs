@@ -33,4 +33,7 @@ public enum SnapshotSection : byte
 
     /// <summary>How old the store's revisions are. Only a checkpoint has it, behind its pages.</summary>
     Ages = 9,
+
+    /// <summary>A piece of the times of the store's revisions, in front of the state. From feature level 0.4 on.</summary>
+    Times = 10,
 }

@@ -9,6 +9,7 @@ using DEngine.Core.StateMachine.Access;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Sessions;
+using DEngine.Core.StateMachine.Times;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
@@ -30,6 +31,7 @@ public sealed class Applier
 
     private readonly IStateMachine _stateMachine;
     private readonly StateMachineSet? _machines;
+    private readonly IStore? _store;
     private readonly SessionOptions _sessionOptions;
     private SessionTable _sessions;
     private readonly ArrayBufferWriter<byte> _reply = new(256);
@@ -48,8 +50,8 @@ public sealed class Applier
         ArgumentNullException.ThrowIfNull(sessionOptions);
         _stateMachine = stateMachine;
         _machines = (stateMachine as IMachineSetHolder)?.Set;
-        IStore? store = IStoreHolder.StoreIn(stateMachine);
-        (HasStore, Access) = (store is not null, new AccessControl(store));
+        _store = IStoreHolder.StoreIn(stateMachine);
+        (HasStore, Access) = (_store is not null, new AccessControl(_store));
         _sessionOptions = sessionOptions;
         _sessions = new SessionTable(sessionOptions);
         _digests = new AppliedDigests(digestSpacing);
@@ -71,6 +73,8 @@ public sealed class Applier
     internal FeatureLevel Level { get; private set; }
 
     internal AccessControl Access { get; }
+
+    internal TimelineKeeper Times { get; } = new();
 
     internal bool HasStore { get; }
 
@@ -104,10 +108,12 @@ public sealed class Applier
         Invariant.Holds(entry.Index == AppliedIndex + 1, "entries are applied in order, without gaps, each once (X3)", entry.Index, AppliedIndex);
         Applied = entry.Position;
         if (entry.Stamp.Time > Time) Time = entry.Stamp.Time;
+        long expectedMs = DateMs;
         if (RecordedDate.In(entry) is { } date) Date = date;
         if (entry.Stamp.Level > Level) OnFirstOfLevel(entry);
         _reply.ResetWrittenCount();
         ApplyStatus status = Execute(entry, out reply);
+        if (Date is not null && _store is not null && !LacksData) Times.OnApplied(entry.Index, _store.Engine.Header.Revision, expectedMs, DateMs);
         _digests.Add(IsMigratedEntry ? 0 : Chain(entry, status, IsComparedApart(entry) ? default : reply));
         return status;
     }
@@ -182,6 +188,7 @@ public sealed class Applier
     public void Publish()
     {
         Access.Publish();
+        Times.Publish(Date);
         _stateMachine.Publish(AppliedIndex);
     }
 
@@ -201,6 +208,7 @@ public sealed class Applier
             Purpose = purpose,
             Level = membership?.Level ?? level,
             DateMs = DateMs,
+            Timeline = Times.Current,
             Access = AccessSection.Write(Access.State, _sessions),
         };
 
@@ -219,13 +227,15 @@ public sealed class Applier
         _sessions = restore.Sessions;
         Access.State = restore.Access;
         Access.Publish();
+        Date = RecordedDate.Of(digest.DateMs, digest.Time);
+        Times.Restore(restore.Timeline);
+        Times.Publish(Date);
         _stateMachine.Restore(restore.State, last.Index);
         OnLevel(restore.Membership?.Level ?? restore.BackupLevel);
         if (restore.Membership is { } membership) _machines?.OnMembers(membership);
         Applied = last;
         LacksData = restore.LacksData;
         Time = digest.Time;
-        Date = RecordedDate.Of(digest.DateMs, digest.Time);
         _digests.Restart(last.Index, digest.Applied);
     }
 
@@ -238,6 +248,7 @@ public sealed class Applier
         hash.Add((ulong)AppliedIndex);
         hash.Add(_sessions.ComputeDigest());
         hash.Add(_stateMachine.ComputeDigest() + Access.State.Digest);
+        if (Times.Current is { } timeline) hash.Add(timeline.ToBytes().Span);
         return hash.Value();
     }
 

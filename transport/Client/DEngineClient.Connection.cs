@@ -10,6 +10,7 @@ using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
 using DEngine.Protocol.Wire.Frames;
 using DEngine.Services;
+using DEngine.Store;
 using DEngine.Threads;
 using DEngine.Tracing;
 
@@ -313,7 +314,9 @@ public sealed partial class DEngineClient
         private static bool TrySendQuery(NativeConnection connection, ReadTry attempt)
         {
             RemoteRead read = attempt.Read;
-            InvalidRequestException? refusal = read.OfService is not null && !connection.HasServices ? ServiceErrors.UpgradeRequired() : connection.RefusalOf(read.Query.Length);
+            InvalidRequestException? refusal = read.OfService is not null && !connection.HasServices ? ServiceErrors.UpgradeRequired()
+                : read.IsOfTime && !connection.HasServices ? StoreErrors.TimesNeedUpgrade()
+                : connection.RefusalOf(read.Query.Length);
             if (refusal is null) return connection.TrySend(new ClientQuery(attempt.Id, read.Consistency), read.Query.Span);
             attempt.End(refusal);
             return false;

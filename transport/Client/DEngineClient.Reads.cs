@@ -59,6 +59,9 @@ public sealed partial class DEngineClient
         /// <summary>An encoded <see cref="StoreQuery"/>; empty for a get or a scan.</summary>
         public ReadOnlyMemory<byte> Query { get; init; }
 
+        /// <summary>A node of a release before 0.4 would hang up on the query.</summary>
+        public bool IsOfTime { get; init; }
+
         /// <summary>Of a query, once it has been answered.</summary>
         public StoreAnswer? Answer { get; set; }
 

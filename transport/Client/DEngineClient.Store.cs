@@ -31,6 +31,12 @@ public sealed partial class DEngineClient : IStoreClient, IStoreChannel
     public ValueTask<long> CompactAsync(long revision, CancellationToken cancellationToken = default) => _calls.CompactAsync(revision, cancellationToken);
 
     /// <inheritdoc/>
+    public ValueTask<long> GetRevisionAtAsync(DateTimeOffset time, CancellationToken cancellationToken = default) => _calls.GetRevisionAtAsync(time, cancellationToken);
+
+    /// <inheritdoc/>
+    public ValueTask<RevisionTime?> GetTimeOfAsync(long revision, CancellationToken cancellationToken = default) => _calls.GetTimeOfAsync(revision, cancellationToken);
+
+    /// <inheritdoc/>
     /// <remarks>
     /// While no node can be reached, the watch waits for one, unless it has <see cref="KeyWatchOptions.EndWhenStale"/>. If its node has no room for it, the client
     /// tries the others, and after 5 s without room the watch ends with <see cref="OverloadedException"/>. A restore or recovery of the cluster ends it with
@@ -77,7 +83,12 @@ public sealed partial class DEngineClient : IStoreClient, IStoreChannel
 
     async Call<StoreAnswer> IStoreChannel.QueryAsync(StoreQuery query, ReadConsistency? consistency, CancellationToken cancellationToken)
     {
-        var read = new RemoteRead { Query = StoreCodec.Encode(query), Consistency = consistency ?? _options.DefaultConsistency };
+        var read = new RemoteRead
+        {
+            Query = StoreCodec.Encode(query),
+            IsOfTime = query is StoreQuery.RevisionAt or StoreQuery.TimeOf,
+            Consistency = consistency ?? _options.DefaultConsistency,
+        };
         await ReadAsync(read, cancellationToken);
         return read.Answer!;
     }

@@ -33,6 +33,19 @@ public partial interface IKeyValueClient
     /// <exception cref="DEngineException">See the remarks of <see cref="IKeyValueClient"/>.</exception>
     ValueTask<long> CompactAsync(long revision, CancellationToken cancellationToken = default) => StoreCalls.Of(this).CompactAsync(revision, cancellationToken);
 
+    /// <summary>The revision that the store had at a time, by the cluster's date: that of the last change made up to then. It needs feature level 0.4.</summary>
+    /// <remarks>Whole seconds of at least the last hour can be told, and whole minutes, hours or days of older times. So can any time at which the store was quiet.</remarks>
+    /// <exception cref="TimeUnavailableException">The time cannot be told exactly. The exception has the nearest times that can.</exception>
+    /// <exception cref="DEngineException">It could not be read; reading again is always safe.</exception>
+    ValueTask<long> GetRevisionAtAsync(DateTimeOffset time, CancellationToken cancellationToken = default) =>
+        StoreCalls.Of(this).GetRevisionAtAsync(time, cancellationToken);
+
+    /// <summary>When a revision was made, such as the <see cref="KeyValueEntry.Revision"/> of a key. Compaction does not affect it.</summary>
+    /// <returns>Null: the revision is from before feature level 0.4, or older than the oldest time that is kept.</returns>
+    /// <exception cref="DEngineException">It could not be read; reading again is always safe.</exception>
+    ValueTask<RevisionTime?> GetTimeOfAsync(long revision, CancellationToken cancellationToken = default) =>
+        StoreCalls.Of(this).GetTimeOfAsync(revision, cancellationToken);
+
     /// <summary>
     /// The changes of a key or range, one batch for each revision, in order, none left out and none twice. It goes on across failovers, and never ends without
     /// an exception or a cancellation.

@@ -72,6 +72,7 @@ internal sealed class Rights
 
         // A lease without keys is anyone's who knows its id.
         StoreQuery.Leases => MayRead(KeyRange.All),
+        StoreQuery.RevisionAt or StoreQuery.TimeOf => true,
         _ => false,
     };
 

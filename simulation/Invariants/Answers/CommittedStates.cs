@@ -60,6 +60,7 @@ internal sealed class CommittedStates
     private readonly List<CommittedState> _states = [];
     private readonly List<ulong> _digests = [];
     private readonly StoreModel _records = new();
+    private readonly TimelineChecker _times = new();
     private readonly SessionModel _sessions;
     private readonly WorkloadStore _store;
     private readonly Applier _applier;
@@ -119,6 +120,7 @@ internal sealed class CommittedStates
         if (status.ToString() != outcome.Status || !reply.SequenceEqual(outcome.Reply))
             throw new ViolationException($"STORE entry {entry.Index} comes to {status} {Convert.ToHexString(reply)}; the model says {outcome}");
         JudgeHeader();
+        _times.OnCommitted(entry, _records.State.Revision);
         MemoryChecker.OnCommitted(_records.State, _plan.Node.Memory);
         if (_applier.Access.State.Revision == entry.Index) AdmissionChecker.Judge(_applier.Access.State, Access);
         _digests.Add(_applier.Digest);
@@ -143,6 +145,7 @@ internal sealed class CommittedStates
     public void JudgeEncoding()
     {
         if (LastIndex == 0) return;
+        _times.Judge(_applier.Times.Current);
         _applier.Publish();
         DeterministicRandom random = new Draws(_plan.Seed).Of(Concern.Encoding);
         using SnapshotCapture capture = _applier.Capture();

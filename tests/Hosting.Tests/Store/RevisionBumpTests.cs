@@ -139,7 +139,7 @@ public sealed class RevisionBumpTests
         return backup;
     }
 
-    private static Task<long> RestoreAsync(MemoryStream backup, EngineCluster cluster, int node, long bump)
+    internal static Task<long> RestoreAsync(MemoryStream backup, EngineCluster cluster, int node, long bump)
     {
         backup.Position = 0;
         var services = new EngineServices { StateMachines = cluster.StateMachines };

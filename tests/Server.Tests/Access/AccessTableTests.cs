@@ -40,6 +40,7 @@ public sealed class AccessTableTests(SecuredNode node) : IClassFixture<SecuredNo
                     401 when line.Contains(ErrorCodes.Unauthenticated, StringComparison.Ordinal) => ErrorCodes.Unauthenticated,
                     403 when line.Contains(ErrorCodes.PermissionDenied, StringComparison.Ordinal) => ErrorCodes.PermissionDenied,
                     404 when path.StartsWith("/machines/NAME/", StringComparison.Ordinal) => Failed,
+                    409 when line.Contains(ErrorCodes.TimeUnavailable, StringComparison.Ordinal) => Done,
                     400 or 409 or 501 or 503 => Failed,
                     _ => line,
                 };
@@ -109,7 +110,13 @@ public sealed class AccessTableTests(SecuredNode node) : IClassFixture<SecuredNo
             await TryAsync(name, need, "$KEY", async attempt =>
             {
                 Exception? error = await Record.ExceptionAsync(() => call(attempt.User switch { null => none, Wrong => wrong, "app" => app, _ => root }, attempt.Key, attempt.Lease));
-                return error switch { null => Done, InvalidRequestException => Failed, DEngineException refusal => refusal.Code, _ => error.ToString() };
+                return error switch
+                {
+                    null or TimeUnavailableException => Done,
+                    InvalidRequestException => Failed,
+                    DEngineException refusal => refusal.Code,
+                    _ => error.ToString(),
+                };
             });
         }
 

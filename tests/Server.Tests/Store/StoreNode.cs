@@ -1,4 +1,5 @@
 using DEngine.Server.Tests.Http;
+using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Store;
 
@@ -14,6 +15,14 @@ internal static class StoreRequests
     /// <returns>The revision.</returns>
     public static async Task<long> Put(this ServedNode node, string key, string value) =>
         (await node.Send("/put", $"{{'key':'{key}','value':'{value}'}}")).Field("revision").GetInt64();
+
+    /// <summary>Waits until the node's date is beyond the second in which a revision was made.</summary>
+    public static async Task UntilNextSecondAsync(this ServedNode node, long revision)
+    {
+        DateTimeOffset made = (await node.Get($"/times?revisions={revision}")).Field("times")[0].GetProperty("time").GetProperty("latest").GetDateTimeOffset();
+        DateTime next = DateTime.UnixEpoch.AddSeconds(made.ToUnixTimeSeconds() + 1).AddMilliseconds(50);
+        await RealCluster.UntilAsync(async () => (await node.Get($"/revision?at={next:O}")).Code == 200);
+    }
 
     /// <summary>The body with single quotes, and without its newline.</summary>
     public static string Text(this Answer answer) => answer.Body.Replace('"', '\'').TrimEnd();

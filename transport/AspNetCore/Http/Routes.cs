@@ -29,6 +29,8 @@ internal static class Routes
         routes.ForStore("/scan", HttpMethods.Get, keys.ScanAsync);
         routes.ForStore("/txn", HttpMethods.Post, keys.TransactAsync);
         routes.ForStore("/compact", HttpMethods.Post, keys.CompactAsync);
+        routes.ForStore("/revision", HttpMethods.Get, TimeApi.RevisionAtAsync);
+        routes.ForStore("/times", HttpMethods.Get, TimeApi.TimesAsync);
         routes.ForStore("/watch", HttpMethods.Get, new WatchApi(node, limits).WatchAsync, mayWatch: true);
         routes.ForStore("/lease", HttpMethods.Get, leases.ShowAsync);
         routes.ForStore("/leases", HttpMethods.Get, leases.ListAsync);

@@ -12,7 +12,7 @@ internal sealed class WatchApi(NodeHandle node, RequestLimits limits)
     /// <summary>Names the history that revisions belong to. A client that sends it back when it resumes cannot go on in another one unawares.</summary>
     public const string HistoryHeader = "DEngine-History";
 
-    private static readonly string[] Names = ["key", "prefix", "start", "end", "from_revision", "previous", "skip_puts", "skip_deletes", "encoding"];
+    private static readonly string[] Names = ["key", "prefix", "start", "end", "from_revision", "previous", "skip_puts", "skip_deletes", "encoding", "times"];
 
     public async Task WatchAsync(HttpContext context, IKeyValueClient client)
     {
@@ -21,6 +21,7 @@ internal sealed class WatchApi(NodeHandle node, RequestLimits limits)
         long? lastSeen = LastEventOf(context.Request);
         long from = query.FindNumber("from_revision") ?? 0;
         bool wantsBase64 = query.IsBase64() ?? false;
+        bool withTimes = query.Flag("times");
         KeyWatchOptions options = new()
         {
             FromRevision = lastSeen + 1 ?? from,
@@ -36,7 +37,7 @@ internal sealed class WatchApi(NodeHandle node, RequestLimits limits)
         using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, node.Stopping);
         if (lastSeen is { } seen && seen > engine.Metrics.AppliedIndex)
             await ConfirmHistoryAsync(client, keys, seen, ending.Token).ConfigureAwait(false);
-        using WatchStream stream = new(context, engine, client, wantsBase64, limits, ending.Token);
+        using WatchStream stream = new(context, engine, client, wantsBase64, limits, ending.Token) { WithTimes = withTimes };
         await stream.RunAsync(keys, options).ConfigureAwait(false);
     }
 

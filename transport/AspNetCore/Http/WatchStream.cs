@@ -17,6 +17,9 @@ internal sealed class WatchStream(
     /// <summary>An event is partly sent. Only a broken connection keeps the client from taking that part for a revision.</summary>
     private bool _isInsideEvent;
 
+    /// <summary>Whether each revision with changes says when it was made.</summary>
+    public bool WithTimes { get; init; }
+
     private Utf8JsonWriter Json => _answer.Json;
 
     public void Dispose() => _answer.Dispose();
@@ -72,10 +75,14 @@ internal sealed class WatchStream(
         StoredPage? stored = batch.Unread is { } unread ? StoredPage.Of(new EventList(engine.Service, batch.Revision, unread)) : null;
         if (!_isInsideEvent)
         {
+            bool hasTime = WithTimes && (stored is not null || batch.Events.Count > 0);
+            RevisionTime? time = hasTime ? await client.GetTimeOfAsync(batch.Revision, cancellationToken).ConfigureAwait(false) : null;
             _isInsideEvent = true;
             _answer.WriteText(Encoding.ASCII.GetBytes($"id: {batch.Revision}\ndata: "));
             Json.WriteStartObject();
             Json.WriteNumber("revision"u8, batch.Revision);
+            if (hasTime)
+                TimeApi.WriteTime(Json, time);
             Json.WriteStartArray("events"u8);
         }
         else if (stored is not null)

@@ -37,6 +37,8 @@ internal sealed record RequestSummary(string Operation, params IReadOnlyList<Key
         StoreQuery.Users users => new(NameOf(users.Question)),
         StoreQuery.Leases => new("list_leases", KeyRange.All),
         StoreQuery.Lease => new("lease"),
+        StoreQuery.RevisionAt => new("revision_at"),
+        StoreQuery.TimeOf => new("time_of"),
         _ => new("query"),
     };
 

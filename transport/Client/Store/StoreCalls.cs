@@ -62,6 +62,24 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
         return (await ExecuteAsync(new StoreCommand.Compact(revision).Encode(), cancellationToken)).Detail;
     }
 
+    public async Call<long> GetRevisionAtAsync(DateTimeOffset time, CancellationToken cancellationToken)
+    {
+        var query = new StoreQuery.RevisionAt(Math.Max(0, time.ToUnixTimeMilliseconds()));
+        StoreAnswer answer = await channel.QueryAsync(query, ReadConsistency.Linearizable, cancellationToken);
+        return answer.Time is not { } found ? throw StoreErrors.TimesNeedUpgrade()
+            : found.Verdict == TimeVerdict.Exact ? found.Revision
+            : throw TimeUnavailableException.Of(time, found);
+    }
+
+    /// <remarks>Any node that has reached the revision knows its time, and needs no quorum for it.</remarks>
+    public async Call<RevisionTime?> GetTimeOfAsync(long revision, CancellationToken cancellationToken)
+    {
+        if (revision < 1) throw new InvalidRequestException($"A revision is 1 or more, not {revision}.");
+        return (await QueryAsync(new StoreQuery.TimeOf(revision), ReadConsistency.Eventual, cancellationToken)).Time is { EarlierMs: > 0 } span
+            ? new RevisionTime(DateTimeOffset.FromUnixTimeMilliseconds(span.EarlierMs), DateTimeOffset.FromUnixTimeMilliseconds(span.LaterMs))
+            : null;
+    }
+
     public IAsyncEnumerable<WatchBatch> WatchAsync(KeyRange keys, KeyWatchOptions? options, CancellationToken cancellationToken)
     {
         options ??= new KeyWatchOptions();

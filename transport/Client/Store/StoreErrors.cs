@@ -38,6 +38,9 @@ internal static class StoreErrors
         + "Read the present state, and watch from its revision.",
         ErrorCodes.HistoryChanged);
 
+    public static InvalidRequestException TimesNeedUpgrade() => new(
+        "The times of revisions need feature level 0.4. Update every node, then say `dengine upgrade` (UpgradeAsync).", ErrorCodes.UpgradeRequired);
+
     public static InvalidRequestException UpgradeRequired() => new(
         "History, transactions, leases and watches need feature level 0.2. Update every node, then say `dengine upgrade` (UpgradeAsync).", ErrorCodes.UpgradeRequired);
 }

@@ -164,6 +164,7 @@ internal sealed class StoreService
                 StoreQuery.Scan { LeavesLongUnread: true } scan when HasHistory => ShortAnswers.Scan(_reader, scan),
                 StoreQuery.Scan scan => QueryReader.Scan(_reader, scan),
                 StoreQuery.Users users => AnswerUsers(caller, users, Access.State),
+                StoreQuery.RevisionAt or StoreQuery.TimeOf => Loop.Times.Answer((Store ?? throw RequestErrors.NoStore()).Newest, request.Query, Now),
                 StoreQuery.Ranges { LeavesLongUnread: true } or StoreQuery.Evaluate { LeavesLongUnread: true } =>
                     (Store ?? throw RequestErrors.NoStore()).Read(request.Query, ShortAnswers.Answer),
                 var query => (Store ?? throw RequestErrors.NoStore()).Read(query, QueryReader.Answer),

@@ -8,6 +8,7 @@ using DEngine.Core.Persistence;
 using DEngine.Core.Scrub;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine.Access;
+using DEngine.Core.StateMachine.Times;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
@@ -110,6 +111,9 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
 
     /// <summary>Other threads may read what it has published.</summary>
     internal AccessControl Access => _node.Access;
+
+    /// <summary>Any thread may ask it for an answer.</summary>
+    internal TimelineKeeper Times => _node.Times;
 
     /// <summary>To read, on any thread.</summary>
     internal LoginProofs LoginProofs => _node.SharedLogins.Proofs;

@@ -35,6 +35,7 @@ internal sealed record AcceptLossRequest(uint[] GiveUp, bool? EmptyStore, bool? 
 [JsonSerializable(typeof(TxnAnswer))]
 [JsonSerializable(typeof(RevisionAnswer))]
 [JsonSerializable(typeof(CompactAnswer))]
+[JsonSerializable(typeof(TimesAnswer))]
 [JsonSerializable(typeof(LeaseAnswer))]
 [JsonSerializable(typeof(LeasesAnswer))]
 [JsonSerializable(typeof(ClusterAnswer))]

@@ -51,6 +51,9 @@ public static class ErrorCodes
     /// <summary>The store has not reached the revision.</summary>
     public const string FutureRevision = "future_revision";
 
+    /// <summary>The cluster cannot tell exactly which revision it had at the time.</summary>
+    public const string TimeUnavailable = "time_unavailable";
+
     /// <summary>The cluster has accepted a loss or has been restored, so a revision that a watch has delivered may now stand for another change.</summary>
     public const string HistoryChanged = "history_changed";
 

@@ -36,6 +36,12 @@ internal abstract record StoreQuery
 
     /// <summary>The answer has the users and roles that the caller may see. The node refuses a question that these do not answer.</summary>
     internal sealed record Users(AccessQuestion Question, string Name = "") : StoreQuery;
+
+    /// <summary>The answer has the revision that the store had at a date, in milliseconds since 1970, or why that cannot be told.</summary>
+    internal sealed record RevisionAt(long DateMs) : StoreQuery;
+
+    /// <summary>The answer has the span of time in which a revision was made.</summary>
+    internal sealed record TimeOf(long Revision) : StoreQuery;
 }
 
 /// <summary>The answer to a <see cref="StoreQuery"/>. Whatever was asked, it has at most the bytes of one page and one entry.</summary>
@@ -53,6 +59,8 @@ internal sealed record StoreAnswer(StoreStatus Status, long AppliedIndex, long S
 
     public AccessView? Access { get; init; }
 
+    public TimeAnswer? Time { get; init; }
+
     /// <summary>There are more leases, or more keys of the lease.</summary>
     public bool More { get; init; }
 
@@ -60,7 +68,7 @@ internal sealed record StoreAnswer(StoreStatus Status, long AppliedIndex, long S
     public long Detail => Status == StoreStatus.Compacted ? CompactRevision : AppliedIndex;
 
     /// <summary>A node that lags says this wrongly, so it counts only from a state that a linearizable read has confirmed.</summary>
-    public bool MayBeOutdated => Status is StoreStatus.FutureRevision or StoreStatus.UpgradeRequired;
+    public bool MayBeOutdated => Status is StoreStatus.FutureRevision or StoreStatus.UpgradeRequired || Time is { Verdict: not TimeVerdict.Span };
 }
 
 /// <summary>A watch, as a node gets it.</summary>

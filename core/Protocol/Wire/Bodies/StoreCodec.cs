@@ -1,6 +1,7 @@
 using System.Buffers;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Protocol.Wire.Bodies;
@@ -8,7 +9,7 @@ namespace DEngine.Protocol.Wire.Bodies;
 /// <summary>Queries, answers, watches and batches, as they are attached to messages. Reading is total: any bytes give a value that refers to them, or null.</summary>
 internal static class StoreCodec
 {
-    private const byte RangesKind = 0, EvaluateKind = 1, LeaseKind = 2, LeasesKind = 3, UsersKind = 4;
+    private const byte RangesKind = 0, EvaluateKind = 1, LeaseKind = 2, LeasesKind = 3, UsersKind = 4, RevisionAtKind = 5, TimeOfKind = 6;
 
     public static ReadOnlyMemory<byte> Encode(StoreQuery query)
     {
@@ -33,6 +34,12 @@ internal static class StoreCodec
             case StoreQuery.Users users:
                 fields.Byte(UsersKind).Byte((byte)users.Question).Name(users.Name);
                 break;
+            case StoreQuery.RevisionAt at:
+                fields.Byte(RevisionAtKind).Number(at.DateMs);
+                break;
+            case StoreQuery.TimeOf time:
+                fields.Byte(TimeOfKind).Number(time.Revision);
+                break;
             default:
                 throw new InvariantViolationException($"unknown query {query}");
         }
@@ -44,12 +51,14 @@ internal static class StoreCodec
     public static StoreQuery? TryReadQuery(ReadOnlyMemory<byte> bytes)
     {
         var fields = new FieldReader(bytes);
-        StoreQuery query = fields.Byte(max: UsersKind) switch
+        StoreQuery query = fields.Byte(max: TimeOfKind) switch
         {
             RangesKind => new StoreQuery.Ranges(fields.List(StoreLimits.PartsMax, ReadRange)),
             EvaluateKind => new StoreQuery.Evaluate(TxnCodec.Read(fields)),
             LeaseKind => new StoreQuery.Lease(fields.Number(), fields.Flags(1)[0] ? fields.Bytes() : default(ReadOnlyMemory<byte>?)),
             LeasesKind => new StoreQuery.Leases(fields.Number()),
+            RevisionAtKind => new StoreQuery.RevisionAt(fields.Number(0, EntryDate.MsMax)),
+            TimeOfKind => new StoreQuery.TimeOf(fields.Number(min: 1)),
             _ => new StoreQuery.Users((AccessQuestion)fields.Byte((byte)AccessQuestion.GetRoleWithServices), fields.Name()),
         };
         return fields.IsComplete && query is not StoreQuery.Evaluate { Transaction.IsReadOnly: false } ? query : null;
@@ -58,9 +67,10 @@ internal static class StoreCodec
     public static void Write(FieldWriter fields, StoreAnswer answer)
     {
         fields.Byte((byte)answer.Status).Number(answer.AppliedIndex).Number(answer.StoreRevision).Number(answer.CompactRevision)
-            .Flags(answer.More || answer.Access is { OmitsServices: true }, answer.Reply is not null, answer.Access is not null);
+            .Flags(answer.More || answer.Access is { OmitsServices: true }, answer.Reply is not null, answer.Access is not null, answer.Time is not null);
         answer.Reply?.Write(fields);
         answer.Access?.Write(fields);
+        if (answer.Time is { } time) fields.Byte((byte)time.Verdict).Numbers(time.Revision, time.EarlierMs, time.LaterMs);
         fields.Number(answer.Pages.Count);
         foreach (RangeResult page in answer.Pages) Write(fields, page);
         fields.Number(answer.Leases.Count);
@@ -71,12 +81,13 @@ internal static class StoreCodec
     {
         var fields = new FieldReader(bytes);
         var answer = new StoreAnswer((StoreStatus)fields.Byte((byte)StoreStatus.UpgradeRequired), fields.Number(min: 0), fields.Number(min: 0), fields.Number(min: 0));
-        FieldFlags flags = fields.Flags(3);
+        FieldFlags flags = fields.Flags(4);
         answer = answer with
         {
             More = flags[0],
             Reply = flags[1] ? StoreReply.Read(fields) : null,
             Access = flags[2] ? AccessView.Read(fields) with { OmitsServices = flags[0] } : null,
+            Time = flags[3] ? ReadTime(fields) : null,
             Pages = fields.List(StoreLimits.PartsMax, ReadPage),
             Leases = fields.List(StoreLimits.PageEntriesMax, ReadLease),
         };
@@ -121,6 +132,9 @@ internal static class StoreCodec
     }
 
     private static RangeQuery ReadRange(FieldReader fields) => new(fields.Range(), fields.Options()) { BeforeStep = (int)fields.Number(0, RangeQuery.WholeRevision) };
+
+    private static TimeAnswer ReadTime(FieldReader fields) =>
+        new((TimeVerdict)fields.Byte((byte)TimeVerdict.Future), fields.Number(min: 0), fields.Number(0, EntryDate.MsMax), fields.Number(0, EntryDate.MsMax));
 
     private static KeyEvent ReadEvent(FieldReader fields)
     {

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Net;
+using System.Text;
 using System.Text.Json;
-using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Server.CommandLine.KeyValue;
 
@@ -14,23 +14,22 @@ internal sealed class GetCommand(Terminal terminal) : ClusterCommand(terminal)
     private readonly Option<bool> _raw = new("--raw") { Description = "The bytes of the value alone, without a newline" };
     private readonly Option<bool> _prefix = new("--prefix") { Description = "All keys that begin with KEY, at one revision: key, tab, value" };
     private readonly Option<bool> _keysOnly = new("--keys-only") { Description = "With --prefix: leave the values out" };
-    private readonly Option<long?> _revision = new("--revision")
-    {
-        Description = "Read the store as it was at this revision",
-        HelpName = "N",
-        CustomParser = WholeNumber.OptionalFrom(0L),
-    };
+    private readonly Option<bool> _showTime = ChangeTimes.MakeOption();
+    private readonly RevisionOptions _past = new();
 
     protected override Command Define()
     {
         Command command = new("get", "Read a key: its value on standard output, exit code 1 when there is no such key")
         {
-            _key, _prefix, _keysOnly, _revision, _consistency, _raw,
+            _key, _prefix, _keysOnly, _showTime, _consistency, _raw,
         };
+        _past.AddTo(command);
         command.Validators.Add(result =>
         {
             if (result.GetValue(_raw) && result.GetValue(_prefix))
                 result.AddError("get: --raw prints one value, and does not go with --prefix");
+            if (result.GetValue(_raw) && result.GetValue(_showTime))
+                result.AddError("get: --raw prints the value alone, and does not go with --show-time");
             if (result.GetValue(_keysOnly) && !result.GetValue(_prefix))
                 result.AddError("get: --keys-only goes with --prefix");
         });
@@ -40,11 +39,15 @@ internal sealed class GetCommand(Terminal terminal) : ClusterCommand(terminal)
     protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
     {
         string query = $"{Uri.EscapeDataString(parsed.GetRequiredValue(_key))}{ConsistencyOption.Query(parsed.GetValue(_consistency))}";
-        string revision = parsed.GetValue(_revision) is { } number ? $"&revision={number}" : "";
         string keysOnly = parsed.GetValue(_keysOnly) ? "&keys_only=true" : "";
-        return parsed.GetValue(_prefix)
-            ? PrintAllAsync(cluster, $"/scan?limit={PageEntries}{keysOnly}&prefix={query}", revision, IsJson(parsed), cancellationToken)
-            : cluster.GetAsync($"/get?key={query}{revision}", cancellationToken);
+        ChangeTimes? times = parsed.GetValue(_showTime) ? new() : null;
+        return _past.ReadAsync(
+            cluster,
+            parsed,
+            revision => parsed.GetValue(_prefix) ? PrintAllAsync(cluster, $"/scan?limit={PageEntries}{keysOnly}&prefix={query}", revision, IsJson(parsed), times, cancellationToken)
+                : times is null ? cluster.GetAsync($"/get?key={query}{revision}", cancellationToken)
+                : PrintWithTimeAsync(cluster, $"/get?key={query}{revision}", IsJson(parsed), times, cancellationToken),
+            cancellationToken);
     }
 
     protected override int Show(ParseResult parsed, byte[] body)
@@ -60,22 +63,40 @@ internal sealed class GetCommand(Terminal terminal) : ClusterCommand(terminal)
 
     protected override int Judge(byte[] body) => body.AsSpan().StartsWith("{\"entries\":[]"u8) ? ExitCode.No : ExitCode.Done;
 
+    private async Task<ClusterReply> PrintWithTimeAsync(ClusterClient cluster, string get, bool isJson, ChangeTimes times, CancellationToken cancellationToken)
+    {
+        ClusterReply reply = await cluster.GetAsync(get, cancellationToken).ConfigureAwait(false);
+        if (reply.Status != HttpStatusCode.OK)
+            return reply;
+        EntryAnswer entry = JsonSerializer.Deserialize(reply.Body, ApiJson.Default.EntryAnswer)!;
+        if (await times.FetchAsync(cluster, [entry.Revision], cancellationToken).ConfigureAwait(false) is { } refusal)
+            return refusal;
+
+        Terminal.Out.Write(isJson ? times.AddTo(Encoding.UTF8.GetString(reply.Body), entry.Revision) : times.ColumnOf(entry.Revision));
+        Terminal.Write(isJson ? [] : entry.ValueBytes, Environment.NewLine, keepsLines: true);
+        return ClusterReply.Printed;
+    }
+
     /// <summary>Prints each page of a scan before it asks for the next. All are read at the revision of the first.</summary>
-    private async Task<ClusterReply> PrintAllAsync(ClusterClient cluster, string scan, string rest, bool isJson, CancellationToken cancellationToken)
+    private async Task<ClusterReply> PrintAllAsync(ClusterClient cluster, string scan, string rest, bool isJson, ChangeTimes? times, CancellationToken cancellationToken)
     {
         ClusterReply reply = await cluster.GetAsync(scan + rest, cancellationToken).ConfigureAwait(false);
         if (reply.Status != HttpStatusCode.OK || Judge(reply.Body) == ExitCode.No)
             return reply;
 
-        using PagePrinter printer = new(Terminal, isJson);
-        while (printer.Print(reply.Body) is { } last)
+        using PagePrinter printer = new(Terminal, isJson, times);
+        while (true)
         {
+            if (times is not null && await times.FetchAsync(cluster, RevisionsIn(reply.Body), cancellationToken).ConfigureAwait(false) is { } refusal)
+                return refusal;
+            if (printer.Print(reply.Body) is not { } last)
+                return ClusterReply.Printed;
             string after = string.Concat(last.Select(static part => $"%{part:X2}"));
             reply = await cluster.GetAsync($"{scan}&revision={printer.Revision}&after={after}", cancellationToken).ConfigureAwait(false);
             if (reply.Status != HttpStatusCode.OK)
                 return reply;
         }
 
-        return ClusterReply.Printed;
+        static IEnumerable<long> RevisionsIn(byte[] page) => JsonSerializer.Deserialize(page, ApiJson.Default.ScanAnswer)!.Entries.Select(static entry => entry.Revision);
     }
 }

@@ -5,7 +5,7 @@ using System.Text.Json;
 namespace DEngine.Server.CommandLine.KeyValue;
 
 /// <summary>Prints the pages of a scan as one answer, and keeps none of them. Disposing of it ends the JSON, which says "more" if the last page has not come.</summary>
-internal sealed class PagePrinter(Terminal terminal, bool isJson) : IDisposable
+internal sealed class PagePrinter(Terminal terminal, bool isJson, ChangeTimes? times) : IDisposable
 {
     private bool _isJsonOpen;
     private bool _hasMore;
@@ -23,7 +23,7 @@ internal sealed class PagePrinter(Terminal terminal, bool isJson) : IDisposable
         foreach (JsonElement entry in page.RootElement.GetProperty("entries"u8).EnumerateArray())
         {
             if (isJson) WriteJson(entry);
-            else Read(entry).WriteLine(terminal);
+            else WriteLine(Read(entry));
             last = entry;
         }
 
@@ -37,9 +37,16 @@ internal sealed class PagePrinter(Terminal terminal, bool isJson) : IDisposable
 
     private static EntryAnswer Read(JsonElement entry) => entry.Deserialize(ApiJson.Default.EntryAnswer)!;
 
+    private void WriteLine(EntryAnswer entry)
+    {
+        if (times is not null) terminal.Out.Write(times.ColumnOf(entry.Revision));
+        entry.WriteLine(terminal);
+    }
+
     private void WriteJson(JsonElement entry)
     {
-        terminal.Out.Write($"{(_isJsonOpen ? "," : """{"entries":[""")}{Encoding.UTF8.GetString(JsonMarshal.GetRawUtf8Value(entry))}");
+        string json = Encoding.UTF8.GetString(JsonMarshal.GetRawUtf8Value(entry));
+        terminal.Out.Write($"{(_isJsonOpen ? "," : """{"entries":[""")}{times?.AddTo(json, entry.GetProperty("revision"u8).GetInt64()) ?? json}");
         _isJsonOpen = true;
     }
 }

@@ -24,17 +24,22 @@ internal sealed class ScanCommand(Terminal terminal) : ClusterCommand(terminal)
     private readonly Option<string?> _after = new("--after") { Description = "Only keys behind this one", HelpName = "KEY" };
     private readonly Option<bool> _keysOnly = new("--keys-only") { Description = "Leave the values out" };
     private readonly Option<string?> _consistency = ConsistencyOption.Make();
+    private readonly RevisionOptions _past = new();
 
-    protected override Command Define() =>
-        new("scan", "Read the keys that begin with PREFIX, in order: key, tab, value") { _prefix, _limit, _after, _keysOnly, _consistency };
+    protected override Command Define()
+    {
+        Command command = new("scan", "Read the keys that begin with PREFIX, in order: key, tab, value") { _prefix, _limit, _after, _keysOnly, _consistency };
+        _past.AddTo(command);
+        return command;
+    }
 
     protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
     {
         string after = parsed.GetValue(_after) is { } key ? $"&after={Uri.EscapeDataString(key)}" : "";
         string prefix = Uri.EscapeDataString(parsed.GetValue(_prefix) ?? "");
         string keysOnly = parsed.GetValue(_keysOnly) ? "&keys_only=true" : "";
-        return cluster.GetAsync(
-            $"/scan?prefix={prefix}&limit={parsed.GetValue(_limit)}{after}{keysOnly}{ConsistencyOption.Query(parsed.GetValue(_consistency))}", cancellationToken);
+        string scan = $"/scan?prefix={prefix}&limit={parsed.GetValue(_limit)}{after}{keysOnly}{ConsistencyOption.Query(parsed.GetValue(_consistency))}";
+        return _past.ReadAsync(cluster, parsed, revision => cluster.GetAsync(scan + revision, cancellationToken), cancellationToken);
     }
 
     protected override int Show(ParseResult parsed, byte[] body)

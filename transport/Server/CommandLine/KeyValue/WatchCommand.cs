@@ -6,7 +6,7 @@ using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Server.CommandLine.KeyValue;
 
-internal sealed record RevisionAnswer(long Revision, EventAnswer[] Events);
+internal sealed record RevisionAnswer(long Revision, EventAnswer[] Events, TimeSpanAnswer? Time = null);
 
 internal sealed record EventAnswer(string Type, string Key, string? Value, string? Encoding, string? KeyEncoding, EntryAnswer? Previous);
 
@@ -22,6 +22,8 @@ internal sealed class WatchCommand(Terminal terminal) : ClusterCommand(terminal)
     private readonly Option<bool> _prefix = new("--prefix") { Description = "All keys that begin with KEY" };
     private readonly Option<bool> _previous = new("--previous") { Description = "Print the value that each change replaces too, in a last column" };
     private readonly Option<bool> _progress = new("--progress") { Description = "Print a line when the watch is established, and now and then while nothing changes" };
+    private readonly Option<bool> _showTime = ChangeTimes.MakeOption();
+    private readonly Option<DateTimeOffset?> _at = TimeOption.Make("Begin with the first change after this time");
     private readonly Option<long?> _from = new("--from-revision")
     {
         Description = "Begin with the changes of this revision; from now when left out",
@@ -29,19 +31,32 @@ internal sealed class WatchCommand(Terminal terminal) : ClusterCommand(terminal)
         CustomParser = WholeNumber.OptionalFrom(0L),
     };
 
-    protected override Command Define() =>
-        new("watch", "Print changes until interrupted: revision, put or delete, key and value, with tabs between") { _key, _prefix, _from, _previous, _progress };
+    protected override Command Define()
+    {
+        Command command = new("watch", "Print changes until interrupted: revision, put or delete, key and value, with tabs between")
+        {
+            _key, _prefix, _from, _at, _previous, _progress, _showTime,
+        };
+        TimeOption.Exclude(command, _from, _at);
+        return command;
+    }
 
-    protected override async Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
+    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) => parsed.GetValue(_at) is { } time
+        ? RevisionOptions.AtAsync(cluster, time, revision => WatchAsync(cluster, parsed, revision + 1, cancellationToken), cancellationToken)
+        : WatchAsync(cluster, parsed, parsed.GetValue(_from) ?? 0, cancellationToken);
+
+    protected override int Show(ParseResult parsed, byte[] body) => ExitCode.Done;
+
+    private async Task<ClusterReply> WatchAsync(ClusterClient cluster, ParseResult parsed, long from, CancellationToken cancellationToken)
     {
         string path = $"/watch?{(parsed.GetValue(_prefix) ? "prefix" : "key")}={Uri.EscapeDataString(parsed.GetRequiredValue(_key))}"
-            + $"&from_revision={parsed.GetValue(_from) ?? 0}&previous={parsed.GetValue(_previous)}";
+            + $"&from_revision={from}&previous={parsed.GetValue(_previous)}{(parsed.GetValue(_showTime) ? "&times=true" : "")}";
         Terminal output = Terminal.NoticingClosedPipe();
         try
         {
             while (true)
             {
-                EventReader events = new(json => cluster.LastEventId = Print(output, json, IsJson(parsed), parsed.GetValue(_progress)));
+                EventReader events = new(json => cluster.LastEventId = Print(output, json, IsJson(parsed), parsed.GetValue(_progress), parsed.GetValue(_showTime)));
                 if (await FollowAsync(cluster, path, events, cancellationToken).ConfigureAwait(false) is { } end)
                     return end;
 
@@ -60,8 +75,6 @@ internal sealed class WatchCommand(Terminal terminal) : ClusterCommand(terminal)
                 $"no node of --endpoints serves the watch any more; go on with --from-revision {seen + 1}. The last attempt: {e.Message}", e.Code);
         }
     }
-
-    protected override int Show(ParseResult parsed, byte[] body) => ExitCode.Done;
 
     /// <returns>The refusal that ends the watch; null: it goes on with a new request.</returns>
     private static async Task<ClusterReply?> FollowAsync(ClusterClient cluster, string path, EventReader events, CancellationToken cancellationToken)
@@ -82,7 +95,7 @@ internal sealed class WatchCommand(Terminal terminal) : ClusterCommand(terminal)
     }
 
     /// <returns>The revision up to which everything is printed.</returns>
-    private static long Print(Terminal output, byte[] json, bool isJson, bool withProgress)
+    private static long Print(Terminal output, byte[] json, bool isJson, bool withProgress, bool withTime)
     {
         RevisionAnswer revision = JsonSerializer.Deserialize(json, ApiJson.Default.RevisionAnswer)!;
         try
@@ -92,9 +105,9 @@ internal sealed class WatchCommand(Terminal terminal) : ClusterCommand(terminal)
             if (isJson)
                 output.Out.WriteLine(Encoding.UTF8.GetString(json));
             else if (revision.Events.Length == 0)
-                output.Out.WriteLine($"{revision.Revision}\tprogress");
+                output.Out.WriteLine($"{(withTime ? "\t" : "")}{revision.Revision}\tprogress");
             else
-                Array.ForEach(revision.Events, change => Print(output, revision.Revision, change));
+                Array.ForEach(revision.Events, change => Print(output, withTime ? $"{ChangeTimes.Text(revision.Time)}\t" : "", revision.Revision, change));
             return revision.Revision;
         }
         catch (IOException e)
@@ -104,9 +117,9 @@ internal sealed class WatchCommand(Terminal terminal) : ClusterCommand(terminal)
         }
     }
 
-    private static void Print(Terminal output, long revision, EventAnswer change)
+    private static void Print(Terminal output, string timeColumn, long revision, EventAnswer change)
     {
-        output.Out.Write($"{revision}\t{change.Type}\t");
+        output.Out.Write($"{timeColumn}{revision}\t{change.Type}\t");
         output.Write(EntryAnswer.Bytes(change.Key, change.KeyEncoding), change.Value is null && change.Previous is null ? "" : "\t");
         output.Write(EntryAnswer.Bytes(change.Value, change.Encoding), change.Previous is null ? "" : "\t");
         output.Write(change.Previous?.ValueBytes ?? [], Environment.NewLine);

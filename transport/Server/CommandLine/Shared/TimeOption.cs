@@ -1,24 +1,18 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using System.Globalization;
+using DEngine.Store;
 
 namespace DEngine.Server.CommandLine.Shared;
 
 /// <summary>An option that names a moment: ISO 8601 with a zone, or a span such as <c>10m</c>, meaning that long ago by this machine's clock.</summary>
 internal static class TimeOption
 {
-    private const string Example = "2026-03-01T14:30:00Z";
-
-    private static readonly string[] WithoutZone = ["yyyy-MM-dd'T'HH:mm:ss.FFFFFFF", "yyyy-MM-dd'T'HH:mm"];
-    private static readonly string[] Zones = ["'Z'", "zzz", "zz"];
-    private static readonly string[] WithZone = [.. WithoutZone.SelectMany(format => Zones.Select(zone => format + zone))];
-
     /// <summary>The value is in UTC, in whole milliseconds. That of a span is rounded down to a whole second.</summary>
     /// <param name="description">What the time is for. The help adds how it is written.</param>
     /// <param name="name">The option's name.</param>
     public static Option<DateTimeOffset?> Make(string description, string name = "--at") => new(name)
     {
-        Description = $"{description}: {Example}, or 10m for ten minutes ago",
+        Description = $"{description}: {TimeText.Example}, or 10m for ten minutes ago",
         HelpName = "TIME",
         Arity = ArgumentArity.ExactlyOne,
         CustomParser = Parse,
@@ -32,23 +26,20 @@ internal static class TimeOption
     });
 
     /// <summary>As the option reads it back: in UTC, with milliseconds only if it has some.</summary>
-    public static string Text(DateTimeOffset time) =>
-        time.UtcDateTime.ToString(time.Millisecond == 0 ? "yyyy-MM-dd'T'HH:mm:ss'Z'" : "yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
+    public static string Text(DateTimeOffset time) => TimeText.Of(time);
 
     /// <returns>Null: the text is no time, and <paramref name="mistake"/> says why.</returns>
     public static DateTimeOffset? Read(string text, DateTimeOffset now, out string mistake)
     {
         mistake = "";
-        string iso = text.ToUpperInvariant().Replace(' ', 'T');
-        if (DateTimeOffset.TryParseExact(iso, WithZone, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset time))
-            return DateTimeOffset.FromUnixTimeMilliseconds(time.ToUnixTimeMilliseconds());
+        if (TimeText.Read(text) is { } time)
+            return time;
         if (SecondsAgo(text) is >= 0 and var seconds && seconds <= now.ToUnixTimeSeconds())
             return DateTimeOffset.FromUnixTimeSeconds(now.AddSeconds(-seconds).ToUnixTimeSeconds());
 
-        mistake = DateTime.TryParseExact(iso, [.. WithoutZone, "yyyy-MM-dd"], CultureInfo.InvariantCulture, DateTimeStyles.None, out DateTime local)
-            && Text(new DateTimeOffset(local, TimeSpan.Zero)) is var utc
+        mistake = TimeText.ReadWithoutZone(text) is { } zoneless && Text(zoneless) is var utc
             ? $"found {ScreenText.Quote(text)}, which has no time zone; write {utc} for UTC, or an offset such as {utc[..^1]}+02:00"
-            : $"found {ScreenText.Quote(text)}, allowed: a time with a zone, such as {Example}, or how long ago, such as 30s, 10m, 2h or 1d";
+            : $"found {ScreenText.Quote(text)}, allowed: a time with a zone, such as {TimeText.Example}, or how long ago, such as 30s, 10m, 2h or 1d";
         return null;
     }
 

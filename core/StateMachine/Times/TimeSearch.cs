@@ -1,0 +1,89 @@
+using DEngine.Protocol.KeyValue;
+
+namespace DEngine.Core.StateMachine.Times;
+
+/// <summary>
+/// Finds the revision that the store had at a date: after every change up to that date, and before any later one (L6). Steps of the date cut a timeline into
+/// runs, in each of which the date only rises. A date has an answer if exactly one run covers it. A date that no run covers has an answer if exactly one step
+/// went over it: that is what a time without a leader looks like, and nothing changed in it.
+/// </summary>
+internal sealed class TimeSearch
+{
+    /// <summary>Bounds the search for the nearest exact time, for a clock that has stepped to and fro for long.</summary>
+    private const int ObstaclesMax = 64;
+
+    private readonly Timeline _timeline;
+    private readonly long _nowMs;
+    private readonly List<Run> _runs = [];
+
+    /// <param name="timeline">Has every change that was committed when the question was asked.</param>
+    /// <param name="nowMs">The cluster's present date.</param>
+    public TimeSearch(Timeline timeline, long nowMs)
+    {
+        (_timeline, _nowMs) = (timeline, Math.Max(nowMs, timeline.Newest.LastMs));
+        (int start, long fromMs, int position) = (0, timeline[0].IsStep ? timeline[0].LastMs : timeline[0].FirstMs, 0);
+        foreach (TimeMark mark in timeline.Marks)
+        {
+            if (mark.IsStep && position > 0)
+            {
+                _runs.Add(new Run(start, position, fromMs, mark.FirstMs));
+                (start, fromMs) = (position, mark.LastMs);
+            }
+
+            position++;
+        }
+
+        _runs.Add(new Run(start, position, fromMs, _nowMs));
+    }
+
+    public TimeAnswer RevisionAt(long dateMs)
+    {
+        TimeAnswer found = Look(dateMs);
+        return found.Verdict == TimeVerdict.Exact ? found
+            : found with { EarlierMs = Nearest(found, static refusal => refusal.EarlierMs), LaterMs = Nearest(found, static refusal => refusal.LaterMs) };
+    }
+
+    private long Nearest(TimeAnswer refusal, Func<TimeAnswer, long> beyond)
+    {
+        for (int obstacles = 0; obstacles < ObstaclesMax && beyond(refusal) is not 0 and var dateMs; obstacles++)
+        {
+            refusal = Look(dateMs);
+            if (refusal.Verdict == TimeVerdict.Exact) return dateMs;
+        }
+
+        return 0;
+    }
+
+    /// <summary>A refusal names the times on both sides of its obstacle, which may have obstacles of their own.</summary>
+    private TimeAnswer Look(long dateMs)
+    {
+        if (dateMs > _nowMs) return new(TimeVerdict.Future, EarlierMs: _nowMs);
+        return _runs.FindAll(run => run.FromMs <= dateMs && dateMs <= run.ToMs) switch
+        {
+            [] => LookBetweenRuns(dateMs),
+            [var run] => LookIn(run, dateMs),
+            [var first, var second, ..] =>
+                new(TimeVerdict.Ambiguous, EarlierMs: Math.Max(first.FromMs, second.FromMs) - 1, LaterMs: Math.Min(first.ToMs, second.ToMs) + 1),
+        };
+    }
+
+    private TimeAnswer LookIn(Run run, long dateMs)
+    {
+        TimeMark mark = _timeline[_timeline.LastWhere(run.Start + 1, run.End, mark => mark.FirstMs <= dateMs)];
+        return mark.LastMs <= dateMs ? new(TimeVerdict.Exact, mark.Revision) : new(TimeVerdict.Inexact, EarlierMs: mark.FirstMs - 1, LaterMs: mark.LastMs);
+    }
+
+    private TimeAnswer LookBetweenRuns(long dateMs)
+    {
+        // No run has this date, so a step went over it wherever two runs that follow each other lie on different sides of it.
+        int[] steps = [.. Enumerable.Range(1, _runs.Count - 1).Where(i => (_runs[i - 1].ToMs < dateMs) != (_runs[i].ToMs < dateMs))];
+        if (steps is [var only] && _runs[only].FromMs > dateMs) return new(TimeVerdict.Exact, _timeline[_runs[only].Start].Revision);
+        return new(
+            TimeVerdict.NoDate,
+            EarlierMs: _runs.Select(static run => run.ToMs).Where(toMs => toMs < dateMs).DefaultIfEmpty().Max(),
+            LaterMs: _runs.Select(static run => run.FromMs).Where(fromMs => fromMs > dateMs).DefaultIfEmpty().Min());
+    }
+
+    /// <summary>The marks from <paramref name="Start"/> to before <paramref name="End"/>. They cover the two dates and all between.</summary>
+    private readonly record struct Run(int Start, int End, long FromMs, long ToMs);
+}

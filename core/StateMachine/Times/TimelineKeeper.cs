@@ -1,0 +1,63 @@
+using DEngine.Core.Replication;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.KeyValue;
+
+namespace DEngine.Core.StateMachine.Times;
+
+/// <summary>Adds applied entries to the <see cref="Timeline"/>, and publishes it. The loop's thread, but for <see cref="Answer"/>.</summary>
+internal sealed class TimelineKeeper
+{
+    /// <summary>Null: no entry has had a date yet.</summary>
+    private TimeMarks? _closed;
+    private TimeMark _newest;
+    private Timeline? _published;
+    private long _dateOffsetMs;
+    private long _clockOffsetTicks;
+
+    /// <summary>As of the last entry applied; null: the cluster is below feature level 0.4.</summary>
+    public Timeline? Current => _closed is null ? null
+        : _published is { } same && same.Closed == _closed && same.Newest == _newest ? same
+        : new Timeline(_closed, _newest);
+
+    /// <summary>An entry with a date has been applied.</summary>
+    /// <param name="index">Of the entry.</param>
+    /// <param name="revision">The store's, after the entry.</param>
+    /// <param name="expectedMs">The date that the entry would have by what was recorded before it.</param>
+    /// <param name="dateMs">The date that it has.</param>
+    public void OnApplied(long index, long revision, long expectedMs, long dateMs)
+    {
+        if (_closed is null) (_closed, _newest) = (TimeMarks.Empty, new TimeMark(index, revision, dateMs, dateMs, IsStep: true));
+        else if (dateMs != expectedMs) Add(new TimeMark(index, revision, expectedMs, dateMs, IsStep: true));
+        else if (revision == index) Add(new TimeMark(index, revision, dateMs, dateMs, IsStep: false));
+    }
+
+    public void Restore(Timeline? timeline) => (_closed, _newest) = (timeline?.Closed, timeline?.Newest ?? default);
+
+    /// <summary>Called before the store publishes, so that every revision that a reader sees has its time.</summary>
+    public void Publish(RecordedDate? date)
+    {
+        Volatile.Write(ref _dateOffsetMs, date?.OffsetMs ?? 0);
+        if (Current is var current && current != _published) Volatile.Write(ref _published, current);
+    }
+
+    /// <summary>Lets readers tell the cluster's present date, which the log of an idle cluster does not say, without trusting this node's wall clock.</summary>
+    public void SetClock(TimeSpan clusterTime, TimeSpan now) => Volatile.Write(ref _clockOffsetTicks, (clusterTime - now).Ticks);
+
+    /// <summary>Answers a <see cref="StoreQuery.RevisionAt"/> or a <see cref="StoreQuery.TimeOf"/>. Any thread.</summary>
+    /// <param name="root">The store's newest published state.</param>
+    /// <param name="query">What is asked.</param>
+    /// <param name="now">The present instant by the loop's monotonic clock.</param>
+    public StoreAnswer Answer(PublishedRoot root, StoreQuery query, TimeSpan now)
+    {
+        Timeline? timeline = Volatile.Read(ref _published);
+        var answer = new StoreAnswer(StoreStatus.Ok, root.AppliedIndex, root.StoreRevision, root.Header.CompactRevision);
+        if (query is StoreQuery.TimeOf { Revision: var revision })
+            return revision > root.AppliedIndex ? answer with { Status = StoreStatus.FutureRevision } : answer with { Time = timeline?.TimeOf(revision) ?? new(TimeVerdict.Span) };
+        if (timeline is null) return answer with { Status = StoreStatus.UpgradeRequired };
+        long nowMs = new RecordedDate(Volatile.Read(ref _dateOffsetMs)).DateMsAt(now + new TimeSpan(Volatile.Read(ref _clockOffsetTicks)));
+        return answer with { Time = new TimeSearch(timeline, nowMs).RevisionAt(((StoreQuery.RevisionAt)query).DateMs) };
+    }
+
+    private void Add(in TimeMark mark) =>
+        (_closed, _newest) = _newest.CanJoin(mark, TimeMarks.SecondMs) ? (_closed, _newest.Join(mark)) : (_closed!.Add(_newest), mark);
+}

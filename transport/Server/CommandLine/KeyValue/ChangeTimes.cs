@@ -1,0 +1,61 @@
+using System.CommandLine;
+using System.Net;
+using System.Text.Json;
+using DEngine.Server.CommandLine.Shared;
+using DEngine.Server.Http;
+
+namespace DEngine.Server.CommandLine.KeyValue;
+
+internal sealed record TimesAnswer(TimedRevision[] Times);
+
+internal sealed record TimedRevision(long Revision, TimeSpanAnswer? Time);
+
+internal sealed record TimeSpanAnswer(DateTimeOffset Earliest, DateTimeOffset Latest);
+
+/// <summary>When the entries of an answer were last changed, for <c>--show-time</c>.</summary>
+internal sealed class ChangeTimes
+{
+    private readonly Dictionary<long, TimeSpanAnswer?> _times = [];
+
+    public static Option<bool> MakeOption() => new("--show-time") { Description = "Print when each key changed, in a first column" };
+
+    public static CommandFailedException NodeTooOld() =>
+        new(ExitCode.No, "this node does not know the times of revisions; update every node to 0.4 or later, then run 'dengine upgrade'");
+
+    /// <summary>
+    /// The whole second after which the change was made, so that <c>--at</c> with it reads what was there before. Where only a longer span is known, both
+    /// ends, with a slash between as in ISO 8601.
+    /// </summary>
+    public static string Text(TimeSpanAnswer? time)
+    {
+        if (time is null) return "unknown";
+        (long before, long after) = (time.Earliest.AddMilliseconds(-1).ToUnixTimeSeconds(), time.Latest.AddMilliseconds(-1).ToUnixTimeSeconds() + 1);
+        string start = TimeOption.Text(DateTimeOffset.FromUnixTimeSeconds(before));
+        return after - before == 1 ? start : $"{start}/{TimeOption.Text(DateTimeOffset.FromUnixTimeSeconds(after))}";
+    }
+
+    /// <summary>Asks for the times of these revisions, and forgets all others.</summary>
+    /// <returns>The cluster's refusal; null: there was none.</returns>
+    public async Task<ClusterReply?> FetchAsync(ClusterClient cluster, IEnumerable<long> revisions, CancellationToken cancellationToken)
+    {
+        _times.Clear();
+        foreach (long[] some in revisions.Distinct().Chunk(TimeApi.RevisionsMax))
+        {
+            ClusterReply reply = await cluster.GetAsync($"/times?revisions={string.Join(',', some)}", cancellationToken).ConfigureAwait(false);
+            if (reply.Status != HttpStatusCode.OK) return reply.Status == HttpStatusCode.NotFound ? throw NodeTooOld() : reply;
+            foreach (TimedRevision timed in JsonSerializer.Deserialize(reply.Body, ApiJson.Default.TimesAnswer)!.Times) _times[timed.Revision] = timed.Time;
+        }
+
+        return null;
+    }
+
+    /// <summary>With the tab that follows it.</summary>
+    public string ColumnOf(long revision) => $"{Text(_times[revision])}\t";
+
+    /// <summary>Adds the field "time" to the JSON of an entry.</summary>
+    public string AddTo(string entry, long revision)
+    {
+        string time = _times[revision] is { } known ? $$"""{"earliest":"{{TimeOption.Text(known.Earliest)}}","latest":"{{TimeOption.Text(known.Latest)}}"}""" : "null";
+        return $$"""{{entry.TrimEnd()[..^1]}},"time":{{time}}}""";
+    }
+}
