@@ -1,3 +1,4 @@
+using DEngine.Etcd.Services;
 using DEngine.Server.Http;
 using Grpc.Core;
 
@@ -6,7 +7,7 @@ namespace DEngine.Etcd;
 /// <summary>The node as etcd's services see it. Any thread.</summary>
 internal sealed class EtcdNode(NodeHandle handle, RequestLimits limits, ILoggerFactory loggers)
 {
-    /// <summary>The release of etcd whose API is served. Clients choose features by it: Kubernetes trusts progress requests from 3.5.13 on.</summary>
+    /// <summary>The release of etcd whose API is served. Kubernetes trusts progress requests from 3.5.13 on, and kubeadm 1.34 refuses less than 3.5.24.</summary>
     public const string Version = "3.5.16";
 
     /// <summary>The metadata by which a client asks for an error instead of a wait while there is no leader.</summary>
@@ -22,6 +23,8 @@ internal sealed class EtcdNode(NodeHandle handle, RequestLimits limits, ILoggerF
 
     /// <summary>Shared with the node's HTTP API.</summary>
     public RequestLimits Limits => limits;
+
+    public ClientAddresses ClientAddresses { get; } = new();
 
     public ILoggerFactory Loggers => loggers;
 

@@ -12,13 +12,14 @@ internal sealed class RustClusterService(EtcdNode node) : ClusterManagementServi
     {
         EmbeddedEngine engine = node.Enter(context).Engine;
         (IReadOnlyList<EngineMember> members, long index) = await engine.GetCommittedMembersAsync(context.CancellationToken).ConfigureAwait(false);
+        Dictionary<uint, string> addresses = await node.ClientAddresses.FindAsync(engine, members, context.GetHttpContext()).ConfigureAwait(false);
         uint? leader = engine.Leader?.NodeId;
         ClusterMembership response = new() { Version = (ulong)index };
         if (leader is { } known) response.CurrentLeaderId = known;
-        response.Nodes.AddRange(members.Where(member => engine.ServesClients(member.Id)).Select(member => new NodeMeta
+        response.Nodes.AddRange(members.Where(member => addresses.ContainsKey(member.Id)).Select(member => new NodeMeta
         {
             Id = member.Id,
-            Address = member.Address,
+            Address = addresses[member.Id],
             Role = member.Id == leader ? Duty.Leader : member.IsVoter ? Duty.Follower : Duty.Learner,
             Status = member.IsVoter ? State.Active : member.Status == "read_only" ? State.ReadOnly : State.Promotable,
         }));

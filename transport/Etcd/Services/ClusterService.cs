@@ -19,7 +19,7 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
         IReadOnlyList<EngineMember> members = request.Linearizable
             ? await call.Engine.GetCurrentMembersAsync(context.CancellationToken).ConfigureAwait(false)
             : (await call.Engine.GetStatusAsync(context.CancellationToken).ConfigureAwait(false)).Members;
-        return new MemberListResponse { Header = call.Header(), Members = { Describe(call, members) } };
+        return new MemberListResponse { Header = call.Header(), Members = { await DescribeAsync(call, members, context).ConfigureAwait(false) } };
     }
 
     /// <summary>
@@ -44,8 +44,9 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
         }
 
         members = await call.Engine.GetCurrentMembersAsync(context.CancellationToken).ConfigureAwait(false);
-        Member joined = Describe(call, id, address.ToString(), request.IsLearner);
-        return new MemberAddResponse { Header = call.Header(), Member = joined, Members = { Describe(call, members) } };
+        Member[] all = await DescribeAsync(call, members, context).ConfigureAwait(false);
+        Member joined = Array.Find(all, member => member.ID == id) ?? Describe(call, id, address.ToString(), forClients: null, request.IsLearner);
+        return new MemberAddResponse { Header = call.Header(), Member = joined, Members = { all } };
     }
 
     public override async Task<MemberRemoveResponse> MemberRemove(MemberRemoveRequest request, ServerCallContext context)
@@ -53,7 +54,7 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
         EtcdCall call = node.Enter(context);
         (EngineMember removed, IEnumerable<EngineMember> others) = await FindAsync(call, request.ID, context).ConfigureAwait(false);
         _ = await OrderAsync(call, MemberOrder.Change([], [new NodeId(removed.Id)]), context).ConfigureAwait(false);
-        return new MemberRemoveResponse { Header = call.Header(), Members = { Describe(call, others) } };
+        return new MemberRemoveResponse { Header = call.Header(), Members = { await DescribeAsync(call, others, context).ConfigureAwait(false) } };
     }
 
     public override async Task<MemberUpdateResponse> MemberUpdate(MemberUpdateRequest request, ServerCallContext context)
@@ -62,7 +63,8 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
         string address = AddressOf(request.PeerURLs).ToString();
         (EngineMember moved, IEnumerable<EngineMember> others) = await FindAsync(call, request.ID, context).ConfigureAwait(false);
         if (address != moved.Address) _ = await OrderAsync(call, MemberOrder.Join(new NodeId(moved.Id), address), context).ConfigureAwait(false);
-        return new MemberUpdateResponse { Header = call.Header(), Members = { Describe(call, others.Append(moved with { Address = address })) } };
+        Member[] all = await DescribeAsync(call, others.Append(moved with { Address = address }), context).ConfigureAwait(false);
+        return new MemberUpdateResponse { Header = call.Header(), Members = { all } };
     }
 
     public override async Task<MemberPromoteResponse> MemberPromote(MemberPromoteRequest request, ServerCallContext context)
@@ -71,7 +73,8 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
         (EngineMember learner, IEnumerable<EngineMember> others) = await FindAsync(call, request.ID, context).ConfigureAwait(false);
         if (learner.IsVoter) throw EtcdErrors.Of(StatusCode.FailedPrecondition, "can only promote a learner member");
         _ = await OrderAsync(call, MemberOrder.Change([new NodeId(learner.Id)], []), context).ConfigureAwait(false);
-        return new MemberPromoteResponse { Header = call.Header(), Members = { Describe(call, others.Append(learner with { IsVoter = true })) } };
+        Member[] all = await DescribeAsync(call, others.Append(learner with { IsVoter = true }), context).ConfigureAwait(false);
+        return new MemberPromoteResponse { Header = call.Header(), Members = { all } };
     }
 
     /// <summary>Gives an order. A refusal has etcd's text where etcd has one for its cause.</summary>
@@ -120,15 +123,18 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
     }
 
     /// <summary>A witness has no data, so clients are not sent to it.</summary>
-    private static IEnumerable<Member> Describe(EtcdCall call, IEnumerable<EngineMember> members) => members.OrderBy(member => member.Id)
-        .Select(member => Describe(call, member.Id, member.Address, !member.IsVoter, call.Engine.ServesClients(member.Id)));
+    private static async Task<Member[]> DescribeAsync(EtcdCall call, IEnumerable<EngineMember> members, ServerCallContext context)
+    {
+        EngineMember[] ordered = [.. members.OrderBy(member => member.Id)];
+        Dictionary<uint, string> forClients = await call.Node.ClientAddresses.FindAsync(call.Engine, ordered, context.GetHttpContext()).ConfigureAwait(false);
+        return [.. ordered.Select(member => Describe(call, member.Id, member.Address, forClients.GetValueOrDefault(member.Id), !member.IsVoter))];
+    }
 
-    private static Member Describe(EtcdCall call, uint id, string address, bool isLearner, bool servesClients = true)
+    private static Member Describe(EtcdCall call, uint id, string forPeers, string? forClients, bool isLearner)
     {
         string scheme = call.Engine.Options.Tls.EnableTls ? "https://" : "http://";
-        Member member = new() { ID = id, Name = $"node{id}", PeerURLs = { scheme + address }, IsLearner = isLearner };
-        string? advertised = id == call.Engine.NodeId ? call.Engine.Options.Cluster.AdvertiseAddress : null;
-        if (servesClients) member.ClientURLs.Add(scheme + (advertised ?? address));
+        Member member = new() { ID = id, Name = $"node{id}", PeerURLs = { scheme + forPeers }, IsLearner = isLearner };
+        if (forClients is not null) member.ClientURLs.Add(scheme + forClients);
         return member;
     }
 }

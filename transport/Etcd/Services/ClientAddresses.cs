@@ -1,0 +1,79 @@
+using System.Globalization;
+using System.Text.Json;
+using DEngine.Connection;
+using DEngine.Server.Http;
+
+namespace DEngine.Etcd.Services;
+
+/// <summary>
+/// Finds the addresses at which clients reach the members. Only a node itself knows its <c>advertise_address</c>, so each is asked for its list of members,
+/// in which every release with etcd's API names its own. Any thread.
+/// </summary>
+internal sealed class ClientAddresses
+{
+    /// <summary>Marks such a request, so that the node which gets it asks no further nodes.</summary>
+    private const string AskedByNodeHeader = "DEngine-Asked-By-Node";
+
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _gate = new();
+
+    /// <summary>The last answer of each member, or the question that is under way. Callers share it, so a flood of lists is no flood of questions.</summary>
+    private Dictionary<(uint Id, string Address), Task<string>> _answers = [];
+
+    /// <summary>
+    /// HOST:PORT by the id of each member that serves clients. A member that does not answer has the address that it last gave, or else that for its peers.
+    /// </summary>
+    public async Task<Dictionary<uint, string>> FindAsync(EmbeddedEngine engine, IEnumerable<EngineMember> members, HttpContext context)
+    {
+        EngineMember[] serving = [.. members.Where(member => engine.ServesClients(member.Id))];
+        Dictionary<uint, string> found = serving.ToDictionary(
+            member => member.Id, member => (member.Id == engine.NodeId ? engine.Options.Cluster.AdvertiseAddress : null) ?? member.Address);
+        if (context.Request.Headers.ContainsKey(AskedByNodeHeader)) return found;
+        foreach (((uint id, _), Task<string> answer) in Ask(engine, serving.Where(member => member.Id != engine.NodeId))) found[id] = await answer.ConfigureAwait(false);
+        return found;
+    }
+
+    private static async Task<string> AskAsync(EmbeddedEngine engine, EngineMember member, string known)
+    {
+        if (!NodeAddress.TryParse(member.Address, out NodeAddress address)) return known;
+        using CancellationTokenSource patience = new(Patience);
+        try
+        {
+            using HttpRequestMessage request = new(HttpMethod.Post, TcpDialer.UrlOf(address, "/v3/cluster/member/list")) { Headers = { { AskedByNodeHeader, "true" } } };
+            using HttpResponseMessage response = await NodeCalls.Of(engine).SendAsync(request, patience.Token).ConfigureAwait(false);
+            using JsonDocument list = JsonDocument.Parse(await response.Content.ReadAsByteArrayAsync(patience.Token).ConfigureAwait(false));
+            return OwnAddressIn(list.RootElement, engine.History.Root, member.Id) ?? known;
+        }
+        catch (Exception e) when (e is HttpRequestException or OperationCanceledException or JsonException or KeyNotFoundException or InvalidOperationException)
+        {
+            return known;
+        }
+    }
+
+    /// <returns>Null: another node has answered at the member's address.</returns>
+    private static string? OwnAddressIn(JsonElement list, ulong cluster, uint id)
+    {
+        JsonElement header = list.GetProperty("header");
+        if (!Is(header.GetProperty("cluster_id"), cluster) || !Is(header.GetProperty("member_id"), id)) return null;
+        JsonElement own = list.GetProperty("members").EnumerateArray().First(member => Is(member.GetProperty("ID"), id));
+        return own.GetProperty("clientURLs").EnumerateArray().First().GetString()?.Split("://", 2) is [_, var address] && NodeAddress.TryParse(address, out _)
+            ? address
+            : null;
+
+        static bool Is(JsonElement text, ulong number) => text.ValueEquals(number.ToString(CultureInfo.InvariantCulture));
+    }
+
+    private Dictionary<(uint Id, string Address), Task<string>> Ask(EmbeddedEngine engine, IEnumerable<EngineMember> others)
+    {
+        lock (_gate)
+        {
+            return _answers = others.ToDictionary(member => (member.Id, member.Address), member => _answers.GetValueOrDefault((member.Id, member.Address)) switch
+            {
+                { IsCompleted: false } underWay => underWay,
+                { IsCompletedSuccessfully: true } last => AskAsync(engine, member, last.Result),
+                _ => AskAsync(engine, member, member.Address),
+            });
+        }
+    }
+}
