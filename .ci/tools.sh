@@ -44,9 +44,9 @@ need_etcd() { unpack_program etcd etcd-server etcd && unpack_program etcdctl etc
 
 # Debian has no servers of Kubernetes.
 need_kubernetes() {
-  command -v kube-apiserver >/dev/null && command -v kube-controller-manager >/dev/null && return 0
+  command -v kube-apiserver >/dev/null && command -v kube-controller-manager >/dev/null && command -v kubeadm >/dev/null && return 0
   echo "installing Kubernetes 1.34"
-  conda_install kubernetes-server=1.34 || lacks Kubernetes "put kube-apiserver and kube-controller-manager on PATH, or install micromamba"
+  conda_install kubernetes-server=1.34 || lacks Kubernetes "put kube-apiserver, kube-controller-manager and kubeadm on PATH, or install micromamba"
 }
 
 need_toolchain() { command -v clang >/dev/null || install_packages gcc libc6-dev; }

@@ -8,7 +8,7 @@ namespace DEngine.Etcd;
 internal sealed class EtcdNode(NodeHandle handle, RequestLimits limits, ILoggerFactory loggers)
 {
     /// <summary>The release of etcd whose API is served. Kubernetes trusts progress requests from 3.5.13 on, and kubeadm 1.34 refuses less than 3.5.24.</summary>
-    public const string Version = "3.5.16";
+    public const string Version = "3.5.24";
 
     /// <summary>The metadata by which a client asks for an error instead of a wait while there is no leader.</summary>
     private const string RequireLeader = "hasleader";

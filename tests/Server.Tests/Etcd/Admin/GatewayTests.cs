@@ -108,7 +108,7 @@ public sealed class GatewayTests(GatewayNode node) : IClassFixture<GatewayNode>
     [Fact]
     public async Task Version_and_health_are_etcds_and_the_released_check_keeps_its_answer()
     {
-        Assert.Equal("{'etcdserver':'3.5.16','etcdcluster':'3.5.0'}", (await Gateway.GetAsync("/version")).Text());
+        Assert.Equal("{'etcdserver':'3.5.24','etcdcluster':'3.5.0'}", (await Gateway.GetAsync("/version")).Text());
         Assert.Equal("{'health':'true','reason':''}", (await Gateway.GetAsync("/health")).Text());
         Assert.Equal("ok", (await Gateway.GetAsync("/livez")).Text());
         Assert.Equal("leader", (await Gateway.GetAsync("/readyz")).Field("role").GetString());
