@@ -40,6 +40,7 @@ internal sealed class LeaseService(EtcdNode node) : Lease.LeaseBase
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, node.Stopping);
         var renewals = Channel.CreateBounded<Renewal>(StoreLimits.RenewalsMax);
         Task reading = ReadRenewalsAsync(call, requestStream, renewals.Writer, ending.Token);
+        Task guarding = EtcdNode.RequiresLeader(context.GetHttpContext()) ? EndWithoutLeaderAsync(call.Engine, ending) : Task.CompletedTask;
         try
         {
             await foreach (Renewal renewal in renewals.Reader.ReadAllAsync(CancellationToken.None).ConfigureAwait(false))
@@ -50,9 +51,14 @@ internal sealed class LeaseService(EtcdNode node) : Lease.LeaseBase
 
             await reading.ConfigureAwait(false);
         }
+        catch (Exception) when (ending.IsCancellationRequested && !context.CancellationToken.IsCancellationRequested && !node.Stopping.IsCancellationRequested)
+        {
+            throw EtcdErrors.NoLeader();
+        }
         finally
         {
             await ending.CancelAsync().ConfigureAwait(false);
+            await guarding.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             while (renewals.Reader.TryRead(out Renewal left)) await ((Task)left.Lease).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -74,22 +80,30 @@ internal sealed class LeaseService(EtcdNode node) : Lease.LeaseBase
         };
     }
 
+    /// <summary>As in etcd, the lease that ends first comes first.</summary>
     public override async Task<LeaseLeasesResponse> LeaseLeases(LeaseLeasesRequest request, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context);
-        (LeaseLeasesResponse response, AnswerMemory memory) = (new(), new(node, context));
+        (List<(TimeSpan Remaining, long Id)> leases, AnswerMemory memory) = ([], new(node, context));
         await foreach (LeaseInfo lease in call.Store.ListLeasesAsync(context.CancellationToken).ConfigureAwait(false))
         {
             memory.Add(ItemBytes);
-            response.Leases.Add(new LeaseStatus { ID = lease.Id });
+            leases.Add((lease.Remaining, lease.Id));
         }
 
-        response.Header = call.Header();
-        return response;
+        leases.Sort();
+        return new LeaseLeasesResponse { Header = call.Header(), Leases = { leases.Select(lease => new LeaseStatus { ID = lease.Id }) } };
     }
 
     /// <summary>Another API may have granted a fraction of a second. It is rounded down, so that no client counts on more, but 0 would say that the lease is gone.</summary>
     private static long SecondsOf(TimeSpan timeToLive) => Math.Max(1, timeToLive.Ticks / TimeSpan.TicksPerSecond);
+
+    /// <summary>Ends a stream, idle or not, when the node has known no leader for longer than an election takes. Its client then tries another node.</summary>
+    private static async Task EndWithoutLeaderAsync(EmbeddedEngine engine, CancellationTokenSource ending)
+    {
+        await foreach (LeaderChange change in engine.LeaderChanges.WithCancellation(ending.Token).ConfigureAwait(false))
+            ending.CancelAfter(change.Leader is null ? engine.WatchPatience : Timeout.InfiniteTimeSpan);
+    }
 
     private static async Task ReadRenewalsAsync(
         EtcdCall call, IAsyncStreamReader<LeaseKeepAliveRequest> requests, ChannelWriter<Renewal> renewals, CancellationToken cancellationToken)
