@@ -1,4 +1,5 @@
 using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine.Access;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Sessions;
 using DEngine.Protocol.Identity;
@@ -29,8 +30,11 @@ internal sealed class ImportedStore : IDisposable
         _engine.BeginHistoryAt(Revision = sourceRevision + 1);
     }
 
-    /// <summary>The backup's index, where its history begins. No key has this revision.</summary>
+    /// <summary>Where the backup's history begins. No key has this revision.</summary>
     public long Revision { get; }
+
+    /// <summary>Users, roles and whether logins are required.</summary>
+    public AccessState Access { get; set; } = AccessState.Blank;
 
     /// <summary>The leases that keys name. <see cref="AddLease"/> is due for each.</summary>
     public IEnumerable<long> LeasesInUse => _leasedKeys.Keys;
@@ -63,10 +67,14 @@ internal sealed class ImportedStore : IDisposable
     public void Write(Action<ReadOnlyMemory<byte>> receive)
     {
         Invariant.Holds(_leasedKeys.Count == 0, "every lease that a key names is in the backup");
+
+        // The source's revision does not count changes of users, so these may have taken more indexes than it has.
+        long index = Math.Max(Revision, Access.Revision);
+        var sessions = new SessionTable(new SessionOptions());
         using var capture = new SnapshotCapture(
-            new LogPosition(Term: 1, Index: Revision), membership: null, new SessionTable(new SessionOptions()).Capture(),
-            new StoreCapture(_engine.Freeze(Revision), KeyValueStore.PieceBytes), applied: _engine.Digest, _engine.Digest, TimeSpan.Zero)
-        { Level = FeatureLevel.Second };
+            new LogPosition(Term: 1, Index: index), membership: null, sessions.Capture(),
+            new StoreCapture(_engine.Freeze(index), KeyValueStore.PieceBytes), applied: _engine.Digest, _engine.Digest, TimeSpan.Zero)
+        { Level = FeatureLevel.Second, Access = AccessSection.Write(Access, sessions) };
         var writer = new BackupWriter(capture);
         while (writer.Next() is { IsEmpty: false } bytes) receive(bytes);
     }

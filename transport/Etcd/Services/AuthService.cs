@@ -1,8 +1,6 @@
 using DEngine.Etcd.Rpc;
 using DEngine.Server.Http;
-using Google.Protobuf;
 using Grpc.Core;
-using PermissionType = DEngine.Etcd.Rpc.Permission.Types.Type;
 
 namespace DEngine.Etcd.Services;
 
@@ -10,9 +8,6 @@ namespace DEngine.Etcd.Services;
 internal sealed class AuthService(EtcdNode node) : Auth.AuthBase
 {
     private const string RootRole = "root";
-
-    /// <summary>In a permission etcd writes it for the start and for the end of all keys.</summary>
-    private static readonly ByteString Zero = ByteString.CopyFrom(0);
 
     public override async Task<AuthStatusResponse> AuthStatus(AuthStatusRequest request, ServerCallContext context)
     {
@@ -72,20 +67,13 @@ internal sealed class AuthService(EtcdNode node) : Auth.AuthBase
     public override async Task<AuthRoleGrantPermissionResponse> RoleGrantPermission(AuthRoleGrantPermissionRequest request, ServerCallContext context)
     {
         Permission given = request.Perm ?? throw EtcdErrors.Invalid("permission not given");
-        KeyRange keys = KeysOf(given.Key, given.RangeEnd);
-        KeyAccess access = given.PermType switch
-        {
-            PermissionType.Read => KeyAccess.Read,
-            PermissionType.Write => KeyAccess.Write,
-            PermissionType.Readwrite => KeyAccess.ReadWrite,
-            _ => throw EtcdErrors.InvalidAuthManagement(),
-        };
+        (KeyRange keys, KeyAccess access) = Permissions.Read(given) ?? throw EtcdErrors.InvalidAuthManagement();
         return new() { Header = await ChangeAsync(context, (auth, token) => auth.GrantPermissionAsync(Role(request.Name), keys, access, token)).ConfigureAwait(false) };
     }
 
     public override async Task<AuthRoleRevokePermissionResponse> RoleRevokePermission(AuthRoleRevokePermissionRequest request, ServerCallContext context)
     {
-        KeyRange keys = KeysOf(request.Key, request.RangeEnd);
+        KeyRange keys = Permissions.KeysOf(request.Key, request.RangeEnd) ?? throw EtcdErrors.InvalidAuthManagement();
         return new() { Header = await ChangeAsync(context, (auth, token) => auth.RevokePermissionAsync(Role(request.Role), keys, token)).ConfigureAwait(false) };
     }
 
@@ -110,12 +98,11 @@ internal sealed class AuthService(EtcdNode node) : Auth.AuthBase
         return new AuthUserGetResponse { Header = call.Header(), Roles = { user.Roles } };
     }
 
-    /// <summary>As in etcd, the root role shows that it may do everything.</summary>
     public override async Task<AuthRoleGetResponse> RoleGet(AuthRoleGetRequest request, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context);
         StoreRole role = await call.Client.Auth.GetRoleAsync(request.Role, context.CancellationToken).ConfigureAwait(false) ?? throw EtcdErrors.RoleNotFound();
-        IEnumerable<Permission> permissions = role.Name == RootRole ? [new() { PermType = PermissionType.Readwrite, RangeEnd = Zero }] : role.Permissions.Select(Describe);
+        IEnumerable<Permission> permissions = role.Name == RootRole ? [Permissions.OfRoot] : role.Permissions.Select(Permissions.Describe);
         return new AuthRoleGetResponse { Header = call.Header(), Perm = { permissions } };
     }
 
@@ -126,23 +113,6 @@ internal sealed class AuthService(EtcdNode node) : Auth.AuthBase
     private static string PasswordOf(string password, string hashed) => password.Length > 0 || hashed.Length == 0
         ? password
         : throw EtcdErrors.Own(StatusCode.InvalidArgument, "a hash of bcrypt cannot be used here: give the password itself");
-
-    /// <summary>No key is empty, so a range from the least key is one from the start.</summary>
-    private static KeyRange KeysOf(ByteString key, ByteString end)
-    {
-        if (end.IsEmpty) return key.IsEmpty ? throw EtcdErrors.InvalidAuthManagement() : KeyRange.Key(key.Memory);
-        ReadOnlyMemory<byte> start = key == Zero ? default : key.Memory;
-        return end == Zero ? KeyRange.From(start)
-            : key.Span.SequenceCompareTo(end.Span) < 0 ? KeyRange.Between(start, end.Memory)
-            : throw EtcdErrors.InvalidAuthManagement();
-    }
-
-    private static Permission Describe(KeyPermission given) => new()
-    {
-        PermType = given.Access == KeyAccess.Read ? PermissionType.Read : given.Access == KeyAccess.Write ? PermissionType.Write : PermissionType.Readwrite,
-        Key = given.Keys.Start.IsEmpty ? Zero : ByteString.CopyFrom(given.Keys.Start.Span),
-        RangeEnd = given.Keys is { IsSingleKey: false, End.IsEmpty: true } ? Zero : ByteString.CopyFrom(given.Keys.End.Span),
-    };
 
     private async Task<ResponseHeader> ChangeAsync(ServerCallContext context, Func<StoreAuth, CancellationToken, Task> change)
     {

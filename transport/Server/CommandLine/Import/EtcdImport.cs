@@ -14,8 +14,8 @@ namespace DEngine.Server.CommandLine.Import;
 /// <param name="Leases">How many.</param>
 internal sealed record ImportResult(long SourceRevision, long Revision, long Keys, long Leases);
 
-/// <summary>One import: etcd's keys at one revision and its leases, as a backup. The values wait beside the file, so it takes only the memory of the keys.</summary>
-internal sealed class EtcdImport(EtcdSource source, Terminal terminal)
+/// <summary>One import: etcd's keys at one revision, its leases and users, as a backup. The values wait beside the file, so only the keys take memory.</summary>
+internal sealed class EtcdImport(EtcdSource source, ImportedAccess access, Terminal terminal)
 {
     /// <summary>The most that raft.limits.max_key_bytes and max_value_bytes may be.</summary>
     private const int KeyBytesMax = 65_536, ValueBytesMax = 16 << 20;
@@ -47,6 +47,7 @@ internal sealed class EtcdImport(EtcdSource source, Terminal terminal)
     {
         (long revision, long keys) = await source.CountAsync(cancellationToken).ConfigureAwait(false);
         using ImportedStore store = new(revision, scratch);
+        access.CopyTo(store);
         await CopyKeysAsync(store, revision, keys, cancellationToken).ConfigureAwait(false);
         long leases = await CopyLeasesAsync(store, cancellationToken).ConfigureAwait(false);
         if ((await source.CountAsync(cancellationToken).ConfigureAwait(false)).Revision is var now && now > revision)

@@ -43,6 +43,43 @@ internal sealed class EtcdSource : IDisposable
         _login.Add("token", (await new Auth.AuthClient(_channel).AuthenticateAsync(request, Options(cancellationToken)).ConfigureAwait(false)).Token);
     }
 
+    /// <summary>For a caller without a password, which a certificate may have logged in.</summary>
+    public async Task<bool> RequiresLoginsAsync(CancellationToken cancellationToken)
+    {
+        Auth.AuthClient auth = new(_channel);
+        try
+        {
+            return (await auth.AuthStatusAsync(new AuthStatusRequest(), Options(cancellationToken)).ConfigureAwait(false)).Enabled;
+        }
+        catch (RpcException error) when (error.StatusCode is StatusCode.PermissionDenied or StatusCode.Unimplemented)
+        {
+            // etcd 3.5 tells only root, and etcd 3.4 lacks the call.
+        }
+
+        try
+        {
+            // A login without a name always fails, and the error tells whether logins are on.
+            _ = await auth.AuthenticateAsync(new AuthenticateRequest(), Options(cancellationToken)).ConfigureAwait(false);
+            return true;
+        }
+        catch (RpcException error) when (error.StatusCode is StatusCode.InvalidArgument or StatusCode.FailedPrecondition or StatusCode.Unimplemented)
+        {
+            return error.StatusCode != StatusCode.Unimplemented && error.Status.Detail != "etcdserver: authentication is not enabled";
+        }
+    }
+
+    public async Task<IEnumerable<string>> ListUsersAsync(CancellationToken cancellationToken) =>
+        (await new Auth.AuthClient(_channel).UserListAsync(new AuthUserListRequest(), Options(cancellationToken)).ConfigureAwait(false)).Users;
+
+    public async Task<IEnumerable<string>> ListRolesAsync(CancellationToken cancellationToken) =>
+        (await new Auth.AuthClient(_channel).RoleListAsync(new AuthRoleListRequest(), Options(cancellationToken)).ConfigureAwait(false)).Roles;
+
+    public async Task<IEnumerable<string>> ReadRolesOfAsync(string user, CancellationToken cancellationToken) =>
+        (await new Auth.AuthClient(_channel).UserGetAsync(new AuthUserGetRequest { Name = user }, Options(cancellationToken)).ConfigureAwait(false)).Roles;
+
+    public async Task<IEnumerable<Permission>> ReadPermissionsAsync(string role, CancellationToken cancellationToken) =>
+        (await new Auth.AuthClient(_channel).RoleGetAsync(new AuthRoleGetRequest { Role = role }, Options(cancellationToken)).ConfigureAwait(false)).Perm;
+
     /// <summary>The present revision, and how many keys it has.</summary>
     public async Task<(long Revision, long Keys)> CountAsync(CancellationToken cancellationToken)
     {

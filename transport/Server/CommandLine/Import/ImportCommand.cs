@@ -1,4 +1,5 @@
 using System.CommandLine;
+using DEngine.Directories;
 using DEngine.Server.CommandLine.Access;
 using DEngine.Server.CommandLine.Shared;
 using DEngine.Server.CommandLine.Snapshots;
@@ -7,7 +8,7 @@ using Grpc.Core;
 
 namespace DEngine.Server.CommandLine.Import;
 
-/// <summary><c>import --from-etcd ENDPOINT FILE</c>: a running etcd's keys and leases, as a backup that <c>snapshot restore</c> takes.</summary>
+/// <summary><c>import --from-etcd ENDPOINT FILE</c>: a running etcd's keys, leases and users, as a backup that <c>snapshot restore</c> takes.</summary>
 internal sealed class ImportCommand(Terminal terminal)
 {
     private readonly Option<string> _endpoint = new("--from-etcd")
@@ -22,7 +23,12 @@ internal sealed class ImportCommand(Terminal terminal)
     private readonly Option<string?> _authority = new("--cacert") { Description = "The authority of etcd's certificate (PEM)", HelpName = "FILE" };
     private readonly Option<string?> _certificate = new("--cert") { Description = "The certificate to show to etcd (PEM or PFX)", HelpName = "FILE" };
     private readonly Option<string?> _key = new("--key") { Description = "Its private key (PEM)", HelpName = "FILE" };
-    private readonly LoginArguments _login = new(terminal, "ETCDCTL", "A user of etcd that may read every key");
+    private readonly LoginArguments _login = new(terminal, "ETCDCTL", "A user of etcd with the role root, or one that may read every key");
+
+    private readonly Option<bool> _withoutLogins = new("--without-logins")
+    {
+        Description = "Leave users and roles out. The new cluster then requires no logins, even if etcd does",
+    };
 
     private readonly Option<string?> _keyPassword = new("--key-password-file")
     {
@@ -40,9 +46,9 @@ internal sealed class ImportCommand(Terminal terminal)
 
     public Command Build()
     {
-        Command command = new("import", "Write the keys and leases of a running etcd, with their revisions, as a backup")
+        Command command = new("import", "Write the keys of a running etcd with their revisions, and its leases, users and roles, as a backup")
         {
-            _endpoint, _file, _force, _authority, _certificate, _key, _keyPassword, _login.User, _login.PasswordFile, _timeout,
+            _endpoint, _file, _force, _authority, _certificate, _key, _keyPassword, _login.User, _login.PasswordFile, _withoutLogins, _timeout,
         };
         command.SetAction(RunAsync);
         return command;
@@ -64,10 +70,13 @@ internal sealed class ImportCommand(Terminal terminal)
             using BackupFile file = new(path, parsed.GetValue(_force));
             using EtcdSource source = new(endpoint, certificates, TimeSpan.FromSeconds(parsed.GetValue(_timeout)));
             if (login is not null) await source.LogInAsync(login.User, login.Password, cancellationToken).ConfigureAwait(false);
-            ImportResult result = await new EtcdImport(source, terminal).RunAsync(file, cancellationToken).ConfigureAwait(false);
+            ImportedAccess access = parsed.GetValue(_withoutLogins) ? new() : await new LoginImport(source, login, terminal).RunAsync(cancellationToken).ConfigureAwait(false);
+            ImportResult result = await new EtcdImport(source, access, terminal).RunAsync(file, cancellationToken).ConfigureAwait(false);
+            if (parsed.GetValue(_certificate) is not null && !access.RequiresLogins)
+                terminal.Warn("if only clients with a certificate may reach the data, set tls.enable_mtls on every node: a backup cannot demand that");
             terminal.Out.WriteLine(
                 $"imported {result.Keys} keys and {result.Leases} leases of etcd's revision {result.SourceRevision} to {path}, and verified the file. "
-                + $"Revisions go on from {result.Revision}. For each node of the new cluster: dengine snapshot restore {ScreenText.Quote(path)} --config FILE");
+                + $"{Describe(access)}Revisions go on from {result.Revision}. For each node of the new cluster: dengine snapshot restore {ScreenText.Quote(path)} --config FILE");
             return ExitCode.Done;
         }
         catch (Exception error) when (error is RpcException or OperationCanceledException && cancellationToken.IsCancellationRequested)
@@ -93,6 +102,10 @@ internal sealed class ImportCommand(Terminal terminal)
         }
     }
 
+    private static string Describe(ImportedAccess access) => access is { Users.Count: 0, Roles.Count: 0 }
+        ? ""
+        : $"It has {access.Users.Count} users and {access.Roles.Count} roles. Logins stay {(access.RequiresLogins ? "required" : "off")}. ";
+
     private static Uri? ToUri(string text, bool hasCertificates)
     {
         string url = text.Contains("://", StringComparison.Ordinal) ? text.TrimEnd('/') : $"{(hasCertificates ? "https" : "http")}://{text}";
@@ -106,7 +119,7 @@ internal sealed class ImportCommand(Terminal terminal)
         StatusCode.OutOfRange => (ExitCode.Unreachable, "it has compacted the revision while it was read. Pause its compaction or its writers, and import again"),
         StatusCode.DeadlineExceeded => (ExitCode.Unreachable, "it has not answered in time. See that it has a leader, or raise --timeout"),
         StatusCode.PermissionDenied or StatusCode.Unauthenticated or StatusCode.InvalidArgument =>
-            (ExitCode.WrongUse, $"{status.Detail}. Give a user that may read every key, by --user NAME:PASSWORD"),
+            (ExitCode.WrongUse, $"{status.Detail}. Give a user with the role root, or one that may read every key, by --user NAME:PASSWORD"),
         _ when status.DebugException?.GetBaseException() is { } cause => (ExitCode.Unreachable,
             $"{(cause is ObjectDisposedException ? "it has closed the connection" : cause.Message.TrimEnd('.'))}. "
             + "Name its port for clients (2379 by default); with TLS give --cacert, and --cert and --key if it asks for them"),

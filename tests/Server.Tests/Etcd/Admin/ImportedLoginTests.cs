@@ -1,0 +1,136 @@
+using DEngine.Etcd.Rpc;
+using DEngine.Server.Tests.CommandLine;
+using DEngine.Server.Tests.Etcd.Support;
+using Grpc.Net.Client;
+using static DEngine.Server.Tests.Etcd.Services.GrpcNode;
+using PermissionType = DEngine.Etcd.Rpc.Permission.Types.Type;
+
+namespace DEngine.Server.Tests.Etcd.Admin;
+
+/// <summary>What an import does with etcd's users and roles. Unless a test says otherwise, a node with etcd's API stands in for etcd.</summary>
+public sealed class ImportedLoginTests : IDisposable
+{
+    private readonly ScratchDirectory _directory = new();
+
+    public void Dispose() => _directory.Dispose();
+
+    [Fact]
+    public async Task Users_roles_and_permissions_arrive_and_logins_stay_required()
+    {
+        await using EmbeddedTestCluster etcd = await GatewayClient.StartClusterAsync(1);
+        await ArrivesClosedAsync(etcd.Endpoints[0]);
+    }
+
+    /// <summary>etcd 3.4 cannot be asked whether logins are on. And its revision does not count changes of users, so here it has more users than revisions.</summary>
+    [FactWith("etcd")]
+    public async Task So_they_do_from_a_real_etcd()
+    {
+        using TestedCluster etcd = await TestedCluster.StartEtcdAsync(1);
+        await ArrivesClosedAsync(etcd.Addresses[0]);
+    }
+
+    [Fact]
+    public async Task A_user_that_may_only_read_keys_still_imports_and_the_store_stays_closed()
+    {
+        await using EmbeddedTestCluster etcd = await GatewayClient.StartClusterAsync(1);
+        await FillAsync(etcd.Endpoints[0], requiresLogins: true);
+
+        Session import = await ImportAsync(etcd.Endpoints[0], "--user", "backup:backup-pw");
+
+        Assert.Contains("import again as a user with the role root", import.Error, StringComparison.Ordinal);
+        await using EmbeddedEngine engine = await RestoreAsync();
+        Assert.Equal(["backup: readers, password", "root: root, no password"], await UsersOfAsync(engine));
+        Assert.Equal((2, 0), (await GetAsync(engine), await GetAsync(engine, "--user", "backup:backup-pw")));
+    }
+
+    [Fact]
+    public async Task The_store_is_opened_only_on_request()
+    {
+        await using EmbeddedTestCluster etcd = await GatewayClient.StartClusterAsync(1);
+        await FillAsync(etcd.Endpoints[0], requiresLogins: true);
+
+        _ = await ImportAsync(etcd.Endpoints[0], "--user", "root:root-pw", "--without-logins");
+
+        await using EmbeddedEngine engine = await RestoreAsync();
+        Assert.Empty(await UsersOfAsync(engine));
+        Assert.Equal(0, await GetAsync(engine));
+    }
+
+    [Fact]
+    public async Task An_etcd_with_users_and_without_logins_stays_open()
+    {
+        await using EmbeddedTestCluster etcd = await GatewayClient.StartClusterAsync(1);
+        await FillAsync(etcd.Endpoints[0], requiresLogins: false);
+
+        Session import = await ImportAsync(etcd.Endpoints[0]);
+
+        Assert.Contains("4 users have no password", import.Error, StringComparison.Ordinal);
+        await using EmbeddedEngine engine = await RestoreAsync();
+        Assert.Equal(4, (await UsersOfAsync(engine)).Length);
+        Assert.Equal(0, await GetAsync(engine));
+    }
+
+    private static async Task FillAsync(string endpoint, bool requiresLogins)
+    {
+        using GrpcChannel channel = TestedCluster.OpenChannel(endpoint);
+        Auth.AuthClient auth = new(channel);
+        _ = await new KV.KVClient(channel).PutAsync(new() { Key = Utf8("jobs/1"), Value = Utf8("secret") });
+        foreach (string role in (string[])["root", "readers", "jobs"]) _ = await auth.RoleAddAsync(new() { Name = role });
+        await PermitAsync("readers", PermissionType.Read, "\0", "\0");
+        await PermitAsync("jobs", PermissionType.Readwrite, "jobs/", "jobs0");
+        await PermitAsync("jobs", PermissionType.Write, "log", "");
+        foreach ((string user, string role) in new[] { ("root", "root"), ("backup", "readers"), ("worker", "jobs"), ("robot", "jobs") })
+        {
+            _ = await auth.UserAddAsync(new() { Name = user, Password = user == "robot" ? "" : $"{user}-pw", Options = new() { NoPassword = user == "robot" } });
+            _ = await auth.UserGrantRoleAsync(new() { User = user, Role = role });
+        }
+
+        if (requiresLogins) _ = await auth.AuthEnableAsync(new());
+
+        Task PermitAsync(string role, PermissionType type, string key, string end) =>
+            auth.RoleGrantPermissionAsync(new() { Name = role, Perm = new() { PermType = type, Key = Utf8(key), RangeEnd = Utf8(end) } }).ResponseAsync;
+    }
+
+    private static async Task<string[]> UsersOfAsync(EmbeddedEngine engine) =>
+        [.. (await engine.Client.Auth.ListUsersAsync()).Select(user => $"{user.Name}: {string.Join(' ', user.Roles)}, {(user.HasPassword ? "password" : "no password")}")];
+
+    private static Task<Session> RunAsync(EmbeddedEngine engine, params string[] arguments) =>
+        Session.Run([.. arguments, "--endpoints", engine.Options.Cluster.ListenAddress, "--timeout", "60"]);
+
+    /// <returns>The exit code of a read.</returns>
+    private static async Task<int> GetAsync(EmbeddedEngine engine, params string[] login) => (await RunAsync(engine, ["get", "jobs/1", .. login])).ExitCode;
+
+    private async Task ArrivesClosedAsync(string endpoint)
+    {
+        await FillAsync(endpoint, requiresLogins: true);
+
+        Session import = await ImportAsync(endpoint, "--user", "root:root-pw");
+
+        Assert.Contains("4 users and 3 roles. Logins stay required", import.Out, StringComparison.Ordinal);
+        Assert.Contains("3 users have no password, because etcd gives none out: 'backup', 'robot', 'worker'", import.Error, StringComparison.Ordinal);
+        await using EmbeddedEngine engine = await RestoreAsync();
+        Assert.Equal(["backup: readers, no password", "robot: jobs, no password", "root: root, password", "worker: jobs, no password"], await UsersOfAsync(engine));
+        Assert.Equal((2, 2), (await GetAsync(engine), await GetAsync(engine, "--user", "worker:worker-pw")));
+        Assert.Equal(0, await GetAsync(engine, "--user", "root:root-pw"));
+
+        // With a new password a user has exactly its old rights.
+        await engine.Client.Auth.ChangePasswordAsync("worker", "new");
+        Assert.Equal(0, await GetAsync(engine, "--user", "worker:new"));
+        foreach ((int exitCode, string command) in new[] { (0, "put jobs/2 v"), (0, "put log v"), (2, "get log"), (2, "put log2 v"), (2, "put jobs0 v") })
+            Assert.Equal((exitCode, command), ((await RunAsync(engine, [.. command.Split(' '), "--user", "worker:new"])).ExitCode, command));
+    }
+
+    private async Task<Session> ImportAsync(string endpoint, params string[] arguments)
+    {
+        Session import = await Session.Run(["import", "--from-etcd", endpoint, Path.Combine(_directory.Path, "etcd.snap"), .. arguments]);
+        Assert.True(import.ExitCode == 0, import.Error);
+        return import;
+    }
+
+    private async Task<EmbeddedEngine> RestoreAsync()
+    {
+        Session restore = await Session.Run("snapshot", "restore", Path.Combine(_directory.Path, "etcd.snap"), "--data-dir", Path.Combine(_directory.Path, "1"));
+        Assert.True(restore.ExitCode == 0, restore.Error);
+        return await EmbeddedEngine.StartInDirectoryAsync(_directory.Path, new EngineServices { RequestTimeout = Waiting.Limit }.WithHttpApi());
+    }
+}

@@ -1,0 +1,69 @@
+using DEngine.Core.StateMachine.Access;
+using DEngine.Protocol.Access;
+using DEngine.Storage.Backups;
+
+namespace DEngine.Directories;
+
+/// <summary>
+/// Gathers another system's users and roles for an <see cref="ImportedStore"/>. To add one twice changes nothing, and neither does a grant of a role that is
+/// missing. The methods throw <see cref="InvalidDataException"/> for what no store can hold.
+/// </summary>
+internal sealed class ImportedAccess
+{
+    public const string Root = AccessFields.Root;
+
+    private AccessState _state = AccessState.Blank;
+
+    /// <summary>A login is named by the index of the entry that made its user. So each user takes an index of its own, and all other changes share those.</summary>
+    private long _index = 1;
+
+    public bool RequiresLogins => _state.IsEnabled;
+
+    public IReadOnlyList<StoreUser> Users => _state.ViewOf(CallerMark.Trusted).Users;
+
+    public IReadOnlyList<StoreRole> Roles => _state.ViewOf(CallerMark.Trusted).Roles;
+
+    /// <summary>Why no user or role can have this name; null: one can.</summary>
+    public static string? MistakeOfName(string what, string name) => AccessFields.MistakeOfName(what, name);
+
+    public void AddRole(StoreRole role)
+    {
+        Apply(new AccessCommand(AccessAction.AddRole, Role: role.Name));
+        foreach ((KeyRange keys, KeyAccess access) in role.Permissions) Apply(new AccessCommand(AccessAction.GrantPermission, Role: role.Name) { Keys = keys, Access = access });
+    }
+
+    public void AddUser(string name, string? password, IEnumerable<string> roles)
+    {
+        Apply(new AccessCommand(AccessAction.AddUser, name) { Password = password is null ? null : Hash(name, password) });
+        foreach (string role in roles) Apply(new AccessCommand(AccessAction.GrantRole, name, role));
+    }
+
+    /// <summary>Adds the user root, without a password, if it is missing.</summary>
+    public void RequireLogins()
+    {
+        foreach (AccessCommand command in RootAccount.Requiring) Apply(command);
+    }
+
+    public void CopyTo(ImportedStore store) => store.Access = _state;
+
+    private static PasswordHash Hash(string user, string password)
+    {
+        try
+        {
+            return StoreAuth.Hash(password, PasswordHash.DefaultIterations);
+        }
+        catch (InvalidRequestException unusable)
+        {
+            throw new InvalidDataException($"the password of {user} cannot be kept. {unusable.Message}", unusable);
+        }
+    }
+
+    private void Apply(AccessCommand command)
+    {
+        if (command.Mistake is not null) return;
+        if (command.Action == AccessAction.AddUser) _index++;
+        _state = _state.After(command, _index, out AccessStatus status);
+        if (status == AccessStatus.Full)
+            throw new InvalidDataException($"its users and roles take more than {AccessFields.StateBytesMax >> 20} MiB. Delete some, or give --without-logins");
+    }
+}

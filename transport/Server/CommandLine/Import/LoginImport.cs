@@ -1,0 +1,92 @@
+using DEngine.Directories;
+using DEngine.Etcd.Rpc;
+using DEngine.Etcd.Services;
+using DEngine.Server.CommandLine.Access;
+using DEngine.Server.CommandLine.Shared;
+using Grpc.Core;
+
+namespace DEngine.Server.CommandLine.Import;
+
+/// <summary>
+/// Copies etcd's users, roles and permissions, and whether it requires logins. etcd gives no password out, so only the user who imports keeps one. Whatever
+/// cannot be copied leaves the store more closed than etcd was, never more open.
+/// </summary>
+/// <param name="source">Logged in, if there is a login.</param>
+/// <param name="login">Null: etcd was reached without a password.</param>
+/// <param name="terminal">Gets what the operator has to do.</param>
+internal sealed class LoginImport(EtcdSource source, Login? login, Terminal terminal)
+{
+    private const int NamesShownMax = 10;
+
+    private readonly ImportedAccess _access = new();
+
+    /// <exception cref="InvalidDataException">No store can hold them.</exception>
+    public async Task<ImportedAccess> RunAsync(CancellationToken cancellationToken)
+    {
+        bool isRequired = login is not null || await source.RequiresLoginsAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            foreach (string role in await source.ListRolesAsync(cancellationToken).ConfigureAwait(false)) await CopyRoleAsync(role, cancellationToken).ConfigureAwait(false);
+            foreach (string user in await source.ListUsersAsync(cancellationToken).ConfigureAwait(false)) await CopyUserAsync(user, cancellationToken).ConfigureAwait(false);
+        }
+        catch (RpcException denied) when (denied.StatusCode == StatusCode.PermissionDenied)
+        {
+            isRequired = true;
+            await CopyOwnUserAsync(cancellationToken).ConfigureAwait(false);
+            terminal.Warn("etcd does not show this user the other users and roles, so the file lacks them. To have them, import again as a user with the role root");
+        }
+        catch (RpcException absent) when (absent.StatusCode == StatusCode.Unimplemented)
+        {
+            // The source has etcd's keys, and nothing like its users.
+        }
+
+        if (isRequired) _access.RequireLogins();
+        WarnOfPasswords(_access.Users, isRequired);
+        return _access;
+    }
+
+    /// <summary>etcd shows every user itself and its roles.</summary>
+    private async Task CopyOwnUserAsync(CancellationToken cancellationToken)
+    {
+        if (login is null) return;
+        foreach (string role in await source.ReadRolesOfAsync(login.User, cancellationToken).ConfigureAwait(false))
+            await CopyRoleAsync(role, cancellationToken).ConfigureAwait(false);
+        await CopyUserAsync(login.User, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task CopyRoleAsync(string name, CancellationToken cancellationToken)
+    {
+        if (!IsUsable("role", name)) return;
+        IEnumerable<Permission> given = name == ImportedAccess.Root ? [] : await source.ReadPermissionsAsync(name, cancellationToken).ConfigureAwait(false);
+
+        // etcd may hold one range twice, and allows what either permission does. Here a second grant would replace the first.
+        _access.AddRole(new StoreRole(name, [.. given.GroupBy(permission => (permission.Key, permission.RangeEnd), Permissions.Read)
+            .Select(ofRange => ofRange.OfType<KeyPermission>().ToArray()).Where(ofRange => ofRange.Length > 0)
+            .Select(ofRange => ofRange.Aggregate((sum, next) => sum with { Access = sum.Access | next.Access }))]));
+    }
+
+    private async Task CopyUserAsync(string name, CancellationToken cancellationToken)
+    {
+        if (IsUsable("user", name))
+            _access.AddUser(name, name == login?.User ? login.Password : null, await source.ReadRolesOfAsync(name, cancellationToken).ConfigureAwait(false));
+    }
+
+    private bool IsUsable(string what, string name)
+    {
+        if (ImportedAccess.MistakeOfName(what, name) is not { } mistake) return true;
+        terminal.Warn($"the {what} {ScreenText.Quote(name)} is left out. {mistake}");
+        return false;
+    }
+
+    private void WarnOfPasswords(IReadOnlyList<StoreUser> users, bool isRequired)
+    {
+        string[] names = [.. users.Where(user => !user.HasPassword).Select(user => ScreenText.Quote(user.Name))];
+        if (names.Length == 0) return;
+        terminal.Warn(
+            $"{(names.Length == 1 ? "1 user has" : $"{names.Length} users have")} no password, because etcd gives none out: {string.Join(", ", names.Take(NamesShownMax))}"
+            + $"{(names.Length > NamesShownMax ? " and others" : "")}. Certificates log them in as before. Set passwords in the new cluster with 'dengine user passwd NAME'"
+            + (isRequired ? "" : ", before 'dengine auth enable'"));
+        if (isRequired && !users.Any(user => user.HasPassword && user.Roles.Contains(ImportedAccess.Root)))
+            terminal.Warn("no user with the role root has a password, so only a certificate lets an administrator in. Without one, import again with --user root");
+    }
+}
