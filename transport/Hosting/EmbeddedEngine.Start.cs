@@ -111,6 +111,7 @@ public sealed partial class EmbeddedEngine
             HttpConnections = services.HttpConnections,
             HttpsConnections = services.HttpsConnections,
             ServesHttp2 = services.ServesHttp2,
+            AdmitsPeers = services.ClientListeners is null,
             Tls = _tls?.Acceptor,
         }, transport);
         SetDirectory(_loop.Directory);
@@ -199,7 +200,7 @@ public sealed partial class EmbeddedEngine
 
     private static async Task<EmbeddedEngine> OpenAsync(DEngineOptions options, EngineServices services, IHttpApi? http, CancellationToken cancellationToken)
     {
-        Listeners listener = await ListenAsync(options, monitoringPort: null, cancellationToken).ConfigureAwait(false);
+        Listeners listener = services.ClientListeners ?? await ListenAsync(options, monitoringPort: null, cancellationToken).ConfigureAwait(false);
         EngineStorage? storage = null;
         try
         {

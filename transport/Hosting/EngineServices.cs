@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using DEngine.Core.Persistence;
 using DEngine.Core.StateMachine;
 using DEngine.Engine;
+using DEngine.Network;
 using DEngine.Network.Tls;
 using DEngine.Protocol.Identity;
 using DEngine.Storage.Archive;
@@ -62,6 +63,9 @@ public sealed record EngineServices
 
     /// <summary>Set by the package DEngine.S3. It throws <see cref="ArgumentException"/> for an address that it cannot use.</summary>
     internal Func<string, IArchive>? OpenS3 { get; init; }
+
+    /// <summary>Sockets that the host has opened for clients, in place of <c>listen_address</c>. The node then has no port for peers, and admits none.</summary>
+    internal Listeners? ClientListeners { get; init; }
 
     /// <summary>Set by the server: no application shares the heap.</summary>
     internal bool OwnsProcess { get; init; }

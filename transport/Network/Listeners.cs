@@ -9,6 +9,8 @@ internal sealed class Listeners(IReadOnlyList<Socket> sockets) : IDisposable
 {
     private readonly ConcurrentQueue<Socket> _waiting = new();
 
+    public IReadOnlyList<Socket> Sockets => sockets;
+
     /// <summary>The system's choice where port 0 was asked for.</summary>
     public int Port => ((IPEndPoint)sockets[0].LocalEndPoint!).Port;
 

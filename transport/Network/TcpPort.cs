@@ -285,6 +285,12 @@ public sealed partial class TcpPort : IAsyncDisposable
             received += count;
         }
 
+        if (!_services.AdmitsPeers && hello is { Role: not ConnectionRole.Client })
+        {
+            Refuse(source, $"it says it is node {hello.Sender.Value}, and this node was started as a single member; start it with `dengine start` to add others");
+            return;
+        }
+
         if (tls is not null && hello is { Role: not ConnectionRole.Client } && _services.Tls!.CheckPeer(hello.Sender, tls.Certificate) is { } problem)
         {
             RefuseTls(source, TlsFault.NoMember, problem);
@@ -425,6 +431,9 @@ public sealed record TcpPortServices
 
     /// <summary>Whether those connections may speak HTTP/2.</summary>
     internal bool ServesHttp2 { get; init; }
+
+    /// <summary>False: only clients get in.</summary>
+    internal bool AdmitsPeers { get; init; } = true;
 
     /// <summary>Null: the port speaks no TLS.</summary>
     internal TlsAcceptor? Tls { get; init; }

@@ -1,4 +1,5 @@
 using DEngine.Server.CommandLine;
+using DEngine.Server.CommandLine.AsEtcd;
 using DEngine.Server.CommandLine.Locks;
 using DEngine.Server.Running;
 
@@ -8,4 +9,4 @@ if (args is [Supervisor.Name, string orders, string reports]) return Supervisor.
 if (OperatingSystem.IsLinux() && Environment.GetEnvironmentVariable("HOME") is null or "" && !File.Exists("/etc/passwd")) Environment.SetEnvironmentVariable("HOME", "/");
 
 if (HeapLimit.Apply() is { } mistake) return Terminal.Standard.Fail(ExitCode.WrongUse, mistake);
-return await DEngineCommandLine.RunAsync(args, Terminal.Standard);
+return await DEngineCommandLine.RunAsync(EtcdCommand.IsProgramName() ? [EtcdCommand.Name, .. args] : args, Terminal.Standard);

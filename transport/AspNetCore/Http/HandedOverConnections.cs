@@ -73,7 +73,7 @@ internal sealed class HandedOverConnections(ILogger logger) : IConnectionListene
         {
             try
             {
-                socket.NoDelay = true;
+                if (socket.AddressFamily != AddressFamily.Unix) socket.NoDelay = true;
                 ConnectionContext connection = tls is null ? _contexts.Create(socket) : new TlsConnectionContext(tls);
                 connection.Features.Set(ConnectionLogin.Of(socket));
                 return connection;

@@ -22,8 +22,10 @@ internal sealed partial class NodeHttp : IHttpApi
     /// <param name="log">For the port of the metrics.</param>
     /// <param name="onFatal">Told of an unexpected exception at the port of the metrics; null: it is only logged.</param>
     /// <param name="etcd">Null: etcd's API is not served.</param>
+    /// <param name="monitoring">Sockets for health and metrics, in place of the port that the options name.</param>
     /// <exception cref="ConfigurationException">The port of the metrics cannot be opened.</exception>
-    public static async Task<NodeHttp> StartAsync(DEngineOptions options, ILoggerFactory loggers, ILogger log, Action<Exception>? onFatal, EtcdApiFactory? etcd)
+    public static async Task<NodeHttp> StartAsync(
+        DEngineOptions options, ILoggerFactory loggers, ILogger log, Action<Exception>? onFatal, EtcdApiFactory? etcd, Listeners? monitoring = null)
     {
         NodeHttp http = new(loggers);
         try
@@ -32,14 +34,16 @@ internal sealed partial class NodeHttp : IHttpApi
             http._etcd = etcd?.Invoke(http._node, limits, loggers);
             http._api = await HttpServer.StartAsync(
                 http._connections, Routes.Api(http._node, limits, options.ReadConsistency), limits.TxnBodyBytesMax, loggers, http._etcd).ConfigureAwait(false);
-            if (!options.Monitoring.PrometheusEnabled)
+            if (monitoring is null && !options.Monitoring.PrometheusEnabled)
                 return http;
 
             HandedOverConnections checks = new(loggers.CreateLogger(HandedOverConnections.Category));
-            http._monitoring = await HttpServer.StartAsync(
-                checks, Routes.MonitoringPort(http._node, limits), bodyBytesMax: 0, loggers).ConfigureAwait(false);
+            Dictionary<string, HttpRoute> routes = Routes.MonitoringPort(http._node, limits);
+            if (http._etcd is { } api) routes["/health"] = routes["/livez"] = new HttpRoute(HttpMethods.Get, context => ServeEtcdCheckAsync(api, context));
+            http._monitoring = await HttpServer.StartAsync(checks, routes, bodyBytesMax: 0, loggers).ConfigureAwait(false);
+            monitoring ??= await ListenForMonitoringAsync(options).ConfigureAwait(false);
             http._monitoringPort = new MonitoringPort(
-                await ListenForMonitoringAsync(options).ConfigureAwait(false), checks.Offer, trouble => LogTrouble(log, trouble), onFatal ?? (error => LogFailed(log, error)));
+                monitoring, checks.Offer, trouble => LogTrouble(log, trouble), onFatal ?? (error => LogFailed(log, error)));
             return http;
         }
         catch
@@ -81,6 +85,13 @@ internal sealed partial class NodeHttp : IHttpApi
         foreach (IAsyncDisposable part in new IAsyncDisposable?[] { _monitoringPort, _monitoring, _api, _etcd }.OfType<IAsyncDisposable>())
             await part.DisposeAsync().ConfigureAwait(false);
         _node.Dispose();
+    }
+
+    /// <summary>Probes that were written for etcd ask its port of metrics. Like every request there, one leaves its place after the answer.</summary>
+    private static Task ServeEtcdCheckAsync(IEtcdApi etcd, HttpContext context)
+    {
+        context.Response.Headers.Connection = "close";
+        return etcd.ServeGatewayAsync(context);
     }
 
     /// <summary>Where the node itself can be reached from, its metrics can be too, and from nowhere else.</summary>

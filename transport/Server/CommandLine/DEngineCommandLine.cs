@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
 using DEngine.Server.CommandLine.Access;
+using DEngine.Server.CommandLine.AsEtcd;
 using DEngine.Server.CommandLine.Certificates;
 using DEngine.Server.CommandLine.Cluster;
 using DEngine.Server.CommandLine.Directories;
@@ -43,6 +44,8 @@ internal static class DEngineCommandLine
 
         if (arguments[0] == "help")
             arguments = [.. arguments.Skip(1), "--help"];
+        if (arguments[0] == EtcdCommand.Name)
+            return await new EtcdCommand(terminal).RunAsync([.. arguments.Skip(1)]).ConfigureAwait(false);
         ParseResult parsed = Parse(arguments, terminal);
 
         // A flag takes a following true or false for its own. In "cas key --absent true" that word is the value.
@@ -76,6 +79,7 @@ internal static class DEngineCommandLine
             new CheckCommand(terminal).Build(),
             new DevCommand(terminal).Build(),
             new DemoCommand(terminal).Build(),
+            EtcdCommand.Build(),
             new PutCommand(terminal).Build(),
             new GetCommand(terminal).Build(),
             new DeleteCommand(terminal).Build(),

@@ -4,6 +4,7 @@ using DEngine.Directories;
 using DEngine.Engine;
 using DEngine.Etcd;
 using DEngine.Server.CommandLine;
+using DEngine.Server.CommandLine.AsEtcd;
 using DEngine.Server.Http;
 using DEngine.Server.Logging;
 using DEngine.Storage.Identity;
@@ -22,12 +23,15 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
     /// <summary>Printed when the node is ready for the first time; null: nothing is.</summary>
     public Func<string>? Greeting { get; init; }
 
+    /// <summary>Under the name etcd: where the node listens, in place of what the options say. Its log then goes to no file. Null: the node opens its ports.</summary>
+    public EtcdSockets? Sockets { get; init; }
+
     /// <summary>Runs until a signal comes or the engine has to stop.</summary>
     /// <returns>The process's exit code.</returns>
     public async Task<int> RunAsync()
     {
         using StopSignal signal = new();
-        using LineWriter lines = new(terminal.Out, Path.Combine(options.Cluster.LogDir, $"{options.Cluster.NodeId}", "d.log"));
+        using LineWriter lines = new(terminal.Out, Sockets is null ? Path.Combine(options.Cluster.LogDir, $"{options.Cluster.NodeId}", "d.log") : null);
         using LoggerFactory loggers = new([new NodeLogProvider(lines, level)], new LoggerFilterOptions { MinLevel = LogLevel.Trace });
         ILogger log = loggers.CreateLogger(NodeLogProvider.NodeCategory);
         try
@@ -58,12 +62,13 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
     {
         using IDisposable? traces = TraceExport.Start(options.Cluster.NodeId, log);
         using PortReservation? reserved = PortReservation.ResolveListenAddress(options.Cluster);
-        await using NodeHttp http = await NodeHttp.StartAsync(options, loggers, log, OnFatal, EtcdApi.Create).ConfigureAwait(false);
+        await using NodeHttp http = await NodeHttp.StartAsync(options, loggers, log, OnFatal, EtcdApi.Create, Sockets?.Monitoring).ConfigureAwait(false);
         using UnhandledExceptions unhandled = new(OnFatal);
         using GarbageLimit garbage = new();
         EngineServices services = new()
         {
             OwnsProcess = true,
+            ClientListeners = Sockets?.Clients,
             LoggerFactory = loggers,
             HttpConnections = http.Offer,
             HttpsConnections = http.Offer,
@@ -75,14 +80,20 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
 
         EmbeddedEngine engine = await EmbeddedEngine.StartAsync(configuration with { Notices = [] }, services).ConfigureAwait(false);
         string scheme = options.Tls.EnableTls ? "https" : "http";
-        LogStart(log, options.Cluster.NodeId, options.Cluster.ListenAddress, scheme, EngineStorage.DirectoryOf(options), options.Persistence.Strategy);
+        if (Sockets is null)
+            LogStart(log, options.Cluster.NodeId, options.Cluster.ListenAddress, scheme, EngineStorage.DirectoryOf(options), options.Persistence.Strategy);
+        else
+            LogStartAsEtcd(log, string.Join(", ", Sockets.ClientUrls), EngineStorage.DirectoryOf(options), options.Persistence.Strategy);
         foreach (string notice in Gather(configuration.Notices))
             LogNotice(log, notice);
 
         Task<Task> ending = Task.WhenAny(signal.Arrived, _fatal.Task);
+        ServiceNotifier? manager = ServiceNotifier.FromEnvironment(terminal.Variable, log);
+        if (manager is not null) await manager.ReportStartAsync(engine, ending).ConfigureAwait(false);
         if (Greeting is not null && await Task.WhenAny(ending, engine.WaitReadyAsync()).ConfigureAwait(false) is { IsCompletedSuccessfully: true } && !ending.IsCompleted)
             terminal.Out.WriteLine(Greeting());
         Task ended = await ending.ConfigureAwait(false);
+        manager?.ReportStop();
         if (ended == _fatal.Task)
         {
             LogFatal(log, Reason(await _fatal.Task.ConfigureAwait(false)));
@@ -127,6 +138,9 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
     [LoggerMessage(Level = LogLevel.Information,
         Message = "node {Node} listens on {Address} for peers, clients and HTTP ({Scheme}://{Address}); data in {Directory}; persistence {Strategy}")]
     private static partial void LogStart(ILogger logger, uint node, string address, string scheme, string directory, PersistenceStrategy strategy);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "DEngine serves etcd's clients on {Urls}, as a single member; data in {Directory}; persistence {Strategy}")]
+    private static partial void LogStartAsEtcd(ILogger logger, string urls, string directory, PersistenceStrategy strategy);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "{Notice}")]
     private static partial void LogNotice(ILogger logger, string notice);

@@ -1,0 +1,141 @@
+using System.Text.RegularExpressions;
+using DEngine.Configuration;
+using DEngine.Configuration.Loading;
+using DEngine.Server.CommandLine.AsEtcd;
+using DEngine.Server.Tests.Etcd.Admin;
+using DEngine.Server.Tests.Etcd.Support;
+
+namespace DEngine.Server.Tests.Etcd.AsEtcd;
+
+/// <summary>What becomes of etcd's flags and variables. Nothing is started.</summary>
+public sealed partial class FlagTests : IDisposable
+{
+    private const string Tls = "--cert-file=c --key-file=k --trusted-ca-file=a --client-cert-auth";
+
+    private readonly ScratchDirectory _directory = new();
+
+    public void Dispose() => _directory.Dispose();
+
+    [Theory]
+    [InlineData("--no-such-flag value", "'--no-such-flag' is no flag")]
+    [InlineData("grpc-proxy start", "'grpc-proxy' is no flag")]
+    [InlineData("--client-cert-auth false", "'false' is no flag")]
+    [InlineData("--name", "--name needs a value")]
+    [InlineData("--unsafe-no-fsync=yes", "allowed: true or false")]
+    [InlineData("--client-crl-file=revoked.crl", "--client-crl-file is refused")]
+    [InlineData("--tls-min-version TLS1.3", "--tls-min-version is refused")]
+    [InlineData("--experimental-peer-skip-client-san-verification", "--experimental-peer-skip-client-san-verification is refused")]
+    [InlineData("--force-new-cluster", "dengine recover")]
+    [InlineData("--enable-grpc-gateway=false", "cannot be turned off")]
+    [InlineData("--initial-cluster=a=http://a:2380,b=http://b:2380", "allowed: one member")]
+    [InlineData("--initial-cluster-state=existing", "has no data")]
+    [InlineData("--listen-client-urls=127.0.0.1:2379", "such as http://127.0.0.1:2379")]
+    [InlineData("--listen-client-urls=https://127.0.0.1:2379", "TLS lacks --cert-file, --key-file, --trusted-ca-file, --client-cert-auth")]
+    [InlineData("--listen-client-urls=https://127.0.0.1:2379 --cert-file=c --key-file=k --trusted-ca-file=a", "TLS lacks --client-cert-auth")]
+    [InlineData("--client-cert-auth", "http://localhost:2379 would be open without TLS")]
+    [InlineData($"--listen-client-urls=https://127.0.0.1:2379,unix://etcd.sock {Tls}", "unix://etcd.sock would be open without TLS")]
+    [InlineData("--listen-metrics-urls=https://127.0.0.1:2381", "URLs without TLS")]
+    [InlineData("--max-request-bytes=33554432", "allowed: 1 to 16777216")]
+    [InlineData("--quota-backend-bytes=8G", "allowed: a whole number")]
+    [InlineData("--auto-compaction-retention=1d", "hours, or a duration")]
+    [InlineData("--log-outputs=etcd.log", "redirect the output")]
+    public void What_cannot_be_honoured_is_refused_by_name(string line, string text) =>
+        Assert.Contains(Read(line).Given.Mistakes, mistake => mistake.Contains(text, StringComparison.Ordinal));
+
+    [Theory]
+    [InlineData("--enable-v2=false --auto-tls=0 --proxy off --wal-dir= --auth-token simple --tls-min-version=TLS1.2")]
+    [InlineData("--initial-cluster=a=http://a:2380,a=http://b:2380 --initial-cluster-state new --experimental-initial-corrupt-check=true")]
+    [InlineData("--log-package-levels *=NOTICE -log-level panic --snapshot-count=10000 --listen-client-urls http://[::]:0")]
+    public void A_flag_that_asks_for_nothing_is_accepted(string line)
+    {
+        (EtcdArguments given, EtcdSettings settings) = Read(line);
+
+        Assert.Empty(given.Mistakes);
+        Assert.Empty(ConfigurationLoader.Check(settings.Options).Mistakes);
+    }
+
+    [Fact]
+    public void No_flag_about_TLS_logins_or_durability_is_ignored() =>
+        Assert.DoesNotContain(EtcdFlags.All, flag => flag.Treatment == FlagTreatment.Ignored && AboutSafety().IsMatch(flag.Name));
+
+    [Fact]
+    public void Limits_and_durability_become_settings()
+    {
+        DEngineOptions options = Read(
+            "--quota-backend-bytes 8589934592 --max-request-bytes=10485760 --auth-token-ttl=60 --experimental-watch-progress-notify-interval=1m30s --unsafe-no-fsync").Settings.Options;
+
+        Assert.Equal(
+            (8L << 30, 10 << 20, 60, 90_000, PersistenceStrategy.MemFirst),
+            (options.Store.MaxBytes, options.Limits.MaxValueBytes, options.Auth.TokenTtlSecs, options.Watch.HeartbeatIntervalMs, options.Persistence.Strategy));
+        Assert.Equal(PersistenceStrategy.DiskFirst, Read("--unsafe-no-fsync=false").Settings.Options.Persistence.Strategy);
+    }
+
+    [Theory]
+    [InlineData("--name=none", 0, 0)]
+    [InlineData("--auto-compaction-retention=2", 120, 0)]
+    [InlineData("--auto-compaction-retention=10s", 1, 0)]
+    [InlineData("--auto-compaction-mode=revision --auto-compaction-retention=1000", 0, 1000)]
+    public void History_is_kept_at_least_as_long_as_asked(string line, int minutes, long revisions)
+    {
+        KeyValueStoreOptions store = Read(line).Settings.Options.Store;
+
+        Assert.Equal((minutes, revisions), (store.KeepMinutes, store.KeepRevisions));
+    }
+
+    [Fact]
+    public void A_flag_wins_over_its_variable_and_the_variables_of_scripts_stop_nothing()
+    {
+        EtcdArguments given = new(["--name", "flag"], new Dictionary<string, string>
+        {
+            ["ETCD_NAME"] = "variable",
+            ["ETCD_EXPERIMENTAL_WATCH_PROGRESS_NOTIFY_INTERVAL"] = "5s",
+            ["ETCD_WAL_DIR"] = "",
+            ["ETCD_VERSION"] = "3.5.24",
+            ["ETCDCTL_API"] = "3",
+        });
+        EtcdSettings settings = new(given);
+
+        Assert.Empty(given.Mistakes);
+        Assert.Equal(["ETCD_VERSION"], given.UnknownVariables);
+        Assert.Equal((Path.GetFullPath("flag.etcd"), 5000), (settings.Options.Cluster.DbRootDir, settings.Options.Watch.HeartbeatIntervalMs));
+        Assert.Equal("http://localhost:2379", Assert.Single(settings.ClientUrls).ToString());
+    }
+
+    [FactWith("etcd")]
+    public async Task The_table_has_every_flag_in_the_help_of_a_real_etcd()
+    {
+        using Tool help = new(Programs.Find("etcd")!, ["--help"]);
+        _ = await help.EndAsync();
+        string[] names = [.. FlagInHelp().Matches(help.Out + help.Error).Select(match => match.Groups[1].Value)];
+
+        Assert.Contains("data-dir", names);
+        Assert.All(names, name => Assert.NotNull(EtcdFlags.Find(name)));
+    }
+
+    [Fact]
+    public void The_page_shows_the_table()
+    {
+        string root = AppContext.BaseDirectory;
+        while (!File.Exists(Path.Combine(root, "DEngine.sln"))) root = Path.GetDirectoryName(root)!;
+
+        string[] rows = [.. EtcdFlags.All.GroupBy(flag => (flag.Treatment, flag.Note)).Select(row =>
+            $"| {string.Join(", ", row.Select(Show))} | {row.Key.Treatment.ToString().ToLowerInvariant()} | {row.Key.Note} |")];
+
+        string[] shown = [.. File.ReadLines(Path.Combine(root, "docs", "reference", "etcd-flags.md")).Where(line => line.StartsWith("| `--", StringComparison.Ordinal))];
+        Assert.True(rows.SequenceEqual(shown), $"The table on the page has to be:\n{string.Join('\n', rows)}");
+
+        static string Show(EtcdFlag flag) => $"`--{flag.Name}`{(flag is { IsSwitch: false, Neutral.Length: > 0 } ? $" unless `{flag.Neutral}`" : "")}";
+    }
+
+    [GeneratedRegex("tls|cert|key-file|ca-file|crl|cipher|auth|bcrypt|cors|whitelist|fsync|corrupt|hash|force|wal-dir|mlock")]
+    private static partial Regex AboutSafety();
+
+    [GeneratedRegex(@"^\s+--([a-z0-9-]+)", RegexOptions.Multiline)]
+    private static partial Regex FlagInHelp();
+
+    private (EtcdArguments Given, EtcdSettings Settings) Read(string line)
+    {
+        EtcdArguments given = new(["--data-dir", _directory.Path, .. line.Split(' ')], []);
+        return (given, new EtcdSettings(given));
+    }
+}

@@ -1,0 +1,210 @@
+using System.Net;
+using System.Net.Sockets;
+using DEngine.Etcd.Rpc;
+using DEngine.Server.Tests.CommandLine;
+using DEngine.Server.Tests.Etcd.Admin;
+using DEngine.Server.Tests.Kubernetes.Support;
+using DEngine.Server.Tests.Processes;
+using Grpc.Net.Client;
+using static DEngine.Server.Tests.Etcd.Services.GrpcNode;
+
+namespace DEngine.Server.Tests.Etcd.AsEtcd;
+
+/// <summary>The program under the name etcd, started as the tools do that start etcd.</summary>
+public sealed class StartTests : IDisposable
+{
+    private const string Key = "{'key':'a2V5'}";
+
+    private readonly EtcdLink _etcd = new();
+    private readonly string[] _addresses = [.. FreePorts.Take(3).Select(port => $"127.0.0.1:{port}")];
+
+    public void Dispose() => _etcd.Dispose();
+
+    [Fact]
+    public async Task It_starts_as_envtest_starts_it_and_has_its_data_at_another_port_after_a_kill()
+    {
+        Assert.Matches(@"(?m)^\s*--unsafe-no-fsync\b", await _etcd.AskAsync("--help"));
+        using (RealNode first = Start(_addresses[0]))
+        {
+            using GatewayClient gateway = await HealthyAsync(first, _addresses[0]);
+            _ = await gateway.CallAsync("kv/put", Key);
+            await first.KillAsync();
+        }
+
+        using RealNode second = Start(_addresses[1]);
+        using GatewayClient again = await HealthyAsync(second, _addresses[1]);
+
+        Assert.Equal("1", (await again.CallAsync("kv/range", Key)).GetProperty("count").GetString());
+        Assert.Equal($"http://{_addresses[1]}", (await again.CallAsync("cluster/member/list")).GetProperty("members")[0].GetProperty("clientURLs")[0].GetString());
+        Assert.StartsWith($"etcd Version: {(await again.GetAsync("/version")).Field("etcdserver")}\n", await _etcd.AskAsync("--version"), StringComparison.Ordinal);
+        Assert.Equal(0, await second.TerminateAsync());
+        Assert.DoesNotContain(" warn ", second.Said, StringComparison.Ordinal);
+
+        RealNode Start(string address) => _etcd.Start([
+            $"--advertise-client-urls=http://{address}", $"--data-dir={_etcd.Data}", $"--listen-client-urls=http://{address}",
+            "--listen-peer-urls=http://localhost:0", "--unsafe-no-fsync=true"]);
+    }
+
+    /// <summary>They send their first request as soon as the socket takes a connection.</summary>
+    [Fact]
+    public async Task It_starts_as_the_tests_of_Kubernetes_start_it_also_over_the_socket_of_a_killed_one()
+    {
+        string path = Path.Combine(_etcd.Data, "etcd.sock");
+        for (int start = 1; start <= 2; start++)
+        {
+            using RealNode node = _etcd.StartAsKubernetesDoes();
+            await Waiting.UntilAsync(() => AcceptsAsync(path), () => node.Said);
+            using GrpcChannel channel = GrpcChannel.ForAddress("http://localhost", new()
+            {
+                HttpHandler = new SocketsHttpHandler { UseProxy = false, ConnectCallback = async (_, _) => await ConnectAsync(path) },
+                DisposeHttpClient = true,
+            });
+
+            PutResponse put = await new KV.KVClient(channel).PutAsync(new PutRequest { Key = Utf8("key"), PrevKv = true }, deadline: Deadline);
+
+            Assert.Equal(start - 1, put.PrevKv?.Version ?? 0);
+            if (start == 1) await node.KillAsync();
+            else await KeepsItsSocketUntilItStopsAsync(node);
+        }
+
+        async Task KeepsItsSocketUntilItStopsAsync(RealNode node)
+        {
+            await RefusedAsync(_etcd.StartAsKubernetesDoes(), "etcd.sock: it is in use");
+            Assert.True(await AcceptsAsync(path));
+            Assert.Equal(0, await node.TerminateAsync());
+            Assert.False(Path.Exists(path));
+        }
+    }
+
+    [Fact]
+    public async Task It_starts_as_the_unit_of_Debian_starts_it_and_serves_every_URL()
+    {
+        using ServiceManager manager = new();
+        using RealNode node = _etcd.Start(
+            [], "DAEMON_ARGS=", "ETCD_NAME=host", $"ETCD_DATA_DIR={_etcd.Data}", $"NOTIFY_SOCKET={manager.Address}", "ETCD_UNSUPPORTED_ARCH=arm64",
+            $"ETCD_LISTEN_CLIENT_URLS=http://{_addresses[0]},http://{_addresses[1]}", $"ETCD_LISTEN_METRICS_URLS=http://{_addresses[2]}");
+
+        Assert.Equal("READY=1", await manager.NextAsync());
+
+        using GatewayClient one = new(_addresses[0]), other = new(_addresses[1]), monitoring = new(_addresses[2]);
+        _ = await one.CallAsync("kv/put", Key);
+        Assert.Equal("1", (await other.CallAsync("kv/range", Key)).GetProperty("count").GetString());
+        Assert.Equal((200, 501), ((await monitoring.GetAsync("/livez")).Code, (await monitoring.PostAsync("/v3/kv/range", Key)).Code));
+        Assert.Equal(0, await node.TerminateAsync());
+    }
+
+    [Fact]
+    public async Task With_certificates_only_a_client_that_shows_one_gets_in()
+    {
+        using Credentials files = new();
+        using RealNode node = _etcd.Start([
+            "--data-dir", _etcd.Data, "--listen-client-urls", $"https://{_addresses[0]}", "--listen-metrics-urls", $"http://{_addresses[1]}",
+            "--cert-file", files.Member.Certificate, "--key-file", files.Member.Key, "--trusted-ca-file", files.Authority, "--client-cert-auth"]);
+        (await HealthyAsync(node, _addresses[1])).Dispose();
+
+        using HttpClient stranger = files.Connect($"https://{_addresses[0]}");
+        using HttpResponseMessage refused = await stranger.GetAsync(new Uri("/get?key=key", UriKind.Relative));
+        using GatewayClient clear = new(_addresses[0]);
+
+        Assert.Equal((HttpStatusCode.Unauthorized, 400), (refused.StatusCode, (await clear.PostAsync("/v3/kv/range", Key)).Code));
+        Assert.Equal(0, (await Session.Run(["put", "key", "value", "--endpoints", $"https://{_addresses[0]}", "--timeout", "60", .. files.ClientArguments])).ExitCode);
+    }
+
+    /// <summary>A peer needs no login, and etcd's clients' port lets none in.</summary>
+    [Fact]
+    public async Task No_node_can_join_it()
+    {
+        using RealCluster cluster = new(nodes: 2) { Founder = 1 };
+        using RealNode node = _etcd.Start(["--data-dir", _etcd.Data, "--listen-client-urls", $"http://{cluster.Addresses[0]}"]);
+        using GatewayClient gateway = await HealthyAsync(node, cluster.Addresses[0]);
+
+        cluster.Start(2);
+
+        await node.UntilSaidAsync("this node was started as a single member");
+        Assert.Equal(1, (await gateway.CallAsync("cluster/member/list")).GetProperty("members").GetArrayLength());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_directory_of_a_real_etcd_is_refused_and_left_as_it_is(bool hasOwnDataToo)
+    {
+        if (hasOwnDataToo) await (await EmbeddedEngine.StartInDirectoryAsync(_etcd.Data)).DisposeAsync();
+        await File.WriteAllTextAsync(Path.Combine(Directory.CreateDirectory(Path.Combine(_etcd.Data, "member", "snap")).FullName, "db"), "keys");
+        string[] before = Listing();
+
+        await RefusedAsync(_etcd.StartAsKubernetesDoes(), "holds the data of a real etcd", "dengine import --from-etcd");
+
+        Assert.Equal(before, Listing());
+
+        string[] Listing() => [.. new DirectoryInfo(_etcd.Data).EnumerateFileSystemInfos("*", SearchOption.AllDirectories)
+            .Select(entry => $"{entry.FullName} {entry.LastWriteTimeUtc.Ticks}").Order(StringComparer.Ordinal)];
+    }
+
+    [Fact]
+    public async Task Every_refusal_is_named_at_once_and_nothing_is_made()
+    {
+        await RefusedAsync(
+            _etcd.Start(["--data-dir", _etcd.Data, "--listen-client-urls", $"http://{_addresses[0]}", "--wal-dir", "wal", "--cert-fil=x"], "ETCD_AUTO_TLS=true"),
+            "--wal-dir is refused", "'--cert-fil' is no flag", "ETCD_AUTO_TLS is refused");
+
+        Assert.False(Path.Exists(_etcd.Data));
+    }
+
+    private static async Task RefusedAsync(RealNode started, params string[] texts)
+    {
+        using (started)
+        {
+            Assert.Equal(2, await started.WaitForExitAsync());
+            Assert.All(texts, text => Assert.Contains(text, started.Said, StringComparison.Ordinal));
+        }
+    }
+
+    private static async Task<GatewayClient> HealthyAsync(RealNode node, string address)
+    {
+        GatewayClient gateway = new(address);
+        await Waiting.UntilAsync(IsHealthyAsync, () => node.Said);
+        return gateway;
+
+        async Task<bool> IsHealthyAsync()
+        {
+            Assert.False(node.HasExited, node.Said);
+            try
+            {
+                return (await gateway.GetAsync("/health")).Code == 200;
+            }
+            catch (HttpRequestException)
+            {
+                return false;
+            }
+        }
+    }
+
+    private static async Task<bool> AcceptsAsync(string path)
+    {
+        try
+        {
+            await (await ConnectAsync(path)).DisposeAsync();
+            return true;
+        }
+        catch (SocketException)
+        {
+            return false;
+        }
+    }
+
+    private static async Task<Stream> ConnectAsync(string path)
+    {
+        Socket socket = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        try
+        {
+            await socket.ConnectAsync(new UnixDomainSocketEndPoint(path));
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+}

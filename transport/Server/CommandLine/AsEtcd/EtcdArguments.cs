@@ -1,0 +1,101 @@
+using DEngine.Configuration.Loading;
+using DEngine.Server.CommandLine.Shared;
+
+namespace DEngine.Server.CommandLine.AsEtcd;
+
+/// <summary>The flags that were given, on the command line in Go's syntax or as ETCD_* variables, and what is wrong with them.</summary>
+internal sealed class EtcdArguments
+{
+    private const string VariablePrefix = "ETCD_";
+
+    /// <summary>By the flag's name. The source is the flag or variable as it was written.</summary>
+    private readonly Dictionary<string, (EtcdFlag Flag, string Source, string Value)> _given = [];
+
+    private readonly List<string> _mistakes = [];
+    private readonly List<string> _unknownVariables = [];
+
+    /// <param name="words">The command line. A flag there wins over its variable, and the last of two flags wins.</param>
+    /// <param name="variables">The environment.</param>
+    public EtcdArguments(IReadOnlyList<string> words, IEnumerable<KeyValuePair<string, string>> variables)
+    {
+        foreach ((string name, string value) in variables.OrderBy(variable => variable.Key, StringComparer.Ordinal))
+        {
+            if (name.StartsWith(VariablePrefix, StringComparison.Ordinal) && value.Length > 0) ReadVariable(name, value);
+        }
+
+        ReadWords(new Queue<string>(words));
+        foreach ((EtcdFlag flag, string source, string value) in _given.Values)
+        {
+            if (flag.Treatment == FlagTreatment.Refused && value.Length > 0 && value != flag.Neutral) _mistakes.Add($"{source} is refused. {flag.Note}");
+        }
+    }
+
+    /// <summary>One line for each.</summary>
+    public IReadOnlyList<string> Mistakes => _mistakes;
+
+    /// <summary>They are no mistakes, as in etcd: scripts and Kubernetes' services set variables such as ETCD_PORT for other programs.</summary>
+    public IReadOnlyList<string> UnknownVariables => _unknownVariables;
+
+    /// <summary>The value of a flag; null: it is not given, or empty. That of a switch is "true" or "false".</summary>
+    public string? this[string name] => _given.TryGetValue(Known(name), out var given) && given.Value.Length > 0 ? given.Value : null;
+
+    public bool IsOn(string name) => this[name] == "true";
+
+    /// <summary>The flag or variable as it was written.</summary>
+    public string SourceOf(string name) => _given.TryGetValue(Known(name), out var given) ? given.Source : $"--{name}";
+
+    public void Report(string name, string allowed) => _mistakes.Add($"{SourceOf(name)}: found {ScreenText.Quote(this[name] ?? "")}, allowed: {allowed}");
+
+    public void Report(string mistake) => _mistakes.Add(mistake);
+
+    private static string Known(string name) => EtcdFlags.Find(name)?.Name ?? throw new ArgumentOutOfRangeException(nameof(name), name, "The table has no such flag.");
+
+    private void ReadVariable(string name, string value)
+    {
+        // ETCD_VERSION names the release that a script wants.
+        if (EtcdFlags.Find(name[VariablePrefix.Length..].Replace('_', '-').ToLowerInvariant()) is { Name: not ("version" or "help") } flag) Set(flag, name, value);
+        else _unknownVariables.Add(name);
+    }
+
+    private void ReadWords(Queue<string> words)
+    {
+        while (words.TryDequeue(out string? word))
+        {
+            if (word is not ['-', _, ..])
+            {
+                _mistakes.Add($"{ScreenText.Quote(word)} is no flag. etcd's subcommands are not offered, and a switch takes its value behind =, as in --debug=false");
+                return;
+            }
+
+            string[] parts = word[(word[1] == '-' ? 2 : 1)..].Split('=', 2);
+            string source = $"--{parts[0]}";
+            if (EtcdFlags.Find(parts[0] == "h" ? "help" : parts[0]) is not { } flag)
+            {
+                // The next word may be its value.
+                if (parts.Length == 1 && words.TryPeek(out string? next) && !next.StartsWith('-')) _ = words.Dequeue();
+                string nearest = NearestName.Of(parts[0], EtcdFlags.All.Select(known => known.Name));
+                _mistakes.Add($"{ScreenText.Quote(source)} is no flag that DEngine knows of etcd. The nearest is --{nearest}, and --help lists those that it takes");
+            }
+            else if ((parts is [_, var value] ? value : flag.IsSwitch ? "true" : words.TryDequeue(out string? next) ? next : null) is { } given)
+            {
+                Set(flag, source, given);
+            }
+            else
+            {
+                _mistakes.Add($"{source} needs a value");
+            }
+        }
+    }
+
+    private void Set(EtcdFlag flag, string source, string value)
+    {
+        string? plain = !flag.IsSwitch ? value : value switch
+        {
+            "1" or "t" or "T" or "true" or "TRUE" or "True" => "true",
+            "0" or "f" or "F" or "false" or "FALSE" or "False" => "false",
+            _ => null,
+        };
+        if (plain is null) _mistakes.Add($"{source}: found {ScreenText.Quote(value)}, allowed: true or false");
+        else _given[flag.Name] = (flag, source, plain);
+    }
+}

@@ -1,0 +1,100 @@
+using System.Collections;
+using System.CommandLine;
+using System.Reflection;
+using DEngine.Configuration;
+using DEngine.Configuration.Loading;
+using DEngine.Etcd;
+using DEngine.Server.CommandLine.Shared;
+using DEngine.Server.Running;
+
+namespace DEngine.Server.CommandLine.AsEtcd;
+
+/// <summary>Runs a single member by etcd's flags and variables: <c>dengine etcd</c>, or the program under the name etcd.</summary>
+internal sealed class EtcdCommand(Terminal terminal)
+{
+    public const string Name = "etcd";
+
+    private const string Description = "Run a single member by etcd's flags and ETCD_* variables; a link to this program with the name etcd does the same";
+
+    /// <summary>Only for the list of commands. Flags in Go's syntax never reach the parser of the other commands.</summary>
+    public static Command Build() => new(Name, Description);
+
+    /// <summary>Whether the program was started by a link or a copy with that name.</summary>
+    public static bool IsProgramName()
+    {
+        // On the runtime, .NET puts the assembly's path in place of the first argument.
+        const string OwnArguments = "/proc/self/cmdline";
+        string program = File.Exists(OwnArguments) ? File.ReadAllText(OwnArguments).Split('\0')[0] : Environment.GetCommandLineArgs()[0];
+        return Path.GetFileName(program) is Name or $"{Name}.exe";
+    }
+
+    public async Task<int> RunAsync(IReadOnlyList<string> words)
+    {
+        EtcdArguments given = new(
+            words, Environment.GetEnvironmentVariables().Cast<DictionaryEntry>().Select(variable => KeyValuePair.Create((string)variable.Key, (string?)variable.Value ?? "")));
+        if (given.IsOn("help") || given.IsOn("version"))
+        {
+            terminal.Out.Write(given.IsOn("help") ? Help() : Version());
+            return ExitCode.Done;
+        }
+
+        EtcdSettings settings = new(given);
+        if (given.UnknownVariables.Count > 0)
+            terminal.Warn($"these variables name no flag of etcd, and are not read: {string.Join(", ", given.UnknownVariables.Select(ScreenText.Quote))}");
+        if (given.Mistakes.Count > 0) return Refuse(given.Mistakes);
+
+        // This makes the data directory, in which a socket may lie.
+        ConfigurationResult configuration = ConfigurationLoader.Check(settings.Options);
+        if (configuration.Options is not { } options) return Refuse(configuration.Mistakes.Select(Describe));
+        try
+        {
+            using EtcdSockets sockets = await EtcdSockets.OpenAsync(settings.ClientUrls, settings.MonitoringUrls).ConfigureAwait(false);
+            UsePort(options.Cluster, sockets.ClientUrls);
+            Terminal log = settings.LogsToStandardOutput ? terminal : terminal with { Out = terminal.Error };
+            return await new NodeProcess(configuration with { Notices = [.. NoticesOf(sockets.ClientUrls)] }, options, log, settings.Level) { Sockets = sockets, Describe = Describe }
+                .RunAsync().ConfigureAwait(false);
+        }
+        catch (CommandFailedException unusable)
+        {
+            return terminal.Fail(unusable.ExitCode, unusable.Message);
+        }
+
+        string Describe(ConfigurationMistake mistake) =>
+            EtcdSettings.FlagOf(mistake.Field) is { } flag ? $"{given.SourceOf(flag)}: found {mistake.Found}, allowed: {mistake.Allowed}" : mistake.ToString();
+    }
+
+    /// <summary>With sockets in the file system alone, the address keeps port 0. The node then takes a port for its name, and never listens on it.</summary>
+    private static void UsePort(ClusterOptions cluster, IEnumerable<EtcdUrl> urls)
+    {
+        if (urls.FirstOrDefault(url => !url.IsUnix) is { } first) cluster.ListenAddress = first.Address;
+    }
+
+    private static IEnumerable<string> NoticesOf(IEnumerable<EtcdUrl> urls) => urls.Where(url => url is { IsUnix: false, HasTls: false, Host.IsLoopback: false })
+        .Select(url => $"{url}: can be reached from other machines, and without TLS or logins whoever reaches it can read and write everything");
+
+    /// <summary>Scripts take the third word of the first line.</summary>
+    private static string Version() =>
+        $"etcd Version: {EtcdNode.Version}\nDEngine: {typeof(EtcdCommand).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion}\n";
+
+    /// <summary>envtest passes a flag if a line begins with it, so refused flags are not listed.</summary>
+    private static string Help()
+    {
+        IEnumerable<string> rows = EtcdFlags.All.Where(flag => flag.Treatment != FlagTreatment.Refused).GroupBy(flag => (flag.Treatment, flag.Note)).Select(row =>
+            string.Concat(row.Select(flag => $"  --{flag.Name}{(flag.IsSwitch ? "" : " VALUE")}\n"))
+            + $"      {(row.Key.Treatment == FlagTreatment.Ignored ? "Ignored. " : "")}{row.Key.Note}\n");
+        return $"""
+            Usage: dengine etcd [flags]
+
+            {Description}.
+            Each flag is also a variable: ETCD_DATA_DIR for --data-dir. Flags that are not listed here are refused (docs/reference/etcd-flags.md).
+
+            {string.Concat(rows)}
+            """;
+    }
+
+    private int Refuse(IEnumerable<string> mistakes)
+    {
+        foreach (string mistake in mistakes) terminal.Warn(mistake);
+        return ExitCode.WrongUse;
+    }
+}

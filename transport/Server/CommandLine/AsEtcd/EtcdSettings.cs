@@ -1,0 +1,181 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using DEngine.Configuration;
+using DEngine.Directories;
+using DEngine.Engine;
+using DEngine.Server.CommandLine.Shared;
+using DEngine.Server.Logging;
+
+namespace DEngine.Server.CommandLine.AsEtcd;
+
+/// <summary>What the honoured flags mean to a node. It changes nothing on disk, and adds what is wrong to the mistakes of the arguments.</summary>
+internal sealed partial class EtcdSettings
+{
+    private static readonly string[] TlsFiles = ["cert-file", "key-file", "trusted-ca-file"];
+
+    private readonly EtcdArguments _given;
+
+    public EtcdSettings(EtcdArguments given)
+    {
+        _given = given;
+        ClientUrls = ReadUrls("listen-client-urls", byDefault: "http://localhost:2379");
+        MonitoringUrls = ReadUrls("listen-metrics-urls");
+        if (MonitoringUrls.Any(url => url.HasTls)) given.Report("listen-metrics-urls", "URLs without TLS. With TLS, ask a URL of --listen-client-urls for metrics");
+        ReadMember();
+        ReadTls();
+        ReadLimits();
+        ReadHistory();
+        foreach (string name in (string[])["enable-grpc-gateway", "strict-reconfig-check"])
+        {
+            if (given[name] == "false") given.Report(name, "true, because it cannot be turned off");
+        }
+
+        string? level = given.IsOn("debug") ? "debug" : given["log-level"];
+        if (!LogLevelName.TryParse(level is "dpanic" or "panic" or "fatal" ? "error" : level, out LogLevel parsed)) given.Report("log-level", "debug, info, warn, error, panic or fatal");
+        Level = parsed;
+        if (given["log-outputs"] is not (null or "default" or "stderr" or "stdout")) given.Report("log-outputs", "default, stderr or stdout. For a file, redirect the output");
+    }
+
+    public DEngineOptions Options { get; } = new();
+
+    public IReadOnlyList<EtcdUrl> ClientUrls { get; }
+
+    public IReadOnlyList<EtcdUrl> MonitoringUrls { get; }
+
+    public LogLevel Level { get; }
+
+    public bool LogsToStandardOutput => _given["log-outputs"] == "stdout";
+
+    /// <summary>The flag behind a property of the options that can only be judged by trying it; null: there is none.</summary>
+    public static string? FlagOf(string property) => property switch
+    {
+        "Cluster.DbRootDir" => "data-dir",
+        "Tls.ServerCertificatePath" or "Tls.EnableTls" => "cert-file",
+        "Tls.ServerPrivateKeyPath" => "key-file",
+        "Tls.CertificateAuthorityRootPath" => "trusted-ca-file",
+        _ => null,
+    };
+
+    /// <summary>A duration as Go writes it, such as 5s or 1h30m; null: the text is none.</summary>
+    private static double? MillisecondsOf(string text) => GoDuration().Match(text) is { Success: true } match
+        ? match.Groups["count"].Captures.Zip(match.Groups["unit"].Captures, (count, unit) =>
+            double.Parse(count.Value, CultureInfo.InvariantCulture) * unit.Value switch { "h" => 3_600_000, "m" => 60_000, "s" => 1000, _ => 1 }).Sum()
+        : null;
+
+    [GeneratedRegex(@"^(?:(?<count>[0-9]{1,12}(?:\.[0-9]+)?)(?<unit>ms|s|m|h))+\z")]
+    private static partial Regex GoDuration();
+
+    /// <summary>The member's address has port 0, which leaves no address in the log: the next start may have other URLs.</summary>
+    private void ReadMember()
+    {
+        string host = ClientUrls.FirstOrDefault(url => !url.IsUnix)?.WrittenHost switch { null or "0.0.0.0" or "[::]" => "127.0.0.1", var named => named };
+        Options.Cluster = new ClusterOptions
+        {
+            NodeId = 1,
+            ListenAddress = $"{host}:0",
+            InitialCluster = [new ClusterMember { Id = 1, Address = $"{host}:0" }],
+            AdvertiseAddress = ReadUrls("advertise-client-urls").FirstOrDefault(url => url is { IsUnix: false, Port: > 0 })?.Address,
+            DbRootDir = Path.GetFullPath(_given["data-dir"] ?? $"{_given["name"] ?? "default"}.etcd"),
+        };
+        if (_given.IsOn("unsafe-no-fsync")) Options.Persistence.Strategy = PersistenceStrategy.MemFirst;
+
+        // A member with several URLs is named once for each.
+        if (_given["initial-cluster"]?.Split(',').Select(member => member.Split('=')[0].Trim()).Distinct().Count() > 1)
+            _given.Report("initial-cluster", "one member. For a cluster, use 'dengine start' (docs/operating/operations.md)");
+        CheckDirectory();
+    }
+
+    /// <summary>etcd's data is refused even beside the node's own, because either may be the newer.</summary>
+    private void CheckDirectory()
+    {
+        string directory = Options.Cluster.DbRootDir, ofEtcd = Path.Combine(directory, "member");
+        string? state = _given["initial-cluster-state"];
+        if (Directory.Exists(ofEtcd))
+        {
+            _given.Report(
+                $"{ScreenText.Quote(ofEtcd)} holds the data of a real etcd, which DEngine cannot read. Nothing has been changed. To keep that data, start etcd on it, run "
+                + "'dengine import --from-etcd ENDPOINT FILE' and 'dengine snapshot restore FILE --data-dir NEW/1', and give --data-dir NEW. To begin empty, give another directory");
+        }
+        else if (state is not (null or "new" or "existing"))
+        {
+            _given.Report("initial-cluster-state", "new or existing");
+        }
+        else if (state == "existing" && !ForeignData.IsDataDirectory(EngineStorage.DirectoryOf(Options)))
+        {
+            _given.Report("initial-cluster-state", $"new, because {ScreenText.Quote(directory)} has no data and a single member joins no cluster. To join one, use 'dengine start'");
+        }
+    }
+
+    /// <summary>
+    /// Anything less than mutual TLS would differ from etcd in who gets in: a node always needs an authority, and takes the name in each of its certificates
+    /// for a user.
+    /// </summary>
+    private void ReadTls()
+    {
+        string[] missing = [.. TlsFiles.Where(name => _given[name] is null), .. _given.IsOn("client-cert-auth") ? [] : (string[])["client-cert-auth"]];
+        if (missing.Length > TlsFiles.Length && !ClientUrls.Any(url => url.HasTls)) return;
+        if (missing.Length > 0)
+        {
+            _given.Report($"TLS lacks {string.Join(", ", missing.Select(name => $"--{name}"))}: under the name etcd it is always mutual. For TLS without client "
+                + "certificates, use 'dengine start' (docs/operating/security.md)");
+        }
+
+        if (ClientUrls.FirstOrDefault(url => !url.HasTls) is { } clear)
+            _given.Report($"{_given.SourceOf("listen-client-urls")}: {clear} would be open without TLS. Give only https or unixs; --listen-metrics-urls serves health in clear text");
+        Options.Tls = new TlsOptions
+        {
+            EnableTls = true,
+            EnableMtls = true,
+            ServerCertificatePath = _given["cert-file"],
+            ServerPrivateKeyPath = _given["key-file"],
+            CertificateAuthorityRootPath = _given["trusted-ca-file"],
+        };
+    }
+
+    private void ReadLimits()
+    {
+        // To etcd a negative quota is none.
+        if (ReadNumber("quota-backend-bytes", long.MinValue, long.MaxValue) is { } quota) Options.Store.MaxBytes = Math.Clamp(quota, 0, 1L << 50);
+        if (ReadNumber("max-request-bytes", 1, 16 << 20) is { } bytes) Options.Limits.MaxValueBytes = (int)bytes;
+        if (ReadNumber("auth-token-ttl", 1, 2_592_000) is { } seconds) Options.Auth.TokenTtlSecs = (int)seconds;
+        if (_given["watch-progress-notify-interval"] is not { } text || text is "0" or "0s") return;
+        if (MillisecondsOf(text) is { } interval) Options.Watch.HeartbeatIntervalMs = (int)Math.Clamp(interval, 100, 3_600_000);
+        else _given.Report("watch-progress-notify-interval", "a duration, such as 5s");
+    }
+
+    /// <summary>Unless it is told to, etcd compacts nothing by age.</summary>
+    private void ReadHistory()
+    {
+        const string Retention = "auto-compaction-retention";
+        Options.Store.KeepMinutes = 0;
+        switch (_given["auto-compaction-mode"])
+        {
+            case "revision":
+                Options.Store.KeepRevisions = ReadNumber(Retention, 0, 1_000_000_000) ?? 0;
+                break;
+            case null or "periodic":
+                string text = _given[Retention] ?? "0";
+                if (MillisecondsOf(text.All(char.IsAsciiDigit) ? $"{text}h" : text) is { } age) Options.Store.KeepMinutes = (int)Math.Min(Math.Ceiling(age / 60_000), 5_256_000);
+                else _given.Report(Retention, "hours, or a duration such as 30m");
+                break;
+            default:
+                _given.Report("auto-compaction-mode", "periodic or revision");
+                break;
+        }
+    }
+
+    private long? ReadNumber(string name, long min, long max)
+    {
+        if (_given[name] is not { } text) return null;
+        if (long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number) && number >= min && number <= max) return number;
+        _given.Report(name, min < 0 ? "a whole number" : $"{min} to {max}");
+        return null;
+    }
+
+    private EtcdUrl[] ReadUrls(string name, string? byDefault = null)
+    {
+        EtcdUrl?[] urls = [.. (_given[name] ?? byDefault)?.Split(',', StringSplitOptions.TrimEntries).Select(EtcdUrl.Parse) ?? []];
+        if (urls.Contains(null)) _given.Report(name, "URLs with commas between them, such as http://127.0.0.1:2379 or unix:///run/etcd.sock");
+        return [.. urls.OfType<EtcdUrl>()];
+    }
+}

@@ -1,0 +1,111 @@
+using System.Net;
+using System.Net.Sockets;
+using DEngine.Connection;
+using DEngine.Network;
+
+namespace DEngine.Server.CommandLine.AsEtcd;
+
+/// <summary>The listening sockets for etcd's URLs. Unlike <c>listen_address</c>, those may have several ports, and sockets in the file system.</summary>
+internal sealed class EtcdSockets : IDisposable
+{
+    private readonly List<Socket> _clients = [], _monitoring = [];
+    private readonly List<EtcdUrl> _clientUrls = [];
+
+    private EtcdSockets() => (Clients, MonitoringListeners) = (new Listeners(_clients), new Listeners(_monitoring));
+
+    public Listeners Clients { get; }
+
+    /// <summary>Null: there is no URL for metrics.</summary>
+    public Listeners? Monitoring => _monitoring.Count > 0 ? MonitoringListeners : null;
+
+    /// <summary>With the ports that the system has chosen for port 0.</summary>
+    public IReadOnlyList<EtcdUrl> ClientUrls => _clientUrls;
+
+    private Listeners MonitoringListeners { get; }
+
+    /// <exception cref="CommandFailedException">A URL cannot be listened on.</exception>
+    public static async Task<EtcdSockets> OpenAsync(IEnumerable<EtcdUrl> clients, IEnumerable<EtcdUrl> monitoring)
+    {
+        EtcdSockets sockets = new();
+        try
+        {
+            foreach (EtcdUrl url in clients) sockets._clientUrls.Add(await ListenAsync(url, sockets._clients).ConfigureAwait(false));
+            foreach (EtcdUrl url in monitoring) _ = await ListenAsync(url, sockets._monitoring).ConfigureAwait(false);
+            return sockets;
+        }
+        catch
+        {
+            sockets.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Also deletes the files of sockets.</summary>
+    public void Dispose()
+    {
+        Clients.Dispose();
+        MonitoringListeners.Dispose();
+    }
+
+    private static async Task<EtcdUrl> ListenAsync(EtcdUrl url, List<Socket> sockets)
+    {
+        try
+        {
+            if (url.IsUnix)
+            {
+                sockets.Add(ListenAt(url.Address));
+                return url;
+            }
+
+            IPAddress[] addresses = await NameResolver.Default.ResolveAsync(url.Host.Host).ConfigureAwait(false);
+            Listeners opened = Listeners.Open(addresses, url.Port);
+            sockets.AddRange(opened.Sockets);
+            return url with { Address = $"{url.WrittenHost}:{opened.Port}" };
+        }
+        catch (Exception error) when (error is SocketException or IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            string reason = error switch
+            {
+                SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse } => "it is in use. Stop the process that has it, or choose another",
+                SocketException { SocketErrorCode: SocketError.AddressNotAvailable } => url.IsUnix ? "its directory does not exist" : "the address is not this machine's",
+                ArgumentException when url.IsUnix => "the path is too long for a socket. Choose a shorter one",
+                _ => TcpSockets.ReasonOf(error),
+            };
+            throw new CommandFailedException(ExitCode.WrongUse, $"cannot listen on {url}: {reason}");
+        }
+    }
+
+    private static Socket ListenAt(string path)
+    {
+        UnixDomainSocketEndPoint endPoint = new(path);
+        if (IsLeftBehind(path, endPoint)) File.Delete(path);
+        Socket listener = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        try
+        {
+            listener.Bind(endPoint);
+            listener.Listen();
+            return listener;
+        }
+        catch
+        {
+            listener.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>A process that was killed leaves its socket's file. A file with content, or a socket that still listens, is not touched.</summary>
+    private static bool IsLeftBehind(string path, UnixDomainSocketEndPoint endPoint)
+    {
+        if (new FileInfo(path) is not { Exists: true, Length: 0 }) return false;
+        using Socket probe = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified) { Blocking = false };
+        try
+        {
+            probe.Connect(endPoint);
+            return false;
+        }
+        catch (SocketException error)
+        {
+            return error.SocketErrorCode == SocketError.ConnectionRefused;
+        }
+    }
+}
