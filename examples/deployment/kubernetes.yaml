@@ -1,17 +1,41 @@
-# Three nodes, dengine-1 to dengine-3. Clients connect to dengine:9081.
+# Three nodes, dengine-1 to dengine-3, or five with replicas: 5. Clients connect to dengine:9081.
 apiVersion: v1
 kind: ConfigMap
 metadata: { name: dengine }
 data:
+  # For the three pods that form the cluster.
   dengine.toml: |
     [cluster]
-    listen_address = "0.0.0.0:9081"
+    # IPv6 and IPv4, or IPv4 alone on a machine without IPv6.
+    listen_address = "[::]:9081"
     # Once the cluster has formed:
     # bootstrap = false
     initial_cluster = [
         { id = 1, address = "dengine-1.dengine-peers:9081" },
         { id = 2, address = "dengine-2.dengine-peers:9081" },
         { id = 3, address = "dengine-3.dengine-peers:9081" },
+    ]
+
+    [monitoring]
+    prometheus_enabled = true
+    prometheus_port = 8081
+
+    [tls]
+    enable_tls = true
+    enable_mtls = true
+    certificate_authority_root_path = "/etc/dengine-tls/ca.pem"
+    server_certificate_path = "/etc/dengine-tls/node.pem"
+    server_private_key_path = "/etc/dengine-tls/node-key.pem"
+  # For the pods that join it later. They become voters when they have caught up.
+  joining.toml: |
+    [cluster]
+    listen_address = "[::]:9081"
+    initial_cluster = [
+        { id = 1, address = "dengine-1.dengine-peers:9081" },
+        { id = 2, address = "dengine-2.dengine-peers:9081" },
+        { id = 3, address = "dengine-3.dengine-peers:9081" },
+        { id = 4, address = "dengine-4.dengine-peers:9081", role = "learner", status = "promotable" },
+        { id = 5, address = "dengine-5.dengine-peers:9081", role = "learner", status = "promotable" },
     ]
 
     [monitoring]
@@ -39,6 +63,7 @@ apiVersion: v1
 kind: Service
 metadata: { name: dengine }
 spec:
+  ipFamilyPolicy: PreferDualStack
   selector: { app: dengine }
   ports: [{ name: node, port: 9081 }]
 ---
@@ -89,6 +114,7 @@ spec:
             - name: DENGINE__CLUSTER__NODE_ID
               valueFrom:
                 fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" }
+            - { name: CONFIG_PATH, value: "/etc/dengine/$(DENGINE__CLUSTER__NODE_ID).toml" }
             # For the command line in the pod.
             - { name: DENGINE_ENDPOINTS, value: "dengine-1.dengine-peers:9081,dengine-2.dengine-peers:9081,dengine-3.dengine-peers:9081" }
             - { name: DENGINE_CACERT, value: /etc/dengine-tls/ca.pem }
@@ -125,7 +151,15 @@ spec:
             - { name: tls, mountPath: /etc/dengine-tls, readOnly: true }
             - { name: tmp, mountPath: /tmp }
       volumes:
-        - { name: config, configMap: { name: dengine } }
+        - name: config
+          configMap:
+            name: dengine
+            items:
+              - { key: dengine.toml, path: 1.toml }
+              - { key: dengine.toml, path: 2.toml }
+              - { key: dengine.toml, path: 3.toml }
+              - { key: joining.toml, path: 4.toml }
+              - { key: joining.toml, path: 5.toml }
         - { name: tls, secret: { secretName: dengine-tls, defaultMode: 0440 } }
         - { name: tmp, emptyDir: {} }
   volumeClaimTemplates:
