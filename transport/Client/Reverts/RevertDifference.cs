@@ -1,0 +1,52 @@
+using System.Runtime.CompilerServices;
+using DEngine.Protocol.Messages;
+
+namespace DEngine.Store;
+
+/// <summary>Compares a past state of a range with the present one. It holds a page of each, however large the range is.</summary>
+internal static class RevertDifference
+{
+    /// <param name="client">The store.</param>
+    /// <param name="keys">What to compare.</param>
+    /// <param name="past">The entries of that range as they were, in order of key: from history, or from an archive.</param>
+    /// <param name="cancellationToken">Stops the reading.</param>
+    public static async IAsyncEnumerable<RevertChange> ReadAsync(
+        IKeyValueClient client, KeyRange keys, IAsyncEnumerable<KeyValueEntry> past, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        IAsyncEnumerator<KeyValueEntry> then = past.GetAsyncEnumerator(cancellationToken);
+        await using ConfiguredAsyncDisposable ending = then.ConfigureAwait(false);
+        KeyValueEntry? old = await NextAsync().ConfigureAwait(false);
+        await foreach (KeyValueEntry now in ReadPresentAsync(client, keys, cancellationToken).ConfigureAwait(false))
+        {
+            for (; old is { } gone && gone.Key.Span.SequenceCompareTo(now.Key.Span) < 0; old = await NextAsync().ConfigureAwait(false)) yield return Missing(gone);
+            KeyValueEntry? same = old is { } next && next.Key.Span.SequenceEqual(now.Key.Span) ? old : null;
+            if (ChangeOf(same, now) is { } change) yield return change;
+            if (same is not null) old = await NextAsync().ConfigureAwait(false);
+        }
+
+        for (; old is { } gone; old = await NextAsync().ConfigureAwait(false)) yield return Missing(gone);
+
+        async ValueTask<KeyValueEntry?> NextAsync() => await then.MoveNextAsync().ConfigureAwait(false) ? then.Current : null;
+    }
+
+    private static RevertChange Missing(in KeyValueEntry old) => old.Lease != 0 ? new(RevertAction.Leased, old.Key, default, 0) : new(RevertAction.Restore, old.Key, old.Value, 0);
+
+    private static RevertChange? ChangeOf(KeyValueEntry? old, in KeyValueEntry now) =>
+        now.Lease != 0 || old is { Lease: not 0 } ? new(RevertAction.Leased, now.Key, default, now.Revision)
+        : old is not { Value: var value } ? new(RevertAction.Delete, now.Key, default, now.Revision)
+        : value.Span.SequenceEqual(now.Value.Span) ? null
+        : new(RevertAction.Replace, now.Key, value, now.Revision);
+
+    /// <summary>Each page is of the newest state, so no compaction can overtake the reading. Pages need not agree, because each key is compared again when it is written.</summary>
+    private static async IAsyncEnumerable<KeyValueEntry> ReadPresentAsync(IKeyValueClient client, KeyRange keys, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        RangeOptions options = RevertPlan.Pages with { Consistency = ReadConsistency.Linearizable };
+        while (true)
+        {
+            RangeResult page = await client.GetRangeAsync(keys, options, cancellationToken).ConfigureAwait(false);
+            foreach (KeyValueEntry entry in page.Entries) yield return entry;
+            if (!page.More) yield break;
+            keys = keys.Behind(page.Entries[^1].Key, descending: false);
+        }
+    }
+}

@@ -1,0 +1,105 @@
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Messages;
+
+namespace DEngine.Store;
+
+/// <summary>Writes the changes of a plan, as many in each transaction as fit. Each key has a condition of its own, so one that has changed holds up no other.</summary>
+internal sealed class RevertWriter(IKeyValueClient client, IEnumerable<RevertChange> changes) : IDisposable
+{
+    /// <summary>A nested transaction gets what its parent leaves of the limit, and needs one operation.</summary>
+    private const int BatchKeysMax = StoreLimits.OperationsMax - 1;
+
+    /// <summary>Half of what every node takes. A larger change goes alone.</summary>
+    private const int BatchBytesMax = StoreLimits.TransactionBytesLeast / 2;
+
+    private const int AttemptsMax = 4;
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
+
+    private readonly IEnumerator<RevertChange> _changes = changes.Where(static change => change.Action != RevertAction.Leased).GetEnumerator();
+    private readonly List<RevertChange> _batch = [];
+
+    /// <summary>Has been read, and did not fit into the batch.</summary>
+    private RevertChange? _next;
+
+    /// <summary>An attempt at the present batch may have been applied.</summary>
+    private bool _isInDoubt;
+
+    public RevertResult Progress { get; private set; }
+
+    public int KeysInDoubt => _isInDoubt ? _batch.Count : 0;
+
+    public static long BytesOf(in RevertChange change) => (2L * change.Key.Length) + change.Value.Length;
+
+    public static bool FitsOneTransaction(long keys, long bytes) => keys <= 1 || (keys <= BatchKeysMax && bytes <= BatchBytesMax);
+
+    /// <summary>Writes the next batch. After an exception, the next call goes on with the same batch.</summary>
+    /// <returns>Its keys that were left alone; null: nothing was left to write.</returns>
+    public async Task<List<RevertChange>?> WriteNextAsync(CancellationToken cancellationToken)
+    {
+        if (_batch.Count == 0) Fill();
+        if (_batch.Count == 0) return null;
+        for (int attempt = 1; ; attempt++)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            try
+            {
+                return await CommitAsync(cancellationToken).ConfigureAwait(false);
+            }
+            catch (DEngineException error) when (attempt < AttemptsMax && error is UnknownOutcomeException or NoLeaderException or NotReadyException or OverloadedException)
+            {
+                // A repeat is harmless: a key that the first attempt has written no longer has the revision that the condition names.
+                await Task.Delay(Pause * attempt, cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+
+    public void Dispose() => _changes.Dispose();
+
+    private static Txn StepOf(RevertChange change) => Txn.If(Txn.Revision(KeyRange.Key(change.Key)).Is(change.Revision))
+        .Then(change.Action == RevertAction.Delete ? Txn.Delete(KeyRange.Key(change.Key)) : Txn.Put(change.Key, change.Value));
+
+    private void Fill()
+    {
+        for (long bytes = 0; (_next ??= _changes.MoveNext() ? _changes.Current : null) is { } change; _next = null)
+        {
+            if (!FitsOneTransaction(_batch.Count + 1, bytes += BytesOf(change))) return;
+            _batch.Add(change);
+        }
+    }
+
+    private async Task<List<RevertChange>> CommitAsync(CancellationToken cancellationToken)
+    {
+        bool wasInDoubt = _isInDoubt;
+        _isInDoubt = true;
+        TxnResult result;
+        try
+        {
+            result = await client.CommitAsync(Txn.Do(_batch.Select(StepOf)), null, cancellationToken).ConfigureAwait(false);
+        }
+        catch (DEngineException error) when (error is not UnknownOutcomeException)
+        {
+            _isInDoubt = wasInDoubt;
+            throw;
+        }
+
+        List<RevertChange> conflicts = [];
+        foreach ((RevertChange change, TxnResponse response) in _batch.Zip(result.Responses))
+        {
+            if (!response.Nested!.Succeeded && !(wasInDoubt && await IsRevertedAsync(change, cancellationToken).ConfigureAwait(false))) conflicts.Add(change);
+        }
+
+        Progress = new RevertResult(Progress.Reverted + _batch.Count - conflicts.Count, Progress.Conflicts + conflicts.Count, result.Revision);
+        _batch.Clear();
+        _isInDoubt = false;
+        return conflicts;
+    }
+
+    /// <summary>Tells the write of an attempt whose answer was lost from another writer's.</summary>
+    private async Task<bool> IsRevertedAsync(RevertChange change, CancellationToken cancellationToken)
+    {
+        RangeOptions newest = new() { Consistency = ReadConsistency.Linearizable };
+        IReadOnlyList<KeyValueEntry> found = (await client.GetRangeAsync(KeyRange.Key(change.Key), newest, cancellationToken).ConfigureAwait(false)).Entries;
+        return change.Action == RevertAction.Delete ? found.Count == 0 : found is [{ Lease: 0 } entry] && entry.Value.Span.SequenceEqual(change.Value.Span);
+    }
+}
