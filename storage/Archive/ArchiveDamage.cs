@@ -7,16 +7,17 @@ internal static class ArchiveDamage
         $"{file.Name} in {archive.Location} is damaged: {cause}. Put a sound copy back. Without one, move the file out of the archive: "
         + "'dengine backup list' then shows what the other files can restore.");
 
-    /// <exception cref="InvalidDataException">The file has gone since it was listed.</exception>
+    /// <exception cref="InvalidDataException">The file has gone since it was listed. Its inner exception is a <see cref="FileNotFoundException"/>.</exception>
     public static Stream Open(IArchive archive, ArchiveFile file)
     {
         try
         {
             return archive.Open(file.Name);
         }
-        catch (FileNotFoundException)
+        catch (FileNotFoundException gone)
         {
-            throw new InvalidDataException($"{file.Name} in {archive.Location} is missing, though it was listed. The cluster may just have deleted it for its age. Try again.");
+            throw new InvalidDataException(
+                $"{file.Name} in {archive.Location} is missing, though it was listed. The cluster may just have deleted it for its age. Try again.", gone);
         }
     }
 }

@@ -44,7 +44,7 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
         return point.Revision is { } revision ? FindRevision(spans, revision) : point.At is { } at ? FindDate(spans, at) : FindLast(spans, point.History is not null);
     }
 
-    private static bool IsNamed(ArchiveHistory history, string name) =>
+    public static bool IsNamed(ArchiveHistory history, string name) =>
         name.Equals(history.Id, StringComparison.OrdinalIgnoreCase) || name.Equals(history.Folder, StringComparison.OrdinalIgnoreCase);
 
     /// <summary>A cluster that ended before another began has been replaced by it. Two that ran side by side are a choice for the operator.</summary>

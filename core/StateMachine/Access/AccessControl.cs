@@ -67,6 +67,9 @@ internal sealed class AccessControl(IStore? store)
         return true;
     }
 
+    /// <summary>Whether the applied rights let a caller run a command.</summary>
+    public bool Allows(CallerMark caller, ReadOnlySpan<byte> command) => !State.IsEnabled || Judge(caller, command) == AccessVerdict.Allowed;
+
     /// <summary>The command has come through a node that did not know that authentication is on.</summary>
     public bool IsUnchecked(CallerMark caller, ReadOnlySpan<byte> command) => State.IsEnabled && caller.Kind == CallerKind.Anonymous && !IsOfNode(command);
 

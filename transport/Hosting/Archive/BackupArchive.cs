@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+using System.Threading.Channels;
 using DEngine.Archive;
 using DEngine.Storage.Archive;
 
@@ -6,6 +8,9 @@ namespace DEngine;
 /// <summary>Reads the archive that a cluster writes with <c>backup.to</c>. It needs no running node, and changes nothing in the archive.</summary>
 public sealed class BackupArchive : IDisposable
 {
+    /// <summary>How far a replay may be ahead of the reader of its changes.</summary>
+    private const int WaitingChangesMax = 1024;
+
     /// <summary>Contacts nothing yet.</summary>
     /// <param name="location">As in <c>backup.to</c>.</param>
     /// <param name="services">With the application's state machines, and with S3 if the archive is there.</param>
@@ -45,17 +50,67 @@ public sealed class BackupArchive : IDisposable
         ArgumentNullException.ThrowIfNull(destination);
         return RunAsync(() =>
         {
-            FoundPoint found = Find(point);
-            using ScratchReplay scratch = ReplayTo(found, progress, cancellationToken);
-            scratch.Replay.WriteBackup(bytes =>
-            {
-                cancellationToken.ThrowIfCancellationRequested();
-                destination.Write(bytes.Span);
-            });
-            scratch.Replay.ConfirmRestOfRun();
+            RestorePoint saved = Save(bytes => destination.Write(bytes.Span), point, progress, cancellationToken).Point;
             destination.Flush();
-            return found.Exactly;
+            return saved;
         });
+    }
+
+    /// <summary>
+    /// Reads every file, replays the entries behind each full backup, and compares the state with the digests that the cluster has recorded. After damage it
+    /// goes on from the next full backup. A cluster may write and delete files meanwhile.
+    /// </summary>
+    /// <param name="history">Null: all.</param>
+    /// <param name="progress">Told the share of the work that is done, from 0 to 1.</param>
+    /// <param name="cancellationToken">Gives up.</param>
+    /// <exception cref="RestorePointException">The place holds no archive, or not that history.</exception>
+    /// <exception cref="IOException">The archive cannot be read, or a temporary file cannot be written.</exception>
+    public Task<ArchiveReport> VerifyAsync(string? history = null, IProgress<double>? progress = null, CancellationToken cancellationToken = default) =>
+        RunAsync(() => new ArchiveVerifier(this, progress, cancellationToken).Verify(history));
+
+    /// <summary>
+    /// Tells who has changed which keys when, oldest first, by a replay from the last full backup before the first wanted change. A command that was refused,
+    /// was repeated or has changed nothing gives no line. Where the archive lacks wanted revisions, a line says so.
+    /// </summary>
+    /// <param name="filter">Null: all that the archive has.</param>
+    /// <param name="progress">Told the share of the work that is done, from 0 to 1.</param>
+    /// <param name="cancellationToken">Gives up.</param>
+    /// <exception cref="RestorePointException">The place holds no full backup, or not that history.</exception>
+    /// <exception cref="InvalidDataException">A file is short or damaged. The message names it.</exception>
+    /// <exception cref="IOException">The archive cannot be read, or a temporary file cannot be written.</exception>
+    public async IAsyncEnumerable<ArchivedChange> ReadChangesAsync(
+        ArchivedChangeFilter? filter = null, IProgress<double>? progress = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var changes = Channel.CreateBounded<ArchivedChange>(WaitingChangesMax);
+        Task replay = RunAsync(() =>
+        {
+            try
+            {
+                new ChangeLog(this, filter ?? new ArchivedChangeFilter(), Tell).Read(progress, stop.Token);
+                return true;
+            }
+            finally
+            {
+                changes.Writer.Complete();
+            }
+        });
+        try
+        {
+            await foreach (ArchivedChange change in changes.Reader.ReadAllAsync(cancellationToken).ConfigureAwait(false)) yield return change;
+            await replay.ConfigureAwait(false);
+        }
+        finally
+        {
+            // The replay removes its temporary files before the caller goes on.
+            await stop.CancelAsync().ConfigureAwait(false);
+            await replay.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        void Tell(ArchivedChange change)
+        {
+            if (!changes.Writer.TryWrite(change)) changes.Writer.WriteAsync(change, stop.Token).AsTask().GetAwaiter().GetResult();
+        }
     }
 
     /// <inheritdoc/>
@@ -64,6 +119,33 @@ public sealed class BackupArchive : IDisposable
     /// <summary>Work on an archive blocks for long, so it gets a thread of its own.</summary>
     internal static Task<T> RunAsync<T>(Func<T> work) => Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
+    /// <summary>Makes an <see cref="ArchiveReplay.OnRead"/> that reports the share of so many bytes, and gives up when it is asked to.</summary>
+    internal static Action<long> Meter(long totalBytes, IProgress<double>? progress, CancellationToken cancellationToken)
+    {
+        long read = 0;
+        return bytes =>
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            progress?.Report(Math.Min(1, (double)(read += bytes) / Math.Max(1, totalBytes)));
+        };
+    }
+
+    /// <summary>Does the work of <see cref="SaveAsync"/>, and also gives the point's date. Blocks.</summary>
+    internal (RestorePoint Point, DateTimeOffset Time) Save(
+        Action<ReadOnlyMemory<byte>> receive, RestorePoint? point, IProgress<double>? progress, CancellationToken cancellationToken)
+    {
+        FoundPoint found = Find(point);
+        using ScratchReplay scratch = ReplayTo(found, progress, cancellationToken);
+        var time = DateTimeOffset.FromUnixTimeMilliseconds(scratch.Replay.Applier.DateMs);
+        scratch.Replay.WriteBackup(bytes =>
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            receive(bytes);
+        });
+        scratch.Replay.ConfirmRestOfRun();
+        return (found.Exactly, time);
+    }
+
     /// <summary>Blocks.</summary>
     internal FoundPoint Find(RestorePoint? point) => new PointFinder(Files, ArchiveCatalog.Read(Files)).Find(point ?? new RestorePoint());
 
@@ -71,12 +153,8 @@ public sealed class BackupArchive : IDisposable
     internal ScratchReplay ReplayTo(FoundPoint point, IProgress<double>? progress, CancellationToken cancellationToken)
     {
         ArchiveFile full = point.Span.FullFor(point.Index);
-        (long read, long total) = (0, Math.Max(1, ArchiveReplay.BytesToRead(point.Span, full, point.Index)));
-        var scratch = new ScratchReplay(Files, point.Span, ScratchDirectory, Services, bytes =>
-        {
-            cancellationToken.ThrowIfCancellationRequested();
-            progress?.Report(Math.Min(1, (double)(read += bytes) / total));
-        });
+        Action<long> onRead = Meter(ArchiveReplay.BytesToRead(point.Span, full, point.Index), progress, cancellationToken);
+        var scratch = new ScratchReplay(Files, point.Span, ScratchDirectory, Services, onRead);
         try
         {
             scratch.Replay.Load(full);

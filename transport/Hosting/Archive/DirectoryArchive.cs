@@ -17,14 +17,32 @@ internal sealed class DirectoryArchive(string root) : IArchive
         // A folder such as lost+found is not the archive's, and may be closed to this user.
         foreach (DirectoryInfo folder in new DirectoryInfo(root).GetDirectories($"{prefix}*").Where(static folder => folder.Name.Count('-') == 2))
         {
-            // Another node may delete a file meanwhile.
-            items.AddRange(folder.EnumerateFiles().Where(static file => file.Exists).Select(file => new ArchiveItem($"{folder.Name}/{file.Name}", file.Length)));
+            try
+            {
+                // Another node may delete a file meanwhile.
+                items.AddRange(folder.EnumerateFiles().Where(static file => file.Exists).Select(file => new ArchiveItem($"{folder.Name}/{file.Name}", file.Length)));
+            }
+            catch (DirectoryNotFoundException)
+            {
+                // The folder has gone with its last file.
+            }
         }
 
         return items;
     });
 
-    public Stream Open(string name) => Guarded(() => new FileStream(PathOf(name), FileMode.Open, FileAccess.Read, FileShare.Read | FileShare.Delete, bufferSize: 0));
+    public Stream Open(string name) => Guarded(() =>
+    {
+        try
+        {
+            return new FileStream(PathOf(name), FileMode.Open, FileAccess.Read, FileShare.Read | FileShare.Delete, bufferSize: 0);
+        }
+        catch (DirectoryNotFoundException gone)
+        {
+            // A folder is deleted with its last file.
+            throw new FileNotFoundException(gone.Message, gone);
+        }
+    });
 
     public IArchiveUpload Create(string name) => Guarded(() => new Upload(PathOf(name)));
 

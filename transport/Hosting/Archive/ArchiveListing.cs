@@ -1,0 +1,110 @@
+using DEngine.Protocol.Archive;
+using DEngine.Storage.Archive;
+
+namespace DEngine.Archive;
+
+/// <summary>What the names of an archive's files show: the spans that can be restored, and the holes.</summary>
+/// <param name="Histories">The ids, in the order in which the histories began.</param>
+/// <param name="Spans">Oldest first.</param>
+/// <param name="Holes">In any order.</param>
+internal sealed record ArchiveListing(IReadOnlyList<string> Histories, IReadOnlyList<RestorableSpan> Spans, IReadOnlyList<ArchiveFinding> Holes)
+{
+    /// <summary>Blocks.</summary>
+    /// <param name="archive">A cluster may be writing it.</param>
+    /// <param name="history">Null: all.</param>
+    /// <exception cref="RestorePointException">The place holds no archive, or not that history.</exception>
+    public static ArchiveListing Read(IArchive archive, string? history)
+    {
+        // A listing takes time. It may lack a file that was written meanwhile, or show a backup that has expired without its runs. So a loss must show twice.
+        ArchiveListing first = ReadOnce(archive, history);
+        if (!first.Holes.Any(static hole => hole.Kind == ArchiveFindingKind.Missing)) return first;
+        ArchiveListing second = ReadOnce(archive, history);
+        return second with { Holes = [.. second.Holes.Where(hole => hole.Kind != ArchiveFindingKind.Missing || first.Holes.Contains(hole))] };
+    }
+
+    /// <summary>The files of one history, or of all if none is named. A history needs no full backup for this.</summary>
+    /// <exception cref="RestorePointException">There are none.</exception>
+    public static ArchiveFile[] FilesOf(IArchive archive, ArchiveCatalog catalog, string? history)
+    {
+        ArchiveFile[] files = [.. catalog.Files.Where(file => history is null || PointFinder.IsNamed(file.History, history))];
+
+        // It has the words for an empty place and for an unknown history.
+        if (files.Length == 0) _ = new PointFinder(archive, catalog).SpansOf(history);
+        return files;
+    }
+
+    private static ArchiveListing ReadOnce(IArchive archive, string? history)
+    {
+        var catalog = ArchiveCatalog.Read(archive);
+        ArchiveFile[] files = FilesOf(archive, catalog, history);
+        ArchiveFile newest = files.MaxBy(static file => (file.Last.DateMs, file.Last.Index))!;
+        IGrouping<ArchiveHistory, ArchiveFile>[] histories = [.. files.GroupBy(static file => file.History).OrderBy(static own => own.Min(static file => file.DateMsMin))];
+        return new ArchiveListing(
+            [.. histories.Select(static own => own.Key.Id).Distinct()],
+            [.. catalog.Spans.Where(span => history is null || PointFinder.IsNamed(span.History, history)).Select(RestorableSpan.Of)],
+            [.. histories.SelectMany(own => HolesIn([.. own], newest))]);
+    }
+
+    private static List<ArchiveFinding> HolesIn(ArchiveFile[] files, ArchiveFile newest)
+    {
+        ArchiveHistory history = files[0].History;
+        long[] fulls = [.. files.Where(static file => file.Kind == ArchiveFileKind.Full).Select(static file => file.Last.Index)];
+        if (fulls.Length == 0) return [WithoutFull(files[0].FirstIndex, files.Max(static file => file.Last.Index))];
+
+        // Files before the first backup expire one by one, so none counts as lost there.
+        ArchiveFile[] gaps = [.. files.Where(static file => file.Kind == ArchiveFileKind.Gap)];
+        List<ArchiveFinding> holes = [.. gaps.Where(gap => gap.Last.Index <= fulls[0]).Select(gap => Hole(gap.FirstIndex, gap.Last.Index, isRecorded: true))];
+        long reach = fulls[0];
+        foreach ((ArchiveFile firstRun, long last) in ChainsOf(files))
+        {
+            long first = firstRun.FirstIndex;
+            AddHoles(reach + 1, first - 1);
+            reach = Math.Max(reach, last);
+
+            // The run in which the oldest backup lies usually begins before it.
+            long restorable = fulls.FirstOrDefault(full => full >= first - 1 && full <= last, last + 1);
+            if (restorable > first && (restorable != fulls[0] || firstRun.Last.Index < restorable)) holes.Add(WithoutFull(first, restorable - 1));
+        }
+
+        // A backup may be written before the runs that lead to it, so only a gap shows that entries lie behind the last run.
+        AddHoles(reach + 1, gaps.Select(static gap => gap.Last.Index).DefaultIfEmpty().Max());
+        return holes;
+
+        void AddHoles(long first, long last)
+        {
+            foreach (ArchiveFile gap in gaps)
+            {
+                if (first > last || gap.FirstIndex > last || gap.Last.Index < first) continue;
+                if (gap.FirstIndex > first) holes.Add(Hole(first, gap.FirstIndex - 1, isRecorded: false));
+                holes.Add(Hole(Math.Max(first, gap.FirstIndex), Math.Min(last, gap.Last.Index), isRecorded: true));
+                first = gap.Last.Index + 1;
+            }
+
+            if (first <= last) holes.Add(Hole(first, last, isRecorded: false));
+        }
+
+        ArchiveFinding Hole(long first, long last, bool isRecorded) =>
+            new(isRecorded ? ArchiveFindingKind.Gap : ArchiveFindingKind.Missing, history.Id, first, last, new ArchiveHole(history, first, last, isRecorded).ToString());
+
+        ArchiveFinding WithoutFull(long first, long last)
+        {
+            bool isNewest = history == newest.History && last >= newest.Last.Index;
+            string message = $"Entries {first} to {last} cannot be restored, because no full backup ({history.Folder}/*.snap) leads to them."
+                + (isNewest ? " They are the newest. If the cluster is not writing that backup now, see its leader's log." : "");
+            return new ArchiveFinding(ArchiveFindingKind.NoFullBackup, history.Id, first, last, message) { IsFailure = isNewest };
+        }
+    }
+
+    /// <summary>Each series of runs that follow each other without a hole: its first run, and its last index.</summary>
+    private static List<(ArchiveFile FirstRun, long LastIndex)> ChainsOf(ArchiveFile[] files)
+    {
+        List<(ArchiveFile FirstRun, long LastIndex)> chains = [];
+        foreach (ArchiveFile run in files.Where(static file => file.Kind == ArchiveFileKind.Run))
+        {
+            if (chains is [.., var last] && run.FirstIndex <= last.LastIndex + 1) chains[^1] = (last.FirstRun, Math.Max(last.LastIndex, run.Last.Index));
+            else chains.Add((run, run.Last.Index));
+        }
+
+        return chains;
+    }
+}

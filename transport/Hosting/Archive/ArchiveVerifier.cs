@@ -1,0 +1,83 @@
+using DEngine.Storage.Archive;
+
+namespace DEngine.Archive;
+
+/// <summary>
+/// Reads every file of an archive. It loads each full backup as a restore does and replays the entries up to the next one, so damage costs the comparison
+/// of digests only up to there. One thread; it blocks.
+/// </summary>
+internal sealed class ArchiveVerifier(BackupArchive archive, IProgress<double>? progress, CancellationToken cancellationToken)
+{
+    private readonly HashSet<ArchiveFile> _opened = [];
+    private readonly HashSet<ArchiveFile> _deleted = [];
+    private readonly List<ArchiveFinding> _damage = [];
+    private int _fullBackups;
+    private long _entries;
+
+    /// <param name="history">Null: all.</param>
+    public ArchiveReport Verify(string? history)
+    {
+        var catalog = ArchiveCatalog.Read(archive.Files);
+        ArchiveFile[] files = ArchiveListing.FilesOf(archive.Files, catalog, history);
+        Action<long> onRead = BackupArchive.Meter(files.Sum(static file => file.Bytes), progress, cancellationToken);
+        foreach (ArchiveSpan span in catalog.Spans.Where(span => history is null || PointFinder.IsNamed(span.History, history)))
+        {
+            for (int i = 0; i < span.Fulls.Count; i++) Replay(span, span.Fulls[i], i + 1 < span.Fulls.Count ? span.Fulls[i + 1].Last.Index : span.Last.Index, onRead);
+        }
+
+        // These lie behind damage or a hole, or another run has their entries too. Their checksums are all that can be checked.
+        foreach (ArchiveFile run in files.Where(file => file.Kind == ArchiveFileKind.Run && !_opened.Contains(file)))
+        {
+            _ = Check(run, () => ArchiveRun.Read(archive.Files, run));
+            onRead(run.Bytes);
+        }
+
+        // Only a new listing tells a file that has expired meanwhile from one that was lost: the lost one leaves a hole.
+        var listing = ArchiveListing.Read(archive.Files, history);
+        List<string> histories = [.. listing.Histories];
+        return new ArchiveReport
+        {
+            Findings = [.. listing.Holes.Concat(_damage.Distinct()).OrderBy(finding => (histories.IndexOf(finding.History), finding.FirstRevision))],
+            FullBackups = _fullBackups,
+            Entries = _entries,
+            DeletedFiles = _deleted.Count,
+        };
+    }
+
+    private void Replay(ArchiveSpan span, ArchiveFile full, long lastIndex, Action<long> onRead)
+    {
+        using var scratch = new ScratchReplay(archive.Files, span, archive.ScratchDirectory, archive.Services, onRead);
+        ArchiveReplay replay = scratch.Replay;
+        if (!Check(full, () => replay.Load(full))) return;
+        _fullBackups++;
+        foreach (ArchiveFile run in span.Runs.Where(run => run.Last.Index > full.Last.Index))
+        {
+            if (replay.Applier.AppliedIndex == lastIndex || !Check(run, () => replay.ApplyThrough(Math.Min(run.Last.Index, lastIndex)))) break;
+        }
+
+        _entries += replay.Applier.AppliedIndex - full.Last.Index;
+    }
+
+    private bool Check(ArchiveFile file, Action read)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        _opened.Add(file);
+        try
+        {
+            read();
+            return true;
+        }
+        catch (InvalidDataException gone) when (gone.InnerException is FileNotFoundException)
+        {
+            _deleted.Add(file);
+        }
+        catch (InvalidDataException damage)
+        {
+            // The readers of a backup's content do not know the file.
+            string message = damage.Message.Contains(file.History.Folder, StringComparison.Ordinal) ? damage.Message : $"{file.Name} cannot be used. {damage.Message}";
+            _damage.Add(new ArchiveFinding(ArchiveFindingKind.Damaged, file.History.Id, file.FirstIndex, file.Last.Index, message));
+        }
+
+        return false;
+    }
+}

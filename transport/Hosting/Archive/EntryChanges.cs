@@ -1,0 +1,125 @@
+using System.Text;
+using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Access;
+using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Engine.Texts;
+using DEngine.Protocol.Access;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Services;
+using DEngine.Store;
+
+namespace DEngine.Archive;
+
+/// <summary>Tells what the entry that was just applied has changed. It asks the state and not the command, so a command without an effect gives nothing.</summary>
+internal sealed class EntryChanges
+{
+    private readonly Applier _applier;
+    private readonly IStore _store;
+    private readonly string _history;
+    private readonly KeyRange? _keys;
+    private readonly Action<ArchivedChange> _tell;
+    private AccessChange? _lastAccessChange;
+
+    /// <param name="applier">Has loaded its backup.</param>
+    /// <param name="store">That applier's.</param>
+    /// <param name="history">The id that the changes get.</param>
+    /// <param name="keys">See <see cref="ArchivedChangeFilter.Keys"/>.</param>
+    /// <param name="tell">Gets the changes.</param>
+    public EntryChanges(Applier applier, IStore store, string history, KeyRange? keys, Action<ArchivedChange> tell)
+    {
+        (_applier, _store, _history, _keys, _tell) = (applier, store, history, keys, tell);
+        applier.Access.OnChange = change => _lastAccessChange = change;
+    }
+
+    public void Tell(in Entry entry, ApplyStatus status)
+    {
+        if (status != ApplyStatus.Applied || entry.Kind != EntryKind.Command || !SessionEnvelope.TryRead(entry.Payload.Span, out SessionEnvelope envelope)) return;
+        ReadOnlySpan<byte> command = envelope.Command;
+        var caller = CallerMark.Take(ref command);
+        TellKeys(caller, command);
+        if (_keys is not null) return;
+
+        // A user who changes a password, or deletes a user, may have no login afterwards.
+        if (_applier.Access.State.Revision == entry.Index && _lastAccessChange is { } change)
+            _tell(Describe(ArchivedChangeKind.Access, caller) with { User = change.User, Description = TextOf(change.Command) });
+        else if (TextOfMachineCommand(command) is { } text && _applier.Access.Allows(caller, command))
+            _tell(Describe(ArchivedChangeKind.Command, caller) with { Description = text });
+    }
+
+    /// <summary>Null: it is for the store, or the engine's own bookkeeping.</summary>
+    private static string? TextOfMachineCommand(ReadOnlySpan<byte> command)
+    {
+        if (MachineControl.IsIn(command))
+        {
+            return MachineControl.TryRead(command) switch
+            {
+                MachineControl.Raise raise => $"an order to raise the version of {raise.Name}",
+                MachineControl.Skip skip => $"an order to skip entry {skip.Index} of {skip.Name}",
+                MachineControl.Adopt adopt => $"an order to adopt the state of {adopt.Name} from node {adopt.Node.Value}",
+                _ => null,
+            };
+        }
+
+        bool isBookkeeping = ServiceCommand.TryFind(command, out ReadOnlySpan<byte> named)
+            && NamePrefix.After(named) is [(byte)ServiceCommandKind.Configure or (byte)ServiceCommandKind.Handled, ..];
+        return isBookkeeping ? null : MachineEntryText.Of(command)?.Summary;
+    }
+
+    private static string TextOf(AccessCommand command) => command.Action switch
+    {
+        AccessAction.Enable => "turns logins on",
+        AccessAction.Disable => "turns logins off",
+        AccessAction.AddUser => $"adds the user {command.User}",
+        AccessAction.DeleteUser => $"deletes the user {command.User}",
+        AccessAction.ChangePassword => $"changes the password of {command.User}",
+        AccessAction.GrantRole => $"grants the role {command.Role} to {command.User}",
+        AccessAction.RevokeRole => $"revokes the role {command.Role} from {command.User}",
+        AccessAction.AddRole => $"adds the role {command.Role}",
+        AccessAction.DeleteRole => $"deletes the role {command.Role}",
+        AccessAction.GrantPermission => $"grants {command.Access.ToString().ToLowerInvariant()} on {TextOf(command.Keys)} to the role {command.Role}",
+        AccessAction.RevokePermission => $"revokes the permission on {TextOf(command.Keys)} from the role {command.Role}",
+        AccessAction.GrantServicePermission => $"grants {ServiceAccessText.Of(command.Service!.Access)} on {TextOf(command.Service)} to the role {command.Role}",
+        AccessAction.RevokeServicePermission => $"revokes the permission on {TextOf(command.Service!)} from the role {command.Role}",
+        _ => throw new ArgumentOutOfRangeException(nameof(command)),
+    };
+
+    private static string TextOf(ServicePermission permission) =>
+        permission.Message.Length == 0 ? $"service {permission.Service}" : $"message {permission.Message} of service {permission.Service}";
+
+    private static string TextOf(KeyRange keys)
+    {
+        string start = Encoding.UTF8.GetString(keys.Start.Span);
+        return keys.IsSingleKey ? $"key {start}"
+            : keys.End.IsEmpty ? keys.Start.IsEmpty ? "all keys" : $"keys from {start} on"
+            : KeyRange.Prefix(keys.Start).End.Span.SequenceEqual(keys.End.Span) ? $"prefix {start}"
+            : $"keys from {start} to before {Encoding.UTF8.GetString(keys.End.Span)}";
+    }
+
+    private void TellKeys(CallerMark caller, ReadOnlySpan<byte> command)
+    {
+        ChangeList changes = _store.Engine.Keys.Changes;
+        ArchivedChangeKind? deletion = null;
+        for (int position = changes.PositionOf(_applier.AppliedIndex); position < changes.Count; position++)
+        {
+            Row row = changes[position].Record;
+            if (_keys?.Contains(row.KeyBytes) == false) continue;
+            ArchivedChangeKind kind = !row.IsTombstone ? ArchivedChangeKind.Put : deletion ??= StoreCommand.TryRead(command) switch
+            {
+                StoreCommand.Maintain => ArchivedChangeKind.Expire,
+                StoreCommand.Revoke => ArchivedChangeKind.Revoke,
+                _ => ArchivedChangeKind.Delete,
+            };
+            _tell(Describe(kind, caller) with { Key = row.KeyBytes.ToArray(), Lease = row.IsTombstone ? changes[position].Replaced?.Lease ?? 0 : row.Lease });
+        }
+    }
+
+    private ArchivedChange Describe(ArchivedChangeKind kind, CallerMark caller) =>
+        new(kind, _history, _applier.AppliedIndex, DateTimeOffset.FromUnixTimeMilliseconds(_applier.DateMs))
+        {
+            User = _applier.Access.State.FindLogin(caller.Login)?.Name,
+            IsByApplication = caller.Kind == CallerKind.Trusted && kind != ArchivedChangeKind.Expire,
+        };
+}
