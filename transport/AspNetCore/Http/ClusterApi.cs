@@ -17,7 +17,11 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
         string? members = view != "own" && status.Role != NodeRole.Leader && LeaderOf(status) is { } leader
             ? await LeaderView.MembersAsync(context, node.Require(), leader).ConfigureAwait(false)
             : null;
-        await ApiResponse.WriteAsync(context, (status, members), static (json, seen) => Write(json, seen.status, seen.members)).ConfigureAwait(false);
+        await ApiResponse.WriteAsync(context, (status, members, late: node.Engine?.Archive?.Problem), static (json, seen) =>
+        {
+            if (seen.late is not null) json.WriteString("backup_problem"u8, seen.late);
+            Write(json, seen.status, seen.members);
+        }).ConfigureAwait(false);
     }
 
     public async Task TransferAsync(HttpContext context)
@@ -89,13 +93,19 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
 
     /// <summary>
     /// Alive: the process runs and answers. A node that must not run has ended instead. While another node contradicts this one's state the answer is an error,
-    /// so that no client is sent here.
+    /// so that no client is sent here. An archive that is behind shows in the answer and is no error, because a restart would not help it.
     /// </summary>
     public async Task HealthAsync(HttpContext context)
     {
         if (node.Engine is { Metrics.DoubtIndex: > 0 } engine)
             await ThrowUnlessReadyAsync(engine, context).ConfigureAwait(false);
-        await ApiResponse.WriteAsync(context, 0, static (json, _) => json.WriteString("status"u8, "alive"u8)).ConfigureAwait(false);
+        await ApiResponse.WriteAsync(context, node.Engine, static (json, engine) =>
+        {
+            json.WriteString("status"u8, "alive"u8);
+            if (engine?.Metrics.BackupAge is not { } age) return;
+            json.WriteNumber("backup_age_seconds"u8, (long)age.TotalSeconds);
+            json.WriteBoolean("backup_late"u8, engine.Archive?.Problem is not null);
+        }).ConfigureAwait(false);
     }
 
     /// <summary>Ready: requests are answered rather than refused or kept waiting.</summary>

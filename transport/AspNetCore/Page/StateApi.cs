@@ -26,6 +26,7 @@ internal sealed class StateApi(NodeHandle node, bool isMonitoringPort)
             json.WriteNumber("leader"u8, status.LeaderId ?? 0);
             json.WriteBoolean("seen_by_leader"u8, leadersMembers is not null || status.Role == NodeRole.Leader);
             json.WriteString("problem"u8, engine.KnownProblem);
+            json.WriteBoolean("backup_late"u8, engine.Archive?.Problem is not null);
             json.WriteString("scheme"u8, engine.UsesTls ? "https" : "http");
             json.WriteBoolean("monitoring_port"u8, isMonitoringPort);
             json.WriteBoolean("shows_keys"u8, !isMonitoringPort && engine.HasKeys);

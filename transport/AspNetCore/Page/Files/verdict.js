@@ -2,7 +2,7 @@
 
 import { Refusal } from './api.js';
 import { el, prose } from './dom.js';
-import { clock, count, size, whole } from './format.js';
+import { clock, count, duration, size, whole } from './format.js';
 
 /** For each problem of a member: what is wrong, and what to do. */
 const PROBLEMS = {
@@ -34,6 +34,7 @@ function* warningsOf(state) {
   for (const member of state.members.filter(member => member.problem)) yield `Node ${member.id} ${problemOf(member)[0]}`;
   if (!state.seen_by_leader) yield 'The leader does not report on its members';
   if (state.halted_state_machines) yield `This node has halted ${count(state.halted_state_machines, 'state machine')}`;
+  if (state.backup_late) yield `The archive lacks the writes of the last ${duration(state.backup_age_seconds)}`;
   if (state.relies_on_witness) yield 'New writes may have only one full copy';
   if (state.store_quota_bytes && state.store_live_bytes >= 0.9 * state.store_quota_bytes) {
     yield `The store has used ${size(state.store_live_bytes)} of its ${size(state.store_quota_bytes)}`;
@@ -43,12 +44,18 @@ function* warningsOf(state) {
   }
 }
 
+function* archiveOf(state) {
+  if (state.backup_late) yield prose('`dengine cluster` at the leader says why the archive is behind.');
+  else if (state.backup_age_seconds >= 0 && !state.backup_revision) yield 'The archive has no full backup yet.';
+  else if (state.backup_age_seconds >= 0) yield `The archive reaches revision ${whole(state.backup_revision)}, and is ${whole(state.backup_age_seconds)} s behind.`;
+}
+
 export function judge(state) {
   if (state.problem || !state.leader) {
     return { tone: 'bad', title: `Node ${state.node_id} ${state.leader ? 'is not ready' : 'has no leader'}`, lines: [prose(state.problem ?? 'An election is under way.')] };
   }
   const [first, ...others] = warningsOf(state);
-  const lines = [...others.map(warning => `${warning}.`), `Node ${state.leader} leads in term ${whole(state.term)}. ${state.seen_by_leader ? marginOf(state.members) : ''}`];
+  const lines = [...others.map(warning => `${warning}.`), `Node ${state.leader} leads in term ${whole(state.term)}. ${state.seen_by_leader ? marginOf(state.members) : ''}`, ...archiveOf(state)];
   return first ? { tone: 'warn', title: first, lines } : { tone: 'good', title: 'The cluster is healthy', lines };
 }
 

@@ -32,6 +32,10 @@ internal sealed class ShowClusterCommand(Terminal terminal) : ClusterCommand(ter
         Terminal.Out.WriteLine($"its state has digest {answer.Digest ?? "-"}; a majority has confirmed its state up to entry {answer.ConfirmedDigestIndex}");
         if (answer.DoubtIndex > 0)
             Terminal.Out.WriteLine($"IT DIFFERS from another node at entry {answer.DoubtIndex}, and serves nothing until a majority has decided which is right");
+        if (answer.BackupAgeSeconds >= 0)
+            Terminal.Out.WriteLine($"the archive {(answer.BackupRevision > 0 ? $"reaches revision {answer.BackupRevision}" : "has no known point yet")}, and is {answer.BackupAgeSeconds} s behind");
+        if (answer.BackupProblem is { } late)
+            Terminal.Out.WriteLine($"THE ARCHIVE IS LATE. {late}");
         Terminal.Out.WriteLine($"the members as node {answer.MembersSeenBy} sees them:");
         int width = answer.Members.Select(member => $"{member.Address}  ".Length).Append(24).Max();
         Terminal.Out.WriteLine($"{"node",-6}{"address".PadRight(width)}{"role",-14}{"status",-15}{"match",10}{"lag",8}{"last heard",12}{"round trip",12}  digest");
