@@ -68,11 +68,15 @@ internal sealed class OfflineDirectory : IDisposable
     }
 
     /// <summary>A temporary file to write and read back. It has no buffer, so closing it cannot fail on a full volume.</summary>
-    public FileStream CreateScratchFile(string name)
+    public FileStream CreateScratchFile(string name) =>
+        new(Path.Combine(MakeScratchFolder(), name), FileMode.CreateNew, FileAccess.ReadWrite, FileShare.None, bufferSize: 0);
+
+    /// <summary>The folder for temporary files. It is removed at the end, or after a kill by the next command.</summary>
+    public string MakeScratchFolder()
     {
         _scratch ??= new ScratchFolder(ScratchStem(FullPath));
         Disk.Owner?.Take(_scratch.Path);
-        return new FileStream(Path.Combine(_scratch.Path, name), FileMode.CreateNew, FileAccess.ReadWrite, FileShare.None, bufferSize: 0);
+        return _scratch.Path;
     }
 
     /// <inheritdoc cref="DirectoryChange.BeginRestore"/>

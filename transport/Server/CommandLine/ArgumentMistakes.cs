@@ -52,7 +52,7 @@ internal static class ArgumentMistakes
             "ls" or "list" or "keys" or "range" => "scan",
             "member" or "members" or "endpoint" or "health" or "info" => "cluster",
             "move-leader" => "transfer",
-            "backup" or "save" => "snapshot save",
+            "save" => "snapshot save",
             "restore" => "snapshot restore",
             "run" or "serve" or "server" => "start",
             "version" => "--version",

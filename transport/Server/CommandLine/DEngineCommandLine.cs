@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
 using DEngine.Server.CommandLine.Access;
+using DEngine.Server.CommandLine.Archive;
 using DEngine.Server.CommandLine.AsEtcd;
 using DEngine.Server.CommandLine.Certificates;
 using DEngine.Server.CommandLine.Cluster;
@@ -105,6 +106,7 @@ internal static class DEngineCommandLine
             new RecoverCommand(terminal).Build(),
             new WalCommand(terminal).Build(),
             SnapshotCommand.Build(terminal),
+            BackupCommand.Build(terminal),
             new CertsCommand(terminal).Build(),
             new ImportCommand(terminal).Build(),
             new UserCommand(terminal).Build(),

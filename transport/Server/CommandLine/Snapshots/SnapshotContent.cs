@@ -39,9 +39,11 @@ internal sealed class SnapshotContent
     public ulong? Digest { get; private set; }
 
     /// <summary>Reads a file; takes the memory of its keys.</summary>
+    /// <param name="path">Of the file.</param>
+    /// <param name="onRead">See <see cref="WatchedFile"/>.</param>
     /// <exception cref="IOException">It cannot be read.</exception>
     /// <exception cref="UnauthorizedAccessException">It may not be read.</exception>
-    public static SnapshotContent Read(string path)
+    public static SnapshotContent Read(string path, Action<long>? onRead = null)
     {
         KeyValueStore store = StoppedDirectory.StoreForJudging();
         var applier = new Applier(new StateMachineSet(store), new Core.StateMachine.Sessions.SessionOptions());
@@ -58,7 +60,7 @@ internal sealed class SnapshotContent
         });
         try
         {
-            using FileStream file = new(path, FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 0);
+            using FileStream file = WatchedFile.Open(path, onRead);
             byte[] buffer = new byte[128 << 10];
             for (int count = file.Read(buffer); count > 0; count = file.Read(buffer))
                 verifier.Add(buffer.AsSpan(0, count));

@@ -3,18 +3,21 @@ using DEngine.Core.Persistence;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Directories;
 using DEngine.Engine;
+using DEngine.Server.CommandLine.Archive;
 using DEngine.Server.CommandLine.Directories;
 using DEngine.Server.CommandLine.Shared;
+using DEngine.Storage.Archive;
 using DEngine.Storage.Backups;
 using DEngine.Storage.Directories;
 using DEngine.Storage.Disk;
 
 namespace DEngine.Server.CommandLine.Snapshots;
 
-/// <summary><c>snapshot restore FILE</c>: the data directory of one node of a new cluster, which begins with what a backup holds.</summary>
+/// <summary><c>snapshot restore</c>: the data directory of one node of a new cluster, which begins with a backup or with a point of an archive.</summary>
 internal sealed class SnapshotRestoreCommand(Terminal terminal)
 {
-    private readonly Argument<string> _file = new("FILE") { Description = "A backup, the same for every node of the new cluster" };
+    private readonly Argument<string?> _file = new("FILE") { Description = "A backup, the same for every node of the new cluster", Arity = ArgumentArity.ZeroOrOne };
+    private readonly ArchivePointOptions _archive = new();
     private readonly Option<string> _config = new("--config") { Description = "The node's configuration, which says where its data directory is", HelpName = "FILE" };
     private readonly Option<string> _directory = new("--data-dir") { Description = "The node's data directory itself: db_root_dir and its id, such as db/1", HelpName = "DIR" };
     private readonly Option<long> _bump = new("--bump-revision")
@@ -29,13 +32,45 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
 
     public Command Build()
     {
-        Command command = new("restore", "Make the data directory of a node of a new cluster from a backup; for each of its nodes") { _file, _config, _directory, _bump };
-        command.SetAction(parsed => Run(parsed.GetValue(_file)!, parsed.GetValue(_config), parsed.GetValue(_directory), parsed.GetValue(_bump)));
+        Command command = new("restore", "Make the data directory of a node of a new cluster from a backup or an archive; for each of its nodes")
+        {
+            _file, _config, _directory, _bump,
+        };
+        _archive.AddTo(command);
+        command.SetAction(Run);
         return command;
     }
 
-    private int Run(string file, string? config, string? directory, long bump)
+    /// <summary>As one word of a shell.</summary>
+    private static string WordOf(string text) => text.All(static sign => char.IsAsciiLetterOrDigit(sign) || "/._-:".Contains(sign)) ? text : ScreenText.Quote(text);
+
+    /// <summary>Checks a backup, and puts it into the directory.</summary>
+    /// <param name="file">The backup.</param>
+    /// <param name="target">Is marked as unfinished.</param>
+    /// <param name="bump">See <see cref="RevisionBump"/>.</param>
+    /// <param name="onProgress">Told the share that is done; it may throw to end the work. Null: nobody asks.</param>
+    private static SnapshotContent Install(string file, OfflineDirectory target, long bump, Action<double>? onProgress = null)
     {
+        double bytesToRead = onProgress is null ? 0 : 2 * new FileInfo(file).Length;
+        SnapshotContent content = SnapshotContent.Read(file, onProgress is null ? null : position => onProgress(position / bytesToRead));
+        if (content.Damage.Count > 0 && ForeignData.IsEtcdSnapshot(file))
+            throw new CommandFailedException(ExitCode.No, $"{file} is a snapshot of etcd, and nothing was restored. Start an etcd on it, and run 'dengine import --from-etcd'");
+        if (content.Damage.Count > 0)
+            throw new CommandFailedException(ExitCode.No, $"{file} is damaged or of no use here, and nothing was restored: {content.Damage[0]}. 'dengine snapshot inspect' says more");
+        if (RevisionBump.RefusalOf(bump, content.Verifier.Last.Index) is { } refusal)
+            throw new CommandFailedException(ExitCode.WrongUse, $"--bump-revision: {refusal}");
+
+        using StateMachineSet machines = StoppedDirectory.MachinesForJudging();
+        using FileStream source = WatchedFile.Open(file, onProgress is null ? null : position => onProgress(0.5 + (position / bytesToRead)));
+        BackupRestore.Write(source, content.Verifier.Id, target.Disk, machines, bump);
+        return content;
+    }
+
+    private int Run(ParseResult parsed)
+    {
+        (string? file, string? config, string? directory) = (parsed.GetValue(_file), parsed.GetValue(_config), parsed.GetValue(_directory));
+        if (file is null == parsed.GetValue(_archive.From) is null)
+            return terminal.Fail(ExitCode.WrongUse, "say what to restore, a backup FILE or --from ARCHIVE, one of the two");
         if (config is null == directory is null)
             return terminal.Fail(ExitCode.WrongUse, "say where to restore, by --config FILE or by --data-dir DIR, one of the two");
         try
@@ -44,26 +79,14 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
                 && cluster.InitialCluster.Any(member => member.Witness && member.Id == cluster.NodeId))
                 return terminal.Fail(ExitCode.WrongUse, $"node {cluster.NodeId} is a witness, and nothing was restored: start it on an empty directory");
 
+            using ArchiveTask? task = file is null ? new ArchiveTask(terminal) : null;
+
             // Marked before the backup is read, which takes half of the time.
             using OfflineDirectory target = new(directory ?? DataDirectory.Of(config!, terminal));
             using DirectoryChange change = target.BeginRestore();
-            SnapshotContent content = SnapshotContent.Read(file);
-            if (content.Damage.Count > 0 && ForeignData.IsEtcdSnapshot(file))
-                return terminal.Fail(ExitCode.No, $"{file} is a snapshot of etcd, and nothing was restored. Start an etcd on it, and run 'dengine import --from-etcd'");
-            if (content.Damage.Count > 0)
-                return terminal.Fail(ExitCode.No, $"{file} is damaged or of no use here, and nothing was restored: {content.Damage[0]}. 'dengine snapshot inspect' says more");
-            if (RevisionBump.RefusalOf(bump, content.Verifier.Last.Index) is { } refusal)
-                return terminal.Fail(ExitCode.WrongUse, $"--bump-revision: {refusal}");
-
-            using StateMachineSet machines = StoppedDirectory.MachinesForJudging();
-            using (FileStream source = new(file, FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 0))
-                BackupRestore.Write(source, content.Verifier.Id, target.Disk, machines, bump);
+            (SnapshotContent content, string report) = task is null ? FromFile(file!, target, parsed.GetValue(_bump)) : FromArchive(parsed, target, task);
             change.Commit();
-            string next = bump == 0 ? "Restore the same file"
-                : $"Revisions go on from {content.Verifier.Last.Index + bump}. Restore the same file with --bump-revision {bump}";
-            terminal.Out.WriteLine(
-                $"restored everything up to entry {content.Verifier.Last.Index} of term {content.Verifier.Last.Term} to {target.FullPath}: "
-                + $"{content.Keys} keys, {content.Sessions} sessions. {next} for every node of the new cluster, then start them");
+            terminal.Out.WriteLine(report);
             if (target.Disk.FreeBytes is var free && free < content.Verifier.Id.Bytes + StartReserveBytes)
             {
                 terminal.Warn($"the volume has {free >> 20} MiB left, and the node needs {(content.Verifier.Id.Bytes + StartReserveBytes) >> 20} MiB beside the backup before it "
@@ -76,13 +99,57 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
         {
             return terminal.Fail(refused.ExitCode, refused.Message);
         }
+        catch (OperationCanceledException)
+        {
+            return terminal.Fail(ExitCode.Unreachable, "interrupted, and nothing was restored");
+        }
         catch (IOException full) when (full is DiskFullException || RealDisk.IsFull(full))
         {
-            return terminal.Fail(ExitCode.WrongUse, $"the backup does not fit on the volume of the data directory, and nothing was restored. Free room there, and restore again. ({full.Message})");
+            string need = file is null ? " A restore from an archive takes about twice the size of a full backup." : "";
+            return terminal.Fail(
+                ExitCode.WrongUse, $"the backup does not fit on the volume of the data directory, and nothing was restored.{need} Free room there, and restore again. ({full.Message})");
         }
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException or InvalidDataException)
         {
             return terminal.Fail(ExitCode.WrongUse, failed.Message);
         }
+    }
+
+    private static (SnapshotContent Content, string Report) FromFile(string file, OfflineDirectory target, long bump)
+    {
+        SnapshotContent content = Install(file, target, bump);
+        string next = bump == 0 ? "Restore the same file"
+            : $"Revisions go on from {content.Verifier.Last.Index + bump}. Restore the same file with --bump-revision {bump}";
+        return (content, $"restored everything up to entry {content.Verifier.Last.Index} of term {content.Verifier.Last.Term} to {target.FullPath}: "
+            + $"{content.Keys} keys, {content.Sessions} sessions. {next} for every node of the new cluster, then start them");
+    }
+
+    /// <summary>Saves the point as a temporary backup, and restores that.</summary>
+    private (SnapshotContent Content, string Report) FromArchive(ParseResult parsed, OfflineDirectory target, ArchiveTask task)
+    {
+        (string location, long bump) = (parsed.GetValue(_archive.From)!, parsed.GetValue(_bump));
+        using BackupArchive archive = ArchiveFactory.Open(location, target.MakeScratchFolder());
+        using FileStream backup = target.CreateScratchFile("backup");
+        task.BeginBar("replaying the archive");
+        (RestorePoint point, DateTimeOffset time) = task.Wait(
+            BackupArchive.RunAsync(() => archive.Save(bytes => backup.Write(bytes.Span), _archive.PointOf(parsed), task, task.Interrupted)));
+        backup.Close();
+
+        task.BeginBar("writing the data directory");
+        SnapshotContent content = Install(backup.Name, target, bump, share =>
+        {
+            task.Interrupted.ThrowIfCancellationRequested();
+            task.Report(share);
+        });
+        task.EndBar();
+
+        // The free space that is judged next is that without it.
+        File.Delete(backup.Name);
+        string where = parsed.GetValue(_config) is null ? "--data-dir DIR" : "--config FILE";
+        return (content, $"restored revision {point.Revision} of history {point.History}, the state of {PointFinder.Show(time)}, to {target.FullPath}: "
+            + $"{content.Keys} keys, {content.Sessions} sessions.{(bump == 0 ? "" : $" Revisions go on from {point.Revision + bump}.")}{Environment.NewLine}"
+            + $"Restore exactly this point for every other node of the new cluster, then start them:{Environment.NewLine}"
+            + $"  dengine snapshot restore --from {WordOf(location)} --revision {point.Revision} --history {point.History}"
+            + $"{(bump == 0 ? "" : $" --bump-revision {bump}")} {where}");
     }
 }

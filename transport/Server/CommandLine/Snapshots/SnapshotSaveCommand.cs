@@ -1,15 +1,18 @@
 using System.CommandLine;
 using System.Net;
 using System.Text.Json;
+using DEngine.Directories;
 using DEngine.Engine;
+using DEngine.Server.CommandLine.Archive;
 using DEngine.Server.CommandLine.KeyValue;
 using DEngine.Server.Http;
+using DEngine.Storage.Archive;
 using DEngine.Storage.Backups.Salvaging;
 using DEngine.Storage.Snapshots;
 
 namespace DEngine.Server.CommandLine.Snapshots;
 
-/// <summary><c>snapshot save FILE</c>: everything replicated, from a running cluster or the directory of a stopped node, into a file.</summary>
+/// <summary><c>snapshot save FILE</c>: everything replicated, from a running cluster, the directory of a stopped node or an archive, into a file.</summary>
 internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(terminal)
 {
     private readonly Argument<string> _file = new("FILE") { Description = "Where to; its directory has to be there" };
@@ -26,11 +29,16 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(te
 
     private readonly Option<bool> _salvage = new("--salvage") { Description = "With --data-dir: leave out what is damaged, and list the keys that are lost or may be old" };
 
+    private readonly ArchivePointOptions _archive = new();
+
     protected override Command Define()
     {
         var command = new Command("save", "Save everything in the cluster, as of one instant, to a file") { _file, _force, _consistency, _directory, _salvage };
+        _archive.AddTo(command);
         command.Validators.Add(result =>
         {
+            if (result.GetResult(_archive.From) is not null && (result.GetResult(_directory) ?? result.GetResult(_consistency)) is { Implicit: false } other)
+                result.AddError($"save: give --from or {other.Option.Name}, not both");
             if (result.GetValue(_salvage) && result.GetResult(_directory) is null) result.AddError("--salvage reads the directory of a stopped node: add --data-dir DIR");
         });
         return command;
@@ -41,6 +49,7 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(te
         string path = parsed.GetValue(_file)!;
         try
         {
+            using ArchiveTask? task = parsed.GetValue(_archive.From) is null ? null : new ArchiveTask(Terminal);
             using BackupFile file = new(path, parsed.GetValue(_force));
             SnapshotVerifier verifier = new();
             LateError ending = new();
@@ -53,8 +62,9 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(te
 
             string missing = "";
             Salvage? salvage = parsed.GetValue(_salvage) ? new Salvage() : null;
-            ClusterReply reply = parsed.GetValue(_directory) is { } directory
-                ? Read(directory, path, Receive, salvage, out missing)
+            (RestorePoint Point, DateTimeOffset Time)? archived = task is null ? null : ReadArchive(parsed, file.FullPath, Receive, task);
+            ClusterReply reply = archived is not null ? new ClusterReply(HttpStatusCode.OK, [])
+                : parsed.GetValue(_directory) is { } directory ? Read(directory, path, Receive, salvage, out missing)
                 : await cluster.DownloadAsync($"/snapshot?{ConsistencyOption.Query(parsed.GetValue(_consistency)).TrimStart('&')}", Receive, cancellationToken).ConfigureAwait(false);
             if (reply.Status != HttpStatusCode.OK)
                 return reply;
@@ -65,7 +75,7 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(te
             if (!verifier.IsWhole)
                 throw new CommandFailedException(ExitCode.No, $"what came is not a whole snapshot, and was not kept: {verifier.Damage[0]}. Try again, or another node");
             file.Complete();
-            return reply with { Body = Describe(path, verifier, missing, salvage?.Keys) };
+            return reply with { Body = Describe(path, verifier, missing, salvage?.Keys, archived) };
         }
         catch (Exception failed) when (failed is IOException or InvalidDataException)
         {
@@ -86,6 +96,8 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(te
         Terminal.Out.WriteLine(
             $"saved {(isSalvage ? "what can be read" : "everything")} up to entry {saved.GetProperty("index").GetInt64()} of term {saved.GetProperty("term").GetInt64()} to {saved.GetProperty("file").GetString()}: "
             + $"{saved.GetProperty("bytes").GetInt64()} bytes, checked");
+        if (saved.TryGetProperty("history", out JsonElement history))
+            Terminal.Out.WriteLine($"it is the state of {saved.GetProperty("time").GetString()} in history {history.GetString()}");
         if (missing.Length == 0)
             return ExitCode.Done;
         Terminal.Error.WriteLine($"This may not be all that the node has acknowledged. {missing}. The directory of another node may have more."
@@ -101,7 +113,22 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(te
         string Save() => StoppedDirectory.Read(directory, Path.GetFullPath(path), receive, salvage: salvage);
     }
 
-    private static byte[] Describe(string path, SnapshotVerifier verifier, string missing, LostKeys? salvaged)
+    private (RestorePoint Point, DateTimeOffset Time) ReadArchive(ParseResult parsed, string path, Action<ReadOnlyMemory<byte>> receive, ArchiveTask task)
+    {
+        try
+        {
+            using var scratch = new ScratchFolder(path);
+            using BackupArchive archive = ArchiveFactory.Open(parsed.GetValue(_archive.From)!, scratch.Path);
+            task.BeginBar("replaying the archive");
+            return task.Wait(BackupArchive.RunAsync(() => archive.Save(receive, _archive.PointOf(parsed), task, task.Interrupted)));
+        }
+        catch (OperationCanceledException)
+        {
+            throw new UnreachableException("interrupted, and nothing was saved", "interrupted");
+        }
+    }
+
+    private static byte[] Describe(string path, SnapshotVerifier verifier, string missing, LostKeys? salvaged, (RestorePoint Point, DateTimeOffset Time)? archived)
     {
         using MemoryStream text = new();
         using (Utf8JsonWriter json = new(text))
@@ -114,6 +141,12 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(te
             json.WriteString("missing", missing);
             json.WriteString("checksum", verifier.Id.Checksum.ToString("x8"));
             if (salvaged is not null) SalvageReport.Write(json, salvaged);
+            if (archived is var (point, time))
+            {
+                json.WriteString("history", point.History);
+                json.WriteString("time", PointFinder.Show(time));
+            }
+
             json.WriteEndObject();
         }
 

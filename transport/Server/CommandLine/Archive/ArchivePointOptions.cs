@@ -1,0 +1,39 @@
+using System.CommandLine;
+using DEngine.Server.CommandLine.Shared;
+
+namespace DEngine.Server.CommandLine.Archive;
+
+/// <summary>The options of a command that can take its state from a point of an archive.</summary>
+internal sealed class ArchivePointOptions
+{
+    private readonly Option<DateTimeOffset?> _at = TimeOption.Make("With --from: the state at this time");
+    private readonly Option<string?> _history = MakeHistory("With --from: the history in which to look, if the point lies in several");
+    private readonly Option<long?> _revision = new("--revision")
+    {
+        Description = "With --from: the state after this revision. Without it and --at: the last state that the archive has",
+        HelpName = "N",
+        CustomParser = WholeNumber.OptionalFrom(1L),
+    };
+
+    public Option<string?> From { get; } = MakeFrom();
+
+    public static Option<string?> MakeFrom() =>
+        new("--from") { Description = "The archive, as backup.to names it: a directory, or s3://BUCKET/PREFIX", HelpName = "ARCHIVE" };
+
+    public static Option<string?> MakeHistory(string description) => new("--history") { Description = description, HelpName = "ID" };
+
+    public void AddTo(Command command)
+    {
+        Option[] ofPoint = [_revision, _at, _history];
+        foreach (Option option in ofPoint.Prepend(From)) command.Add(option);
+        TimeOption.Exclude(command, _revision, _at);
+        command.Validators.Add(result =>
+        {
+            if (result.GetResult(From) is null && Array.Find(ofPoint, option => result.GetResult(option) is not null) is { } given)
+                result.AddError($"{given.Name} chooses a point in an archive: add --from ARCHIVE");
+        });
+    }
+
+    public RestorePoint PointOf(ParseResult parsed) =>
+        new() { Revision = parsed.GetValue(_revision), At = parsed.GetValue(_at), History = parsed.GetValue(_history) };
+}

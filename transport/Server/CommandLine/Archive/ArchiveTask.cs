@@ -1,0 +1,86 @@
+using DEngine.Server.CommandLine.Import;
+using DEngine.Server.Running;
+
+namespace DEngine.Server.CommandLine.Archive;
+
+/// <summary>
+/// A command's long work on an archive. It shows its progress if a person reads standard error. While it exists, Ctrl+C ends the work and not the process, so
+/// that the command can remove its temporary files.
+/// </summary>
+internal sealed class ArchiveTask : IProgress<double>, IDisposable
+{
+    private const int Steps = 1000;
+
+    /// <summary>How long interrupted work may take to end. A read from an archive that hangs never does.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+
+    private readonly Terminal _terminal;
+    private readonly StopSignal _signal = new();
+    private readonly Lock _gate = new();
+    private (string Title, long DueMs)? _step;
+    private ProgressBar? _bar;
+
+    public ArchiveTask(Terminal terminal)
+    {
+        _terminal = terminal;
+
+        // It has no timer, so it needs no disposal, and a late signal finds it usable.
+        var interruption = new CancellationTokenSource();
+        Interrupted = interruption.Token;
+        _ = _signal.Arrived.ContinueWith(_ => interruption.Cancel(), TaskScheduler.Default);
+    }
+
+    public CancellationToken Interrupted { get; }
+
+    /// <summary>What is reported from now on goes to a new bar, which appears with the first report after the delay.</summary>
+    public void BeginBar(string title, long delayMs = 0)
+    {
+        EndBar();
+        lock (_gate) _step = _terminal.IsErrorScreen ? (title, Environment.TickCount64 + delayMs) : null;
+    }
+
+    /// <summary>Frees the line for other output.</summary>
+    public void EndBar()
+    {
+        lock (_gate)
+        {
+            _bar?.Dispose();
+            (_bar, _step) = (null, null);
+        }
+    }
+
+    public void Report(double value)
+    {
+        lock (_gate)
+        {
+            if (_step is { } step && Environment.TickCount64 >= step.DueMs) (_bar ??= new ProgressBar(_terminal.Error, step.Title, Steps)).Show((long)(value * Steps));
+        }
+    }
+
+    /// <summary>Blocks until the work has ended, and ends the bar.</summary>
+    /// <param name="work">Was given <see cref="Interrupted"/>.</param>
+    /// <exception cref="CommandFailedException">The archive does not have what was asked for, or a file is damaged.</exception>
+    /// <exception cref="OperationCanceledException">The command was interrupted.</exception>
+    public T Wait<T>(Task<T> work)
+    {
+        try
+        {
+            if (Task.WaitAny(work, _signal.Arrived) != 0 && Task.WaitAny([work], Patience) != 0) throw new OperationCanceledException();
+            return work.GetAwaiter().GetResult();
+        }
+        catch (Exception refusal) when (refusal is RestorePointException or InvalidDataException)
+        {
+            throw new CommandFailedException(ExitCode.No, refusal.Message);
+        }
+        finally
+        {
+            EndBar();
+        }
+    }
+
+    public void Dispose()
+    {
+        EndBar();
+        _signal.Dispose();
+    }
+}

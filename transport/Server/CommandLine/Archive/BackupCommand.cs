@@ -1,0 +1,136 @@
+using System.Buffers;
+using System.CommandLine;
+using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using DEngine.Core.Persistence;
+using DEngine.Directories;
+using DEngine.Storage.Disk;
+
+namespace DEngine.Server.CommandLine.Archive;
+
+/// <summary><c>backup</c>: the commands that read an archive. Options, errors and exit codes are the same for all.</summary>
+/// <param name="terminal">Where it speaks.</param>
+/// <param name="replays">Whether it needs temporary files.</param>
+internal abstract class BackupCommand(Terminal terminal, bool replays)
+{
+    private static readonly JsonWriterOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
+    private readonly Option<string?> _from = ArchivePointOptions.MakeFrom();
+    private readonly Option<string?> _history = ArchivePointOptions.MakeHistory("Only this history");
+    private readonly Option<bool> _json = new("--json") { Description = "Print JSON" };
+    private readonly Option<string?> _scratch = new("--scratch-dir")
+    {
+        Description = "Where temporary files go, which take about as much as the store. When left out: the system's directory for them",
+        HelpName = "DIR",
+    };
+
+    protected Terminal Terminal { get; } = terminal;
+
+    public static Command Build(Terminal terminal) =>
+        new("backup", "Look into the archive of continuous backups, which backup.to turns on; 'snapshot' saves and restores")
+        {
+            new ListBackupsCommand(terminal).Build(),
+            new VerifyBackupsCommand(terminal).Build(),
+            new BackupLogCommand(terminal).Build(),
+        };
+
+    /// <summary>One object on one line.</summary>
+    protected static string JsonOf(Action<Utf8JsonWriter> fields)
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        using (var json = new Utf8JsonWriter(bytes, Readable))
+        {
+            json.WriteStartObject();
+            fields(json);
+            json.WriteEndObject();
+        }
+
+        return Encoding.UTF8.GetString(bytes.WrittenSpan);
+    }
+
+    protected static void Write(Utf8JsonWriter json, string name, IEnumerable<ArchiveFinding> findings)
+    {
+        json.WriteStartArray(name);
+        foreach (ArchiveFinding finding in findings)
+        {
+            json.WriteStartObject();
+            json.WriteString("kind", JsonNamingPolicy.SnakeCaseLower.ConvertName(finding.Kind.ToString()));
+            json.WriteString("history", finding.History);
+            json.WriteNumber("first_revision", finding.FirstRevision);
+            json.WriteNumber("last_revision", finding.LastRevision);
+            json.WriteBoolean("failure", finding.IsFailure);
+            json.WriteString("message", finding.Message);
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
+    }
+
+    /// <summary>Name, description, and its own options.</summary>
+    protected abstract Command Define();
+
+    /// <returns>The exit code.</returns>
+    protected abstract int Run(BackupArchive archive, ArchiveTask task, ParseResult parsed);
+
+    protected bool IsJson(ParseResult parsed) => parsed.GetValue(_json);
+
+    protected string? HistoryOf(ParseResult parsed) => parsed.GetValue(_history);
+
+    private Command Build()
+    {
+        Command command = Define();
+        _from.Required = true;
+        command.Options.Insert(0, _from);
+        command.Add(_history);
+        command.Add(_json);
+        if (replays) command.Add(_scratch);
+        command.SetAction(Run);
+        return command;
+    }
+
+    private int Run(ParseResult parsed)
+    {
+        string within = (replays ? parsed.GetValue(_scratch) : null) ?? Path.GetTempPath();
+        try
+        {
+            using var task = new ArchiveTask(Terminal);
+            if (replays && !Directory.Exists(within))
+                throw new CommandFailedException(ExitCode.WrongUse, $"there is no directory {within} for temporary files. Name one with --scratch-dir");
+            using ScratchFolder? scratch = replays ? new ScratchFolder(Path.Combine(within, Path.GetRandomFileName())) : null;
+            using BackupArchive archive = ArchiveFactory.Open(parsed.GetValue(_from)!, scratch?.Path);
+            return Run(archive, task, parsed);
+        }
+        catch (CommandFailedException refused)
+        {
+            return Fail(refused.ExitCode, "failed", refused.Message);
+        }
+        catch (OperationCanceledException)
+        {
+            return Fail(ExitCode.Unreachable, "interrupted", "interrupted before the end");
+        }
+        catch (IOException full) when (full is DiskFullException || RealDisk.IsFull(full))
+        {
+            return Fail(ExitCode.WrongUse, "failed", $"a volume is full. Temporary files go to {within}, and --scratch-dir names another place. ({full.Message})");
+        }
+        catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
+        {
+            return Fail(ExitCode.WrongUse, "failed", failed.Message);
+        }
+
+        int Fail(int exitCode, string code, string message)
+        {
+            if (IsJson(parsed))
+            {
+                // Standard output may be what has failed.
+                Cleanup.Try(() => Terminal.Out.WriteLine(JsonOf(json =>
+                {
+                    json.WriteString("error", code);
+                    json.WriteString("message", message);
+                })));
+            }
+
+            return Terminal.Fail(exitCode, message);
+        }
+    }
+}

@@ -1,0 +1,121 @@
+using System.CommandLine;
+using System.Text;
+using System.Text.Json;
+using System.Text.Unicode;
+using DEngine.Server.CommandLine.Shared;
+using DEngine.Storage.Archive;
+using DEngine.Storage.Disk;
+
+namespace DEngine.Server.CommandLine.Archive;
+
+/// <summary><c>backup log</c>: who has changed which keys when, a line for each change.</summary>
+internal sealed class BackupLogCommand(Terminal terminal) : BackupCommand(terminal, replays: true)
+{
+    /// <summary>A log that begins at once needs no bar above it.</summary>
+    private const long BarDelayMs = 1000;
+
+    private readonly Option<string?> _prefix = new("--prefix") { Description = "Only keys that begin with this, and no changes of users or state machines", HelpName = "PREFIX" };
+    private readonly Option<DateTimeOffset?> _since = TimeOption.Make("Only changes from this time on", "--since");
+    private readonly Option<DateTimeOffset?> _until = TimeOption.Make("Only changes up to this time", "--until");
+    private readonly Option<long?> _first = MakeRevision("--from-revision", "Only changes from this revision on");
+    private readonly Option<long?> _last = MakeRevision("--to-revision", "Only changes up to this revision");
+
+    protected override Command Define() =>
+        new("log", "Show who has changed which keys when: time, revision, user, kind of change and key; never values") { _prefix, _since, _until, _first, _last };
+
+    protected override int Run(BackupArchive archive, ArchiveTask task, ParseResult parsed)
+    {
+        ArchivedChangeFilter filter = new()
+        {
+            Keys = parsed.GetValue(_prefix) is { } prefix ? KeyRange.Prefix(prefix) : default(KeyRange?),
+            Since = parsed.GetValue(_since),
+            Until = parsed.GetValue(_until),
+            FromRevision = parsed.GetValue(_first),
+            ToRevision = parsed.GetValue(_last),
+            History = HistoryOf(parsed),
+        };
+        if (filter.Since > filter.Until) throw new CommandFailedException(ExitCode.WrongUse, "--since is later than --until, so no change can match");
+        if (filter.FromRevision > filter.ToRevision) throw new CommandFailedException(ExitCode.WrongUse, "--from-revision is above --to-revision, so no change can match");
+        task.BeginBar("replaying the archive", BarDelayMs);
+        return task.Wait(PrintAsync(archive.ReadChangesAsync(filter, task, task.Interrupted), task, IsJson(parsed)));
+    }
+
+    private static Option<long?> MakeRevision(string name, string description) =>
+        new(name) { Description = description, HelpName = "N", CustomParser = WholeNumber.OptionalFrom(0L) };
+
+    private static string NameOf(ArchivedChangeKind kind) => JsonNamingPolicy.SnakeCaseLower.ConvertName(kind.ToString());
+
+    private static string Shown(string text) => ScreenText.Show(Encoding.UTF8.GetBytes(text));
+
+    /// <summary>Keys and names are quoted in a pipe too, so that no caller can add a line to the log by choosing one.</summary>
+    private static string LineOf(ArchivedChange change)
+    {
+        string who = change.User is { } user ? Shown(user) : change.IsByApplication ? "(application)" : "-";
+        string what = change.Key.IsEmpty ? Shown(change.Description) : ScreenText.Show(change.Key.Span);
+        return $"{PointFinder.Show(change.Time)}\t{change.Revision}\t{who}\t{NameOf(change.Kind)}\t{what}";
+    }
+
+    private static void Write(Utf8JsonWriter json, ArchivedChange change)
+    {
+        json.WriteString("time", PointFinder.Show(change.Time));
+        json.WriteNumber("revision", change.Revision);
+        json.WriteString("history", change.History);
+        json.WriteString("user", change.User);
+        if (change.IsByApplication) json.WriteBoolean("by_application", true);
+        json.WriteString("kind", NameOf(change.Kind));
+        if (change.Key.IsEmpty)
+        {
+            json.WriteString("description", change.Description);
+        }
+        else if (Utf8.IsValid(change.Key.Span))
+        {
+            json.WriteString("key", change.Key.Span);
+        }
+        else
+        {
+            json.WriteBase64String("key", change.Key.Span);
+            json.WriteString("key_encoding", "base64");
+        }
+
+        // As text, like the HTTP API: many readers of JSON round numbers of 64 bits.
+        if (change.Lease != 0) json.WriteString("lease", $"{change.Lease}");
+    }
+
+    private async Task<int> PrintAsync(IAsyncEnumerable<ArchivedChange> changes, ArchiveTask task, bool isJson)
+    {
+        Terminal output = Terminal.NoticingClosedPipe();
+        bool isPipe = !ReferenceEquals(output, Terminal);
+        (string? history, int exitCode) = (null, ExitCode.Done);
+        await foreach (ArchivedChange change in changes.ConfigureAwait(false))
+        {
+            bool isHole = change.Kind is ArchivedChangeKind.Gap or ArchivedChangeKind.Missing;
+            if (change.Kind == ArchivedChangeKind.Missing) exitCode = ExitCode.No;
+            if (isHole) Warn(change.Description);
+            if (isHole && !isJson) continue;
+            if (!isJson && history is not null && history != change.History)
+                Warn($"the lines above are of history {history}, and those below of {change.History}; --history chooses one");
+            history = change.History;
+
+            // The lines would break the bar, unless they go to a file.
+            if (isPipe || Terminal.IsOutScreen) task.EndBar();
+            try
+            {
+                await output.Out.WriteLineAsync(isJson ? JsonOf(json => Write(json, change)) : LineOf(change)).ConfigureAwait(false);
+            }
+            catch (IOException closed) when (isPipe && !RealDisk.IsFull(closed))
+            {
+                // The reader has all that it wants, as with "| head".
+                break;
+            }
+        }
+
+        return exitCode;
+
+        void Warn(string message)
+        {
+            task.EndBar();
+            Terminal.Warn(message);
+            if (history is null) task.BeginBar("replaying the archive", BarDelayMs);
+        }
+    }
+}
