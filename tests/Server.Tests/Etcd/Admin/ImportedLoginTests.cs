@@ -118,6 +118,10 @@ public sealed class ImportedLoginTests : IDisposable
         Assert.Equal(0, await GetAsync(engine, "--user", "worker:new"));
         foreach ((int exitCode, string command) in new[] { (0, "put jobs/2 v"), (0, "put log v"), (2, "get log"), (2, "put log2 v"), (2, "put jobs0 v") })
             Assert.Equal((exitCode, command), ((await RunAsync(engine, [.. command.Split(' '), "--user", "worker:new"])).ExitCode, command));
+
+        // A watcher that has seen etcd's last change goes on without a gap.
+        long last = (await engine.Client.ScanAllAsync(KeyRange.Key("jobs/1")).SingleAsync()).Revision;
+        Assert.Equal("jobs/2", (await engine.Client.WatchAsync(KeyRange.All, new() { FromRevision = last + 1 }).FirstAsync()).Events[0].Entry.KeyText);
     }
 
     private async Task<Session> ImportAsync(string endpoint, params string[] arguments)
