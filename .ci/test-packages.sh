@@ -13,7 +13,7 @@ hostings=("$@")
 # The program with a state machine is built beside this one.
 newest_hosting=11.0.0
 libraries=(DEngine DEngine.AspNetCore DEngine.Client DEngine.Core DEngine.Etcd DEngine.Extensions.Hosting DEngine.Network DEngine.Protocol DEngine.Runtime DEngine.Simulation
-  DEngine.Storage DEngine.Storage.Faster DEngine.Testing)
+  DEngine.S3 DEngine.Storage DEngine.Storage.Faster DEngine.Testing)
 # test-extensions.sh uses these.
 extensions=(DEngine.Extensions.{Caching,Configuration,DataProtection,DistributedLock,Orleans} DEngine.Aspire.{Client,Hosting})
 work=$(mktemp -d)

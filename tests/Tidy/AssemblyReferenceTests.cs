@@ -20,6 +20,7 @@ public sealed class AssemblyReferenceTests
         ["DEngine.Hosting"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage", "DEngine.Storage.Faster", "DEngine.Runtime", "DEngine.Network", "DEngine.Extensions.Hosting"],
         ["DEngine.AspNetCore"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Network", "DEngine.Hosting", "DEngine.Extensions.Hosting"],
         ["DEngine.Etcd"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage", "DEngine.Network", "DEngine.Hosting", "DEngine.AspNetCore"],
+        ["DEngine.S3"] = ["DEngine.Client", "DEngine.Storage", "DEngine.Hosting"],
         ["DEngine.Extensions.Caching"] = ["DEngine.Protocol", "DEngine.Client"],
         ["DEngine.Extensions.Configuration"] = ["DEngine.Protocol", "DEngine.Client"],
         ["DEngine.Extensions.DataProtection"] = ["DEngine.Protocol", "DEngine.Client"],
@@ -28,7 +29,7 @@ public sealed class AssemblyReferenceTests
         ["DEngine.Extensions.Orleans"] = ["DEngine.Protocol", "DEngine.Client"],
         ["DEngine.Aspire.Client"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Extensions.Hosting"],
         ["DEngine.Aspire.Hosting"] = [],
-        ["dengine"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage", "DEngine.Network", "DEngine.Hosting", "DEngine.AspNetCore", "DEngine.Etcd"],
+        ["dengine"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage", "DEngine.Network", "DEngine.Hosting", "DEngine.AspNetCore", "DEngine.Etcd", "DEngine.S3"],
         ["dengine-sim"] = ["DEngine.Protocol", "DEngine.Core", "DEngine.Storage", "DEngine.Simulation"],
     };
 
@@ -47,6 +48,7 @@ public sealed class AssemblyReferenceTests
         ["DEngine.Hosting"] = ["System.", "Microsoft.Extensions.", "Microsoft.Win32.Primitives", "Tomlyn"],
         ["DEngine.AspNetCore"] = ["System.", "Microsoft.AspNetCore.", "Microsoft.Extensions.", "Microsoft.Win32.Primitives"],
         ["DEngine.Etcd"] = ["System.", "Microsoft.AspNetCore.", "Microsoft.Extensions.", "Microsoft.Win32.Primitives", "Google.Protobuf", "Grpc."],
+        ["DEngine.S3"] = ["System.", "Microsoft.Extensions.", "AWSSDK."],
         ["DEngine.Extensions.Caching"] = ["System.", "Microsoft.Extensions."],
         ["DEngine.Extensions.Configuration"] = ["System.", "Microsoft.Extensions."],
         ["DEngine.Extensions.DataProtection"] = ["System.", "Microsoft.Extensions.", "Microsoft.AspNetCore.DataProtection"],
@@ -71,7 +73,7 @@ public sealed class AssemblyReferenceTests
             where IsOurs(other) && !MayReferTo[name].Contains(other)
             select new Finding(name, $"refers to {other}, allowed are: {string.Join(", ", MayReferTo[name])}"),
             "protocol <- core <- storage <- storage/Faster, protocol <- client, core + client <- runtime <- network, storage/Testing <- simulation, "
-            + "all of these but the simulation <- hosting <- AspNetCore <- Etcd <- server.");
+            + "all of these but the simulation <- hosting <- AspNetCore <- Etcd <- server, hosting <- S3 <- server.");
     }
 
     [Theory]

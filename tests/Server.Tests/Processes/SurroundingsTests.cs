@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using DEngine.Etcd.Services;
 using DEngine.Server.Tests.Etcd.Admin;
+using DEngine.Server.Tests.S3;
 
 namespace DEngine.Server.Tests.Processes;
 
@@ -23,7 +24,7 @@ public sealed class SurroundingsTests : IDisposable
     }
 
     [SmallDiskFact]
-    public async Task Without_OpenSSL_all_works_but_TLS_and_logins_and_those_say_why()
+    public async Task Without_OpenSSL_all_works_but_TLS_logins_and_S3_and_those_say_why()
     {
         string[] without = WithoutOpenSsl();
         _cluster.Start(1, without);
@@ -34,6 +35,7 @@ public sealed class SurroundingsTests : IDisposable
         using (GatewayClient etcd = new(_cluster.Endpoints)) Assert.Contains("blob", (await etcd.PostAsync("/v3/maintenance/snapshot")).Body, StringComparison.Ordinal);
         await RunAsync(2, "needs OpenSSL", "certs", "init", _cluster.DataOf(4));
         await RunAsync(2, "needs OpenSSL", "get", "key", "--endpoints", $"https://{_cluster.Endpoints}");
+        await RunAsync(2, "needs OpenSSL", "backup", "list", "--from", $"s3://backups?endpoint={AwsEnvironment.ClosedEndpoint}");
 
         // A client that has OpenSSL turns logins on.
         Assert.Equal("", (await _cluster.RunWith("secret\n"u8.ToArray(), "user", "add", "root")).Error);

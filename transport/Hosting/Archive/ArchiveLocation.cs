@@ -9,13 +9,11 @@ internal static partial class ArchiveLocation
 {
     public const string Allowed = "a directory, or s3://BUCKET/PREFIX";
 
-    private const string S3Scheme = "s3://";
-
-    /// <summary>What is wrong with the text, as a noun phrase; null: nothing that shows without the package for S3.</summary>
+    /// <summary>What is wrong with the text, as a noun phrase; null: nothing.</summary>
     public static string? FindFault(string location)
     {
         if (string.IsNullOrWhiteSpace(location)) return "an empty text";
-        if (IsS3(location)) return location.Contains('@', StringComparison.Ordinal) ? "an address with credentials, which belong in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY" : null;
+        if (IsS3(location)) return S3Address.Read(location, out string? fault) is null ? fault : null;
         if (Scheme().Match(location) is { Success: true } scheme) return $"an address that begins with {scheme.Value}";
         return Expand(location) is null ? "a path that begins with a variable which is not set" : null;
     }
@@ -27,10 +25,10 @@ internal static partial class ArchiveLocation
         if (FindFault(location) is { } fault) throw new ArgumentException($"An archive is {Allowed}, and this is {fault}.");
         if (!IsS3(location)) return new DirectoryArchive(Path.GetFullPath(Expand(location)!));
         return services?.OpenS3?.Invoke(location)
-            ?? throw new ArgumentException("An archive in S3 needs the package DEngine.S3. Add it, and call WithS3() on the engine's services.");
+            ?? throw new ArgumentException("An archive in S3 needs the package DEngine.S3. Add it, and call AddDEngineS3() on the host's services, or WithS3() on the engine's.");
     }
 
-    private static bool IsS3(string location) => location.StartsWith(S3Scheme, StringComparison.OrdinalIgnoreCase);
+    private static bool IsS3(string location) => location.StartsWith(S3Address.Scheme, StringComparison.OrdinalIgnoreCase);
 
     private static string? Expand(string path) => new PathExpansion(Environment.GetEnvironmentVariable).Expand(path);
 

@@ -113,6 +113,7 @@ internal sealed class EngineHost(IServiceProvider provider) : IHostedLifecycleSe
         }
 
         given = given with { HttpApi = given.HttpApi ?? provider.GetService<DEngine.Engine.HttpApiFactory>(), Events = events, HandlerStopTimeout = StopTimeout };
+        given = given with { OpenS3 = given.OpenS3 ?? provider.GetService<Func<string, DEngine.Storage.Archive.IArchive>>() };
         return given with { LoggerFactory = given.LoggerFactory ?? provider.GetService<ILoggerFactory>(), StateMachines = machines };
     }
 }

@@ -65,7 +65,7 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
         await using NodeHttp http = await NodeHttp.StartAsync(options, loggers, log, OnFatal, EtcdApi.Create, Sockets?.Monitoring).ConfigureAwait(false);
         using UnhandledExceptions unhandled = new(OnFatal);
         using GarbageLimit garbage = new();
-        EngineServices services = new()
+        EngineServices services = new EngineServices().WithS3() with
         {
             OwnsProcess = true,
             ClientListeners = Sockets?.Clients,

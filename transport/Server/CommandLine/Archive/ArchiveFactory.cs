@@ -10,7 +10,7 @@ internal static class ArchiveFactory
     {
         try
         {
-            return new BackupArchive(location, new EngineServices()) { ScratchDirectory = scratchDirectory };
+            return new BackupArchive(location, new EngineServices().WithS3()) { ScratchDirectory = scratchDirectory };
         }
         catch (ArgumentException unusable)
         {

@@ -1,0 +1,110 @@
+using DEngine.S3;
+
+namespace DEngine.Server.Tests.S3;
+
+/// <summary>Addresses, and the answers of other servers than the one that the tests run.</summary>
+public sealed class S3AnswerTests
+{
+    private static readonly EngineServices Services = new EngineServices().WithS3();
+
+    [Theory]
+    [InlineData("s3://", "name of a bucket")]
+    [InlineData("s3://127.0.0.1:9000/hunter2", "?endpoint=URL")]
+    [InlineData("s3://backups/a//hunter2", "empty part")]
+    [InlineData("s3://backups/a/../hunter2", "dots")]
+    [InlineData("s3://backups/a?secret_key=hunter2", "AWS_SECRET_ACCESS_KEY")]
+    [InlineData("s3://backups/a?hunter2", "parameter other than")]
+    [InlineData("s3://backups/a?region=a&region=hunter2", "parameter other than")]
+    [InlineData("s3://backups/a?region=hunter2/", "region is not")]
+    [InlineData("s3://backups/a?endpoint=hunter2:9000", "endpoint is not")]
+    [InlineData("s3://backups/a?endpoint=http://me:hunter2%40127.0.0.1", "endpoint is not")]
+    [InlineData("s3://backups/a?endpoint=http://127.0.0.1?token=hunter2", "endpoint is not")]
+    public void A_wrong_address_is_refused_and_not_repeated(string location, string words)
+    {
+        string refusal = Assert.Throws<ArgumentException>(() => new BackupArchive(location, Services)).Message;
+        Assert.Contains(words, refusal, StringComparison.Ordinal);
+        Assert.DoesNotContain("hunter2", refusal, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("s3://backups", "prefix=")]
+    [InlineData("s3://backups/", "prefix=")]
+    [InlineData("S3://backups/a/b/", "prefix=a%2Fb%2F")]
+    public async Task The_first_call_is_the_first_contact_and_names_bucket_folder_and_region(string place, string prefix)
+    {
+        using ScriptedServer server = new(_ => (200, ScriptedServer.EmptyListing));
+        using BackupArchive archive = new($"{place}?region=mars-1&endpoint={Uri.EscapeDataString(server.Endpoint)}", Services);
+        Assert.Empty(server.Requests);
+        Assert.Empty(await archive.ListAsync());
+        Assert.Matches($@"(?s)^GET /backups/?\?.*{prefix}[&\n].*/mars-1/s3/aws4_request", Assert.Single(server.Requests));
+    }
+
+    [Theory]
+    [InlineData(403, "RequestTimeTooSkewed", "Set the clock")]
+    [InlineData(301, "PermanentRedirect", "not in the region us-east-1")]
+    [InlineData(400, "AuthorizationHeaderMalformed", "?region=NAME")]
+    [InlineData(400, "ExpiredToken", "have expired")]
+    [InlineData(403, "AccessDenied", "Allow these credentials s3:ListBucket")]
+    [InlineData(404, "NoSuchBucket", "no bucket \"backups\"")]
+    public void A_refusal_says_what_to_do_and_is_not_asked_for_again(int status, string code, string advice)
+    {
+        using ScriptedServer server = new(_ => (status, ScriptedServer.Error(code)));
+        Assert.Contains(advice, FailureOfListing(server.Location), StringComparison.Ordinal);
+        Assert.Single(server.Requests);
+    }
+
+    [Fact]
+    public void A_closed_port_is_named() =>
+        Assert.Contains($"{AwsEnvironment.ClosedEndpoint} has failed: Connection refused", FailureOfListing($"s3://b?endpoint={AwsEnvironment.ClosedEndpoint}"), StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("Welcome")]
+    [InlineData("<html><body>Welcome</body></html>")]
+    [InlineData("<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>")]
+    public void What_is_no_whole_listing_is_not_taken_for_an_empty_archive(string body)
+    {
+        using ScriptedServer server = new(_ => (200, body));
+        Assert.Contains("the endpoint", FailureOfListing(server.Location), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_busy_server_is_asked_three_times()
+    {
+        using ScriptedServer server = new(_ => (503, ScriptedServer.Error("SlowDown")));
+        Assert.Contains("SlowDown", FailureOfListing(server.Location), StringComparison.Ordinal);
+        Assert.Equal(3, server.Requests.Count);
+    }
+
+    [Theory]
+    [InlineData(400, "MissingContentMD5")]
+    [InlineData(501, "NotImplemented")]
+    public void A_server_that_refuses_batches_gets_single_deletions(int status, string code)
+    {
+        using ScriptedServer server = new(request => request.HttpMethod == "POST" ? (status, ScriptedServer.Error(code)) : (204, ""));
+        using S3Archive archive = Files.OpenS3(server.Location);
+        archive.Delete(["f/1", "f/2"]);
+        archive.Delete(["f/3"]);
+        Assert.Equal(["DELETE /backups/a/f/1", "DELETE /backups/a/f/2", "DELETE /backups/a/f/3"], server.Requests.Skip(1).Select(static request => request.Split('\n')[0]));
+    }
+
+    [Fact]
+    public void A_file_that_a_batch_has_left_is_a_failure()
+    {
+        using ScriptedServer server = new(request => request.HttpMethod == "POST"
+            ? (200, "<DeleteResult><Error><Key>a/f/1</Key><Code>AccessDenied</Code></Error></DeleteResult>")
+            : (403, ScriptedServer.Error("AccessDenied")));
+        using S3Archive archive = Files.OpenS3(server.Location);
+        Assert.Contains("s3:DeleteObject", Assert.ThrowsAny<IOException>(() => archive.Delete(["f/1"])).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_parts_of_a_backup_of_200_GB_need_32_MiB_at_most() =>
+        Assert.True(Enumerable.Range(1, S3Limits.PartsMax).Select(S3Limits.PartBytes).TakeWhile(static bytes => bytes <= 32 << 20).Sum(static bytes => (long)bytes) > 200e9);
+
+    private static string FailureOfListing(string location)
+    {
+        using S3Archive archive = Files.OpenS3(location);
+        return Assert.ThrowsAny<IOException>(() => archive.List("")).Message;
+    }
+}

@@ -1,0 +1,95 @@
+using System.Net;
+using DEngine.S3;
+using DEngine.Server.Tests.Processes;
+
+namespace DEngine.Server.Tests.S3;
+
+/// <summary>Where the program finds its credentials, and what it says without good ones. Each case is a process, because the SDK reads the environment.</summary>
+[Collection(nameof(S3Server))]
+public sealed class S3CredentialTests(S3Server server) : IDisposable
+{
+    private const string Token = "session/token+1";
+
+    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-aws-");
+
+    public void Dispose() => _directory.Delete(recursive: true);
+
+    [Fact]
+    public async Task A_node_without_credentials_serves_and_says_what_it_lacks()
+    {
+        using RealCluster cluster = await RealCluster.StartAsync(1, $"[backup]\nto = 's3://backups/a?endpoint={AwsEnvironment.ClosedEndpoint}'", AwsEnvironment.WithoutCredentials);
+        await cluster.UntilLoggedAsync(1, "There are no credentials for S3: none were found. Set AWS_ACCESS_KEY_ID");
+        await cluster.PutAsync("key", "value");
+        Assert.Equal(0, await cluster[1].TerminateAsync());
+    }
+
+    [S3Fact]
+    public async Task A_node_that_may_only_read_names_the_permission_that_it_lacks()
+    {
+        using RealCluster cluster = await RealCluster.StartAsync(1, $"[backup]\nto = '{server.LocationOf(_directory.Name)}'", "env", "AWS_ACCESS_KEY_ID=reader");
+        await cluster.UntilLoggedAsync(1, "Allow these credentials s3:PutObject in the bucket \"backups\"");
+    }
+
+    [S3Fact]
+    public async Task A_wrong_secret_and_a_wrong_bucket_are_told_apart()
+    {
+        string said = await ListAsync(server.LocationOf("a"), "AWS_ACCESS_KEY_ID=tester", "AWS_SECRET_ACCESS_KEY=hunter2");
+        Assert.Contains("The credentials are wrong", said, StringComparison.Ordinal);
+        Assert.DoesNotContain("hunter2", said, StringComparison.Ordinal);
+        using S3Archive archive = Files.OpenS3(server.LocationOf("a").Replace(S3Server.Bucket, "other", StringComparison.Ordinal));
+        Assert.Contains("no bucket \"other\"", Assert.ThrowsAny<IOException>(() => archive.List("")).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("<Error><Code>BadRequest</Code><Message>{0}</Message></Error>")]
+    [InlineData("<html><body>{0}</body></html>")]
+    [InlineData("{0}")]
+    public async Task An_answer_that_repeats_the_request_does_not_bring_its_secrets_into_a_message(string page)
+    {
+        using ScriptedServer echo = new(request => (400, page.Replace("{0}", $"{request.Headers["x-amz-security-token"]} {request.Headers["Authorization"]}", StringComparison.Ordinal)));
+        string said = await ListAsync(echo.Location, "AWS_ACCESS_KEY_ID=tester", "AWS_SECRET_ACCESS_KEY=hunter2", $"AWS_SESSION_TOKEN={Token}");
+        Assert.Contains($"{echo.Endpoint} answers", said, StringComparison.Ordinal);
+        Assert.DoesNotContain(Token, said, StringComparison.Ordinal);
+        Assert.DoesNotMatch("[0-9a-f]{64}", said);
+    }
+
+    [Fact]
+    public async Task A_profile_gives_credentials_and_region()
+    {
+        using ScriptedServer s3 = new(Answer);
+        string config = Write("config", "[profile mine]\nregion = eu-north-1\n");
+        string keys = Write("credentials", "[mine]\naws_access_key_id = of-profile\naws_secret_access_key = hunter2\n");
+        _ = await ListAsync(s3.Location, "AWS_PROFILE=mine", $"AWS_CONFIG_FILE={config}", $"AWS_SHARED_CREDENTIALS_FILE={keys}");
+        Assert.Matches("Credential=of-profile/[0-9]+/eu-north-1/s3/", s3.Requests.First());
+    }
+
+    [Fact]
+    public async Task A_service_account_of_Kubernetes_assumes_its_role()
+    {
+        using ScriptedServer aws = new(Answer);
+        _ = await ListAsync("s3://backups/a", $"AWS_ENDPOINT_URL={aws.Endpoint}", "AWS_REGION=eu-west-1", "AWS_ROLE_ARN=arn:aws:iam::123456789012:role/backups",
+            $"AWS_WEB_IDENTITY_TOKEN_FILE={Write("token", "of-the-pod")}");
+        Assert.Matches("(?s)^GET /backups.*Credential=of-role/[0-9]+/eu-west-1/s3/", aws.Requests.Last());
+    }
+
+    /// <summary>As S3, and as the service that gives out roles.</summary>
+    private static (int, string) Answer(HttpListenerRequest request) => (200, request.HttpMethod == "GET" ? ScriptedServer.EmptyListing : $"""
+        <AssumeRoleWithWebIdentityResponse><AssumeRoleWithWebIdentityResult><Credentials>
+        <AccessKeyId>of-role</AccessKeyId><SecretAccessKey>hunter2</SecretAccessKey><SessionToken>{Token}</SessionToken><Expiration>{DateTime.UtcNow.AddHours(1):s}Z</Expiration>
+        </Credentials></AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>
+        """);
+
+    private static async Task<string> ListAsync(string location, params string[] variables)
+    {
+        using RealNode command = RealNode.Run([.. AwsEnvironment.WithoutCredentials, .. variables, RealNode.Executable, "backup", "list", "--from", location]);
+        _ = await command.WaitForExitAsync();
+        return command.Said;
+    }
+
+    private string Write(string name, string text)
+    {
+        string path = Path.Combine(_directory.FullName, name);
+        File.WriteAllText(path, text);
+        return path;
+    }
+}

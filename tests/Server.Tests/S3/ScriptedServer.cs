@@ -1,0 +1,41 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Text;
+
+namespace DEngine.Server.Tests.S3;
+
+/// <summary>An HTTP server on loopback, for the answers that the real S3 server of the tests never gives.</summary>
+internal sealed class ScriptedServer : IDisposable
+{
+    public const string EmptyListing = "<ListBucketResult><IsTruncated>false</IsTruncated></ListBucketResult>";
+
+    private readonly HttpListener _listener = new();
+
+    public ScriptedServer(Func<HttpListenerRequest, (int Status, string Body)> answer)
+    {
+        _listener.Prefixes.Add($"{Endpoint}/");
+        _listener.Start();
+        _ = Task.Run(async () =>
+        {
+            while (true)
+            {
+                HttpListenerContext call = await _listener.GetContextAsync();
+                Requests.Enqueue($"{call.Request.HttpMethod} {call.Request.RawUrl}\n{call.Request.Headers}");
+                (call.Response.StatusCode, string body) = answer(call.Request);
+                await call.Request.InputStream.CopyToAsync(Stream.Null);
+                call.Response.Close(Encoding.UTF8.GetBytes(body), willBlock: true);
+            }
+        });
+    }
+
+    public string Endpoint { get; } = $"http://127.0.0.1:{FreePorts.Take(1)[0]}";
+
+    public string Location => $"s3://backups/a?endpoint={Endpoint}";
+
+    /// <summary>Each with its first line and its headers.</summary>
+    public ConcurrentQueue<string> Requests { get; } = new();
+
+    public static string Error(string code, string message = "No.") => $"<Error><Code>{code}</Code><Message>{message}</Message></Error>";
+
+    public void Dispose() => _listener.Close();
+}

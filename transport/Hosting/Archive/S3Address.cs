@@ -1,0 +1,57 @@
+using System.Text.RegularExpressions;
+
+namespace DEngine.Archive;
+
+/// <summary><c>s3://BUCKET/PREFIX?endpoint=URL&amp;region=NAME</c>, taken apart. It is read here so that the check of a configuration finds its mistakes.</summary>
+/// <param name="Bucket">Its name.</param>
+/// <param name="Folder">The prefix with one '/' behind it; empty for the whole bucket.</param>
+/// <param name="Endpoint">Null: the environment decides.</param>
+/// <param name="Region">Null: the environment decides.</param>
+internal sealed partial record S3Address(string Bucket, string Folder, Uri? Endpoint, string? Region)
+{
+    public const string Scheme = "s3://";
+
+    private const string WithCredentials = "an address with credentials, which belong in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY";
+
+    /// <param name="location">Begins with <see cref="Scheme"/>.</param>
+    /// <param name="fault">What is wrong, as a noun phrase. It repeats nothing of the text, where a secret may stand in any place.</param>
+    /// <returns>Null: there is a fault.</returns>
+    public static S3Address? Read(string location, out string? fault)
+    {
+        string[] halves = location[Scheme.Length..].Split('?', 2);
+        string[] path = halves[0].TrimEnd('/').Split('/');
+        var address = new S3Address(path[0], string.Concat(path[1..].Select(static folder => $"{folder}/")), null, null);
+        fault = location.Contains('@', StringComparison.Ordinal) ? WithCredentials
+            : !Name().IsMatch(address.Bucket) ? "an address without the name of a bucket behind s3://; a server is named with ?endpoint=URL"
+            : path.Any(static folder => folder is "" or "." or "..") ? "an address whose prefix has an empty part, or one of dots"
+            : null;
+        foreach (string parameter in halves is [_, string query] ? query.Split('&', StringSplitOptions.RemoveEmptyEntries) : [])
+        {
+            switch (Uri.UnescapeDataString(parameter).Split('=', 2))
+            {
+                case ["endpoint", string url] when address.Endpoint is null:
+                    if (ReadEndpoint(url) is { } endpoint) address = address with { Endpoint = endpoint };
+                    else fault ??= "an address whose endpoint is not like https://HOST or http://HOST:PORT";
+                    break;
+                case ["region", string region] when address.Region is null:
+                    if (Name().IsMatch(region)) address = address with { Region = region };
+                    else fault ??= "an address whose region is not a name like eu-west-1";
+                    break;
+                default:
+                    fault ??= "an address with a parameter other than one endpoint=URL and one region=NAME; credentials belong in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY";
+                    break;
+            }
+        }
+
+        return fault is null ? address : null;
+    }
+
+    /// <summary>Without the parameters.</summary>
+    public override string ToString() => $"{Scheme}{Bucket}/{Folder}".TrimEnd('/');
+
+    private static Uri? ReadEndpoint(string text) =>
+        Uri.TryCreate(text, UriKind.Absolute, out Uri? url) && url is { Scheme: "http" or "https", UserInfo: "", Query: "", Fragment: "" } ? url : null;
+
+    [GeneratedRegex(@"^[A-Za-z0-9][A-Za-z0-9._-]*\z")]
+    private static partial Regex Name();
+}

@@ -1,0 +1,101 @@
+using Amazon.S3;
+using Amazon.S3.Model;
+using DEngine.Archive;
+using DEngine.Storage.Archive;
+
+namespace DEngine.S3;
+
+/// <summary>An archive under a prefix in S3. Making it contacts nothing and needs no credentials, so a node starts whatever the state of S3.</summary>
+internal sealed class S3Archive(S3Address address, S3Limits limits) : IArchive
+{
+    private const string DeletePermission = "s3:DeleteObject";
+
+    private readonly S3Session _session = new(address, limits);
+
+    /// <summary>Some servers have no call that deletes several files, or demand an older checksum for it than the SDK sends.</summary>
+    private volatile bool _deletesSingly;
+
+    public string Location { get; } = address.ToString();
+
+    public IEnumerable<ArchiveItem> List(string prefix)
+    {
+        // Folder by folder, so that other things in the bucket are not listed, however many they are.
+        List<string> folders = [.. Pages(address.Folder + prefix).SelectMany(static page => page.CommonPrefixes ?? []).Distinct()];
+        return
+        [
+            .. from folder in folders
+               where folder.AsSpan(address.Folder.Length).Count('-') == 2
+               from page in Pages(folder)
+               from file in page.S3Objects ?? []
+               where file.Key != folder
+               select new ArchiveItem(file.Key[address.Folder.Length..], file.Size ?? 0),
+        ];
+    }
+
+    public Stream Open(string name) => new S3Download(_session, address.Folder + name);
+
+    public IArchiveUpload Create(string name) => new S3Upload(_session, address.Folder + name);
+
+    public void Delete(IReadOnlyList<string> names)
+    {
+        foreach (string[] keys in names.Select(name => address.Folder + name).Chunk(limits.BatchFiles))
+            foreach (string key in _deletesSingly ? keys : DeleteTogether(keys)) DeleteOne(key);
+    }
+
+    public void Dispose() => _session.Dispose();
+
+    private IEnumerable<ListObjectsV2Response> Pages(string prefix)
+    {
+        string? token = null;
+        do
+        {
+            var request = new ListObjectsV2Request { BucketName = address.Bucket, Prefix = prefix, Delimiter = "/", MaxKeys = limits.PageFiles, ContinuationToken = token };
+            ListObjectsV2Response page = _session.Call("s3:ListBucket", clients => clients.Usual.ListObjectsV2Async(request), outlastsSilence: token is not null);
+
+            // A listing that ends early would make an older point look like the last one.
+            if (page.IsTruncated is not { } hasMore || (hasMore && (string.IsNullOrEmpty(page.NextContinuationToken) || page.NextContinuationToken == token)))
+                throw new S3Failure("The server's answer is not a whole listing. Check that the endpoint is that of an S3 server which knows ListObjectsV2.");
+            token = hasMore ? page.NextContinuationToken : null;
+            yield return page;
+        }
+        while (token is not null);
+    }
+
+    /// <returns>The keys that may still be there. Deleting one of them by itself succeeds, or tells why not.</returns>
+    private string[] DeleteTogether(string[] keys)
+    {
+        var request = new DeleteObjectsRequest { BucketName = address.Bucket, Quiet = true, Objects = [.. keys.Select(static key => new KeyVersion { Key = key })] };
+        try
+        {
+            return _session.Call(DeletePermission, async clients =>
+            {
+                try
+                {
+                    _ = await clients.Usual.DeleteObjectsAsync(request).ConfigureAwait(false);
+                    return [];
+                }
+                catch (DeleteObjectsException)
+                {
+                    return keys;
+                }
+            });
+        }
+        catch (S3Failure failure) when (failure.Kind == S3FailureKind.Unsupported)
+        {
+            _deletesSingly = true;
+            return keys;
+        }
+    }
+
+    private void DeleteOne(string key)
+    {
+        try
+        {
+            _ = _session.Call(DeletePermission, clients => clients.Usual.DeleteObjectAsync(address.Bucket, key));
+        }
+        catch (S3Failure failure) when (failure.Kind == S3FailureKind.NoFile)
+        {
+            // Amazon's server calls that a success, and others do not.
+        }
+    }
+}

@@ -1,0 +1,119 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Text.RegularExpressions;
+using Amazon.Runtime;
+
+namespace DEngine.S3;
+
+/// <summary>
+/// Says what has gone wrong with S3, and what to do. It has no inner exception, because the SDK's messages may quote a profile, or an answer that repeats the
+/// request with its token and signature.
+/// </summary>
+internal sealed partial class S3Failure(string message, S3FailureKind kind = S3FailureKind.Lasting) : IOException(message)
+{
+    private const int QuoteLengthMax = 400;
+
+    /// <summary>A shorter one is part of ordinary words, and the gaps in them would give it away.</summary>
+    private const int SecretLengthMin = 5;
+
+    public S3FailureKind Kind => kind;
+
+    public static S3Failure OfCall(Exception error, S3CallFacts call)
+    {
+        if (Find<TimeoutException>(error) is not null)
+            return new S3Failure($"{call.Server} has been silent for {call.Silence.TotalSeconds:0.#} s. Check that it runs, and the network to it.", S3FailureKind.Silent);
+        if (Find<AuthenticationException>(error) is { } tls)
+            return new S3Failure($"There is no TLS connection to {call.Server}: {tls.Message.TrimEnd('.')}. For an authority of your own, name its PEM file in AWS_CA_BUNDLE.");
+        if (error is AmazonServiceException refusal && (refusal.StatusCode >= HttpStatusCode.Ambiguous || !string.IsNullOrEmpty(refusal.ErrorCode))) return OfRefusal(refusal, call);
+        string cause = Find<SocketException>(error)?.Message ?? (Find<IOException>(error) is null ? $"its answer is not one of S3 ({error.GetType().Name})" : "the connection broke");
+        return new S3Failure($"A call to {call.Server} has failed: {cause}. Check the endpoint, that the server runs, and the network to it.", S3FailureKind.Passing);
+    }
+
+    public static S3Failure OfCredentials(Exception error)
+    {
+        string cause = Find<AmazonServiceException>(error, static refusal => !string.IsNullOrEmpty(refusal.ErrorCode)) is { } refused
+                ? $"the role was refused with {Hide(refused.ErrorCode)}"
+            : error is TimeoutException ? "the search for them takes too long"
+            : Environment.GetEnvironmentVariable("AWS_PROFILE") is { Length: > 0 } profile ? $"the profile \"{profile}\" gives none"
+            : "none were found";
+        return new S3Failure($"There are no credentials for S3: {cause}. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, name a profile in AWS_PROFILE, "
+            + "or give the pod, task or instance a role.");
+    }
+
+    public static S3Failure OfSettings(Exception error) =>
+        new($"The settings for S3 cannot be used ({error.GetType().Name}). Check AWS_ENDPOINT_URL, AWS_REGION, the file in AWS_CA_BUNDLE, and the profile.");
+
+    private static S3Failure OfRefusal(AmazonServiceException refusal, S3CallFacts call)
+    {
+        // Without a code of S3, the SDK's message is the whole body of the answer.
+        string code = refusal.ErrorCode ?? "";
+        bool isOfS3 = code.Length > 0 && code != refusal.StatusCode.ToString() && !refusal.Message.Contains('<', StringComparison.Ordinal);
+        string words = isOfS3 ? Hide($"{code}: {refusal.Message.TrimEnd('.')}", call.Credentials.SecretKey, call.Credentials.Token) : $"HTTP {(int)refusal.StatusCode}";
+        (string advice, S3FailureKind kind) = (code, (int)refusal.StatusCode) switch
+        {
+            ("NoSuchKey", _) => ("There is no such file.", S3FailureKind.NoFile),
+            ("NoSuchBucket", _) => ($"There is no bucket \"{call.Bucket}\". Create it, or correct its name.", S3FailureKind.Lasting),
+            ("InvalidAccessKeyId" or "SignatureDoesNotMatch" or "InvalidToken" or "ExpiredToken", _) =>
+                ("The credentials are wrong or have expired. Check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN, or the profile.", S3FailureKind.Lasting),
+            ("RequestTimeTooSkewed", _) => ("The clocks of this machine and of the server differ too much. Set the clock that is wrong.", S3FailureKind.Lasting),
+            ("PermanentRedirect" or "AuthorizationHeaderMalformed" or "IllegalLocationConstraintException" or "InvalidRegion", _) or (_, 301) =>
+                ($"The bucket is not in the region {call.Clients.Region}. Name its region with ?region=NAME behind the prefix, or in AWS_REGION.", S3FailureKind.Lasting),
+            ("InvalidObjectState", _) => ("The file is in a storage class that cannot be read at once. Restore it in S3 first.", S3FailureKind.Lasting),
+            (_, 401 or 403) => ($"Access is denied. Allow these credentials {call.Permission} in the bucket \"{call.Bucket}\".", S3FailureKind.Lasting),
+            (_, 412) => ("The file was replaced while it was read. Try again.", S3FailureKind.Lasting),
+            ("RequestTimeout", _) or (_, 200 or 408 or 429 or (>= 500 and not 501)) => ("The server is busy or out of order. If that lasts, see its log.", S3FailureKind.Passing),
+            _ => ("Check that the endpoint is that of an S3 server.", S3FailureKind.Unsupported),
+        };
+        return new S3Failure($"{call.Server} answers \"{words}\". {advice}", kind);
+    }
+
+    /// <summary>Takes out the secrets, and whatever looks like a signature or like a secret in another encoding.</summary>
+    private static string Hide(string text, params string?[] secrets)
+    {
+        foreach (string? secret in secrets)
+            if (secret?.Length >= SecretLengthMin) text = text.Replace(secret, "***", StringComparison.Ordinal);
+        text = LongWord().Replace(text, "***").ReplaceLineEndings(" ");
+        return text.Length <= QuoteLengthMax ? text : text[..QuoteLengthMax];
+    }
+
+    private static T? Find<T>(Exception? error, Func<T, bool>? isWanted = null)
+        where T : Exception => error is null ? null : error is T found && isWanted?.Invoke(found) != false ? found : Find(error.InnerException, isWanted);
+
+    [GeneratedRegex("[A-Za-z0-9+/=%_-]{40,}")]
+    private static partial Regex LongWord();
+}
+
+internal enum S3FailureKind
+{
+    /// <summary>Somebody has to change something.</summary>
+    Lasting,
+
+    /// <summary>The same call may succeed a moment later.</summary>
+    Passing,
+
+    /// <summary>No byte has moved within the limit.</summary>
+    Silent,
+
+    /// <summary>The bucket exists, and lacks the file.</summary>
+    NoFile,
+
+    /// <summary>The server does not understand the call.</summary>
+    Unsupported,
+}
+
+/// <summary>What the explanation of a failed call needs to know. It is no record, so that nothing prints the credentials.</summary>
+internal sealed class S3CallFacts(string bucket, S3Clients clients, ImmutableCredentials credentials, string permission, TimeSpan silence)
+{
+    public string Bucket => bucket;
+
+    public S3Clients Clients => clients;
+
+    public ImmutableCredentials Credentials => credentials;
+
+    public string Permission => permission;
+
+    public TimeSpan Silence => silence;
+
+    public string Server => clients.Endpoint is { } endpoint ? $"S3 at {endpoint.Scheme}://{endpoint.Authority}" : $"S3 in {clients.Region}";
+}

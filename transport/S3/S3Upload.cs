@@ -1,0 +1,85 @@
+using Amazon.S3.Model;
+using DEngine.Storage.Archive;
+
+namespace DEngine.S3;
+
+/// <summary>Writes a file of unknown length, and holds one part of it in memory. A file of one part takes one call. S3 shows a file only when it is whole.</summary>
+internal sealed class S3Upload(S3Session session, string key) : IArchiveUpload
+{
+    private const string Permission = "s3:PutObject";
+
+    private readonly PartBuffer _part = new();
+    private readonly List<PartETag> _sent = [];
+
+    /// <summary>Null: no upload in parts is open.</summary>
+    private string? _uploadId;
+
+    private string Bucket => session.Address.Bucket;
+
+    public void Write(ReadOnlyMemory<byte> bytes)
+    {
+        while (!bytes.IsEmpty)
+        {
+            // A full part waits for the next byte, so the last part is never empty.
+            if (_part.Length == S3Limits.PartBytes(_sent.Count + 1)) SendPart();
+            int count = (int)Math.Min(bytes.Length, S3Limits.PartBytes(_sent.Count + 1) - _part.Length);
+            _part.Append(bytes.Span[..count]);
+            bytes = bytes[count..];
+        }
+    }
+
+    public void Complete()
+    {
+        if (_uploadId is null)
+        {
+            _ = session.Call(Permission, clients => clients.Usual.PutObjectAsync(new PutObjectRequest
+            {
+                BucketName = Bucket,
+                Key = key,
+                InputStream = _part.OpenRead(),
+                MD5Digest = _part.ComputeMd5(),
+                UseChunkEncoding = false,
+            }));
+            return;
+        }
+
+        SendPart();
+        var request = new CompleteMultipartUploadRequest { BucketName = Bucket, Key = key, UploadId = _uploadId, PartETags = _sent };
+        _ = session.Call(Permission, clients => clients.Joining.CompleteMultipartUploadAsync(request));
+        _uploadId = null;
+    }
+
+    public void Dispose()
+    {
+        _part.Clear();
+        if (_uploadId is not { } open) return;
+        _uploadId = null;
+        try
+        {
+            _ = session.Call("s3:AbortMultipartUpload", clients => clients.Usual.AbortMultipartUploadAsync(Bucket, key, open));
+        }
+        catch (S3Failure)
+        {
+            // The parts stay until the bucket's lifecycle rule deletes them. The failure that has ended the upload is the one to report.
+        }
+    }
+
+    private void SendPart()
+    {
+        int number = _sent.Count + 1;
+        if (number > S3Limits.PartsMax) throw new S3Failure($"{key} needs more than the {S3Limits.PartsMax} parts that S3 allows. Keep the archive of so large a store in a directory.");
+        _uploadId ??= session.Call(Permission, clients => clients.Usual.InitiateMultipartUploadAsync(Bucket, key)).UploadId;
+        UploadPartResponse sent = session.Call(Permission, outlastsSilence: number > 1, call: clients => clients.Usual.UploadPartAsync(new UploadPartRequest
+        {
+            BucketName = Bucket,
+            Key = key,
+            UploadId = _uploadId,
+            PartNumber = number,
+            InputStream = _part.OpenRead(),
+            MD5Digest = _part.ComputeMd5(),
+            UseChunkEncoding = false,
+        }));
+        _sent.Add(new PartETag(number, sent.ETag));
+        _part.Clear();
+    }
+}
