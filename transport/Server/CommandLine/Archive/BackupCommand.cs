@@ -111,7 +111,7 @@ internal abstract class BackupCommand(Terminal terminal, bool replays)
         }
         catch (IOException full) when (full is DiskFullException || RealDisk.IsFull(full))
         {
-            return Fail(ExitCode.WrongUse, "failed", $"a volume is full. Temporary files go to {within}, and --scratch-dir names another place. ({full.Message})");
+            return Fail(ExitCode.WrongUse, "failed", $"no room is left for the output, or for temporary files in {within}. Free some, or name another place with --scratch-dir");
         }
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
         {

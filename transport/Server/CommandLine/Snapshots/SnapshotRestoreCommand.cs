@@ -105,9 +105,8 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
         }
         catch (IOException full) when (full is DiskFullException || RealDisk.IsFull(full))
         {
-            string need = file is null ? " A restore from an archive takes about twice the size of a full backup." : "";
-            return terminal.Fail(
-                ExitCode.WrongUse, $"the backup does not fit on the volume of the data directory, and nothing was restored.{need} Free room there, and restore again. ({full.Message})");
+            string cause = file is null ? "From an archive it takes two to three times the size of a full backup." : full.Message;
+            return terminal.Fail(ExitCode.WrongUse, $"the backup does not fit on the volume of the data directory, and nothing was restored. Free room there, and restore again. ({cause})");
         }
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException or InvalidDataException)
         {

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Net;
 using System.Text.Json;
+using DEngine.Core.Persistence;
 using DEngine.Directories;
 using DEngine.Engine;
 using DEngine.Server.CommandLine.Archive;
@@ -8,6 +9,7 @@ using DEngine.Server.CommandLine.KeyValue;
 using DEngine.Server.Http;
 using DEngine.Storage.Archive;
 using DEngine.Storage.Backups.Salvaging;
+using DEngine.Storage.Disk;
 using DEngine.Storage.Snapshots;
 
 namespace DEngine.Server.CommandLine.Snapshots;
@@ -125,6 +127,11 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(te
         catch (OperationCanceledException)
         {
             throw new UnreachableException("interrupted, and nothing was saved", "interrupted");
+        }
+        catch (IOException full) when (full is DiskFullException || RealDisk.IsFull(full))
+        {
+            throw new CommandFailedException(
+                ExitCode.WrongUse, $"the volume of {path} is full, and nothing was saved. With its temporary files the backup takes two to three times its size");
         }
     }
 
