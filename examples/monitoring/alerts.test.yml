@@ -195,6 +195,38 @@ tests:
         exp_samples:
           - { labels: '{alertname="DEngineRecovering"}', value: 1 }
 
+  - name: Requests that a node fails alert, and a caller's mistakes do not
+    interval: 1m
+    input_series:
+      - { series: 'dengine_requests_total{job="dengine",instance="a",face="grpc",outcome="ok"}', values: '0+900x30' }
+      - { series: 'dengine_requests_total{job="dengine",instance="a",face="grpc",outcome="permission_denied"}', values: '0+900x30' }
+      - { series: 'dengine_requests_total{job="dengine",instance="a",face="grpc",outcome="overloaded"}', values: '0x10 200+200x19' }
+    promql_expr_test:
+      - eval_time: 10m
+        expr: *firing
+        exp_samples: []
+      - eval_time: 20m
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="DEngineRequestsFail"}', value: 1 }
+
+  - name: Slow requests of one method alert, however many quick ones there are of another
+    interval: 1m
+    input_series:
+      - { series: 'dengine_request_duration_seconds_bucket{job="dengine",instance="a",face="native",method="get",le="1"}', values: '0+90000x30' }
+      - { series: 'dengine_request_duration_seconds_bucket{job="dengine",instance="a",face="native",method="get",le="+Inf"}', values: '0+90000x30' }
+      - { series: 'dengine_request_duration_seconds_bucket{job="dengine",instance="a",face="native",method="put",le="1"}', values: '0+90x30' }
+      - { series: 'dengine_request_duration_seconds_bucket{job="dengine",instance="a",face="native",method="put",le="2.5"}', values: '0+100x30' }
+      - { series: 'dengine_request_duration_seconds_bucket{job="dengine",instance="a",face="native",method="put",le="+Inf"}', values: '0+100x30' }
+    promql_expr_test:
+      - eval_time: 5m
+        expr: *firing
+        exp_samples: []
+      - eval_time: 15m
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="DEngineRequestsSlow"}', value: 1 }
+
   - name: A stuck event handler alerts if it lasts, also across a change of the leader
     interval: 1m
     input_series:

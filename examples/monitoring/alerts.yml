@@ -41,6 +41,25 @@ groups:
           summary: "{{ $labels.job }} has had more than four elections in 15 minutes."
           description: "Look for slow disks, pauses and lost packets."
 
+      # A caller's own mistakes, such as a missing permission, are no failures of the node.
+      - alert: DEngineRequestsFail
+        expr: >-
+          sum by (job, instance) (rate(dengine_requests_total{outcome=~"overloaded|no_leader|not_ready|unknown_outcome|storage_full|halted|internal"}[2m]))
+          / sum by (job, instance) (rate(dengine_requests_total[2m])) > 0.05
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} fails {{ $value | humanizePercentage }} of its requests."
+          description: "The label outcome of dengine_requests_total says why, and `dengine top` shows whose requests they are."
+
+      - alert: DEngineRequestsSlow
+        expr: histogram_quantile(0.99, sum by (job, instance, face, method, le) (rate(dengine_request_duration_seconds_bucket[5m]))) > 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "One {{ $labels.face }} request {{ $labels.method }} in a hundred takes over a second at {{ $labels.instance }}."
+          description: "The node's log names slow requests, and `dengine top` shows who loads the cluster."
+
       - alert: DEngineSlowDisk
         expr: histogram_quantile(0.99, rate(dengine_disk_sync_seconds_bucket[5m])) > 0.25
         for: 5m

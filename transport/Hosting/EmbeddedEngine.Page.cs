@@ -1,3 +1,4 @@
+using DEngine.Load;
 using DEngine.Network.Access;
 using DEngine.Store.Browsing;
 
@@ -7,6 +8,9 @@ namespace DEngine;
 public sealed partial class EmbeddedEngine
 {
     internal BrowseService Browsing => new(Service);
+
+    /// <summary>Null: the node has no store.</summary>
+    internal DataSurvey? DataSurvey { get; }
 
     internal bool HasKeys => Service.Store is not null && !Metrics.IsWitness;
 

@@ -11,6 +11,7 @@ using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Engine;
 using DEngine.Engine.Texts;
 using DEngine.Events;
+using DEngine.Load;
 using DEngine.Network;
 using DEngine.Network.Access;
 using DEngine.Network.Clients;
@@ -85,11 +86,14 @@ public sealed partial class EmbeddedEngine
             Store = store,
             Limits = requests,
             Reads = new ReadRule(EngineSettings.ToConsistency(options.ReadConsistency.DefaultPolicy), options.ReadConsistency.AllowClientOverride),
+            Requests = Metrics.Requests,
             ReadCounts = Metrics.ReadCounts,
             OnAnswerOvertaken = observer.OnAnswerOvertaken,
             Watches = new WatchReader(_watches, new ByteBudget(MemoryPlan.PendingWriteBytesOf(options))).WatchAsync,
         };
         _client = new EngineClient(Service, RequestContext.Embedded);
+        new RequestLog(_log, NodeId, options.Monitoring, UserOf).ListenTo(Metrics.Requests);
+        DataSurvey = store is null ? null : new DataSurvey(store);
         StartAudit();
         _port = new TcpPort(listener, new TcpPortServices
         {

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using DEngine.Core.EventLoop;
 using DEngine.Core.Identity;
@@ -11,8 +12,10 @@ using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Events;
 using DEngine.Network;
+using DEngine.Network.Requests;
 using DEngine.Protocol.Messages;
 using DEngine.Runtime.EventLoop;
+using DEngine.Store;
 
 namespace DEngine;
 
@@ -27,12 +30,13 @@ public sealed partial class EngineMetrics : IDisposable
     /// <summary>What a double holds exactly.</summary>
     private const ulong DigestShownMask = (1UL << 48) - 1;
 
-    /// <summary>Bounds of a histogram of durations: from a tenth of a millisecond to ten seconds.</summary>
-    internal static readonly double[] SecondsBounds = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
+    /// <summary>Bounds of a histogram of durations.</summary>
+    internal static readonly double[] SecondsBounds = RequestSeries.SecondsBounds;
 
     private readonly Meter _meter;
     private readonly Histogram<double> _syncDurations;
     private readonly long[] _reads = new long[3];
+    private readonly ConcurrentDictionary<uint, long> _dialFailures = [];
     private long _stateDifferences;
     private NodeLoop? _loop;
     private Func<long>? _droppedFrames;
@@ -67,6 +71,8 @@ public sealed partial class EngineMetrics : IDisposable
         _ = _meter.CreateObservableGauge("dengine_connections", () => Connections, null, "Accepted connections of peers and native clients");
         _ = _meter.CreateObservableCounter("dengine_proposals_total", () => Proposals, null, "Writes taken on from clients");
         _ = _meter.CreateObservableCounter("dengine_reads_total", ObserveReads, null, "Reads taken on from the application and from clients");
+        _ = _meter.CreateObservableCounter("dengine_requests_total", ObserveRequests, null, "Requests that have ended, by face, method and outcome");
+        _ = _meter.CreateObservableCounter("dengine_peer_dial_failures_total", ObserveDialFailures, null, "Attempts to connect to a member that have failed");
         _ = _meter.CreateObservableCounter("dengine_peer_dropped_frames_total", () => DroppedFrames, null, "Frames dropped because a peer was too slow");
         _ = _meter.CreateObservableCounter("dengine_disk_syncs_total", () => DiskSyncs, null, "Syncs of the log");
         _ = _meter.CreateObservableGauge("dengine_buffered_entries", () => BufferedEntries, null, "Entries acknowledged by this node and not synced yet (MemFirst)");
@@ -195,7 +201,7 @@ public sealed partial class EngineMetrics : IDisposable
     public long LossesAccepted => Interlocked.Read(ref _lossesAccepted);
 
     /// <summary>Reads taken on from the application and from clients since the start.</summary>
-    public long ReadsOf(ReadConsistency consistency) => Interlocked.Read(ref _reads[(int)consistency]);
+    public long ReadsOf(ReadConsistency consistency) => Interlocked.Read(ref _reads[(int)consistency]) + Requests.GetsAtOnce(consistency);
 
     /// <summary>Bytes of log and snapshots that were read again in the background and compared with their checksums, since the start.</summary>
     public long ScrubbedBytes => Interlocked.Read(ref _scrubbedBytes);
@@ -210,7 +216,16 @@ public sealed partial class EngineMetrics : IDisposable
     public long ScrubDamage => Interlocked.Read(ref _scrubDamage);
 
     /// <summary>Takes the instruments out of the meter.</summary>
-    public void Dispose() => _meter.Dispose();
+    public void Dispose()
+    {
+        _meter.Dispose();
+        Requests.Dispose();
+    }
+
+    internal RequestMeter Requests { get; } = new();
+
+    /// <summary>By the number of the member.</summary>
+    internal IReadOnlyDictionary<uint, long> DialFailures => _dialFailures;
 
     /// <summary>Whether a majority of the voters was found to lack what it has acknowledged, and no loss has been accepted since.</summary>
     internal bool IsMajorityLost => Volatile.Read(ref _isMajorityLost);
@@ -251,6 +266,8 @@ public sealed partial class EngineMetrics : IDisposable
 
     /// <summary>By consistency; the node's service counts.</summary>
     internal long[] ReadCounts => _reads;
+
+    internal void OnDialFailed(uint member) => _dialFailures.AddOrUpdate(member, 1, static (_, count) => count + 1);
 
     internal void OnOpened(in LogRecovery found)
     {
@@ -307,6 +324,17 @@ public sealed partial class EngineMetrics : IDisposable
     }
 
     private long Of(NodeNumber number) => _loop?.Counters[number] ?? 0;
+
+    private IEnumerable<Measurement<long>> ObserveRequests() =>
+        from series in Requests.Series
+        where series.Method.Kind != MethodKind.Probe
+        group series by (series.Method, series.Outcome) into alike
+        select new Measurement<long>(
+            alike.Sum(static series => series.Count),
+            new("face", RequestSummary.NameOf(alike.Key.Method.Face)), new("method", alike.Key.Method.Name), new("outcome", RequestSummary.NameOf(alike.Key.Outcome)));
+
+    private IEnumerable<Measurement<long>> ObserveDialFailures() =>
+        _dialFailures.Select(static failures => new Measurement<long>(failures.Value, new KeyValuePair<string, object?>("member", failures.Key)));
 
     private IEnumerable<Measurement<long>> ObserveReads()
     {

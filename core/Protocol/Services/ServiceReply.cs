@@ -32,6 +32,9 @@ internal readonly record struct ServiceReply(ServiceStatus Status, ReadOnlyMemor
     public static ServiceReply? TryRead(ReadOnlyMemory<byte> bytes) =>
         bytes.Span is [Mark, <= (byte)ServiceStatus.KeyReused and var status, ..] ? new ServiceReply((ServiceStatus)status, bytes[HeaderSize..]) : null;
 
+    /// <inheritdoc cref="TryRead"/>
+    public static ServiceStatus? StatusIn(ReadOnlySpan<byte> bytes) => bytes is [Mark, var status, ..] ? (ServiceStatus)status : null;
+
     public static void Write(IBufferWriter<byte> output, ServiceStatus status, ReadOnlySpan<byte> body)
     {
         output.Write([Mark, (byte)status]);

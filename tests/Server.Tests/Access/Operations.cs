@@ -55,6 +55,7 @@ internal static class Operations
         ["/revision"] = (Login, "?at=2001-01-01T00:00:00Z"),
         ["/times"] = (Login, "?revisions=1"),
         ["/compact"] = (Root, "{'revision':1}"),
+        ["/top"] = (Root, ""),
         ["/defrag"] = (Root, "{}"),
         ["/snapshot"] = (Root, ""),
         ["/transfer"] = (Root, "{'node_id':1}"),

@@ -3,6 +3,7 @@ using DEngine.Configuration;
 using DEngine.Server.Tests.Access;
 using DEngine.Server.Tests.Faces.Adapters;
 using DEngine.Server.Tests.Processes;
+using Microsoft.Extensions.Logging;
 
 namespace DEngine.Server.Tests.Faces;
 
@@ -21,12 +22,14 @@ public class FaceCluster(int nodes, Action<DEngineOptions>? configure = null) : 
     /// <summary>For what a case prepares and checks. It needs no login.</summary>
     internal IKeyValueClient Trusted => Leader.Client;
 
+    private ILoggerFactory? Loggers { get; init; }
+
     internal static EngineServices ServicesWith(TimeSpan requestTimeout) => new EngineServices { RequestTimeout = requestTimeout }.WithEtcdApi();
 
     /// <summary>For a case that needs nodes of its own.</summary>
-    internal static async Task RunAsync(int nodes, Action<DEngineOptions>? configure, Func<FaceCluster, Task> test)
+    internal static async Task RunAsync(int nodes, Action<DEngineOptions>? configure, Func<FaceCluster, Task> test, ILoggerFactory? loggers = null)
     {
-        FaceCluster cluster = new(nodes, configure);
+        FaceCluster cluster = new(nodes, configure) { Loggers = loggers };
         await cluster.InitializeAsync();
         try
         {
@@ -38,7 +41,7 @@ public class FaceCluster(int nodes, Action<DEngineOptions>? configure = null) : 
         }
     }
 
-    public virtual async Task InitializeAsync() => Nodes = await SteadyCluster.StartAsync(nodes, ServicesWith(RealCluster.Patience), configure);
+    public virtual async Task InitializeAsync() => Nodes = await SteadyCluster.StartAsync(nodes, ServicesWith(RealCluster.Patience) with { LoggerFactory = Loggers }, configure);
 
     public virtual async Task DisposeAsync()
     {

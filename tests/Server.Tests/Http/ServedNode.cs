@@ -54,7 +54,7 @@ public sealed class ServedNode : IAsyncLifetime, IDisposable
         HandedOverConnections connections = new(NullLogger.Instance);
         Dictionary<string, HttpRoute> routes = Routes.Api(_node, limits, options.ReadConsistency);
         Paths = [.. routes.Keys];
-        _http = await HttpServer.StartAsync(connections, routes, limits.TxnBodyBytesMax, NullLoggerFactory.Instance);
+        _http = await HttpServer.StartAsync(_node, connections, routes, limits.TxnBodyBytesMax, NullLoggerFactory.Instance);
         _engine = await EmbeddedEngine.StartAsync(options, new EngineServices { HttpConnections = connections.Offer });
         _node.Set(_engine);
         _ = await _engine.WaitReadyAsync().WaitAsync(TimeSpan.FromSeconds(60));

@@ -15,6 +15,7 @@ public sealed class MonitoringExampleTests
         await cluster.StartAsync(2);
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false });
         string metrics = "";
+        await (await cluster.Nodes.WaitForLeaderAsync()).Client.PutAsync("key", "value");
         await RealCluster.UntilAsync(async () =>
         {
             // These two appear with their first measurement.

@@ -47,6 +47,24 @@ public sealed class BrowserTests(SecuredNode node) : IClassFixture<SecuredNode>
     }
 
     [BrowserFact]
+    public async Task Top_shows_callers_and_prefixes_as_text_and_only_to_an_administrator()
+    {
+        for (int i = 0; i < 2; i++) await Store.PutAsync($"large/<img src=x>/{i}", new byte[450_000]);
+        await using BrowserTab tab = await BrowserTab.OpenAsync($"http://{node.Address}");
+        await tab.LogInAsync("app", SecuredNode.PasswordOf("app"));
+        await tab.FollowAsync("Top");
+        await tab.ShowsAsync("#load", "needs the role root");
+
+        await tab.Page.ClickAsync("#logout");
+        await tab.LogInAsync("root", SecuredNode.PasswordOf("root"));
+        await tab.ShowsAsync("#load", "large/<img src=x>/*");
+        await tab.ShowsAsync("#load", "Busiest callers");
+        Assert.Equal(0, await tab.Page.Locator("main img").CountAsync());
+        await tab.Page.SetViewportSizeAsync(360, 700);
+        Assert.Equal(360, await tab.Page.EvaluateAsync<int>("document.documentElement.scrollWidth"));
+    }
+
+    [BrowserFact]
     [Trait("Size", "Long")]
     public async Task A_wrong_password_a_flood_of_changes_and_an_ended_login_are_told()
     {

@@ -29,6 +29,7 @@ internal static class ApiResponse
 
     public static Task WriteErrorAsync(HttpContext context, ApiError error)
     {
+        RequestNotes.Of(context)?.Outcome = HttpCounting.OutcomeOf(error);
         if (error.IsWorthRetrying)
             context.Response.Headers.RetryAfter = "1";
         if (error.Status == StatusCodes.Status401Unauthorized)

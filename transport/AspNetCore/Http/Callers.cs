@@ -1,3 +1,4 @@
+using System.Net;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography.X509Certificates;
 using DEngine.Network.Access;
@@ -31,8 +32,9 @@ internal static class Callers
         return caller;
     }
 
-    public static string OriginOf(HttpContext context) =>
-        context.Connection.RemoteIpAddress is { } address ? (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString() : "";
+    public static string OriginOf(HttpContext context) => OriginOf(context.Connection.RemoteIpAddress);
+
+    public static string OriginOf(IPAddress? address) => address is null ? "" : (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString();
 
     /// <summary>Null: the request has none.</summary>
     public static string? TokenOf(HttpContext context) =>

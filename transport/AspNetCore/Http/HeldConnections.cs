@@ -5,19 +5,11 @@ internal sealed class HeldConnections
 {
     private int _count;
 
-    /// <summary>Whether a request has taken a place. Its duration then says nothing about the node's speed.</summary>
-    public static bool IsHolding(HttpContext context) => context.Features.Get<HeldConnections>() is not null;
-
     /// <exception cref="OverloadedException">All places are taken.</exception>
     public Place Take(HttpContext context, EmbeddedEngine engine)
     {
         int countMax = Math.Max(1, engine.Metrics.ClientConnectionsMax * 3 / 4);
-        if (Interlocked.Increment(ref _count) <= countMax)
-        {
-            context.Features.Set(this);
-            return new Place(this);
-        }
-
+        if (Interlocked.Increment(ref _count) <= countMax) return new Place(this);
         _ = Interlocked.Decrement(ref _count);
         context.Response.Headers.Connection = "close";
         throw new OverloadedException(

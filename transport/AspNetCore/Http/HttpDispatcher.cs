@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Net.Sockets;
-using DEngine.Server.Metrics;
 using DEngine.Tracing;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
@@ -10,13 +9,15 @@ using Microsoft.AspNetCore.Http.Features;
 namespace DEngine.Server.Http;
 
 /// <summary>Finds a request's handler, and makes an answer of whatever it throws.</summary>
-internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRoute> routes, IEtcdApi? etcd, UnreadBodies unread, ILogger logger)
+internal sealed partial class HttpDispatcher(NodeHandle node, IReadOnlyDictionary<string, HttpRoute> routes, IEtcdApi? etcd, UnreadBodies unread, ILogger logger)
     : IHttpApplication<DefaultHttpContext>
 {
     private readonly string _paths = string.Join(
         ' ', routes.Keys.Where(path => routes[path].Method is not null && !path.StartsWith("/ui/", StringComparison.Ordinal)).Order(StringComparer.Ordinal));
 
     public Farewell Farewell { get; } = new();
+
+    public HttpCounting Counting { get; } = new(node, routes.Keys);
 
     /// <summary>A context is kept with its connection and used again for the next request.</summary>
     public DefaultHttpContext CreateContext(IFeatureCollection contextFeatures)
@@ -40,7 +41,8 @@ internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRou
 
     public async Task ProcessRequestAsync(DefaultHttpContext context)
     {
-        long start = Stopwatch.GetTimestamp();
+        RequestNotes notes = context.Features.GetRequiredFeature<RequestNotes>();
+        notes.Begin(context);
         using Activity? span = EngineActivities.HasListeners ? StartSpan(context) : null;
         unread.OnRequest(context);
         Farewell.OnRequest(context);
@@ -52,6 +54,7 @@ internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRou
             || context.RequestAborted.IsCancellationRequested)
         {
             // The client is gone.
+            Counting.End(notes, RouteOf(context.Request), HttpCounting.ClientLeft);
             context.Abort();
             return;
         }
@@ -66,14 +69,15 @@ internal sealed partial class HttpDispatcher(IReadOnlyDictionary<string, HttpRou
                 LogRefused(logger, context.Request.Path.Value, error.Status, error.Message);
             if (context.Response.HasStarted)
             {
+                notes.Outcome = HttpCounting.OutcomeOf(error);
+                Counting.End(notes, RouteOf(context.Request), error.Status);
                 context.Abort();
                 return;
             }
             await ApiResponse.WriteErrorAsync(context, error).ConfigureAwait(false);
         }
 
-        // The hours of a watch would drown the time of all other requests.
-        HttpMetrics.Count(context.Response.StatusCode, HeldConnections.IsHolding(context) ? TimeSpan.Zero : Stopwatch.GetElapsedTime(start));
+        Counting.End(notes, RouteOf(context.Request), context.Response.StatusCode);
         HttpSpans.End(span, context.Response.StatusCode);
         await unread.AfterAnswerAsync(context).ConfigureAwait(false);
     }

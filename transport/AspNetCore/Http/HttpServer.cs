@@ -55,7 +55,7 @@ internal sealed class HttpServer : IAsyncDisposable
 
     /// <summary>Serves connections that a port has accepted, and counts.</summary>
     public static async Task<HttpServer> StartAsync(
-        HandedOverConnections transport, IReadOnlyDictionary<string, HttpRoute> routes, long bodyBytesMax, ILoggerFactory loggers, IEtcdApi? etcd = null)
+        NodeHandle node, HandedOverConnections transport, IReadOnlyDictionary<string, HttpRoute> routes, long bodyBytesMax, ILoggerFactory loggers, IEtcdApi? etcd = null)
     {
         KestrelServerOptions options = new() { AddServerHeader = false };
         options.Limits.MaxRequestLineSize = RequestLineBytesMax;
@@ -66,13 +66,13 @@ internal sealed class HttpServer : IAsyncDisposable
 
         // The port of the metrics takes no bodies, and has too few places to wait for any.
         UnreadBodies unread = new(bodyBytesMax > 0 ? DrainingMax : 0);
-        HttpDispatcher dispatcher = new(routes, etcd, unread, loggers.CreateLogger("DEngine.Http"));
+        HttpDispatcher dispatcher = new(node, routes, etcd, unread, loggers.CreateLogger("DEngine.Http"));
         Http2Requests others = new(dispatcher, options.Limits);
         options.Listen(IPAddress.None, 0, listen =>
         {
             listen.Protocols = HttpProtocols.Http1;
             if (etcd is not null) listen.Use(http1 => Http2Preface.Choose(connection => etcd.ServeHttp2Async(connection, others), http1));
-            listen.Use(JsonRefusals.Around);
+            listen.Use(http1 => JsonRefusals.Around(http1, dispatcher.Counting));
             listen.Use(http1 => StrangerHeads.Around(http1, new ByteBudget(StrangerHeads.BytesMax)));
         });
 

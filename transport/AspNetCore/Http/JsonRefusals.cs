@@ -1,5 +1,7 @@
 using System.Buffers;
+using System.Globalization;
 using System.IO.Pipelines;
+using System.Net;
 using System.Text;
 using Microsoft.AspNetCore.Connections;
 
@@ -9,7 +11,7 @@ namespace DEngine.Server.Http;
 /// The output of one connection. Kestrel refuses what is no HTTP without a body, and has no way to give it one. What it writes while no handler runs is such a
 /// refusal, and gets its JSON here.
 /// </summary>
-internal sealed class JsonRefusals(IDuplexPipe transport) : PipeWriter, IDuplexPipe
+internal sealed class JsonRefusals(IDuplexPipe transport, RequestNotes notes, Action<int> onRefusal) : PipeWriter, IDuplexPipe
 {
     private const string NoBody = "Content-Length: 0\r\n";
 
@@ -40,9 +42,11 @@ internal sealed class JsonRefusals(IDuplexPipe transport) : PipeWriter, IDuplexP
 
     private ArrayBufferWriter<byte> Refusal => _refusal ??= new ArrayBufferWriter<byte>();
 
-    public static ConnectionDelegate Around(ConnectionDelegate next) => async connection =>
+    public static ConnectionDelegate Around(ConnectionDelegate next, HttpCounting counting) => async connection =>
     {
-        JsonRefusals refusals = new(connection.Transport);
+        RequestNotes notes = new();
+        JsonRefusals refusals = new(connection.Transport, notes, status => counting.OnMalformed(Callers.OriginOf((connection.RemoteEndPoint as IPEndPoint)?.Address), status));
+        connection.Features.Set(notes);
         connection.Transport = refusals;
         connection.Features.Set(refusals);
         await next(connection).ConfigureAwait(false);
@@ -55,6 +59,7 @@ internal sealed class JsonRefusals(IDuplexPipe transport) : PipeWriter, IDuplexP
 
     public override void Advance(int bytes)
     {
+        notes.Bytes += bytes;
         if (IsHandled)
             _output.Advance(bytes);
         else
@@ -93,6 +98,7 @@ internal sealed class JsonRefusals(IDuplexPipe transport) : PipeWriter, IDuplexP
                 "505" => (ErrorCodes.InvalidRequest, "this version of HTTP is not spoken here; use HTTP/1.1"),
                 _ => (ErrorCodes.InvalidRequest, "this is no well-formed HTTP/1.1 request: percent-encode the URL, and send one Host and at most one Content-Length"),
             };
+            onRefusal(int.Parse(status, CultureInfo.InvariantCulture));
             string body = $"{{\"error\":\"{code}\",\"message\":\"{message}\"}}\n";
             head = head.Replace(NoBody, $"Content-Length: {body.Length}\r\nContent-Type: {ApiResponse.Json}\r\n", StringComparison.Ordinal) + body;
         }

@@ -1,6 +1,7 @@
 using DEngine.Configuration;
 using DEngine.Engine;
 using DEngine.Network.Answers;
+using DEngine.Network.Requests;
 using DEngine.Network.Service;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
@@ -22,6 +23,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
         const RequestFields required = RequestFields.Key | RequestFields.Value;
         const RequestFields optional = RequestFields.Encoding | RequestFields.TtlSecs | RequestFields.Lease;
         RequestBody body = await RequestReader.ReadAsync(context, required, optional, limits, limits.BodyBytesMax).ConfigureAwait(false);
+        RequestNotes.Of(context)?.Key = body.Key;
         long revision = body is { Lease: 0, TimeToLive: null }
             ? await client.PutAsync(body.Key, body.Value, context.RequestAborted).ConfigureAwait(false)
             : await client.PutAsync(body.Key, body.Value, new PutOptions { Lease = body.Lease, TimeToLive = body.TimeToLive }, context.RequestAborted).ConfigureAwait(false);
@@ -32,6 +34,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
     {
         RequestBody body = await RequestReader.ReadAsync(
             context, RequestFields.None, RequestFields.Key | RequestFields.Prefix | RequestFields.Limit, limits, limits.BodyBytesMax).ConfigureAwait(false);
+        RequestNotes.Of(context)?.Key = body.Key;
         (DeleteResult result, KeyRange? left) = body.Given switch
         {
             RequestFields.Key => (Counted(await client.DeleteAsync(body.Key, context.RequestAborted).ConfigureAwait(false)), default(KeyRange?)),
@@ -56,6 +59,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
     {
         ReadConsistency? consistency = Consistency(new QueryText(context.Request.QueryString.Value, "consistency"));
         TxnRequest request = await RequestReader.ReadTxnAsync(context, limits).ConfigureAwait(false);
+        RequestNotes.Of(context)?.Key = StoreMethods.KeyOf(request.Transaction);
         for (int attempt = 0; attempt < CurrentRead.AttemptsMax; attempt++)
         {
             TxnResult result = await StoreCalls.Of(client).CommitAsync(request.Transaction, consistency, leavesLongUnread: true, context.RequestAborted).ConfigureAwait(false);
@@ -88,6 +92,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
     {
         const RequestFields required = RequestFields.Key | RequestFields.Expected | RequestFields.Value;
         RequestBody body = await RequestReader.ReadAsync(context, required, RequestFields.Encoding, limits, limits.SwapBodyBytesMax).ConfigureAwait(false);
+        RequestNotes.Of(context)?.Key = body.Key;
         ConditionalResult result = await client.CompareAndSwapAsync(body.Key, body.Expected, body.Value, context.RequestAborted).ConfigureAwait(false);
         await WriteAsync(context, result).ConfigureAwait(false);
     }
@@ -96,6 +101,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
     {
         QueryText query = new(context.Request.QueryString.Value, "key", "consistency", "encoding", "revision");
         byte[] key = query.Require("key");
+        RequestNotes.Of(context)?.Key = key;
         RequestReader.JudgeKey(key.Length, limits);
         bool wantsBase64 = query.IsBase64() ?? false;
         if (query.FindNumber("revision") is { } revision)
@@ -131,6 +137,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
     public async Task ScanAsync(HttpContext context, IKeyValueClient client)
     {
         QueryText query = new(context.Request.QueryString.Value, ScanNames);
+        RequestNotes.Of(context)?.Key = query.FindKeys()?.Start ?? default;
         RangeOptions options = query.RangeOptionsOr(ScanLimitDefault) with { Consistency = Consistency(query) };
 
         // Where memory is short, a page that has to be held in it is.

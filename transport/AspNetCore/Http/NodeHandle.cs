@@ -23,6 +23,8 @@ internal sealed class NodeHandle : IDisposable
 
     public ActivityRing Activity { get; } = new();
 
+    public PeerRoundTrips RoundTrips { get; } = new();
+
     public StartProgress Progress { get; } = new();
 
     /// <summary>Ends the requests that would never end by themselves.</summary>
@@ -32,6 +34,7 @@ internal sealed class NodeHandle : IDisposable
     public void Set(EmbeddedEngine engine)
     {
         Activity.Start(engine);
+        engine.Metrics.Requests.StartSampling(engine.UserOf);
         (_metrics, _engine) = (new MetricsCollector(engine.Metrics), engine);
     }
 

@@ -9,6 +9,7 @@ namespace DEngine.Server.Http;
 internal sealed class PacedResponse(HttpContext context) : PipeWriter, IHttpResponseBodyFeature, IHttpMinResponseDataRateFeature
 {
     private readonly IHttpResponseBodyFeature _response = context.Features.GetRequiredFeature<IHttpResponseBodyFeature>();
+    private readonly RequestNotes _notes = context.Features.GetRequiredFeature<RequestNotes>();
     private long _unsentBytes;
 
     public MinDataRate? MinDataRate { get; set; }
@@ -55,6 +56,7 @@ internal sealed class PacedResponse(HttpContext context) : PipeWriter, IHttpResp
     private ValueTask<FlushResult> PaceAsync(ValueTask<FlushResult> flush)
     {
         (long bytes, _unsentBytes) = (_unsentBytes, 0);
+        _notes.Bytes += bytes;
         return MinDataRate is { } rate ? ClientPace.WaitAsync(flush, ClientPace.TimeFor(bytes, rate), context) : flush;
     }
 }

@@ -77,6 +77,7 @@ internal static class RequestReader
 
             try
             {
+                RequestNotes.Of(context)?.Bytes += read.Buffer.Length;
                 return read.Buffer.Length > bytesMax ? throw TooLarge(bytesMax) : parse(read.Buffer, limits, state);
             }
             finally

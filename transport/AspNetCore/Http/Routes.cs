@@ -41,6 +41,7 @@ internal static class Routes
         routes.ForStore("/role/services/grant", HttpMethods.Post, roles.GrantAsync);
         routes.ForStore("/role/services/revoke", HttpMethods.Post, roles.RevokeAsync);
         routes.ForUsers("/cluster", Check(cluster.ClusterAsync, IsCrowded));
+        routes.ForRoot(TopApi.Path, Get(new TopApi(node).TopAsync), isJudgedAgain: false);
         routes.ForRoot("/defrag", Post(keys.DefragmentAsync), isJudgedAgain: false);
         routes.ForRoot("/transfer", Order(cluster.TransferAsync));
         routes.ForRoot("/snapshot", Get(new SnapshotApi(node).SnapshotAsync), isJudgedAgain: false);
@@ -135,7 +136,12 @@ internal static class Routes
     {
         PrometheusText page = new();
         if (node.Engine is { } engine)
-            await ClusterMetrics.WriteToAsync(page, engine, context.RequestAborted).ConfigureAwait(false);
+        {
+            await ClusterMetrics.WriteToAsync(page, engine, node.RoundTrips, context.RequestAborted).ConfigureAwait(false);
+            RequestMetrics.WriteTo(page, engine.Metrics);
+            EtcdMetrics.WriteTo(page, engine.Metrics, node.RoundTrips);
+        }
+
         node.Metrics?.WriteTo(page);
         ProcessMetrics.WriteTo(page);
         await ApiResponse.WriteTextAsync(context, PrometheusText.ContentType, page.ToUtf8()).ConfigureAwait(false);

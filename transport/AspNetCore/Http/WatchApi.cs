@@ -18,6 +18,7 @@ internal sealed class WatchApi(NodeHandle node, RequestLimits limits)
     {
         QueryText query = new(context.Request.QueryString.Value, Names);
         KeyRange keys = query.RequireKeys();
+        RequestNotes.Of(context)?.Key = keys.Start;
         long? lastSeen = LastEventOf(context.Request);
         long from = query.FindNumber("from_revision") ?? 0;
         bool wantsBase64 = query.IsBase64() ?? false;

@@ -8,7 +8,7 @@ internal static class ClusterMetrics
     /// <summary>A loop that hangs costs these numbers, and not the page.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
 
-    public static async Task WriteToAsync(PrometheusText page, EmbeddedEngine engine, CancellationToken cancellationToken)
+    public static async Task WriteToAsync(PrometheusText page, EmbeddedEngine engine, PeerRoundTrips roundTrips, CancellationToken cancellationToken)
     {
         using CancellationTokenSource patience = new(Patience);
         Task<EngineStatus> asked = engine.GetStatusAsync(patience.Token);
@@ -20,6 +20,7 @@ internal static class ClusterMetrics
         await ((Task)asked).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!asked.IsCompletedSuccessfully || await asked.ConfigureAwait(false) is not { Role: NodeRole.Leader } status)
             return;
+        roundTrips.Observe(status);
         Write("dengine_member_is_well", "0 while this leader knows of a problem with the member", member => member.Problem is null ? 1 : 0);
         Write("dengine_member_lag_entries", "Entries of this leader that the member is not known to hold", member => member.Lag);
         Write("dengine_member_last_heard_seconds", "Since the member last answered this leader", member => member.LastHeard?.TotalSeconds);

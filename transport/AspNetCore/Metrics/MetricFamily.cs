@@ -62,14 +62,11 @@ internal sealed class MetricSeries(double[]? bounds)
     /// <summary>The value; of a histogram, the sum.</summary>
     public double Value { get; private set; }
 
-    public long Count { get; private set; }
-
     public ReadOnlySpan<long> Buckets => _buckets;
 
     public void Record(MetricFamily family, double value)
     {
         Value = family.IsAddedUp ? Value + value : value;
-        Count++;
         if (_buckets is null || family.Bounds is not { } bounds)
             return;
 

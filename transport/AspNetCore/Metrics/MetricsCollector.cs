@@ -7,7 +7,7 @@ internal sealed class MetricsCollector : IDisposable
 {
     public const string MeterName = "DEngine";
 
-    /// <summary>Tag combinations of one instrument beyond so many are added up in one series without tags.</summary>
+    /// <summary>Tag combinations of one instrument beyond so many are added up in one series without tags. An observed instrument bounds its own.</summary>
     private const int SeriesPerInstrumentMax = 256;
 
     private readonly Lock _lock = new();
@@ -46,7 +46,10 @@ internal sealed class MetricsCollector : IDisposable
         lock (_lock)
         {
             foreach (MetricFamily family in _families.Values)
+            {
                 page.Write(family);
+                EtcdMetrics.WriteAlias(page, family);
+            }
         }
     }
 
@@ -72,7 +75,7 @@ internal sealed class MetricsCollector : IDisposable
         {
             if (!family.Series.TryGetValue(labels, out MetricSeries? series))
             {
-                if (family.Series.Count >= SeriesPerInstrumentMax)
+                if (!family.IsObserved && family.Series.Count >= SeriesPerInstrumentMax)
                     labels = "";
                 if (!family.Series.TryGetValue(labels, out series))
                     family.Series.Add(labels, series = new MetricSeries(family.Bounds));

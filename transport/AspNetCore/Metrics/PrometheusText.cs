@@ -21,7 +21,7 @@ internal sealed class PrometheusText
         foreach ((string labels, MetricSeries series) in family.Series)
         {
             if (family.Kind == MetricKind.Histogram)
-                WriteHistogram(family, labels, series);
+                WriteHistogram(family.Name, family.Bounds!, labels, series.Buckets, series.Value);
             else
                 WriteSample(family.Name, labels, series.Value);
         }
@@ -33,12 +33,23 @@ internal sealed class PrometheusText
         WriteSample(name, "", value);
     }
 
-    public void WriteGauges(string name, string help, IReadOnlyList<(string Labels, double Value)> samples)
+    public void WriteGauges(string name, string help, IReadOnlyList<(string Labels, double Value)> samples) => Write(name, help, MetricKind.Gauge, samples);
+
+    public void Write(string name, string help, MetricKind kind, IReadOnlyList<(string Labels, double Value)> samples)
     {
         if (samples.Count > 0)
-            WriteHead(name, help, MetricKind.Gauge);
+            WriteHead(name, help, kind);
         foreach ((string labels, double value) in samples)
             WriteSample(name, labels, value);
+    }
+
+    /// <summary>Histograms of durations. A bucket does not include the ones before it, and the last has no bound.</summary>
+    public void WriteDurations(string name, string help, IReadOnlyList<(string Labels, long[] Buckets, double Seconds)> histograms)
+    {
+        if (histograms.Count > 0)
+            WriteHead(name, help, MetricKind.Histogram);
+        foreach ((string labels, long[] buckets, double seconds) in histograms)
+            WriteHistogram(name, EngineMetrics.SecondsBounds, labels, buckets, seconds);
     }
 
     /// <summary>Letters, digits and underscores, with the unit and a counter's _total at the end: <c>raft.append (s)</c> is raft_append_seconds.</summary>
@@ -83,18 +94,18 @@ internal sealed class PrometheusText
         .Append("# HELP ").Append(name).Append(' ').Append(help.Replace("\\", "\\\\", StringComparison.Ordinal).ReplaceLineEndings(" ")).Append('\n')
         .Append("# TYPE ").Append(name).Append(' ').Append(kind.ToString().ToLowerInvariant()).Append('\n');
 
-    private void WriteHistogram(MetricFamily family, string labels, MetricSeries series)
+    private void WriteHistogram(string name, double[] bounds, string labels, ReadOnlySpan<long> buckets, double sum)
     {
         string before = labels.Length == 0 ? "" : labels + ",";
         long cumulative = 0;
-        for (int i = 0; i < series.Buckets.Length; i++)
+        for (int i = 0; i < buckets.Length; i++)
         {
-            cumulative += series.Buckets[i];
-            string bound = i < family.Bounds!.Length ? family.Bounds[i].ToString("R", CultureInfo.InvariantCulture) : "+Inf";
-            WriteSample(family.Name + "_bucket", $"{before}le=\"{bound}\"", cumulative);
+            cumulative += buckets[i];
+            string bound = i < bounds.Length ? bounds[i].ToString("R", CultureInfo.InvariantCulture) : "+Inf";
+            WriteSample(name + "_bucket", $"{before}le=\"{bound}\"", cumulative);
         }
-        WriteSample(family.Name + "_sum", labels, series.Value);
-        WriteSample(family.Name + "_count", labels, series.Count);
+        WriteSample(name + "_sum", labels, sum);
+        WriteSample(name + "_count", labels, cumulative);
     }
 
     private void WriteSample(string name, string labels, double value)
@@ -102,6 +113,6 @@ internal sealed class PrometheusText
         _ = _text.Append(name);
         if (labels.Length > 0)
             _ = _text.Append('{').Append(labels).Append('}');
-        _ = _text.Append(' ').Append(value.ToString("R", CultureInfo.InvariantCulture)).Append('\n');
+        _ = _text.Append(' ').Append(double.IsPositiveInfinity(value) ? "+Inf" : value.ToString("R", CultureInfo.InvariantCulture)).Append('\n');
     }
 }

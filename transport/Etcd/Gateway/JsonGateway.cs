@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Diagnostics.CodeAnalysis;
 using DEngine.Etcd.Serving;
+using DEngine.Network.Requests;
 using DEngine.Server.Http;
 using Google.Protobuf;
 using Grpc.Core;
@@ -12,8 +13,10 @@ internal sealed class JsonGateway
 {
     private const string MetadataPrefix = "Grpc-Metadata-";
 
+    private static readonly RequestMethod UnknownMethod = RequestMethod.Of(RequestFace.Gateway, RequestMethod.Other);
+
     private readonly EtcdNode _node;
-    private readonly FrozenDictionary<string, Func<HttpContext, Task>> _methods;
+    private readonly FrozenDictionary<string, Handler> _methods;
 
     public JsonGateway(EtcdNode node, EtcdServices services)
     {
@@ -37,13 +40,19 @@ internal sealed class JsonGateway
         }
     }
 
-    private static Status Translate(Exception error, EtcdNode node, HttpContext context) => (error switch
+    /// <summary>Also notes the outcome of the request.</summary>
+    private static Status Translate(Exception error, EtcdNode node, HttpContext context)
     {
-        ApiException { Error.Code: ErrorCodes.TooLarge } or BadHttpRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge } => EtcdErrors.TooLarge(),
-        ApiException { Error.Code: ErrorCodes.Overloaded } => EtcdErrors.TooManyRequests(),
-        BadHttpRequestException => EtcdErrors.Own(StatusCode.InvalidArgument, error.Message),
-        _ => EtcdErrors.From(error, node, context),
-    }).Status;
+        Status status = (error switch
+        {
+            ApiException { Error.Code: ErrorCodes.TooLarge } or BadHttpRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge } => EtcdErrors.TooLarge(),
+            ApiException { Error.Code: ErrorCodes.Overloaded } => EtcdErrors.TooManyRequests(),
+            BadHttpRequestException => EtcdErrors.Own(StatusCode.InvalidArgument, error.Message),
+            _ => EtcdErrors.From(error, node, context),
+        }).Status;
+        RequestNotes.Of(context)?.Outcome = EtcdCounting.OutcomeOf(status);
+        return status;
+    }
 
     private Task RouteAsync(HttpContext context)
     {
@@ -51,7 +60,9 @@ internal sealed class JsonGateway
         string path = request.Path.Value!;
         if (GatewayHealth.Find(path) is { } check)
             return HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method) ? check(context, _node) : RefuseMethodAsync(context, "GET, HEAD");
-        if (!_methods.TryGetValue(path, out Func<HttpContext, Task>? method)) throw EtcdErrors.Own(StatusCode.NotFound, $"etcd's API has no path {path}");
+        Handler? method = _methods.GetValueOrDefault(path);
+        RequestNotes.Of(context)?.Method = method?.Counted ?? UnknownMethod;
+        if (method is null) throw EtcdErrors.Own(StatusCode.NotFound, $"etcd's API has no path {path}");
         if (!HttpMethods.IsPost(request.Method)) return RefuseMethodAsync(context, HttpMethods.Post);
 
         foreach ((string name, var value) in request.Headers.Where(header => header.Key.StartsWith(MetadataPrefix, StringComparison.OrdinalIgnoreCase)).ToArray())
@@ -59,7 +70,7 @@ internal sealed class JsonGateway
             if (name.Length > MetadataPrefix.Length) _ = request.Headers.TryAdd(name[MetadataPrefix.Length..], value);
         }
 
-        return method(context);
+        return method.Serve(context);
     }
 
     private static Task RefuseMethodAsync(HttpContext context, string allowed)
@@ -69,13 +80,15 @@ internal sealed class JsonGateway
         return GatewayAnswers.WriteErrorAsync(context, status, StatusCodes.Status405MethodNotAllowed);
     }
 
+    private sealed record Handler(Func<HttpContext, Task> Serve, RequestMethod Counted);
+
     /// <summary>Makes a handler of HTTP for each method.</summary>
     private sealed class Binder(EtcdNode node) : ServiceBinderBase
     {
-        public Dictionary<string, Func<HttpContext, Task>> Handlers { get; } = [];
+        public Dictionary<string, Handler> Handlers { get; } = [];
 
         public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, UnaryServerMethod<TRequest, TResponse>? handler) =>
-            Handlers.Add(method.FullName, async context =>
+            Add(method, async context =>
             {
                 TRequest request = await ReadAsync<TRequest>(context, method).ConfigureAwait(false);
                 using HeldConnections.Place? place = TakePlace(context, method);
@@ -84,28 +97,32 @@ internal sealed class JsonGateway
             });
 
         public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, ServerStreamingServerMethod<TRequest, TResponse>? handler) =>
-            Handlers.Add(method.FullName, context => StreamAsync(context, method, async call =>
+            Add(method, context => StreamAsync(context, method, async call =>
                 await handler!(await ReadAsync<TRequest>(context, method).ConfigureAwait(false), new ResponseLines<TResponse>(call), call).ConfigureAwait(false)));
 
         public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, DuplexStreamingServerMethod<TRequest, TResponse>? handler) =>
-            Handlers.Add(method.FullName, context => StreamAsync(context, method, async call =>
+            Add(method, context => StreamAsync(context, method, async call =>
             {
                 await AccessBinder.DemandLoginAsync(node, method, context).ConfigureAwait(false);
                 await using RequestValues<TRequest> requests = new(context, node.Limits, call.CancellationToken);
                 await handler!(requests, new ResponseLines<TResponse>(call), call).ConfigureAwait(false);
             }));
 
+        private void Add(IMethod method, Func<HttpContext, Task> serve) => Handlers.Add(method.FullName, new(serve, EtcdCounting.MethodOf(RequestFace.Gateway, method)));
+
         /// <summary>An empty body is an empty request.</summary>
         [UnconditionalSuppressMessage("Trimming", "IL2091", Justification = "A message's parser keeps its constructor.")]
         private async ValueTask<TRequest> ReadAsync<TRequest>(HttpContext context, IMethod method)
         {
             await AccessBinder.DemandLoginAsync(node, method, context).ConfigureAwait(false);
-            return await RequestReader.ReadAsync(context, node.Limits, node.Limits.TxnBodyBytesMax, 0, static (json, _, _) =>
+            TRequest read = await RequestReader.ReadAsync(context, node.Limits, node.Limits.TxnBodyBytesMax, 0, static (json, _, _) =>
             {
                 TRequest request = Activator.CreateInstance<TRequest>();
                 ProtoJsonReader.TryRead(ref json, isLast: true, (IMessage)request!);
                 return request;
             }).ConfigureAwait(false);
+            RequestNotes.Of(context)?.Key = EtcdCounting.KeyOf(read);
+            return read;
         }
 
         private async Task StreamAsync(HttpContext context, IMethod method, Func<ServerCallContext, Task> run)

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using DEngine.Engine;
 using DEngine.Network;
+using DEngine.Network.Requests;
 using DEngine.Server.Http;
 using DEngine.Tracing;
 using Grpc.AspNetCore.Server;
@@ -21,6 +22,11 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
 
     /// <summary>Beyond the limit of calls, so that a full node is not taken for dead.</summary>
     private const int HealthChecksMax = 256;
+
+    private static readonly Status TooManyRequests = EtcdErrors.TooManyRequests().Status;
+    private static readonly Status NoGrpc = new(StatusCode.InvalidArgument, "the request is no gRPC");
+    private static readonly RequestMethod UnknownMethod = RequestMethod.Of(RequestFace.Grpc, RequestMethod.Other, grpcType: "unary");
+    private static readonly RequestMethod UnroutedHttp = RequestMethod.Of(RequestFace.Http, RequestMethod.Other);
 
     /// <summary>By their <see cref="CallRoom.WeightOf"/>.</summary>
     private int _calls;
@@ -48,14 +54,19 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
     {
         DefaultHttpContext http = context.Http;
         GrpcMethods.Handler? method = methods.Find(http.Request.Path.Value);
+        http.Features.Set(context.Notes);
+        context.Notes.Begin(http);
+        (context.Method, context.Refusal) = (method?.Counted ?? (IsGrpc(http) ? UnknownMethod : UnroutedHttp), TooManyRequests);
+        if (context.Method.GrpcType is not (null or "unary")) node.Handle.Engine?.Metrics.Requests.OnStreamOpened(context.Method);
         context.Weight = CallRoom.WeightOf(http);
         long excess = Interlocked.Add(ref _calls, context.Weight) - CallsMax;
         context.IsStranger = IsStranger(context, isGrpc: method is not null);
         if (context.IsStranger && !context.Connection.TryBeginAsStranger(context.Weight)) return Task.CompletedTask;
         if (excess > 0 && (excess > HealthChecksMax || !PlainHttp.IsHealthCheck(http.Request.Method, http.Request.Path.Value)))
-            return IsGrpc(http) ? RefuseAsync(http, EtcdErrors.TooManyRequests().Status) : ApiResponse.WriteErrorAsync(http, ApiError.NoRoom);
-        if (method is null) return ServeOtherAsync(http);
-        http.Features.Set<IRequestBodyPipeFeature>(new MeteredBody(http, context.RequestMemory, method.Admit));
+            return IsGrpc(http) ? RefuseAsync(context, TooManyRequests) : ApiResponse.WriteErrorAsync(http, ApiError.NoRoom);
+        if (method is null) return ServeOtherAsync(context);
+        context.Refusal = NoGrpc;
+        http.Features.Set<IRequestBodyPipeFeature>(new MeteredBody(http, context.RequestMemory, context.Notes, method.Admit));
         return EngineActivities.HasListeners ? ServeTracedAsync(method.Serve, http) : ServeAsync(method.Serve, http);
     }
 
@@ -64,7 +75,17 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         Interlocked.Add(ref _calls, -context.Weight);
         context.Connection.End(context.Http, context.Weight, context.IsStranger);
         context.RequestMemory.TryHold(0);
+        if (context.Method is { } method) Count(context, method);
         context.Http.Uninitialize();
+    }
+
+    private void Count(Slot call, RequestMethod method)
+    {
+        Status status = call.Http.Features.Get<IServerCallContextFeature>()?.ServerCallContext.Status ?? call.Refusal;
+
+        // What a handler throws after its client has left is no fault of the node.
+        if (status.StatusCode is StatusCode.Unknown or StatusCode.Internal && call.Http.RequestAborted.IsCancellationRequested) status = Status.DefaultCancelled;
+        call.Notes.End(node.Handle, method, EtcdCounting.OutcomeOf(status), method == UnroutedHttp ? ApiError.NoRoom.Status : (int)status.StatusCode);
     }
 
     /// <summary>The token is looked at with the headers. A client may open thousands of streams before it sends a request on the first.</summary>
@@ -104,12 +125,17 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
 
     private static bool IsGrpc(HttpContext context) => context.Request.ContentType?.StartsWith(ContentType, StringComparison.OrdinalIgnoreCase) == true;
 
-    private static Task ServeOtherAsync(DefaultHttpContext context) => IsGrpc(context)
-        ? RefuseAsync(context, new Status(StatusCode.Unimplemented, "dengine: unknown service or method"))
-        : context.Features.GetRequiredFeature<Http2Requests>().ServeAsync(context);
-
-    private static Task RefuseAsync(HttpContext context, Status status)
+    private static Task ServeOtherAsync(Slot call)
     {
+        if (IsGrpc(call.Http)) return RefuseAsync(call, new Status(StatusCode.Unimplemented, "dengine: unknown service or method"));
+        call.Method = null;
+        return call.Http.Features.GetRequiredFeature<Http2Requests>().ServeAsync(call.Http);
+    }
+
+    private static Task RefuseAsync(Slot call, Status status)
+    {
+        HttpContext context = call.Http;
+        call.Refusal = status;
         context.Response.ContentType = ContentType;
         context.Response.Headers.GrpcStatus = ((int)status.StatusCode).ToString(CultureInfo.InvariantCulture);
         context.Response.Headers.GrpcMessage = status.Detail;
@@ -120,6 +146,14 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
     internal sealed record Slot(DefaultHttpContext Http, MemoryShare RequestMemory, CallRoom.Share Connection)
     {
         public int Weight { get; set; }
+
+        public RequestNotes Notes { get; } = new();
+
+        /// <summary>Null: the HTTP API counts the request.</summary>
+        public RequestMethod? Method { get; set; }
+
+        /// <summary>How the call has ended if it has not reached its handler.</summary>
+        public Status Refusal { get; set; }
 
         /// <summary>The call began on a connection without a login.</summary>
         public bool IsStranger { get; set; }

@@ -1,7 +1,9 @@
 using System.Collections.Frozen;
 using System.Diagnostics.CodeAnalysis;
 using DEngine.Etcd.Services;
+using DEngine.Network.Requests;
 using DEngine.Protocol.KeyValue;
+using DEngine.Server.Http;
 using Google.Protobuf;
 using Grpc.AspNetCore.Server;
 using Grpc.AspNetCore.Server.Model;
@@ -66,13 +68,14 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder, IServiceMethodProvide
     private Handler HandlerOf(RouteEndpoint endpoint)
     {
         IMethod method = endpoint.Metadata.GetRequiredMetadata<GrpcMethodMetadata>().Method;
-        return new Handler(endpoint.RequestDelegate!, context => AccessBinder.DemandLoginAsync(_node, method, context));
+        return new Handler(endpoint.RequestDelegate!, context => AccessBinder.DemandLoginAsync(_node, method, context), EtcdCounting.MethodOf(RequestFace.Grpc, method));
     }
 
     /// <summary>One method.</summary>
     /// <param name="Serve">Reads the request, and answers it.</param>
     /// <param name="Admit">Comes before the request is read.</param>
-    internal sealed record Handler(RequestDelegate Serve, Func<HttpContext, Task> Admit);
+    /// <param name="Counted">Its name in metrics.</param>
+    internal sealed record Handler(RequestDelegate Serve, Func<HttpContext, Task> Admit, RequestMethod Counted);
 
     /// <summary>Adds methods whose exceptions become etcd's errors.</summary>
     private sealed class Binder(ServiceMethodProviderContext<EtcdServices> methods, EtcdNode node) : ServiceBinderBase
@@ -93,7 +96,9 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder, IServiceMethodProvide
             {
                 try
                 {
+                    RequestNotes notes = Note(request, context);
                     TResponse response = await handler!(request, context).ConfigureAwait(false);
+                    notes.Bytes += ((IMessage)response).CalculateSize();
                     if (context.GetHttpContext().Features.Get<LongAnswer>() is not { } answer) return response;
                     await LongProto.AnswerAsync(answer, (IMessage)response, context).ConfigureAwait(false);
                     return sent;
@@ -108,12 +113,20 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder, IServiceMethodProvide
         public override void AddMethod<TRequest, TResponse>(
             Method<TRequest, TResponse> method, Grpc.Core.ServerStreamingServerMethod<TRequest, TResponse>? handler) =>
             methods.AddServerStreamingMethod(
-                ProtoReader.Guard(method), [], (_, request, responses, context) => StreamAsync(() => handler!(request, responses, context), context));
+                ProtoReader.Guard(method), [], (_, request, responses, context) =>
+                    StreamAsync(() => handler!(request, EtcdCounting.Counted(responses, Note(request, context)), context), context));
 
         public override void AddMethod<TRequest, TResponse>(
             Method<TRequest, TResponse> method, Grpc.Core.DuplexStreamingServerMethod<TRequest, TResponse>? handler) =>
             methods.AddDuplexStreamingMethod(
                 ProtoReader.Guard(method), [], (_, requests, responses, context) => StreamAsync(() => handler!(requests, responses, context), context));
+
+        private static RequestNotes Note(object request, ServerCallContext context)
+        {
+            RequestNotes notes = RequestNotes.Of(context.GetHttpContext())!;
+            notes.Key = EtcdCounting.KeyOf(request);
+            return notes;
+        }
 
         private async Task StreamAsync(Func<Task> call, ServerCallContext context)
         {

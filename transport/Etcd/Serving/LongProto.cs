@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.Collections;
 using System.Globalization;
 using DEngine.Network.Answers;
+using DEngine.Server.Http;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
@@ -41,6 +42,7 @@ internal static class LongProto
     {
         List<Segment> segments = [];
         int length = checked((int)AddFields(lists, message, segments));
+        RequestNotes.Of(context)?.Bytes += length;
         await context.Response.StartAsync(cancellationToken).ConfigureAwait(false);
         AnswerOutput output = new(context.Response.BodyWriter, lists.Room, cancellationToken);
         output.Write(PrefixOf(length));

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
+using DEngine.Server.Http;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace DEngine.Etcd.Serving;
@@ -8,8 +9,9 @@ namespace DEngine.Etcd.Serving;
 /// <summary>The body of a gRPC request. A message is gathered whole before it is parsed, so a long one takes its room as it arrives.</summary>
 /// <param name="context">The call.</param>
 /// <param name="memory">Its room.</param>
+/// <param name="notes">Get the bytes that are read.</param>
 /// <param name="admit">Runs when the first bytes have come, so that a refusal answers a request. What it throws ends the call as a handler's error does.</param>
-internal sealed class MeteredBody(HttpContext context, MemoryShare memory, Func<HttpContext, Task> admit) : PipeReader, IRequestBodyPipeFeature
+internal sealed class MeteredBody(HttpContext context, MemoryShare memory, RequestNotes notes, Func<HttpContext, Task> admit) : PipeReader, IRequestBodyPipeFeature
 {
     private readonly PipeReader _body = context.Request.BodyReader;
     private ReadOnlySequence<byte> _buffer;
@@ -47,7 +49,9 @@ internal sealed class MeteredBody(HttpContext context, MemoryShare memory, Func<
 
     public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
     {
-        memory.TryHold(_buffer.Slice(consumed).Length);
+        long left = _buffer.Slice(consumed).Length;
+        notes.Bytes += _buffer.Length - left;
+        memory.TryHold(left);
         _body.AdvanceTo(consumed, examined);
     }
 

@@ -1,6 +1,7 @@
 using DEngine.Core.Service;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Network.Limits;
+using DEngine.Network.Requests;
 using DEngine.Network.Service;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
@@ -36,7 +37,7 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
         }
         catch (DEngineException mistake)
         {
-            return ValueTask.FromException<long>(mistake);
+            return Refuse<long>(StoreMethods.Embedded.Put, key, mistake);
         }
     }
 
@@ -48,7 +49,7 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
         }
         catch (DEngineException mistake)
         {
-            return ValueTask.FromException<ConditionalResult>(mistake);
+            return Refuse<ConditionalResult>(StoreMethods.Embedded.Delete, key, mistake);
         }
     }
 
@@ -61,7 +62,7 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
         }
         catch (DEngineException mistake)
         {
-            return ValueTask.FromException<ConditionalResult>(mistake);
+            return Refuse<ConditionalResult>(StoreMethods.Embedded.Swap, key, mistake);
         }
     }
 
@@ -103,7 +104,7 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
         }
         catch (DEngineException mistake)
         {
-            return ValueTask.FromException<ScanPage>(mistake);
+            return Refuse<ScanPage>(StoreMethods.Embedded.Scan, prefix, mistake);
         }
     }
 
@@ -127,6 +128,12 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
     private static KeyValueEntry Short(in KeyValueEntry entry) =>
         entry.Key.Length + entry.Value.Length + RangeReader.EntryBytes > ByteBudget.FreeBytes ? new KeyValueEntry(default, default, entry.Revision) : entry;
 
+    private ValueTask<T> Refuse<T>(RequestMethod method, ReadOnlyMemory<byte> key, DEngineException mistake)
+    {
+        service.Count(_context, method, mistake, service.Now, key);
+        return ValueTask.FromException<T>(mistake);
+    }
+
     private ValueTask<KeyValueEntry?> QueryKeyAsync(
         ReadOnlyMemory<byte> key, ReadConsistency? consistency, Func<ReadResult, KeyValueEntry?> entryOf, CancellationToken cancellationToken)
     {
@@ -137,7 +144,7 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
         }
         catch (DEngineException mistake)
         {
-            return ValueTask.FromException<KeyValueEntry?>(mistake);
+            return Refuse<KeyValueEntry?>(StoreMethods.Embedded.Get, key, mistake);
         }
     }
 }

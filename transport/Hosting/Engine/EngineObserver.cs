@@ -255,7 +255,11 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
         EngineLog.PeerLost(_transport, node, peer.Value, address, reason);
     }
 
-    public void OnDialFailed(NodeId peer, string address, string reason) => EngineLog.DialFailed(_transport, node, peer.Value, address, reason);
+    public void OnDialFailed(NodeId peer, string address, string reason)
+    {
+        metrics.OnDialFailed(peer.Value);
+        EngineLog.DialFailed(_transport, node, peer.Value, address, reason);
+    }
 
     public void OnUnreadable(IOException error)
     {

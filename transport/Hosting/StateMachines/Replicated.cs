@@ -1,5 +1,6 @@
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Named;
+using DEngine.Network.Requests;
 using DEngine.Network.Service;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Messages;
@@ -44,8 +45,21 @@ internal sealed class Replicated<TMachine>(EmbeddedEngine engine, HostedMachine 
         ReadConsistency? consistency, Func<TMachine, TResult> query, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(query);
-        _ = await engine.Service.ConfirmAsync(engine.Service.Reads.Of(consistency), cancellationToken).ConfigureAwait(false);
-        return await engine.ReadPublishedAsync(hosted, () => query(Local), cancellationToken).ConfigureAwait(false);
+        (TimeSpan startedAt, Exception? failure) = (engine.Service.Now, null);
+        try
+        {
+            _ = await engine.Service.ConfirmAsync(engine.Service.Reads.Of(consistency), cancellationToken).ConfigureAwait(false);
+            return await engine.ReadPublishedAsync(hosted, () => query(Local), cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception error) when (error is DEngineException or OperationCanceledException)
+        {
+            failure = error;
+            throw;
+        }
+        finally
+        {
+            engine.Service.Count(context, StoreMethods.Embedded.MachineQuery, failure, startedAt);
+        }
     }
 
     public IAsyncEnumerable<StateMachineEvent> WatchAsync(CancellationToken cancellationToken = default) => hosted.Watch(cancellationToken);

@@ -3,6 +3,7 @@ using System.Text.Json;
 using DEngine.Core.Service;
 using DEngine.Core.StateMachine.Services;
 using DEngine.Network.Access;
+using DEngine.Network.Requests;
 using DEngine.Network.Service;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
@@ -83,12 +84,25 @@ internal sealed class ServiceGateway(EmbeddedEngine engine, HostedMachines machi
     /// <summary>Confirms a read and answers it.</summary>
     public async Task<ServiceAnswer> ReadAsync(RequestContext context, ServiceRead read, ReadConsistency? consistency, CancellationToken cancellationToken)
     {
-        _ = await Access.DemandAsync(context.Caller, RequestOf(read), cancellationToken).ConfigureAwait(false);
+        (TimeSpan startedAt, Exception? failure) = (engine.Service.Now, null);
+        try
+        {
+            _ = await Access.DemandAsync(context.Caller, RequestOf(read), cancellationToken).ConfigureAwait(false);
 
-        // The embedding application cannot go to another node, so its readers wait here also while there is no leader.
-        if (read is not ServiceRead.Events || context.IsRemote)
-            _ = await engine.Service.ConfirmAsync(read.Confirmation ?? engine.Service.Reads.Of(consistency), cancellationToken).ConfigureAwait(false);
-        return await AnswerAsync(context, read, cancellationToken).ConfigureAwait(false);
+            // The embedding application cannot go to another node, so its readers wait here also while there is no leader.
+            if (read is not ServiceRead.Events || context.IsRemote)
+                _ = await engine.Service.ConfirmAsync(read.Confirmation ?? engine.Service.Reads.Of(consistency), cancellationToken).ConfigureAwait(false);
+            return await AnswerAsync(context, read, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception error)
+        {
+            failure = error;
+            throw;
+        }
+        finally
+        {
+            engine.Service.Count(context, StoreMethods.Embedded.Of(read), failure, startedAt);
+        }
     }
 
     /// <summary>Answers a native client's read, which its connection has confirmed.</summary>

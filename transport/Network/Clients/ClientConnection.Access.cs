@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using DEngine.Core.Service;
 using DEngine.Network.Access;
+using DEngine.Network.Requests;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
@@ -44,25 +45,25 @@ internal sealed partial class ClientConnection
 
     private bool IsBusyStranger => _answers.InFlight >= StrangerRequestsMax && Login is { IsStranger: true };
 
-    private Caller Caller
+    public Caller Caller
     {
         get => Volatile.Read(ref field) ?? LazyInitializer.EnsureInitialized(ref field, () => Caller.From(Origin, certificateName: CertificateName));
-        set => Volatile.Write(ref field, value);
+        private set => Volatile.Write(ref field, value);
     }
 
     bool IStoreRequestHandler.OnLogin(in ClientLogin message, ReadOnlySpan<byte> credentials)
     {
         if (!ClientLogin.TryRead(credentials, out string user, out string password)) return false;
         _answers.OnRequest();
-        _pause = LoginAsync(message.Id, user, password);
+        _pause = LoginAsync(BeginCommand(message.Id, StoreMethods.Native.Login), user, password);
         return true;
     }
 
     private static bool NamesNoSession(ReadOnlySpan<byte> payload) => BinaryPrimitives.TryReadUInt64LittleEndian(payload, out ulong session) && session == NoSession;
 
-    private async Task LoginAsync(ulong id, string user, string password)
+    private async Task LoginAsync(PendingCommand login, string user, string password)
     {
-        (CommandStatus status, string failure) = (CommandStatus.Applied, "");
+        (CommandStatus status, string failure, RequestOutcome outcome) = (CommandStatus.Applied, "", RequestOutcome.Ok);
         try
         {
             if (user.Length == 0) _ = await _service.Access.CatchUpAsync(CancellationToken.None).ConfigureAwait(false);
@@ -72,18 +73,19 @@ internal sealed partial class ClientConnection
         catch (NotReadyException)
         {
             // A failure would say that the password is wrong. Without an answer the client goes to another node.
+            EndCommand(login, RequestOutcome.NotReady, _service.Now, replyBytes: 0);
             _answers.Close();
             return;
         }
         catch (DEngineException error)
         {
-            if (error.Code != ErrorCodes.AuthNotEnabled) (Caller, failure) = (Caller.From(Origin), error.Message);
+            if (error.Code != ErrorCodes.AuthNotEnabled) (Caller, failure, outcome) = (Caller.From(Origin), error.Message, RequestOutcomes.Of(error));
 
             // A client of 0.2.0 reads only the text.
             if (error is OverloadedException) status = CommandStatus.Overloaded;
         }
 
-        AnswerHere(id, status, Encoding.UTF8.GetBytes(failure));
+        AnswerHere(login, status, Encoding.UTF8.GetBytes(failure), outcome);
     }
 
     /// <summary>Without a login a long request is neither kept nor parsed, so it takes no room from users.</summary>
@@ -97,28 +99,30 @@ internal sealed partial class ClientConnection
     }
 
     /// <summary>Proposes the command with its caller, or refuses it.</summary>
-    private async Call<bool> AdmitAsync(ulong id, EntryKind kind, byte[] payload)
+    private async Call<bool> AdmitAsync(PendingCommand command, EntryKind kind)
     {
-        StoreRequest request = StoreRequest.Command(kind == EntryKind.RegisterSession ? default : payload.AsMemory(SessionEnvelope.HeaderSize));
+        ReadOnlyMemory<byte> payload = command.Payload;
+        StoreRequest request = StoreRequest.Command(kind == EntryKind.RegisterSession ? default : payload[SessionEnvelope.HeaderSize..]);
         bool closes = kind != EntryKind.RegisterSession && request.Bytes.IsEmpty;
         Admission admission = closes
             ? Admission.Of(_service.Access.State, Caller, request)
             : await _service.Access.AdmitAsync(Caller, request, CancellationToken.None).ConfigureAwait(false);
         CallerMark owner = admission.Mark with { Kind = CallerKind.SessionOwner };
-        if (admission.IsAllowed) Submit(id, kind, admission.Mark == default ? payload : SessionEnvelope.TryRead(payload, out SessionEnvelope envelope) ? owner.Into(envelope) : owner.ToArray());
-        else if (closes) AnswerHere(id, CommandStatus.Applied);
-        else if (kind == EntryKind.RegisterSession) AnswerHere(id, CommandStatus.Applied, BitConverter.GetBytes(NoSession));
-        else RefuseCommand(id, admission.Verdict, request);
+        if (admission.IsAllowed)
+            Submit(command, kind, admission.Mark == default ? payload : SessionEnvelope.TryRead(payload.Span, out SessionEnvelope envelope) ? owner.Into(envelope) : owner.ToArray());
+        else if (closes) AnswerHere(command, CommandStatus.Applied);
+        else if (kind == EntryKind.RegisterSession) AnswerHere(command, CommandStatus.Applied, BitConverter.GetBytes(NoSession), RequestOutcome.Unauthenticated);
+        else RefuseCommand(command, admission.Verdict, request);
         return admission.IsAllowed;
     }
 
     /// <summary>The status speaks of this attempt only: an earlier one may have been applied while the right was there.</summary>
-    private void RefuseCommand(ulong id, AccessVerdict verdict, in StoreRequest request)
+    private void RefuseCommand(PendingCommand command, AccessVerdict verdict, in StoreRequest request)
     {
         _ = _service.Access.Refuse(Caller, verdict, request);
         Span<byte> reply = stackalloc byte[KeyValueReply.Size];
         verdict.ToReply(index: 0).Write(reply);
-        AnswerHere(id, CommandStatus.Malformed, reply);
+        AnswerHere(command, CommandStatus.Malformed, reply);
     }
 
     /// <summary>The log has refused a command. On the loop's thread.</summary>

@@ -5,6 +5,7 @@ using DEngine.Core.Service;
 using DEngine.Network.Access;
 using DEngine.Network.Answers;
 using DEngine.Network.Limits;
+using DEngine.Network.Requests;
 using DEngine.Network.Service;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
@@ -38,7 +39,8 @@ internal sealed partial class ClientConnection
     private ClientRead RentRead(ulong id, int limit, ReadOnlySpan<byte> key, ReadOnlySpan<byte> after)
     {
         ClientRead read = _answers.TakeSpare() ?? new ClientRead(this);
-        read.Id = id;
+        (read.Id, read.ArrivedAt, read.Outcome) = (id, _arrivedAt, RequestOutcome.Ok);
+        read.Method = limit == ClientRead.QueryLimit ? StoreMethods.Native.Other : limit > 0 ? StoreMethods.Native.Scan : StoreMethods.Native.Get;
         read.Span = Spans?.StartRead();
         read.Set(limit, key, after);
         TryHoldReads(ReadBytes + key.Length + after.Length);
@@ -81,6 +83,7 @@ internal sealed partial class ClientConnection
     {
         Decide(read, status);
         if (_isDirty) return;
+        _decidedAt = _service.Now;
         _isDirty = true;
         _services.Loop.FlushAfterPass(this);
     }
@@ -134,9 +137,12 @@ internal sealed partial class ClientConnection
         if (Poller.IsOnLoop) return frames;
         while (frames.Length < ByteBudget.FreeBytes && _longFrame is null && _answers.TryTakeRead(out ClientRead? read))
         {
+            int before = frames.Length;
             if ((read.Status == ReadStatus.Ready ? Serve(read, frames) : read.Status) is not { } status) continue;
             if (status != ReadStatus.Ready) WriteFailure(frames, read, status);
             answers++;
+            long bytes = read.Bytes.Length + (frames.Length - before) + (_longFrame?.PayloadBytes ?? 0);
+            _service.Requests.Record(read.Method, status == ReadStatus.Ready ? read.Outcome : RequestOutcomes.Of(status), _service.Now - read.ArrivedAt, bytes, read);
             if (read.Span is { } span) ClientSpans.EndRead(span, status);
             TryHoldReads(-ReadBytes - read.Clear());
             bool wasInVain = status != read.Status;
@@ -157,6 +163,7 @@ internal sealed partial class ClientConnection
             if ((read.IsQuery ? ReadQuery(read) : _service.Read(Caller, read.Request)) is not { } result) return null;
             ReadStatus? status = _service.Conclude(read, result);
             if (status != ReadStatus.Ready) return status;
+            read.Outcome = result.Outcome;
             status = read.IsQuery ? WriteAnswer(frames, read.Id, result.Answer!, hasRoom: false)
                 : read.IsScan ? WritePage(frames, read.Id, result.Answer!, hasRoom: false)
                 : WriteEntry(frames, read.Id, result.Record?.ToEntry(), hasRoom: false);
@@ -236,7 +243,7 @@ internal sealed partial class ClientConnection
     private static int BytesOf(KeyValueEntry entry) => entry.Key.Length + entry.Value.Length;
 
     /// <summary>A read under way; reused by its connection.</summary>
-    private sealed class ClientRead(ClientConnection connection) : IPendingRead
+    private sealed class ClientRead(ClientConnection connection) : IPendingRead, IRequestSubject
     {
         /// <summary>The <see cref="Limit"/> of a query.</summary>
         public const int QueryLimit = -1;
@@ -250,6 +257,15 @@ internal sealed partial class ClientConnection
         public ulong Id { get; set; }
 
         public Activity? Span { get; set; }
+
+        public RequestMethod Method { get; set; } = StoreMethods.Native.Other;
+
+        public TimeSpan ArrivedAt { get; set; }
+
+        /// <summary>Of an answer that is sent as <see cref="ReadStatus.Ready"/>, which may hold a refusal.</summary>
+        public RequestOutcome Outcome { get; set; }
+
+        public ReadOnlySpan<byte> Key => !IsQuery ? _bytes.AsSpan(0, _keyLength) : IsOfService ? default : StoreMethods.KeyOf(StoreCodec.TryReadQuery(Bytes)).Span;
 
         public ReadStatus Status { get; set; }
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using DEngine.Core.Service;
+using DEngine.Network.Requests;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Services;
 using DEngine.Protocol.Wire.Frames;
@@ -27,6 +28,7 @@ internal sealed partial class ClientConnection
         if (_services.AnswerServiceRead is null || ServiceRead.TryRead(bytes.ToArray()) is not { } asked) return false;
         _answers.OnRequest();
         ClientRead read = RentRead(message.Id, ClientRead.QueryLimit, bytes, default);
+        read.Method = StoreMethods.Native.Of(asked);
         if (asked.Confirmation is { } confirmation)
         {
             read.Consistency = confirmation;
@@ -66,7 +68,9 @@ internal sealed partial class ClientConnection
     {
         try
         {
-            ReadOnlyMemory<byte> answer = (await _services.AnswerServiceRead!(Caller, ServiceRead.TryRead(read.Bytes)!, closing).ConfigureAwait(false)).Encode();
+            ServiceAnswer answered = await _services.AnswerServiceRead!(Caller, ServiceRead.TryRead(read.Bytes)!, closing).ConfigureAwait(false);
+            if (answered is ServiceAnswer.Failure failure) read.Outcome = RequestOutcomes.OfCode(failure.Code);
+            ReadOnlyMemory<byte> answer = answered.Encode();
             lock (_readsGate)
             {
                 // The answer counts until it is written, so a client that stops reading cannot fill the node's memory.

@@ -2,6 +2,7 @@ using System.Buffers;
 using DEngine.Core.Service;
 using DEngine.Network.Answers;
 using DEngine.Network.Limits;
+using DEngine.Network.Requests;
 using DEngine.Network.Service;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
@@ -58,6 +59,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
         if (mistake is { Kind: not MistakeKind.TooLarge }) return false;
         _answers.OnRequest();
         ClientRead read = RentRead(message.Id, ClientRead.QueryLimit, mistake is null ? query : default, default);
+        read.Method = StoreMethods.Native.Of(StoreRequest.Of(asked));
         if (!_services.HasStore || mistake is not null) DecideHere(read, _services.HasStore ? ReadStatus.TooLarge : ReadStatus.NoStore);
         else Begin(read, message.Consistency);
         return true;
@@ -68,7 +70,8 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
         if (StoreCodec.TryReadWatch(request.ToArray()) is not { } asked) return false;
         RequestMistake? mistake = _service.Limits.Rules.MistakeOf(asked.Keys);
         _answers.OnRequest();
-        var context = new RequestContext(Caller) { IsRemote = true, Connection = this, KeepsWatches = KeepsWatches };
+        var context = new RequestContext(Caller) { IsRemote = true, Connection = this, KeepsWatches = KeepsWatches, CountedAs = RequestFace.Native };
+        if (mistake is not null) CountRefusal(StoreMethods.Native.Watch, RequestOutcomes.Of(mistake.ToException()));
         var handle = new WatchHandle();
         asked = asked with { Options = asked.Options with { LeavesLongUnread = true, Handle = handle } };
         return Watches.TryBegin(message.Id, handle, stopping => mistake is null ? _service.WatchAsync(context, asked, stopping) : throw mistake.ToException());

@@ -5,8 +5,10 @@ using DEngine.Core.EventLoop;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Network.Access;
 using DEngine.Network.Limits;
+using DEngine.Network.Requests;
 using DEngine.Network.Service;
 using DEngine.Protocol.Access;
+using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
@@ -25,13 +27,15 @@ namespace DEngine.Network.Clients;
 /// An accepted connection of a native client. One task reads requests and hands them to the loop, one writes answers. Both may run on the loop's thread, but values
 /// are read from the published state on the pool, so that the loop never copies one. A client that does not read its answers is not read from any more.
 /// </summary>
-internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
+internal sealed partial class ClientConnection : IFlushable
 {
     /// <summary>What a read holds beside its keys.</summary>
     private const int ReadBytes = 128;
 
     /// <summary>A <see cref="ClientResult"/> without its reply.</summary>
     private const int ResultOverheadBytes = FrameFormat.OverheadBytes + sizeof(ulong) + sizeof(byte) + sizeof(uint);
+
+    private const int RefusedBytesKept = 512;
 
     /// <summary>Calls of a busy socket complete at once. After so many the thread goes back to the pool, which also serves the peers.</summary>
     private const int TurnsMax = 16;
@@ -50,7 +54,14 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
     private readonly ClientWatches.BatchWriter _writeBatch;
     private readonly ByteBudget _memory;
     private readonly ByteBudget _readMemory;
+    private readonly PendingCommands _commands;
     private long _requestShare;
+
+    /// <summary>Of the requests that have come in one piece, so that the reading task reads the clock once for all of them.</summary>
+    private TimeSpan _arrivedAt;
+
+    /// <summary>The same for the commands that the loop answers in one pass.</summary>
+    private TimeSpan _decidedAt;
     private bool _isDirty;
     private volatile bool _watchesMembers;
     private ClientSpans? _spans;
@@ -71,6 +82,7 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
         _options = options;
         _frameBytesMax = answerBytesMax;
         _writeBatch = WriteBatch;
+        _commands = new PendingCommands(this);
         _answerBytesMax = Math.Min(answerBytesMax, options.ClientFrameBytesMax);
         _answers = new AnswerExchange<ClientRead, RealThreads>(_frameBytesMax, options.ClientRequestsInFlightMax);
     }
@@ -115,6 +127,7 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
         do
         {
             if (++turns % TurnsMax == 0 && !Poller.IsOnLoop) await Task.Yield();
+            _arrivedAt = _service.Now;
             FrameError error = reader.Scan(out int verified);
             for (int at = 0; at < verified;)
             {
@@ -122,7 +135,7 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
                 if (_answers.IsClosed) return null;
                 int whole = FrameWalk.LengthAt(reader.Buffer, at);
                 DecodeError refused = Handle(reader.Buffer.AsSpan(at, whole));
-                if (refused != DecodeError.None) return $"a request could not be read ({refused})";
+                if (refused != DecodeError.None) return CountUnreadable($"a request could not be read ({refused})");
                 at += whole;
                 if (_pause is not { } pause) continue;
                 await pause.ConfigureAwait(false);
@@ -130,7 +143,7 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
             }
 
             reader.Consume(verified);
-            if (error != FrameError.None) return $"a frame is damaged ({error})";
+            if (error != FrameError.None) return CountUnreadable($"a frame is damaged ({error})");
             bool wasLong = _requestShare > 0;
             bool isStranger = !wasLong && reader.NeededBytes > ByteBudget.FreeBytes && await IsStrangerAsync().ConfigureAwait(false);
             bool hasRoom = !isStranger && _memory.TryHold(ref _requestShare, reader.NeededBytes);
@@ -158,13 +171,27 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
         _answers.OnRequest();
         if (isStranger && kind != MessageKind.ClientCommand) _ = _service.Access.Refuse(Caller, AccessVerdict.Unauthenticated, LongRequest);
         int limit = kind == MessageKind.ClientQuery ? ClientRead.QueryLimit : kind == MessageKind.ClientScan ? 1 : 0;
-        if (kind == MessageKind.ClientWatch) Watches.Refuse(id, isStranger ? WatchEnd.Unauthenticated : WatchEnd.Again);
+        if (kind == MessageKind.ClientWatch) RefuseWatch(id, isStranger);
         else if (kind != MessageKind.ClientCommand) DecideHere(RentRead(id, limit, default, default), isStranger ? ReadStatus.Unauthenticated : ReadStatus.Overloaded);
-        else if (isStranger) RefuseCommand(id, AccessVerdict.Unauthenticated, LongRequest);
-        else AnswerHere(id, CommandStatus.Overloaded);
+        else if (isStranger) RefuseCommand(BeginCommand(id, StoreMethods.Native.Other), AccessVerdict.Unauthenticated, LongRequest);
+        else AnswerHere(BeginCommand(id, StoreMethods.Native.Other), CommandStatus.Overloaded);
         _spans?.Next = default;
         return true;
     }
+
+    private void RefuseWatch(ulong id, bool isStranger)
+    {
+        CountRefusal(StoreMethods.Native.Watch, isStranger ? RequestOutcome.Unauthenticated : RequestOutcome.Overloaded);
+        Watches.Refuse(id, isStranger ? WatchEnd.Unauthenticated : WatchEnd.Again);
+    }
+
+    private string CountUnreadable(string reason)
+    {
+        CountRefusal(StoreMethods.Native.Other, RequestOutcome.InvalidRequest);
+        return reason;
+    }
+
+    private void CountRefusal(RequestMethod method, RequestOutcome outcome) => _service.Requests.Record(method, outcome, TimeSpan.Zero, bytes: 0, new KnownSubject(Caller));
 
     private DecodeError Handle(ReadOnlySpan<byte> frame)
     {
@@ -179,32 +206,50 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
     {
         _answers.OnRequest();
         Spans?.StartWrite(id, payload);
-        if (!_services.MayPropose(kind, payload))
-        {
-            AnswerHere(id, CommandStatus.Malformed);
-            return;
-        }
+        PendingCommand command = BeginCommand(id, StoreMethods.Native.OfCommand(payload[Math.Min(payload.Length, SessionEnvelope.HeaderSize)..]));
+        bool mayPropose = _services.MayPropose(kind, payload);
 
-        if (_service.Access.IsEnabled) PauseFor(AdmitAsync(id, kind, payload.ToArray()));
-        else Submit(id, kind, payload.ToArray());
+        // Of a command that is refused, only the key is of interest.
+        (command.Bytes, command.Payload) = (payload.Length, (mayPropose ? payload : payload[..Math.Min(payload.Length, RefusedBytesKept)]).ToArray());
+        if (!mayPropose) AnswerHere(command, CommandStatus.Malformed);
+        else if (_service.Access.IsEnabled) PauseFor(AdmitAsync(command, kind));
+        else Submit(command, kind, command.Payload);
     }
 
-    private void Submit(ulong id, EntryKind kind, ReadOnlyMemory<byte> payload)
+    /// <summary>The reading task.</summary>
+    private PendingCommand BeginCommand(ulong id, RequestMethod method)
+    {
+        PendingCommand command = _commands.Take();
+        (command.Id, command.Method, command.ArrivedAt, command.Bytes) = (id, method, _arrivedAt, 0);
+        return command;
+    }
+
+    private void EndCommand(PendingCommand command, RequestOutcome outcome, TimeSpan now, int replyBytes)
+    {
+        _service.Requests.Record(command.Method, outcome, now - command.ArrivedAt, command.Bytes + replyBytes, command);
+        _commands.GiveBack(command);
+    }
+
+    private void Submit(PendingCommand command, EntryKind kind, ReadOnlyMemory<byte> payload)
     {
         if (NamesNoSession(payload.Span))
         {
-            AnswerHere(id, CommandStatus.SessionExpired);
+            AnswerHere(command, CommandStatus.SessionExpired);
             return;
         }
 
-        PostResult result = _services.Loop.TrySubmitCommand(this, id, kind, payload);
-        if (result == PostResult.Full) AnswerHere(id, CommandStatus.Overloaded);
-        else if (result == PostResult.Closed) AnswerHere(id, CommandStatus.NoLeader);
+        command.Payload = payload;
+        PostResult result = _services.Loop.TrySubmitCommand(command, command.Id, kind, payload);
+        if (result == PostResult.Full) AnswerHere(command, CommandStatus.Overloaded);
+        else if (result == PostResult.Closed) AnswerHere(command, CommandStatus.NoLeader);
     }
 
     /// <summary>On the loop's thread.</summary>
-    void ICommandReceiver.OnCommandResult(ulong id, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply)
+    public void OnCommandResult(PendingCommand command, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply)
     {
+        ulong id = command.Id;
+        if (!_isDirty) _decidedAt = _service.Now;
+        EndCommand(command, OutcomeOf(command, status, reply), _decidedAt, reply.Length);
         if (AccessRefusal.In(reply) is not AccessVerdict.Allowed and var verdict) status = OnRefusedByLog(verdict, status);
         _spans?.EndWrite(id, status, leader, reply);
 
@@ -231,8 +276,14 @@ internal sealed partial class ClientConnection : ICommandReceiver, IFlushable
         _answers.Wake();
     }
 
-    private void AnswerHere(ulong id, CommandStatus status, ReadOnlySpan<byte> reply = default)
+    /// <summary>The reply that opens a session is a number, which may begin like any other reply.</summary>
+    private static RequestOutcome OutcomeOf(PendingCommand command, CommandStatus status, ReadOnlySpan<byte> reply) =>
+        RequestOutcomes.Of(status, command.Method == StoreMethods.Native.Session ? default : reply);
+
+    private void AnswerHere(PendingCommand command, CommandStatus status, ReadOnlySpan<byte> reply = default, RequestOutcome? outcome = null)
     {
+        ulong id = command.Id;
+        EndCommand(command, outcome ?? OutcomeOf(command, status, reply), _service.Now, reply.Length);
         _spans?.EndWrite(id, status, _services.Loop.Counters.Leader, reply);
         _answers.Add(new ClientResult(id, status, _services.Loop.Counters.Leader), reply);
         _answers.Wake();

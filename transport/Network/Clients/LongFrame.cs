@@ -13,6 +13,8 @@ internal sealed class LongFrame(long payloadBytes, Action<FrameBuffer> write, Ac
     /// <summary>What the reply of a transaction and the frame's own fields may take.</summary>
     private const int FramingBytes = 8 << 10;
 
+    public long PayloadBytes => payloadBytes;
+
     /// <exception cref="IOException">The frame cannot be completed, so the connection has to end. Its client asks again.</exception>
     public async Task SendAsync(Stream stream, AnswerRoom room, int frameBytesMax, TimeSpan pieceTimeout)
     {

@@ -2,6 +2,7 @@ using DEngine.Core.EventLoop;
 using DEngine.Core.Service;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Network.Access;
+using DEngine.Network.Requests;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
@@ -25,7 +26,26 @@ internal interface IPendingRead : IReadReceiver
 }
 
 /// <summary>What has been read: the record of a get, null if the key is absent, or the answer to a query.</summary>
-internal readonly record struct ReadResult(KeyValueRecord? Record, StoreAnswer? Answer);
+internal readonly record struct ReadResult(KeyValueRecord? Record, StoreAnswer? Answer)
+{
+    public RequestOutcome Outcome => RequestOutcomes.Of(Answer?.Status ?? StoreStatus.Ok);
+
+    /// <summary>Of its keys and values.</summary>
+    public long Bytes
+    {
+        get
+        {
+            long bytes = Record is null ? 0 : Record.Key.Length + Record.Value.Length;
+            for (int page = 0; page < (Answer?.Pages.Count ?? 0); page++)
+            {
+                IReadOnlyList<KeyValueEntry> entries = Answer!.Pages[page].Entries;
+                for (int i = 0; i < entries.Count; i++) bytes += entries[i].Key.Length + entries[i].Value.Length;
+            }
+
+            return bytes;
+        }
+    }
+}
 
 /// <summary>A read whose caller holds a task. It is asked again while there is no leader, until its deadline.</summary>
 internal sealed class PendingQuery<T>(
@@ -43,14 +63,19 @@ internal sealed class PendingQuery<T>(
 
     public StoreRequest Request => request;
 
+    private ReadOnlyMemory<byte> KeyOfRequest => request.Query is null ? request.Bytes : StoreMethods.KeyOf(request.Query);
+
     public ReadConsistency Consistency { get; set; } = consistency;
+
+    /// <summary>It is a request of the embedding application.</summary>
+    public bool IsCounted { get; init; }
 
     public Call<T> Begin()
     {
         if (!service.Loop.Admits(Consistency))
         {
-            if (Consistency != ReadConsistency.Eventual && service.Errors.Refusal() is { } refusal) return Threads.Call.Failed<T>(refusal);
-            if (CancellationToken.IsCancellationRequested) return Threads.Call.Failed<T>(new OperationCanceledException(CancellationToken));
+            if (Consistency != ReadConsistency.Eventual && service.Errors.Refusal() is { } refusal) return Refuse(refusal);
+            if (CancellationToken.IsCancellationRequested) return Refuse(new OperationCanceledException(CancellationToken));
             Span = service.StartSpan(EngineActivities.Read)?.SetTag(EngineActivities.ConsistencyTag, Consistency.ToString());
         }
 
@@ -71,7 +96,7 @@ internal sealed class PendingQuery<T>(
         try
         {
             // A caller that has cancelled may be using its key's buffer again.
-            if (Task.IsCompleted) End();
+            if (Task.IsCompleted) EndCancelled();
             else if (status == ReadStatus.Ready) Read();
             else if (!WaitsForLeader(status)) Fail(ErrorOf(status), status);
         }
@@ -103,7 +128,25 @@ internal sealed class PendingQuery<T>(
 
         T result = resultOf(read);
         End();
+        if (IsCounted) Count(read.Outcome, read.Bytes, KeyOfRequest);
         Complete(result);
+    }
+
+    private Call<T> Refuse(Exception error)
+    {
+        Count(RequestOutcomes.Of(error), bytes: 0, KeyOfRequest);
+        return Threads.Call.Failed<T>(error);
+    }
+
+    private void EndCancelled()
+    {
+        End();
+        Count(RequestOutcome.Cancelled, bytes: 0, key: default);
+    }
+
+    private void Count(RequestOutcome outcome, long bytes, ReadOnlyMemory<byte> key)
+    {
+        if (IsCounted) service.Requests.Record(StoreMethods.Embedded.Of(request), outcome, service.NextDeadline - _deadline, bytes, new KnownSubject(caller, key));
     }
 
     private bool WaitsForLeader(ReadStatus status)
@@ -127,6 +170,7 @@ internal sealed class PendingQuery<T>(
     {
         EngineActivities.End(Span, status, ReadStatus.Ready);
         End();
+        Count(RequestOutcomes.Of(error), bytes: 0, KeyOfRequest);
         Fail(error);
     }
 }

@@ -1,4 +1,6 @@
 using DEngine.Core.EventLoop;
+using DEngine.Network.Access;
+using DEngine.Network.Requests;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
@@ -28,18 +30,24 @@ internal sealed record ReplyForm<T>(Func<ReadOnlySpan<byte>, T> Read)
 
 /// <summary>A command in the node's own session, from its admission to its answer.</summary>
 internal sealed class PendingWrite<T>(StoreService service, RequestContext context, CommandBuffer command, ReplyForm<T> form, CancellationToken cancellationToken)
-    : PendingCall<T>(cancellationToken), IOperationReceiver, IDecidedAnswer
+    : PendingCall<T>(cancellationToken), IOperationReceiver, IDecidedAnswer, IRequestSubject
 {
     /// <summary>A loop that has not answered a cancellation by then hangs, and the outcome is unknown.</summary>
     private static readonly TimeSpan CancelPatience = TimeSpan.FromSeconds(1);
 
+    private readonly TimeSpan _startedAt = service.Now;
     private OperationOutcome _outcome;
+    private RequestOutcome _replied;
     private bool _isOfMemory;
     private bool _isLargeDeletion;
     private KeyValueReply _simple;
     private T _result = default!;
 
     ulong IOperationReceiver.Token { get; set; }
+
+    Caller IRequestSubject.Caller => context.Caller;
+
+    ReadOnlySpan<byte> IRequestSubject.Key => StoreMethods.KeyOf(command.Span);
 
     public Call<T> Submit()
     {
@@ -48,7 +56,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
         else if (Span is { IsAllDataRequested: true }) Span.SetTag(EngineActivities.OperationTag, RequestSummary.Of(command.Span).Operation);
 
         Exception? error = CancellationToken.IsCancellationRequested ? new OperationCanceledException(CancellationToken)
-            : service.Errors.Refusal() ?? RequestErrors.Of(service.Loop.TrySubmitFenced(this, command, service.NextDeadline, context.Fence));
+            : service.Errors.Refusal() ?? RequestErrors.Of(service.Loop.TrySubmitFenced(this, command, _startedAt + service.Errors.Timeout, context.Fence));
         if (error is null)
         {
             Listen();
@@ -56,7 +64,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
         }
 
         End();
-        Fail(error);
+        Finish(error);
         return Call;
     }
 
@@ -68,6 +76,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
         EngineActivities.End(Span?.SetTag(EngineActivities.LeaderTag, (long)service.Loop.Counters.Leader.Value), outcome, OperationOutcome.Applied);
         if (form.IsJudged) _ = KeyValueReply.TryRead(reply, out _simple);
         if (form.Machine is null) Span?.SetReply(reply);
+        _replied = outcome == OperationOutcome.Applied ? RequestOutcomes.OfReply(reply) : RequestOutcome.InvalidRequest;
         service.Answers.Add(this);
     }
 
@@ -77,9 +86,9 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
         bool isDone = form.IsRaw ? _outcome is OperationOutcome.Applied or OperationOutcome.Malformed
             : _outcome == OperationOutcome.Applied && (form.Machine is not null || _simple.Status == KeyValueStatus.Ok);
         if (_outcome != OperationOutcome.Unknown && AccessRefusal.In(_simple) is not AccessVerdict.Allowed and var verdict) _ = RepeatAsync(verdict);
-        else if (isDone) Complete(_result);
-        else if (_isLargeDeletion) Fail(StoreErrors.LargeDeletion());
-        else Fail(_simple.Status == KeyValueStatus.QuotaExceeded ? StoreErrors.QuotaExceeded() : ErrorOf(_outcome));
+        else if (isDone) Finish(error: null);
+        else if (_isLargeDeletion) Finish(StoreErrors.LargeDeletion());
+        else Finish(_simple.Status == KeyValueStatus.QuotaExceeded ? StoreErrors.QuotaExceeded() : ErrorOf(_outcome));
     }
 
     protected override void OnCancelled()
@@ -89,6 +98,20 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
         // The loop may hang between its decision and the end of its pass.
         service.Answers.RequestThread();
         TimerThread.Shared.Once(CancelPatience, static write => ((PendingWrite<T>)write!).GiveUp(), this);
+    }
+
+    private void Finish(Exception? error)
+    {
+        if (context.CountedAs is not null)
+        {
+            // The reply of a plain state machine is the application's own, whatever it looks like.
+            RequestMethod method = StoreMethods.Embedded.OfCommand(command.Span);
+            RequestOutcome outcome = error is not null ? RequestOutcomes.Of(error) : method == StoreMethods.Embedded.MachineCommand ? RequestOutcome.Ok : _replied;
+            service.Requests.Record(method, outcome, service.Now - _startedAt, command.Length, this);
+        }
+
+        if (error is null) Complete(_result);
+        else Fail(error);
     }
 
     private void GiveUp()

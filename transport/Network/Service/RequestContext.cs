@@ -1,4 +1,5 @@
 using DEngine.Network.Access;
+using DEngine.Network.Requests;
 
 namespace DEngine.Network.Service;
 
@@ -7,7 +8,10 @@ namespace DEngine.Network.Service;
 internal readonly record struct RequestContext(Caller Caller)
 {
     /// <summary>Of the application that embeds the node.</summary>
-    public static RequestContext Embedded => new(Caller.Trusted);
+    public static RequestContext Embedded => new(Caller.Trusted) { CountedAs = RequestFace.Embedded };
+
+    /// <summary>The face for which the service counts the request. Null: the face counts it, for one of its requests may be several of the service's.</summary>
+    public RequestFace? CountedAs { get; init; }
 
     /// <summary>The term in which this node must lead for a write to be proposed; 0: any leader takes it.</summary>
     public long Fence { get; init; }

@@ -6,6 +6,7 @@ using DEngine.Core.StateMachine.Access;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Network.Access;
 using DEngine.Network.Answers;
+using DEngine.Network.Requests;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
@@ -60,7 +61,10 @@ internal sealed class StoreService
 
     public ReadRule Reads { get; init; } = new(ReadConsistency.Linearizable, AllowsOverride: true);
 
-    /// <summary>Reads so far, by their consistency.</summary>
+    /// <summary>Counts the requests of every face.</summary>
+    public RequestMeter Requests { get; init; } = new();
+
+    /// <summary>Reads so far, by their consistency, but for <see cref="RequestMeter.GetsAtOnce"/>.</summary>
     public long[] ReadCounts { get; init; } = new long[Enum.GetValues<ReadConsistency>().Length];
 
     /// <summary>Told the revision of a range that was broken off while it was being sent, because its view was revoked and its revision compacted.</summary>
@@ -103,7 +107,10 @@ internal sealed class StoreService
     /// <param name="resultOf">Runs on the thread that has read.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     public Call<T> QueryAsync<T>(in RequestContext context, in StoreRequest request, ReadConsistency? asked, Func<ReadResult, T> resultOf, CancellationToken cancellationToken) =>
-        new PendingQuery<T>(this, context.Caller, request, Counted(Reads.Of(asked, context.InsistsOnConsistency)), resultOf, cancellationToken).Begin();
+        new PendingQuery<T>(this, context.Caller, request, Counted(Reads.Of(asked, context.InsistsOnConsistency)), resultOf, cancellationToken)
+        {
+            IsCounted = context.CountedAs is not null,
+        }.Begin();
 
     /// <summary>A get that needs neither the loop nor a disk. False: it needs <see cref="QueryAsync"/>.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -115,8 +122,21 @@ internal sealed class StoreService
         // What is in memory cannot fail, so the callers need no try block.
         if (Store is not { } store || !Loop.Admits(consistency) || !store.TryGetAtOnce(key.Span, out found)) return false;
         if (Access.State is { IsEnabled: true } rights && !Admission.Of(rights, context.Caller, StoreRequest.Get(key)).IsAllowed) return false;
-        Counted(consistency);
+        if (context.CountedAs is null) Counted(consistency);
+        else Requests.RecordGetAtOnce(consistency, key, found?.Value.Length ?? 0);
         return true;
+    }
+
+    /// <summary>Counts an embedded request that is no command and no query of the store, or that was refused before it became one.</summary>
+    /// <param name="context">Nothing is counted for a face that counts by itself.</param>
+    /// <param name="method">Of the embedded face.</param>
+    /// <param name="error">Null: it has succeeded.</param>
+    /// <param name="startedAt">By <see cref="Now"/>.</param>
+    /// <param name="key">That it names.</param>
+    public void Count(in RequestContext context, RequestMethod method, Exception? error, TimeSpan startedAt, ReadOnlyMemory<byte> key = default)
+    {
+        if (context.CountedAs == RequestFace.Embedded)
+            Requests.Record(method, error is null ? RequestOutcome.Ok : RequestOutcomes.Of(error), Now - startedAt, key.Length, new KnownSubject(context.Caller, key));
     }
 
     public IAsyncEnumerable<WatchBatch> WatchAsync(in RequestContext context, WatchRequest request, CancellationToken cancellationToken) =>

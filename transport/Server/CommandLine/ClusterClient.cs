@@ -190,7 +190,7 @@ internal sealed partial class ClusterClient : IDisposable
     {
         if (!await survey.IsWorthAskingAsync(endpoint).ConfigureAwait(false))
             return TimeSpan.Zero;
-        bool isLocal = path.Split('?')[0] is "/cluster" or "/accept-loss" or LoginPath or "/machines/show" or "/machines/state" or "/machines/log"
+        bool isLocal = path.Split('?')[0] is "/cluster" or TopApi.Path or "/accept-loss" or LoginPath or "/machines/show" or "/machines/state" or "/machines/log"
             || path.Contains("consistency=eventual", StringComparison.OrdinalIgnoreCase);
         if (isLocal || !await survey.LacksLeaderAsync(endpoint).ConfigureAwait(false))
             return _timeout;

@@ -29,6 +29,12 @@ internal sealed record Terminal(TextWriter Out, TextWriter Error)
     /// <summary>The same for <see cref="Error"/>.</summary>
     public bool IsErrorScreen { get; private init; }
 
+    /// <summary>Clears the screen, for a command that draws it again and again. <see cref="Out"/> would print such controls as text.</summary>
+    public void ClearScreen()
+    {
+        if (IsOutScreen && Variable("TERM") != "dumb") RawOut.Write("\e[H\e[2J"u8);
+    }
+
     /// <summary>Puts a <see cref="ScreenWriter"/> in front of each writer that goes to a screen.</summary>
     public static Terminal Of(TextWriter output, bool isOutScreen, TextWriter error, bool isErrorScreen) => new(
         TextWriter.Synchronized(isOutScreen ? new ScreenWriter(output) : output), TextWriter.Synchronized(isErrorScreen ? new ScreenWriter(error) : error))

@@ -11,6 +11,10 @@ internal abstract record StoreCommand
     /// <summary>Whether the first byte is that of such a command.</summary>
     public static bool IsIn(ReadOnlySpan<byte> command) => command is [>= TransactKind and <= MaintainKind, ..];
 
+    public static bool IsTransaction(ReadOnlySpan<byte> command) => command is [TransactKind, ..];
+
+    public static bool IsCompaction(ReadOnlySpan<byte> command) => command is [CompactKind, ..];
+
     public static bool IsMaintenance(ReadOnlySpan<byte> command) => command is [MaintainKind, ..];
 
     public static bool IsRenewal(ReadOnlySpan<byte> command) => command is [RenewKind, ..] && TryRead(command) is not null;

@@ -54,6 +54,9 @@ internal sealed record StoreReply(StoreStatus Status, bool Succeeded, long Index
         return fields.IsComplete ? reply : null;
     }
 
+    /// <summary>Null: the bytes are no such reply.</summary>
+    public static StoreStatus? StatusIn(ReadOnlySpan<byte> bytes) => bytes is [Mark, var status, ..] ? (StoreStatus)status : null;
+
     public static StoreReply Read(FieldReader fields)
     {
         fields.Require(fields.Byte() == Mark);

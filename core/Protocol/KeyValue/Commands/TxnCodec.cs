@@ -26,6 +26,37 @@ internal static class TxnCodec
         return Read(fields, depth: 1, ref partsLeft);
     }
 
+    /// <summary>The key of the first condition, or else of the first operation. It allocates nothing, and gives an empty key for bytes that have none.</summary>
+    public static ReadOnlySpan<byte> FirstKeyIn(ReadOnlySpan<byte> bytes)
+    {
+        while (TakeNumber(ref bytes) == 0)
+        {
+            if (TakeNumber(ref bytes) == 0) return default;
+            int kind = TakeNumber(ref bytes);
+            if (kind == Put) return TakeBytes(bytes);
+            if (kind != Nested) break;
+        }
+
+        // A range begins with a byte that tells a single key from two bounds.
+        _ = TakeNumber(ref bytes);
+        return TakeBytes(bytes);
+
+        static ReadOnlySpan<byte> TakeBytes(ReadOnlySpan<byte> rest) => TakeNumber(ref rest) is var length && length <= rest.Length ? rest[..length] : default;
+
+        static int TakeNumber(scoped ref ReadOnlySpan<byte> rest)
+        {
+            int value = 0;
+            for (int shift = 0; shift < 28 && rest is [var next, ..]; shift += 7)
+            {
+                rest = rest[1..];
+                value |= (next & 0x7F) << shift;
+                if (next < 0x80) break;
+            }
+
+            return value;
+        }
+    }
+
     /// <summary>Rounded up, so that no lease ends early.</summary>
     public static long Milliseconds(TimeSpan time) => (time.Ticks / TimeSpan.TicksPerMillisecond) + (time.Ticks % TimeSpan.TicksPerMillisecond > 0 ? 1 : 0);
 

@@ -11,7 +11,7 @@ const REFRESH_MS = 2000;
 const REST_PER_WORK = 50;
 
 /** Shows a list, and keeps it fresh until the signal ends the view. */
-export async function keepShowing(target, signal, path, parameters, render) {
+export async function keepShowing(target, signal, path, parameters, render, restPerWork = REST_PER_WORK) {
   for (let shown, tookBeforeMs = 0; !signal.aborted;) {
     const began = performance.now();
     const answer = await get(path, parameters).catch(error => error);
@@ -27,7 +27,7 @@ export async function keepShowing(target, signal, path, parameters, render) {
       show(target, render(answer));
     }
     shown = text;
-    await rest(Math.min(60000, Math.max(REFRESH_MS, REST_PER_WORK * Math.min(tookMs, tookBeforeMs))));
+    await rest(Math.min(60000, Math.max(REFRESH_MS, restPerWork * Math.min(tookMs, tookBeforeMs))));
     tookBeforeMs = tookMs;
   }
 }

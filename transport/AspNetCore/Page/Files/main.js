@@ -6,6 +6,7 @@ import { byId, el, show } from './dom.js';
 import { openKeys } from './keys.js';
 import { openLeases, openLocks } from './leases.js';
 import { addSamples, missingSamples, showActivity } from './plots.js';
+import { openTop } from './top.js';
 import { judge, judgeFailure } from './verdict.js';
 import { openWatch } from './watch.js';
 
@@ -14,7 +15,7 @@ const POLL_MS = 500;
 // Longer than a node without a leader takes to refuse a login.
 const PATIENCE_MS = 3000;
 
-const VIEWS = new Map([['keys', openKeys], ['leases', openLeases], ['locks', openLocks], ['watch', openWatch]]);
+const VIEWS = new Map([['top', openTop], ['keys', openKeys], ['leases', openLeases], ['locks', openLocks], ['watch', openWatch]]);
 
 let state, heardAt, failure, view, leaving;
 

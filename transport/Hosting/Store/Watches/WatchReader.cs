@@ -2,9 +2,11 @@ using System.Runtime.CompilerServices;
 using DEngine.Core.Service;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Network.Limits;
+using DEngine.Network.Requests;
 using DEngine.Network.Service;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
+using DEngine.Protocol.Wire;
 
 namespace DEngine.Store;
 
@@ -23,8 +25,7 @@ internal sealed class WatchReader(WatchHub? watches, ByteBudget memory)
     {
         WatchHub hub = watches ?? throw RequestErrors.NoStore();
         StoreRequest shown = StoreRequest.Showing(request.Keys, "watch");
-        _ = await service.Access.DemandAsync(context.Caller, shown, cancellationToken).ConfigureAwait(false);
-        OpenWatch watch = hub.Open(request, context);
+        OpenWatch watch = await OpenAsync(service, hub, context, request, shown, cancellationToken).ConfigureAwait(false);
         ReadAhead? ahead = null;
         try
         {
@@ -52,6 +53,8 @@ internal sealed class WatchReader(WatchHub? watches, ByteBudget memory)
                 foreach (WatchBatch batch in batches)
                 {
                     cancellationToken.ThrowIfCancellationRequested();
+                    if (batch.Events.Count > 0 || batch.Unread is not null)
+                        service.Requests.Sampler?.OnEvents(WatchWindow.WeightOf(batch), new KnownSubject(context.Caller, request.Keys.Start));
                     yield return batch;
                 }
 
@@ -67,6 +70,28 @@ internal sealed class WatchReader(WatchHub? watches, ByteBudget memory)
         {
             ahead?.Release();
             hub.Close(watch);
+        }
+    }
+
+    /// <summary>A native or embedded watch counts as one request, when it is taken on or refused.</summary>
+    private static async ValueTask<OpenWatch> OpenAsync(
+        StoreService service, WatchHub hub, RequestContext context, WatchRequest request, StoreRequest shown, CancellationToken cancellationToken)
+    {
+        RequestOutcome outcome = RequestOutcome.Ok;
+        try
+        {
+            _ = await service.Access.DemandAsync(context.Caller, shown, cancellationToken).ConfigureAwait(false);
+            return hub.Open(request, context);
+        }
+        catch (Exception error)
+        {
+            outcome = RequestOutcomes.Of(error);
+            throw;
+        }
+        finally
+        {
+            StoreMethods methods = context.CountedAs == RequestFace.Native ? StoreMethods.Native : StoreMethods.Embedded;
+            if (context.CountedAs is not null) service.Requests.Record(methods.Watch, outcome, TimeSpan.Zero, bytes: 0, new KnownSubject(context.Caller, request.Keys.Start));
         }
     }
 

@@ -1,0 +1,45 @@
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.StateMachine.KeyValue;
+
+/// <summary>Samples a held tree at a cost that does not depend on its size.</summary>
+internal static class TreeSample
+{
+    /// <summary>
+    /// The versions of evenly spread leaves, each with the number of versions that it stands for. A descent through branches of 20 and 30 children finds one
+    /// of 600 leaves, so with 100 descents each of its versions stands for 6.
+    /// </summary>
+    internal static IEnumerable<(Row Row, double Weight)> Of(TreeView view, int leaves)
+    {
+        (LeafNode? last, double weight) = (null, 0);
+        for (int descent = 0; descent <= leaves; descent++)
+        {
+            (LeafNode? leaf, double among) = descent < leaves ? LeafAt(view, (descent + 0.5) / leaves) : default((LeafNode?, double));
+
+            // Neighbouring descents may meet in one leaf, whose versions are then given once.
+            if (leaf != last)
+            {
+                for (int position = 0; position < (last?.Count ?? 0); position++) yield return (view.Rows[view.Resolve(last![position])], weight);
+                (last, weight) = (leaf, 0);
+            }
+
+            weight += among / leaves;
+        }
+    }
+
+    /// <param name="view">Held.</param>
+    /// <param name="place">From 0 at the lowest key up to 1.</param>
+    private static (LeafNode Leaf, double Among) LeafAt(TreeView view, double place)
+    {
+        (TreeNode node, double among) = (view.Root, 1);
+        while (node is BranchNode branch)
+        {
+            int child = Math.Min((int)(place *= branch.Count), branch.Count - 1);
+            (node, place, among) = (branch.Children[child], place - child, among * branch.Count);
+        }
+
+        LeafNode? leaf = view.Resolve((LeafNode)node);
+        Invariant.Holds(leaf is not null, "a tree that is sampled is held");
+        return (leaf, among);
+    }
+}

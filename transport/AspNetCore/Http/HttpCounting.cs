@@ -1,0 +1,55 @@
+using System.Collections.Frozen;
+using DEngine.Network.Access;
+using DEngine.Network.Requests;
+
+namespace DEngine.Server.Http;
+
+/// <summary>Reports the requests of the HTTP API, and those of etcd's gateway, to the node's <see cref="RequestMeter"/>. A route is a method.</summary>
+internal sealed class HttpCounting(NodeHandle node, IEnumerable<string> routes)
+{
+    /// <summary>What proxies log for a client that has left before its answer.</summary>
+    public const int ClientLeft = StatusCodes.Status499ClientClosedRequest;
+
+    private static readonly RequestMethod Other = RequestMethod.Of(RequestFace.Http, RequestMethod.Other);
+    private static readonly RequestMethod EtcdProbe = RequestMethod.Of(RequestFace.Gateway, "probe", MethodKind.Probe);
+
+    private readonly FrozenDictionary<string, RequestMethod> _methods =
+        routes.ToFrozenDictionary(route => route, route => RequestMethod.Of(RequestFace.Http, route, KindOf(route)), StringComparer.Ordinal);
+
+    /// <param name="notes">Of a request that has ended.</param>
+    /// <param name="route">Its path, or the route that stands for it.</param>
+    /// <param name="status">Of its answer.</param>
+    public void End(RequestNotes notes, string? route, int status)
+    {
+        RequestMethod method = notes.Method ?? _methods.GetValueOrDefault(route ?? "") ?? (KindOf(route ?? "") == MethodKind.Probe ? EtcdProbe : Other);
+        notes.End(node, method, notes.Outcome ?? OutcomeOf(status), status);
+    }
+
+    /// <summary>Kestrel has refused what is no well-formed request.</summary>
+    public void OnMalformed(string origin, int status) =>
+        node.Engine?.Metrics.Requests.Record(Other, OutcomeOf(status), TimeSpan.Zero, bytes: 0, new KnownSubject(Caller.From(origin)), status);
+
+    /// <summary>The other faces answer a read of a missing key without an error.</summary>
+    public static RequestOutcome OutcomeOf(ApiError error) => error == ApiError.KeyNotFound() ? RequestOutcome.Ok : RequestOutcomes.OfCode(error.Code);
+
+    private static RequestOutcome OutcomeOf(int status) => status switch
+    {
+        < StatusCodes.Status400BadRequest => RequestOutcome.Ok,
+        ClientLeft => RequestOutcome.Cancelled,
+        StatusCodes.Status413PayloadTooLarge or StatusCodes.Status414UriTooLong or StatusCodes.Status431RequestHeaderFieldsTooLarge => RequestOutcome.TooLarge,
+        StatusCodes.Status503ServiceUnavailable => RequestOutcome.NotReady,
+        StatusCodes.Status504GatewayTimeout => RequestOutcome.UnknownOutcome,
+        _ => RequestOutcome.InvalidRequest,
+    };
+
+    private static MethodKind KindOf(string route) => route switch
+    {
+        "/watch" => MethodKind.Waiting,
+        "/metrics" or "/healthz" or "/readyz" or "/primary" or "/replica" or "/health" or "/livez" or "/version" or "/cluster" or TopApi.Path => MethodKind.Probe,
+        "/ui/keys" or "/ui/history" or "/ui/leases" or "/ui/locks" => MethodKind.Timed,
+        ['/', 'u', 'i'] or ['/', 'u', 'i', '/', ..] => MethodKind.Probe,
+        "/snapshot" or "/defrag" or "/transfer" or "/accept-loss" or "/replace" or "/upgrade" or "/join" or "/promote" or "/remove" => MethodKind.Lengthy,
+        ServiceApi.MessageRoute => MethodKind.Timed,
+        _ => route.StartsWith("/machines/", StringComparison.Ordinal) ? MethodKind.Lengthy : MethodKind.Timed,
+    };
+}

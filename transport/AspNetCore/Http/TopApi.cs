@@ -1,0 +1,77 @@
+using System.Net;
+using System.Text.Json;
+using DEngine.Connection;
+using DEngine.Load;
+
+namespace DEngine.Server.Http;
+
+/// <summary>Who and what loads the cluster. The node that is asked collects the others' figures on behalf of its caller, whom each of them judges again.</summary>
+internal sealed class TopApi(NodeHandle node)
+{
+    public const string Path = "/top";
+
+    /// <summary>Longer than a node without a leader takes to judge its caller.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+
+    public async Task TopAsync(HttpContext context)
+    {
+        QueryText query = new(context.Request.QueryString.Value, "own", "data");
+        EmbeddedEngine engine = node.Require();
+        byte[] json = query.Flag("own")
+            ? JsonSerializer.SerializeToUtf8Bytes(await OwnLoadAsync(engine, query.Flag("data")).ConfigureAwait(false), TopJson.Default.NodeLoad)
+            : JsonSerializer.SerializeToUtf8Bytes(await CollectAsync(context, engine).ConfigureAwait(false), TopJson.Default.TopAnswer);
+        context.Response.Headers.CacheControl = "no-store";
+        await ApiResponse.WriteTextAsync(context, ApiResponse.Json, (byte[])[.. json, (byte)'\n']).ConfigureAwait(false);
+    }
+
+    private static async Task<TopAnswer> CollectAsync(HttpContext context, EmbeddedEngine engine)
+    {
+        EngineStatus status = await engine.GetStatusAsync(context.RequestAborted).ConfigureAwait(false);
+
+        // Every replica has all keys, so one is enough for their sizes. A witness has none, and no clients either.
+        return TopAnswer.Of(await Task.WhenAll(status.Members.Where(member => member.Role != NodeRole.Witness).Select(async member => member.Id == engine.NodeId
+            ? (member, await OwnLoadAsync(engine, withData: true).ConfigureAwait(false), null)
+            : await AskAsync(context, engine, member, withData: !engine.HasKeys).ConfigureAwait(false))).ConfigureAwait(false));
+    }
+
+    /// <summary>A witness knows no users, so it cannot tell an administrator, and shows nothing of its own.</summary>
+    private static async Task<NodeLoad> OwnLoadAsync(EmbeddedEngine engine, bool withData)
+    {
+        if (engine.Metrics.IsWitness || engine.Metrics.Requests.Sampler is not { } sampler) return new NodeLoad(Seconds: 0, IsEstimate: false, [], new PrefixTree());
+        DataSizes? data = withData && engine.DataSurvey is { } survey ? await survey.GetAsync().ConfigureAwait(false) : null;
+        return NodeLoad.Of(sampler.Read()) with { Data = data };
+    }
+
+    private static async Task<(EngineMember, NodeLoad?, string?)> AskAsync(HttpContext context, EmbeddedEngine engine, EngineMember member, bool withData)
+    {
+        if (!NodeAddress.TryParse(member.Address, out NodeAddress address)) return (member, null, "has no known address");
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
+        patience.CancelAfter(Patience);
+        try
+        {
+            using HttpRequestMessage request = new(HttpMethod.Get, TcpDialer.UrlOf(address, $"{Path}?own=true&data={withData}"));
+            Callers.PassOn(context, request);
+            using HttpResponseMessage response = await NodeCalls.Of(engine).SendAsync(request, patience.Token).ConfigureAwait(false);
+            if (!response.IsSuccessStatusCode) return (member, null, ProblemOf(response.StatusCode));
+            byte[] body = await response.Content.ReadAsByteArrayAsync(patience.Token).ConfigureAwait(false);
+            return JsonSerializer.Deserialize(body, TopJson.Default.NodeLoad) is { Callers: not null, Keys: not null } load ? (member, load, null) : throw new JsonException();
+        }
+        catch (Exception error) when (error is HttpRequestException or OperationCanceledException or JsonException)
+        {
+            return (member, null, error switch
+            {
+                OperationCanceledException => $"has not answered within {Patience.TotalSeconds} s",
+                HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError } => "cannot be reached",
+                _ => "has given no answer that can be read",
+            });
+        }
+    }
+
+    private static string ProblemOf(HttpStatusCode status) => status switch
+    {
+        HttpStatusCode.NotFound or HttpStatusCode.NotImplemented => "runs an older release, or no HTTP API",
+        HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden => "does not accept this login",
+        HttpStatusCode.ServiceUnavailable => "is not ready",
+        _ => $"has answered with status {(int)status}",
+    };
+}

@@ -1,0 +1,57 @@
+using DEngine.Network.Requests;
+using DEngine.Store;
+
+namespace DEngine.Server.Metrics;
+
+/// <summary>
+/// The views of the <see cref="RequestMeter"/> that exist only at <c>/metrics</c>: the durations, the names of gRPC that etcd's rules read, and the released
+/// names for HTTP. gRPC's series have no <c>node_id</c>, as <see cref="EtcdMetrics"/> explains.
+/// </summary>
+internal static class RequestMetrics
+{
+    /// <summary>By their numbers, as gRPC for Go spells them.</summary>
+    private static readonly string[] GrpcCodes =
+    [
+        "OK", "Canceled", "Unknown", "InvalidArgument", "DeadlineExceeded", "NotFound", "AlreadyExists", "PermissionDenied", "ResourceExhausted",
+        "FailedPrecondition", "Aborted", "OutOfRange", "Unimplemented", "Internal", "Unavailable", "DataLoss", "Unauthenticated",
+    ];
+
+    public static void WriteTo(PrometheusText page, EngineMetrics node)
+    {
+        RequestSeries[] all = [.. node.Requests.Series];
+        RequestSeries[] timed = [.. all.Where(series => series.Method.Kind == MethodKind.Timed)];
+        page.WriteDurations("dengine_request_duration_seconds", "From the arrival of a request to its answer, but for those that are meant to wait", Durations(
+            timed, method => PrometheusText.Labels([new("node_id", node.NodeId), new("face", RequestSummary.NameOf(method.Face)), new("method", method.Name)])));
+
+        RequestSeries[] http = [.. all.Where(series => series.Method.Face is RequestFace.Http or RequestFace.Gateway && series.Status != Http.HttpCounting.ClientLeft)];
+        page.Write("dengine_http_requests_total", "Requests answered over HTTP", MetricKind.Counter, Counts(http, series => PrometheusText.Labels([new("status", series.Status)])));
+        page.Write("dengine_http_request_seconds_total", "Time that they took", MetricKind.Counter, http.Sum(series => series.Seconds));
+
+        RequestSeries[] grpc = [.. all.Where(series => series.Method.GrpcType is not null)];
+        page.Write("grpc_server_started_total", "Calls of gRPC that have begun; a unary one counts when it ends", MetricKind.Counter,
+        [
+            .. Counts(grpc.Where(series => series.Method.GrpcType == "unary"), series => GrpcLabels(series.Method)),
+            .. node.Requests.OpenedStreams.Select(streams => (GrpcLabels(streams.Key), (double)streams.Value)),
+        ]);
+        page.Write("grpc_server_handled_total", "Calls of gRPC that have ended", MetricKind.Counter,
+            Counts(grpc, series => $"grpc_code=\"{GrpcCodes[series.Status]}\",{GrpcLabels(series.Method)}"));
+        page.WriteDurations("grpc_server_handling_seconds", "Duration of the calls of gRPC, but for those that are meant to wait", Durations(timed.Intersect(grpc), GrpcLabels));
+    }
+
+    private static string GrpcLabels(RequestMethod method)
+    {
+        string[] names = method.Name.Split('/');
+        return PrometheusText.Labels([new("grpc_service", names[0]), new("grpc_method", names[^1]), new("grpc_type", method.GrpcType)]);
+    }
+
+    private static (string, double)[] Counts(IEnumerable<RequestSeries> all, Func<RequestSeries, string> labelsOf) =>
+        [.. all.GroupBy(labelsOf).Select(alike => (alike.Key, (double)alike.Sum(series => series.Count)))];
+
+    private static (string, long[], double)[] Durations(IEnumerable<RequestSeries> all, Func<RequestMethod, string> labelsOf) =>
+    [
+        .. from series in all
+           group series by series.Method into alike
+           let buckets = Enumerable.Range(0, RequestSeries.SecondsBounds.Length + 1).Select(bucket => alike.Sum(series => series.CountIn(bucket)))
+           select (labelsOf(alike.Key), buckets.ToArray(), alike.Sum(series => series.Seconds)),
+    ];
+}

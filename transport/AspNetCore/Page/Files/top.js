@@ -1,0 +1,67 @@
+// Who and what loads the cluster, and which prefixes hold most data.
+
+import { link } from './api.js';
+import { asText, ofText } from './bytes.js';
+import { byId, el, empty, table } from './dom.js';
+import { compact, count, size, whole } from './format.js';
+import { keepShowing, keyLink } from './lists.js';
+
+const rate = number => compact(number < 10 ? Math.round(10 * number) / 10 : number);
+
+/** A figure above a bar of its share. */
+const share = (text, part, total, tone = '.accent') => part
+  ? [text, el(`progress${tone}`, { value: part, max: Math.max(part, total), 'aria-hidden': true })]
+  : el('span.muted', '–');
+
+function keysOf({ prefix, key, encoding }) {
+  const bytes = (encoding ? atob : ofText)(prefix ?? key);
+  return prefix === undefined ? keyLink(bytes) : el('a', { href: link('keys', { prefix: bytes }) }, asText(bytes), el('span.muted', '*'));
+}
+
+const callerOf = ({ user, address }) => user === undefined ? asText(ofText(address)) : [el('span.muted', 'user '), asText(ofText(user))];
+
+// A method of etcd's API is known without its service.
+const methodOf = (name = '') => name.startsWith('/') ? name : name.split('/').at(-1);
+
+const loadTable = (title, rows, nameOf, total, none) => el('div.card', rows.length
+  ? table([title, 'Mostly', 'Requests/s', 'Bytes/s', 'Errors/s'], rows.map(row => [
+    nameOf(row),
+    el('code.muted', methodOf(row.per_second.mostly)),
+    share(rate(row.per_second.requests), row.per_second.requests, total.requests),
+    share(size(row.per_second.bytes), row.per_second.bytes, total.bytes, '.teal'),
+    share(rate(row.per_second.errors), row.per_second.errors, total.errors, '.bad'),
+  ]))
+  : empty(none));
+
+const heading = (title, note) => el('div.heading', el('h2', title), el('p', note));
+
+const figure = (name, value) => el('div', el('dt', name), el('dd', value));
+
+const dataTable = data => [
+  heading('Most data', `${size(data.bytes)} in ${count(data.count, 'key')}${data.is_estimate ? '; by prefix estimated from a sample' : ''}`),
+  el('div.card', data.prefixes.length
+    ? table(['Keys', 'Count', 'Size'], data.prefixes.map(row => [
+      keysOf(row.keys), share(whole(row.count), row.count, data.count), share(size(row.bytes), row.bytes, data.bytes, '.teal')]))
+    : empty('There are no prefixes to show.')),
+];
+
+function render({ seconds, is_estimate, nodes, total, callers, prefixes, data }) {
+  const missing = nodes.filter(node => node.problem);
+  return [
+    missing.length > 0 && el('div.card.verdict.warn',
+      el('h2', el('span.dot'), `${count(missing.length, 'node is', 'nodes are')} not counted`),
+      missing.map(node => el('p', `Node ${node.id} at ${node.address} ${node.problem}.`))),
+    heading('Load of the cluster', `The last ${seconds} s${is_estimate ? ', estimated from samples' : ''}`),
+    el('dl.card',
+      figure('Requests/s', rate(total.requests)), figure('Bytes/s', size(total.bytes)), figure('Errors/s', rate(total.errors)),
+      nodes.map(node => figure(`Requests/s at node ${node.id}`, node.per_second ? rate(node.per_second.requests) : 'unknown'))),
+    heading('Busiest callers', 'By user, or by address where there is no login'),
+    loadTable('Caller', callers, callerOf, total, 'There have been no requests.'),
+    heading('Busiest keys', 'A prefix includes the longer ones'),
+    loadTable('Keys', prefixes, row => keysOf(row.keys), total, 'No request has named a key.'),
+    data && dataTable(data),
+  ];
+}
+
+// A node that does not answer makes the request slow without any work, so the view keeps its pace.
+export const openTop = (_, signal) => keepShowing(byId('load'), signal, 'top', {}, render, 0);

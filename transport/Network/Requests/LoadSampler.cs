@@ -1,0 +1,124 @@
+using System.Diagnostics;
+using DEngine.Network.Access;
+
+namespace DEngine.Network.Requests;
+
+/// <summary>The samples of the last seconds.</summary>
+/// <param name="Duration">That they cover.</param>
+/// <param name="IsEstimate">False: every request is among them.</param>
+/// <param name="Requests">Their weights are requests.</param>
+/// <param name="Bytes">Their weights are bytes of requests, answers and events.</param>
+/// <param name="Errors">Their weights are failed requests.</param>
+internal sealed record LoadWindow(TimeSpan Duration, bool IsEstimate, List<LoadSample> Requests, List<LoadSample> Bytes, List<LoadSample> Errors);
+
+/// <summary>
+/// Keeps samples of the last ten to twelve seconds' requests, for <c>dengine top</c>. Requests, bytes and errors are sampled apart, so that a flood of small puts
+/// hides neither one large read nor one failure. A request that is not sampled costs a few multiplications, and writes nothing. Any thread.
+/// </summary>
+internal sealed class LoadSampler : IDisposable
+{
+    private const int Slices = 6;
+
+    /// <summary>Its multiples spread evenly over all 64-bit numbers, and fall in step with no pattern of requests.</summary>
+    private const ulong GoldenRatio = 0x9E3779B97F4A7C15;
+
+    private static readonly TimeSpan SliceTime = TimeSpan.FromSeconds(2);
+
+    private readonly Func<Caller, string?> _userOf;
+    private readonly Timer _timer;
+
+    /// <summary>For readers and the timer. No request takes it.</summary>
+    private readonly Lock _gate = new();
+
+    /// <summary>The oldest first.</summary>
+    private readonly Queue<Slice> _slices = new(Slices);
+
+    private volatile Slice _current = new();
+
+    /// <param name="userOf">Gives null for a caller without a valid login.</param>
+    public LoadSampler(Func<Caller, string?> userOf)
+    {
+        _userOf = userOf;
+        _slices.Enqueue(_current);
+        _timer = new Timer(_ => BeginSlice(), null, SliceTime, SliceTime);
+    }
+
+    /// <param name="number">Rises by one with each request of its kind.</param>
+    /// <param name="method">Of the request.</param>
+    /// <param name="hasFailed">Whether it counts as an error.</param>
+    /// <param name="bytes">Of request and answer.</param>
+    /// <param name="subject">Its caller and key.</param>
+    public void OnRequest<TSubject>(long number, RequestMethod method, bool hasFailed, long bytes, TSubject subject)
+        where TSubject : IRequestSubject
+    {
+        Slice slice = _current;
+        double chance = (long)((((ulong)number * GoldenRatio) + slice.Salt) >> 11) * (1.0 / (1L << 53));
+        Offer(slice.Requests, 1, chance, method.Name, subject);
+        Offer(slice.Bytes, bytes, chance, method.Name, subject);
+        if (hasFailed) Offer(slice.Errors, 1, chance, method.Name, subject);
+    }
+
+    /// <summary>A watch has delivered events. They are bytes, and no request.</summary>
+    public void OnEvents(long bytes, KnownSubject subject) => Offer(_current.Bytes, bytes, Random.Shared.NextDouble(), "watch", subject);
+
+    public LoadWindow Read()
+    {
+        lock (_gate)
+        {
+            bool isEstimate = _slices.Any(static slice => slice.Requests.Threshold + slice.Bytes.Threshold + slice.Errors.Threshold > 0);
+            LoadWindow window = new(Stopwatch.GetElapsedTime(_slices.Peek().StartedAt), isEstimate, [], [], []);
+            foreach (Slice slice in _slices)
+            {
+                slice.Requests.CopyTo(window.Requests);
+                slice.Bytes.CopyTo(window.Bytes);
+                slice.Errors.CopyTo(window.Errors);
+            }
+
+            return window;
+        }
+    }
+
+    /// <summary>Forgets the oldest slice. The timer calls it.</summary>
+    public void BeginSlice()
+    {
+        lock (_gate)
+        {
+            (Slice last, Slice next) = (_current, _slices.Count == Slices ? _slices.Dequeue() : new Slice());
+            next.Requests.Reset(last.Requests.NextThreshold);
+            next.Bytes.Reset(last.Bytes.NextThreshold);
+            next.Errors.Reset(last.Errors.NextThreshold);
+            (next.StartedAt, next.Salt) = (Stopwatch.GetTimestamp(), (ulong)Random.Shared.NextInt64() << 1);
+            _slices.Enqueue(_current = next);
+        }
+    }
+
+    public void Dispose() => _timer.Dispose();
+
+    private void Offer<TSubject>(SampleBuffer buffer, long amount, double chance, string method, TSubject subject)
+        where TSubject : IRequestSubject
+    {
+        double threshold = buffer.Threshold;
+        if (chance * threshold < amount) Take(buffer, amount, threshold, method, subject);
+    }
+
+    private void Take<TSubject>(SampleBuffer buffer, long amount, double threshold, string method, TSubject subject)
+        where TSubject : IRequestSubject
+    {
+        Caller caller = subject.Caller;
+        buffer.Add(amount, threshold, method, _userOf(caller), caller.Origin, subject.Key);
+    }
+
+    private sealed class Slice
+    {
+        public SampleBuffer Requests { get; } = new();
+
+        public SampleBuffer Bytes { get; } = new();
+
+        public SampleBuffer Errors { get; } = new();
+
+        public long StartedAt { get; set; } = Stopwatch.GetTimestamp();
+
+        /// <summary>Gives even the first request of a kind its fair chance.</summary>
+        public ulong Salt { get; set; }
+    }
+}
