@@ -93,6 +93,7 @@ internal static class DEngineCommandLine
             new CompactCommand(terminal).Build(),
             new DefragCommand(terminal).Build(),
             new ShowClusterCommand(terminal).Build(),
+            new TopCommand(terminal).Build(),
             new ReadyCommand(terminal).Build(),
             new JoinCommand(terminal).Build(),
             new PromoteCommand(terminal).Build(),

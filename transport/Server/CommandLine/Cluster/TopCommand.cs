@@ -1,0 +1,52 @@
+using System.CommandLine;
+using System.Net;
+using System.Text;
+using System.Text.Json;
+using DEngine.Server.Http;
+
+namespace DEngine.Server.CommandLine.Cluster;
+
+internal sealed class TopCommand(Terminal terminal) : ClusterCommand(terminal)
+{
+    private const int ClosedPipe = 32;
+
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
+
+    private readonly Option<bool> _once = new("--once") { Description = "Print the figures once. Otherwise they are printed every two seconds, until Ctrl+C" };
+
+    protected override Command Define() => new("top", "Show the callers and key prefixes that cause most requests, bytes and errors, and those that hold most data") { _once };
+
+    protected override async Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
+    {
+        ClusterReply reply = await cluster.GetAsync(TopApi.Path, cancellationToken).ConfigureAwait(false);
+        if (reply.Status == HttpStatusCode.NotFound) throw new CommandFailedException(ExitCode.No, "this node runs a release without top; name a newer one with --endpoints");
+        if (parsed.GetValue(_once)) return reply;
+        Terminal output = Terminal.NoticingClosedPipe();
+        try
+        {
+            while (reply.Status == HttpStatusCode.OK)
+            {
+                string text = IsJson(parsed) ? Encoding.UTF8.GetString(reply.Body).TrimEnd() : TextOf(reply.Body);
+                if (!IsJson(parsed)) output.ClearScreen();
+                output.Out.WriteLine(text);
+                await Task.Delay(Interval, cancellationToken).ConfigureAwait(false);
+                reply = await cluster.GetAsync(TopApi.Path, cancellationToken).ConfigureAwait(false);
+            }
+
+            return reply;
+        }
+        catch (Exception end) when (end is OperationCanceledException or IOException { HResult: ClosedPipe })
+        {
+            // The person, or a reader such as head, has seen enough.
+            return ClusterReply.Printed;
+        }
+    }
+
+    protected override int Show(ParseResult parsed, byte[] body)
+    {
+        Terminal.Out.Write(TextOf(body));
+        return ExitCode.Done;
+    }
+
+    private static string TextOf(byte[] body) => TopText.Of(JsonSerializer.Deserialize(body, TopJson.Default.TopAnswer)!);
+}
