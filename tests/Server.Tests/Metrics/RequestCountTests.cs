@@ -89,7 +89,7 @@ public sealed class RequestCountTests
         Scrape scrape = await Scrape.OfAsync(node);
         Assert.Equal((1, 0), (scrape.Sum("grpc_server_started_total", "grpc_type=bidi_stream"), scrape.Sum("grpc_server_handled_total", "grpc_type=bidi_stream")));
         Assert.Equal((1, 8), (scrape.Sum("etcd_server_has_leader"), scrape.Sum("etcd_mvcc_db_total_size_in_bytes")));
-        Assert.True(scrape.Sum("etcd_disk_wal_fsync_duration_seconds_count") > 0);
+        await Waiting.UntilAsync(async () => (await Scrape.OfAsync(node)).Sum("etcd_disk_wal_fsync_duration_seconds_count") > 0);
 
         // etcd's rule divides the size by the quota, and alerts above 95%.
         Assert.InRange(scrape.Sum("etcd_mvcc_db_total_size_in_bytes") / scrape.Sum("etcd_server_quota_backend_bytes"), 0, 0.01);

@@ -29,8 +29,11 @@ internal static class EtcdMetrics
     /// <summary>Writes a family of one node once more, if etcd has a name for it.</summary>
     public static void WriteAlias(PrometheusText page, MetricFamily family)
     {
-        if (!Aliases.TryGetValue(family.Name, out string[]? names) || family.Series.Count != 1) return;
-        MetricSeries series = family.Series.Values.First();
+        if (!Aliases.TryGetValue(family.Name, out string[]? names)) return;
+
+        // A histogram has no series before its first measurement. In etcd it is there from the start.
+        MetricSeries? series = family.Series.Values.FirstOrDefault() ?? (family.Kind == MetricKind.Histogram ? new MetricSeries(family.Bounds) : null);
+        if (series is null) return;
         foreach (string name in names)
         {
             MetricKind kind = name.EndsWith("_total", StringComparison.Ordinal) ? MetricKind.Counter : MetricKind.Gauge;
