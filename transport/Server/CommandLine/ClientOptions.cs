@@ -80,8 +80,10 @@ internal sealed class ClientOptions(Terminal terminal, bool oneNode)
     public TimeSpan? GivenTimeout(ParseResult parsed) => parsed.GetResult(_timeout) is { Implicit: false } ? TimeSpan.FromSeconds(parsed.GetValue(_timeout)) : null;
 
     /// <summary>The same cluster over the native protocol.</summary>
+    /// <param name="parsed">The command's arguments.</param>
+    /// <param name="hasLimits">False: only the nodes judge the sizes of keys and values, for their limits may be above the defaults.</param>
     /// <exception cref="CommandFailedException">The login is incomplete.</exception>
-    public DEngineClient Connect(ParseResult parsed)
+    public DEngineClient Connect(ParseResult parsed, bool hasLimits = true)
     {
         Login? login = LoginOf(parsed);
         _ = ConnectionString.TryParseEndpoints(EndpointsOf(parsed.CommandResult).Text, out IReadOnlyList<NodeAddress>? endpoints, out _);
@@ -95,7 +97,7 @@ internal sealed class ClientOptions(Terminal terminal, bool oneNode)
         };
         try
         {
-            return new DEngineClient(options);
+            return new DEngineClient(hasLimits ? options : options with { KeyBytesMax = int.MaxValue, ValueBytesMax = int.MaxValue });
         }
         catch (ArgumentException e) when (login is not null)
         {

@@ -11,6 +11,7 @@ using DEngine.Server.CommandLine.KeyValue;
 using DEngine.Server.CommandLine.Leases;
 using DEngine.Server.CommandLine.Locks;
 using DEngine.Server.CommandLine.Machines;
+using DEngine.Server.CommandLine.Reverts;
 using DEngine.Server.CommandLine.Shared;
 using DEngine.Server.CommandLine.Snapshots;
 
@@ -90,6 +91,7 @@ internal static class DEngineCommandLine
             new WatchCommand(terminal).Build(),
             LeaseCommand.Build(terminal),
             new LockCommand(terminal).Build(),
+            new RevertCommand(terminal).Build(),
             new CompactCommand(terminal).Build(),
             new DefragCommand(terminal).Build(),
             new ShowClusterCommand(terminal).Build(),

@@ -1,0 +1,146 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+using System.Text.Json;
+using DEngine.Server.CommandLine.Archive;
+using DEngine.Server.CommandLine.Cluster;
+using DEngine.Server.CommandLine.Import;
+using DEngine.Server.CommandLine.Shared;
+
+namespace DEngine.Server.CommandLine.Reverts;
+
+/// <summary><c>revert</c>: shows what it takes to put a prefix back as it was, asks, and does it.</summary>
+internal sealed class RevertCommand(Terminal terminal)
+{
+    private const string Description = """
+        Put the keys of a prefix back as they were, while the cluster serves
+        It takes the old values from history, or with --from from an archive. It lists what it would change, and asks.
+        Keys with a lease, now or then, are left alone. So is a key that changes after it was listed (exit code 1).
+        """;
+
+    private const string NothingChanged = "Nothing was changed.";
+
+    private readonly ClientOptions _options = new(terminal, oneNode: false);
+    private readonly Option<string?> _prefix = new("--prefix") { Description = "What the keys begin with", HelpName = "PREFIX" };
+    private readonly Option<bool> _all = new("--all") { Description = "In place of --prefix: every key of the store" };
+    private readonly Option<long?> _revision = new("--revision") { Description = "Back to this revision", HelpName = "N", CustomParser = WholeNumber.OptionalFrom(1L) };
+    private readonly Option<DateTimeOffset?> _at = TimeOption.Make("Back to this time");
+    private readonly Option<string?> _from = ArchivePointOptions.MakeFrom();
+    private readonly Option<string?> _history = ArchivePointOptions.MakeHistory("With --from: the history in which to look, if the point lies in several");
+    private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Only list what would change" };
+    private readonly Option<bool> _yes = new("--yes") { Description = "Do not ask" };
+
+    public Command Build()
+    {
+        Command command = new("revert", Description) { _prefix, _all, _revision, _at, _from, _history, _dryRun, _yes };
+        _options.AddTo(command);
+        TimeOption.Exclude(command, _revision, _at);
+        command.Validators.Add(Validate);
+        command.SetAction(RunAsync);
+        return command;
+    }
+
+    private static int ExitCodeOf(Exception error) => error switch
+    {
+        CommandFailedException failed => failed.ExitCode,
+        RevisionCompactedException or TimeUnavailableException => ExitCode.No,
+        InvalidRequestException { Code: ErrorCodes.UpgradeRequired } => ExitCode.No,
+        InvalidRequestException or UnauthenticatedException or PermissionDeniedException => ExitCode.WrongUse,
+        _ => ExitCode.Unreachable,
+    };
+
+    private static string ReasonOf(Exception error) => error switch
+    {
+        OperationCanceledException => "interrupted.",
+        RevisionCompactedException compacted =>
+            $"history no longer has that state: it begins at revision {compacted.CompactRevision}. If the cluster has an archive (backup.to), add --from ARCHIVE.",
+        TimeUnavailableException { Later: not null } => $"{error.Message} An archive (--from ARCHIVE) has the time of every change.",
+        _ => $"{error.Message.TrimEnd('.')}.",
+    };
+
+    private void Validate(CommandResult result)
+    {
+        if (result.GetValue(_all) == result.GetResult(_prefix) is not null)
+            result.AddError("revert: give either --prefix PREFIX or --all");
+
+        // In a script it is most likely a variable that is not set.
+        if (result.GetResult(_prefix) is { Tokens: [{ Value: "" }] })
+            result.AddError("revert: an empty prefix would revert every key; if that is meant, give --all");
+        if (result.GetResult(_revision) is null && result.GetResult(_at) is null)
+            result.AddError("revert: give --revision N or --at TIME; 'dengine watch PREFIX --prefix --at 10m --show-time' shows recent changes");
+        if (result.GetResult(_history) is not null && result.GetResult(_from) is null)
+            result.AddError("revert: --history goes with --from");
+    }
+
+    private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
+    {
+        RevertReport? report = null;
+        try
+        {
+            bool asks = !parsed.GetValue(_yes) && !parsed.GetValue(_dryRun);
+            if (asks && (terminal.AskSecret is null || _options.IsJson(parsed)))
+                throw new CommandFailedException(ExitCode.WrongUse, "revert asks only at a terminal, and not with --json: add --yes, or --dry-run to see what would change");
+
+            DEngineClient client = _options.Connect(parsed, hasLimits: false);
+            await using (client.ConfigureAwait(false))
+            {
+                using RevertPlan plan = await PlanAsync(client, parsed, cancellationToken).ConfigureAwait(false);
+                report = ReportOf(parsed, plan);
+                report.ShowPlan(cancellationToken);
+                if (parsed.GetValue(_dryRun))
+                    return ExitCode.Done;
+                if (asks && plan.Count > 0 && !await AskAsync(plan, cancellationToken).ConfigureAwait(false))
+                    return terminal.Fail(ExitCode.No, $"the answer was not yes. {NothingChanged}");
+                return report.ShowResult(await ApplyAsync(plan, report, cancellationToken).ConfigureAwait(false));
+            }
+        }
+        catch (Exception e) when (e is DEngineException or CommandFailedException or IOException or UnauthorizedAccessException or OperationCanceledException)
+        {
+            bool isInterrupted = cancellationToken.IsCancellationRequested;
+            string message = $"{ReasonOf(isInterrupted ? new OperationCanceledException() : e)} {report?.Standing ?? NothingChanged}";
+            string code = isInterrupted ? "interrupted" : (e as DEngineException)?.Code ?? "failed";
+            if (_options.IsJson(parsed))
+                terminal.Out.WriteLine(JsonSerializer.Serialize(new ErrorAnswer(code, message, null), ApiJson.Default.ErrorAnswer));
+            return terminal.Fail(ExitCodeOf(e), message);
+        }
+    }
+
+    private async Task<RevertPlan> PlanAsync(DEngineClient client, ParseResult parsed, CancellationToken cancellationToken)
+    {
+        KeyRange keys = KeyRange.Prefix(parsed.GetValue(_prefix) ?? "");
+        RestorePoint point = new() { Revision = parsed.GetValue(_revision), At = parsed.GetValue(_at), History = parsed.GetValue(_history) };
+        if (parsed.GetValue(_from) is not { } location)
+        {
+            return await (point.At is { } time ? client.PlanRevertAsync(keys, time, cancellationToken) : client.PlanRevertAsync(keys, point.Revision!.Value, cancellationToken))
+                .ConfigureAwait(false);
+        }
+
+        using BackupArchive archive = ArchiveFactory.Open(location);
+        using ArchiveTask task = new(terminal);
+        task.BeginBar("reading the archive");
+        return task.Wait(client.PlanRevertAsync(keys, archive, point, task, task.Interrupted));
+    }
+
+    private RevertReport ReportOf(ParseResult parsed, RevertPlan plan)
+    {
+        string revert = $"dengine revert {(parsed.GetValue(_prefix) is { } prefix ? $"--prefix {ScreenText.Quote(prefix)}" : "--all")}";
+        string source = parsed.GetValue(_from) is { } location ? $" --from {ScreenText.Quote(location)} --history {plan.ArchiveHistory}" : "";
+        return new RevertReport(terminal, _options.IsJson(parsed), plan, $"{revert} --revision {plan.Revision}{source}", $"{revert} --revision {plan.UndoRevision}");
+    }
+
+    private async Task<bool> AskAsync(RevertPlan plan, CancellationToken cancellationToken)
+    {
+        terminal.Error.Write($"Change {RevertReport.Keys(plan.Count)}? Type yes: ");
+        using StreamReader input = new(terminal.In, leaveOpen: true);
+
+        // A read of the keyboard cannot be cancelled, so Ctrl+C only ends the wait for it.
+        string? answer = await Task.Run(input.ReadLine, CancellationToken.None).WaitAsync(cancellationToken).ConfigureAwait(false);
+        return answer?.Trim().ToUpperInvariant() is "YES" or "Y";
+    }
+
+    private async Task<RevertResult> ApplyAsync(RevertPlan plan, RevertReport report, CancellationToken cancellationToken)
+    {
+        using ProgressBar? bar = plan.IsAtomic || !terminal.IsErrorScreen ? null : new ProgressBar(terminal.Error, $"reverting {RevertReport.Keys(plan.Count)}", plan.Count);
+        plan.OnProgress = progress => bar?.Show(progress.Reverted + progress.Conflicts);
+        return await plan.ApplyAsync(report.ShowConflict, cancellationToken).ConfigureAwait(false);
+    }
+}

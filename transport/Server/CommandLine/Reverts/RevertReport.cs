@@ -1,0 +1,123 @@
+using System.Buffers;
+using System.Text;
+using System.Text.Json;
+using DEngine.Server.CommandLine.Shared;
+using DEngine.Server.Http;
+
+namespace DEngine.Server.CommandLine.Reverts;
+
+/// <summary>What <c>dengine revert</c> prints: a line for each key, the plan's totals, and the outcome. As JSON, each of these is one line.</summary>
+/// <param name="terminal">Where it prints.</param>
+/// <param name="isJson">Whether a program reads it.</param>
+/// <param name="plan">Of the revert.</param>
+/// <param name="again">The arguments that make the same revert once more.</param>
+/// <param name="undo">The arguments that undo it.</param>
+internal sealed class RevertReport(Terminal terminal, bool isJson, RevertPlan plan, string again, string undo)
+{
+    /// <summary>How far a revert has come that has not ended, and what to type.</summary>
+    public string Standing
+    {
+        get
+        {
+            if (plan.Progress.Reverted + plan.KeysInDoubt == 0) return "Nothing was changed.";
+            string doubt = plan.KeysInDoubt == 0 ? "" : $", and {plan.KeysInDoubt} more may be";
+            return $"{plan.Progress.Reverted} of {Keys(plan.Count)} are reverted{doubt}.\nto go on: {again}\nto undo: {undo}";
+        }
+    }
+
+    public void ShowPlan(CancellationToken cancellationToken)
+    {
+        foreach (RevertChange change in plan.ReadChanges())
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            ShowKey(NameOf(change.Action), change);
+        }
+
+        if (isJson)
+        {
+            WriteJson(json =>
+            {
+                json.WriteNumber("revision"u8, plan.Revision);
+                json.WriteNumber("undo_revision"u8, plan.UndoRevision);
+                foreach (RevertAction action in Enum.GetValues<RevertAction>()) json.WriteNumber(NameOf(action), plan.CountOf(action));
+                json.WriteBoolean("atomic"u8, plan.IsAtomic);
+            });
+            return;
+        }
+
+        terminal.Out.WriteLine(plan.Count == 0 ? $"nothing to revert: no key without a lease differs from revision {plan.Revision}"
+            : $"back to revision {plan.Revision}: {plan.CountOf(RevertAction.Restore)} to restore, {plan.CountOf(RevertAction.Replace)} to replace, "
+                + $"{plan.CountOf(RevertAction.Delete)} to delete");
+        if (plan.CountOf(RevertAction.Leased) > 0) terminal.Out.WriteLine($"left alone because of a lease, now or then: {Keys(plan.CountOf(RevertAction.Leased))}");
+        if (plan.IsAtomic) return;
+
+        // These come before the first write, so that they are there if this process is killed.
+        terminal.Out.WriteLine("this is not atomic: it takes several revisions, and readers see each of them");
+        terminal.Out.WriteLine($"if it is interrupted, go on with: {again}");
+        terminal.Out.WriteLine($"or undo it with: {undo}");
+    }
+
+    public void ShowConflict(RevertChange change) => ShowKey("conflict", change);
+
+    /// <returns>The exit code.</returns>
+    public int ShowResult(RevertResult result)
+    {
+        if (isJson)
+        {
+            WriteJson(json =>
+            {
+                json.WriteNumber("reverted"u8, result.Reverted);
+                json.WriteNumber("conflicts"u8, result.Conflicts);
+                json.WriteNumber("undo_revision"u8, plan.UndoRevision);
+            });
+        }
+        else if (result.Reverted > 0)
+        {
+            terminal.Out.WriteLine($"{Keys(result.Reverted)} reverted, revision {result.Revision}");
+            terminal.Out.WriteLine($"to undo: {undo}");
+        }
+
+        return result.Conflicts == 0 ? ExitCode.Done
+            : terminal.Fail(ExitCode.No, $"{Keys(result.Conflicts)} changed after the plan was made, and stayed as the other writer left them. To revert those too: {again}");
+    }
+
+    public static string Keys(long count) => count == 1 ? "1 key" : $"{count} keys";
+
+    private static string NameOf(RevertAction action) => action switch
+    {
+        RevertAction.Restore => "restore",
+        RevertAction.Replace => "replace",
+        RevertAction.Delete => "delete",
+        RevertAction.Leased => "leased",
+        _ => throw new ArgumentOutOfRangeException(nameof(action)),
+    };
+
+    private void ShowKey(string action, RevertChange change)
+    {
+        if (!isJson)
+        {
+            // A list that people check must not be forged by a key with a line end in it, so a pipe gets the quoted form too.
+            terminal.Out.WriteLine($"{action}\t{ScreenText.Show(change.Key.Span)}");
+            return;
+        }
+
+        WriteJson(json =>
+        {
+            json.WriteString("action"u8, action);
+            JsonAnswer.WriteKey(json, change.Key.Span);
+        });
+    }
+
+    private void WriteJson(Action<Utf8JsonWriter> writeFields)
+    {
+        ArrayBufferWriter<byte> line = new();
+        using (Utf8JsonWriter json = new(line, ApiResponse.WriterOptions))
+        {
+            json.WriteStartObject();
+            writeFields(json);
+            json.WriteEndObject();
+        }
+
+        terminal.Out.WriteLine(Encoding.UTF8.GetString(line.WrittenSpan));
+    }
+}
