@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using DEngine.Configuration;
 using DEngine.Server.Tests.Http;
+using DEngine.Server.Tests.Processes;
 using DEngine.Server.Tests.Store;
 
 namespace DEngine.Server.Tests.CommandLine;
@@ -125,6 +126,36 @@ public sealed class ArchiveCommandTests : IAsyncLifetime, IDisposable
         await Waiting.UntilAsync(async () => (await _node.Get("/healthz")).Field("backup_age_seconds").GetInt64() > 1);
         Assert.Equal((200, 200), ((await _node.Get("/healthz")).Code, (await _node.Get("/readyz")).Code));
         Assert.Matches($@"the archive reaches revision {revision}, and is [1-9]\d* s behind", (await AskAsync("cluster")).Out);
+    }
+
+    [Fact]
+    [Trait("Size", "Long")]
+    public async Task A_signal_leaves_no_temporary_files_even_if_the_archive_hangs_and_after_a_kill_the_next_restore_removes_them()
+    {
+        // Opening a pipe that has no writer never ends.
+        string full = Path.GetRelativePath(Archive, Directory.GetFiles(Archive, "*.snap", SearchOption.AllDirectories).Single());
+        string hanging = PathOf("hanging"), place = Directory.CreateDirectory(PathOf("place")).FullName;
+        Directory.CreateDirectory(Path.GetDirectoryName(Path.Combine(hanging, full))!);
+        using (RealNode pipe = RealNode.Run("mkfifo", Path.Combine(hanging, full))) Assert.Equal(0, await pipe.WaitForExitAsync());
+
+        string[] restore = ["snapshot", "restore", "--data-dir", Path.Combine(place, "1")];
+        foreach (string[] command in (string[][])[["backup", "verify", "--scratch-dir", place], ["snapshot", "save", Path.Combine(place, "file")], restore])
+        {
+            using RealNode interrupted = await StartAsync(command);
+            Assert.Equal(3, await interrupted.TerminateAsync());
+            Assert.Empty(Directory.GetFileSystemEntries(place));
+        }
+
+        using (RealNode killed = await StartAsync(restore)) await killed.KillAsync();
+        Assert.Equal(0, (await Session.Run([.. restore, "--from", Archive])).ExitCode);
+        Assert.Empty(Directory.GetDirectories(Path.Combine(place, "1")));
+
+        async Task<RealNode> StartAsync(string[] command)
+        {
+            var program = RealNode.Run([RealNode.Executable, .. command, "--from", hanging]);
+            await Waiting.UntilAsync(() => Directory.GetDirectories(place, "dengine-replay-*", SearchOption.AllDirectories).Length > 0, () => program.Said);
+            return program;
+        }
     }
 
     [Fact]
