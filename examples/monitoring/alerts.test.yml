@@ -243,3 +243,26 @@ tests:
       - eval_time: 25m
         expr: *firing
         exp_samples: []
+
+  - name: An archive alerts when it stays behind and after a gap, and a cluster without one never does
+    interval: 1m
+    input_series:
+      - { series: 'dengine_backup_age_seconds{job="dengine",instance="a"}', values: '3 60 120 180 2x5 60+60x11 0x80' }
+      - { series: 'dengine_backup_age_seconds{job="dengine",instance="witness"}', values: '-1x100' }
+      - { series: 'dengine_backup_age_seconds{job="dengine-other",instance="b"}', values: '-1x100' }
+      - { series: 'dengine_backup_gaps_total{job="dengine",instance="a"}', values: '0x21 1x80' }
+    promql_expr_test:
+      - eval_time: 4m
+        expr: *firing
+        exp_samples: []
+      - eval_time: 20m
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="DEngineBackupLate"}', value: 1 }
+      - eval_time: 25m
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="DEngineBackupGap"}', value: 1 }
+      - eval_time: 90m
+        expr: *firing
+        exp_samples: []

@@ -172,6 +172,22 @@ groups:
           summary: "An event handler of {{ $labels.job }} keeps failing, hangs, or is missing from the leader's program."
           description: "The leader's log names it. When its events reach their bound, its service refuses commands. See docs/guides/services.md."
 
+      # Raise the bound if backup.interval_secs is above 20. A node without an archive reports -1.
+      - alert: DEngineBackupLate
+        expr: max by (job) (dengine_backup_age_seconds) > 120
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The archive of {{ $labels.job }} lacks the writes of the last {{ $value | humanizeDuration }}."
+          description: "`dengine cluster` at the leader says why. See docs/operating/archive.md."
+
+      - alert: DEngineBackupGap
+        expr: max by (job) (increase(dengine_backup_gaps_total[1h])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "Some revisions of {{ $labels.job }} left the log before the archive took them, and cannot be restored."
+          description: "`dengine backup list` shows which, and whether a new full backup has followed."
+
       # A certificate that lives for a day is renewed when a third of it is left. Nodes of 0.2.0 report no lifetime, and go by the two weeks.
       - alert: DEngineCertificateExpires
         expr: dengine_tls_expiry_seconds < 14 * 86400 unless dengine_tls_expiry_seconds > dengine_tls_lifetime_seconds / 5
