@@ -14,11 +14,16 @@ public sealed class RevertCommandTests(ServedNode node, SecuredNode secured) : I
     private string Address => AddressOf(node);
 
     [Fact]
-    public async Task A_hundred_thousand_deleted_keys_come_back_while_other_writers_go_on_and_a_view_follows()
+    [Trait("Size", "Long")]
+    public Task A_hundred_thousand_deleted_keys_come_back() => Deleted_keys_come_back_while_other_writers_go_on_and_a_view_follows(100_000);
+
+    [Theory]
+    [InlineData(12_000)]
+    public async Task Deleted_keys_come_back_while_other_writers_go_on_and_a_view_follows(int count)
     {
         await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(3);
         IKeyValueClient store = cluster[1].Client;
-        await Parallel.ForEachAsync(Enumerable.Range(0, 100_000).Chunk(125), async (some, cancellationToken) =>
+        await Parallel.ForEachAsync(Enumerable.Range(0, count).Chunk(125), async (some, cancellationToken) =>
             await store.CommitAsync(Txn.Do(some.Select(i => Txn.Put($"orders/{i}", $"order {i}"))), null, cancellationToken));
         await using KeyView<string> view = await cluster[2].Client.OpenViewAsync("orders/", entry => entry.ValueText);
         long deleted = (await store.DeleteRangeAsync(KeyRange.Prefix("orders/"))).Revision;
@@ -32,7 +37,7 @@ public sealed class RevertCommandTests(ServedNode node, SecuredNode secured) : I
         Assert.Equal((0, ""), (session.ExitCode, session.Error));
         Assert.Contains($"this is not atomic: it takes several revisions, and readers see each of them\nif it is interrupted, go on with: dengine revert --prefix 'orders/' --revision {deleted - 1}\n", session.Out, StringComparison.Ordinal);
         KeyViewState<string> state = await view.WaitForAsync(await store.PutAsync("stock", "last"));
-        Assert.Equal(100_000, state.Count(pair => pair.Value == $"order {pair.Key.Split('/')[^1]}"));
+        Assert.Equal(count, state.Count(pair => pair.Value == $"order {pair.Key.Split('/')[^1]}"));
         long[] restored = await store.ScanAllAsync(KeyRange.Prefix("orders/")).Select(entry => entry.Revision).Distinct().Order().ToArrayAsync();
         Assert.Contains(others, revision => revision > restored[0] && revision < restored[^1]);
     }
