@@ -189,7 +189,7 @@ echo "packages: a state machine of one's own: ok"
 
 program web docs/guides/embedding.md Microsoft.NET.Sdk.Web "DEngine.AspNetCore=$version" "DEngine.Etcd=$version"
 
-[ ! -e "$NUGET_PACKAGES/awssdk.core" ] || fail "a package other than DEngine.S3 brings the AWS SDK"
+[ ! -e "$work/web/out/AWSSDK.Core.dll" ] || fail "a package other than DEngine.S3 brings the AWS SDK"
 program s3 transport/S3/README.md Microsoft.NET.Sdk.Web "DEngine.S3=$version"
 
 "$root/.ci/test-tutorial.sh" "$work/packages"
