@@ -151,7 +151,9 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
         else if (Progress.Tip is { } tip && IsFullDue() && applier.CanCapture)
         {
             _retainedAtCapture = Store?.Views.RetiredDiskBytes;
-            Submit(new ArchiveJob.Full(tip.History, Applied, Capture()), now);
+            SnapshotCapture capture = Capture();
+            capture.ArchivedMembers = raft.MembershipAt(applier.AppliedIndex);
+            Submit(new ArchiveJob.Full(tip.History, Applied, capture), now);
         }
     }
 

@@ -61,6 +61,9 @@ public sealed class SnapshotCapture : IDisposable
     /// <summary>Null: there is no store, or no date.</summary>
     internal Timeline? Timeline { get; init; }
 
+    /// <summary>See <see cref="SnapshotSection.ArchivedMembers"/>; null: this is for no archive, or they have been written.</summary>
+    internal Membership? ArchivedMembers { private get; set; }
+
     /// <summary>What a witness keeps in place of a snapshot.</summary>
     internal static SnapshotCapture WithoutData(LogPosition last, Membership? membership) =>
         new(last, membership, null, null, 0, 0, TimeSpan.Zero) { Level = membership?.Level ?? default };
@@ -75,6 +78,14 @@ public sealed class SnapshotCapture : IDisposable
         {
             output.Write(MembershipFormat.Write(membership));
             _membership = null;
+            return true;
+        }
+
+        section = SnapshotSection.ArchivedMembers;
+        if (ArchivedMembers is { } archived)
+        {
+            output.Write(MembershipFormat.Write(archived));
+            ArchivedMembers = null;
             return true;
         }
 

@@ -44,6 +44,9 @@ public sealed class SnapshotRestore : IDisposable
     /// <summary>The members at the snapshot's end; null: it does not name them (a backup that a new cluster begins with).</summary>
     public Membership? Membership { get; private set; }
 
+    /// <summary>See <see cref="SnapshotSection.ArchivedMembers"/>; null: the snapshot is of no archive.</summary>
+    internal Membership? ArchivedMembers { get; private set; }
+
     /// <summary>The feature level in the header of the snapshot that a node starts with. A backup has no <see cref="Membership"/> to say it.</summary>
     internal FeatureLevel BackupLevel { get; set; }
 
@@ -122,6 +125,9 @@ public sealed class SnapshotRestore : IDisposable
                     ?? throw new InvalidDataException(MembershipFormat.LevelOf(piece) is { IsNewer: true } level
                         ? level.Refusal("The snapshot")
                         : "A snapshot's list of members cannot be read: another version wrote it. Start with that version.");
+                break;
+            case SnapshotSection.ArchivedMembers:
+                ArchivedMembers = MembershipFormat.TryRead(piece);
                 break;
             default:
                 throw new InvalidDataException($"A snapshot holds a section of kind {(byte)section}, which this version does not know.");

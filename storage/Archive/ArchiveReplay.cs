@@ -79,6 +79,9 @@ internal sealed class ArchiveReplay : IDisposable
         }
 
         Applier.Restore(restore, full.Last.Position);
+
+        // What an entry about a state machine does depends on the members: for example, a version rises to the lowest that they have.
+        (_machine as IMachineSetHolder)?.Set.OnMembers(restore.ArchivedMembers!);
         _confirmedIndex = full.Last.Index;
         foreach (ArchiveFile run in _span.Runs.Where(run => run.Last.Index > full.Last.Index)) _runs.Enqueue(run);
         foreach (ArchiveFile later in _span.Fulls.Where(later => later.Last.Index > full.Last.Index)) _fulls.Enqueue(later);
@@ -111,11 +114,14 @@ internal sealed class ArchiveReplay : IDisposable
         }
     }
 
+    /// <summary>Has each state machine that is halted, or has no code here, read its last good state.</summary>
+    public void RecallMachines() => (_machine as IMachineSetHolder)?.Set.PrepareCapture(_machineParts, _machinePartsId);
+
     /// <summary>Writes the present state as a backup. It counts only after <see cref="ConfirmRestOfRun"/>.</summary>
     /// <param name="receive">Told the bytes of the backup, in order; valid during the call.</param>
     public void WriteBackup(Action<ReadOnlyMemory<byte>> receive)
     {
-        (_machine as IMachineSetHolder)?.Set.PrepareCapture(_machineParts, _machinePartsId);
+        RecallMachines();
         using SnapshotCapture capture = Applier.Capture(level: Applier.Level);
         var writer = new BackupWriter(capture);
         while (writer.Next() is { IsEmpty: false } bytes) receive(bytes);
@@ -148,7 +154,7 @@ internal sealed class ArchiveReplay : IDisposable
 
         verifier.Complete();
         if (!verifier.IsWhole) throw ArchiveDamage.Of(_archive, full, char.ToLowerInvariant(verifier.Damage[0][0]) + verifier.Damage[0][1..]);
-        if (verifier.IsOld || verifier.Last != full.Last.Position || restore.Membership is not null || restore.Digest.Applied != full.Last.Digest)
+        if (verifier.IsOld || verifier.Last != full.Last.Position || restore.ArchivedMembers is null || restore.Digest.Applied != full.Last.Digest)
             throw ArchiveDamage.Of(_archive, full, "it is not the backup that its name says");
     }
 
