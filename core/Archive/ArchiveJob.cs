@@ -93,7 +93,7 @@ internal abstract class ArchiveJob
 internal readonly record struct ArchiveTip(ArchiveHistory History, ArchivePoint Point);
 
 /// <summary>What a listing shows of one history.</summary>
-/// <param name="Tip">Where its files end.</param>
+/// <param name="Tip">Where its runs and gaps end, or its first backup if that is later.</param>
 /// <param name="RestorableIndex">The last entry that can be restored; 0: it has no full backup.</param>
 /// <param name="NewestFull">The point of that backup.</param>
 /// <param name="BytesSinceFull">Of the runs behind it.</param>

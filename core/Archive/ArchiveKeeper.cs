@@ -3,6 +3,7 @@ using DEngine.Core.Members;
 using DEngine.Core.Output;
 using DEngine.Core.Raft;
 using DEngine.Core.Snapshots;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 
@@ -46,6 +47,8 @@ internal sealed class ArchiveKeeper(RaftNode raft, ArchiveWriter writer, Message
     /// <param name="now">The instant of the pass.</param>
     public void Tick(long appliedIndex, bool isTrusted, TimeSpan now)
     {
+        // After an accepted loss the same indexes stand for other entries.
+        if (_progress.Tip is { } known && !known.History.IsOf(raft.MembershipAt(appliedIndex).History)) (_progress.Tip, _progress.RestorableIndex) = (null, 0);
         if (writer.Tick(isTrusted, now) && _progress.Tip is { } tip) Tell(new ArchiveNotice(raft.Term, tip.History, tip.Point, RestorableIndex), now);
         long oldest = RestorableIndex + 1;
         if (oldest > appliedIndex) _restorableAt = now;
@@ -56,10 +59,13 @@ internal sealed class ArchiveKeeper(RaftNode raft, ArchiveWriter writer, Message
     /// <summary>The last entry that may leave the log, if a snapshot covers it.</summary>
     public long DroppableThrough(long appliedIndex, TimeSpan now)
     {
+        // The archive begins at feature level 0.4, so it will never want an earlier entry.
+        if (raft.MembershipAt(appliedIndex).Level < FeatureLevel.Fourth) return appliedIndex;
+
         // The tip's own entry stays, because a start takes the first entry on disk as the log's base.
         long through = Math.Min(appliedIndex, (_progress.Tip?.Point.Index ?? 0) - 1);
         RaftLog log = raft.Log;
-        if (raft.LacksData || through > log.Base.Index || log.Base.Index >= raft.Snapshot.Last.Index)
+        if (raft.LacksData || through > log.Base.Index)
         {
             _holdingSince = null;
             return raft.LacksData ? appliedIndex : through;

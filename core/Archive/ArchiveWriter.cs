@@ -108,7 +108,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
     {
         (_term, _hasSurveyed, _full, _gapEnd, _expired) = (raft.Term, false, null, 0, []);
         _lookAt = _runAt = _longAt = _surveyAt = now;
-        if (Progress.Tip is { } told && (!told.History.IsOf(History) || IsForeign(told.Point))) (Progress.Tip, Progress.RestorableIndex) = (null, 0);
+        if (Progress.Tip is { } told && IsForeign(told.Point)) (Progress.Tip, Progress.RestorableIndex) = (null, 0);
     }
 
     private void Advance(ArchiveTip tip, TimeSpan now)
@@ -227,7 +227,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
         // Runs that were written during the listing may be missing from it. If it shows a hole among them, the price is one needless backup.
         bool isWhole = found?.RestorableIndex >= Math.Max(_gapEnd, Math.Max(job.Tip?.Point.Index ?? 0, found?.Tip.Point.Index ?? 0));
         (_full, _bytesSinceFull) = isWhole ? (found!.Value.NewestFull, found.Value.BytesSinceFull) : default((ArchivePoint?, long));
-        Progress.RestorableIndex = isWhole ? Progress.Tip.Value.Point.Index : found?.RestorableIndex ?? 0;
+        Progress.RestorableIndex = Math.Max(isWhole ? Progress.Tip.Value.Point.Index : 0, found?.RestorableIndex ?? 0);
     }
 
     private void OnRestorable(long index) => Progress.RestorableIndex = Math.Max(Progress.RestorableIndex, index);

@@ -35,7 +35,10 @@ internal sealed class LogCompaction(SnapshotPolicy policy)
     /// <param name="log">The log.</param>
     /// <param name="snapshotIndex">What the newest snapshot covers.</param>
     /// <param name="transferIndex">What the oldest snapshot covers that is on its way to a peer: the log has to go on from there.</param>
-    /// <param name="appliedIndex">What has been applied: the rest is still to be read from the log.</param>
+    /// <param name="appliedIndex">
+    /// What has been applied: the rest is still to be read from the log. For an archive it may lie before the log's base. The disk then keeps the base's entry,
+    /// or every start would cost the log one more entry.
+    /// </param>
     /// <param name="keepsLeast">Nothing is kept that the newest snapshot covers.</param>
     /// <param name="beforeDrop">Told the last entry that goes.</param>
     /// <returns>Whether the disk is to drop what precedes the log.</returns>
@@ -48,7 +51,7 @@ internal sealed class LogCompaction(SnapshotPolicy policy)
         through = Math.Min(through, appliedIndex);
         if (through >= log.FirstIndex) beforeDrop?.Invoke(through);
         if (through >= log.FirstIndex) log.DropThrough(through);
-        else if (!_isDropOwed) return false;
+        else if (!_isDropOwed || appliedIndex < log.Base.Index) return false;
         Invariant.Holds(log.Base.Index <= snapshotIndex, "what was dropped is in a snapshot (K2)", log.Base, snapshotIndex);
         _isDropOwed = false;
         return true;

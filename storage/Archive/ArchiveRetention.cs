@@ -20,10 +20,14 @@ internal static class ArchiveRetention
 
         // Each span that is still needed is kept from its last backup before the period on.
         List<(ArchiveFile From, long LastIndex)> kept = [.. catalog.Spans
-            .Where(span => span == newest || !IsOld(span.Last))
+            .Where(span => span == newest || !IsOld(EndOf(span)))
             .Select(span => (span.Fulls.LastOrDefault(full => IsOld(full.Last)) ?? span.Fulls[0], span.Last.Index))];
         expired.AddRange(catalog.Files.Where(file => IsOwn(file) && IsOld(file.Last) && !IsKept(file)).OrderBy(static file => file.Kind).Select(static file => file.Name));
         return expired;
+
+        // A backup may be there before the runs that lead to it. Until they come, the span before it has the only state from before those entries.
+        ArchivePoint EndOf(ArchiveSpan span) =>
+            catalog.Spans.Where(next => next.History == span.History && next.First.Index > span.Last.Index).MinBy(static next => next.First.Index)?.First ?? span.Last;
 
         // All clusters that were migrated from release 0.1.0-preview have the same root.
         bool IsOwn(ArchiveFile file) => file.History == own || file.History.Root != Applier.MigratedBranch;

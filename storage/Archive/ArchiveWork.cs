@@ -60,7 +60,9 @@ internal static class ArchiveWork
         job.Expired = ArchiveRetention.FindExpired(catalog, job.Tip?.History, job.Now, job.Period);
         job.Histories = [.. catalog.Files.GroupBy(static file => file.History).Select(files =>
         {
-            var tip = new ArchiveTip(files.Key, files.MaxBy(static file => file.Last.Index)!.Last);
+            // A backup may be ahead of the runs, and the entries between are still owed. Only those before the first backup are not.
+            IEnumerable<ArchiveFile> ends = files.Where(static file => file.Kind != ArchiveFileKind.Full).Concat(files.Where(static file => file.Kind == ArchiveFileKind.Full).Take(1));
+            var tip = new ArchiveTip(files.Key, ends.MaxBy(static file => file.Last.Index)!.Last);
             if (catalog.Spans.Where(span => span.History == files.Key).MaxBy(static span => span.Last.Index) is not { } span) return new SurveyedHistory(tip, 0, default, 0);
             return new SurveyedHistory(tip, span.Last.Index, span.Fulls[^1].Last, span.Runs.Where(run => run.Last.Index > span.Fulls[^1].Last.Index).Sum(static run => run.Bytes));
         })];

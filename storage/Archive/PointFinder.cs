@@ -52,10 +52,14 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
     {
         ArchiveSpan[] lasts = [.. spans.GroupBy(static span => span.History).Select(static history => history.MaxBy(static span => span.Last.Index)!)];
 
-        // Terms only rise, whatever the clocks do, except on a node that was put back to an older image. So they decide only between branches.
-        ArchiveSpan[] ofBranches = [.. lasts.GroupBy(static span => (span.History.Root, span.History.Branch)).Select(static branch => branch.MaxBy(static span => span.Last.DateMs)!)];
-        ArchiveSpan[] ofClusters = [.. ofBranches.GroupBy(static span => span.History.Root).Select(static cluster => cluster.MaxBy(static span => span.Last.Position)!)];
+        ArchiveSpan[] ofClusters = [.. lasts.GroupBy(static span => span.History.Root).Select(static cluster => cluster.MaxBy(static span => (span.Last.Position.Term, span.Last.DateMs))!)];
         ArchiveSpan last = ofClusters.MaxBy(static span => span.Last.DateMs)!;
+
+        // A wrong clock makes the date step back, and an older image of a disk the term. Where the two disagree, only the operator knows which it was.
+        _ = Only(
+            [.. lasts.Where(span => span == last || ((span.History.Root, span.History.Branch) == (last.History.Root, last.History.Branch) && span.Last.DateMs > last.Last.DateMs))
+                .Select(static span => new FoundPoint(span, span.Last.Index))],
+            "One history of the cluster has the last term, and another the last date");
         long beganMs = spans.Where(span => span.History.Root == last.History.Root).Min(static span => span.First.DateMs);
         FoundPoint found = Only(
             [.. ofClusters.Where(span => span == last || span.Last.DateMs >= beganMs).Select(static span => new FoundPoint(span, span.Last.Index))],

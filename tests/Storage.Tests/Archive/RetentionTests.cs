@@ -36,6 +36,13 @@ public sealed class RetentionTests
     }
 
     [Fact]
+    public void The_state_of_an_idle_cluster_stays_while_a_new_backup_is_ahead_of_its_runs()
+    {
+        ArchiveCatalog catalog = CatalogOf([ArchiveFile.Full(Own, At(1)).Name, ArchiveFile.Full(Own, At(1000)).Name]);
+        Assert.Empty(ArchiveRetention.FindExpired(catalog, Own, At(1001), TimeSpan.FromDays(1)));
+    }
+
+    [Fact]
     public void A_clock_that_jumps_ahead_deletes_nothing()
     {
         ArchiveCatalog catalog = CatalogOf(Write(Own, 1, 100, new Random(1)));
@@ -55,6 +62,15 @@ public sealed class RetentionTests
         string[] partial = [.. new[] { 5, 20 }.Select(index => $"{ArchiveFile.Full(Own, At(index)).Name}{ArchiveFile.PartialMark}x")];
         ArchiveCatalog catalog = CatalogOf([ArchiveFile.Full(Own, At(10)).Name, .. partial, $"{Own.Folder}/notes.txt", $"{ArchiveFile.Full(Own, At(1)).Name}.copy"]);
         Assert.Equal([partial[0]], ArchiveRetention.FindExpired(catalog, Own, At(1000), TimeSpan.FromDays(1)));
+    }
+
+    [Fact]
+    public void A_date_that_has_stepped_back_does_not_make_an_older_history_the_last()
+    {
+        ArchivePoint wronglyDated = At(5) with { DateMs = At(900).DateMs }, later = At(50) with { Position = new LogPosition(2, 50) };
+        ArchiveCatalog catalog = CatalogOf([ArchiveFile.Full(Own, wronglyDated).Name, ArchiveFile.Full(Own with { Number = 3 }, later).Name]);
+        string refusal = Assert.Throws<RestorePointException>(() => new PointFinder(new Listing([]), catalog).Find(new RestorePoint())).Message;
+        Assert.Contains("--revision 50 --history 00000003", refusal, StringComparison.Ordinal);
     }
 
     private static ArchivePoint At(long index) => new(new LogPosition(1, index), TimeSpan.FromHours(index), StartMs + (index * 3_600_000), 7);
