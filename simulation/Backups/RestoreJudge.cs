@@ -47,6 +47,17 @@ internal sealed class RestoreJudge(SimulatedWorld world, RunPlan plan)
         world.Contents.Reach(Quantity.MixedHistories, world.Contents[Quantity.MixedHistories] + 1);
     });
 
+    /// <summary>A backup whose state machine may have commands left to apply forms a cluster, which has the state that the entries give.</summary>
+    /// <param name="backup">From a replay of the archive.</param>
+    /// <param name="lacksReplies">The tool had no code for a service, so the sessions remember its calls as deferred.</param>
+    public void JudgeState(Backup backup, bool lacksReplies) => Within(backup, cluster =>
+    {
+        for (int position = 0; position < cluster.VoterCount; position++) cluster.Restore(position);
+        cluster.StartAlone(0, lacksReplies);
+        for (int position = 1; position < cluster.VoterCount; position++) cluster.Start(position);
+        cluster.Form();
+    });
+
     /// <summary>The directory that a node gets by a restore of the latest backup.</summary>
     /// <param name="position">Of the node.</param>
     /// <param name="isFormed">All other voters are restored too, and form a cluster with it.</param>

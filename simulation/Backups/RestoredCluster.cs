@@ -94,10 +94,20 @@ internal sealed class RestoredCluster
     public void StartRestored(int position)
     {
         Start(position);
-        if (_world.Nodes[position].Node is not { } node || node.AppliedIndex != _backup.Last.Index)
-            throw new ViolationException($"BAK n{position + 1} is restored, and does not start with the backup: {Phases.Describe(_world)}");
-        if (node.Digest != _reference.Digest || node.ComputeDigest() != _reference.ComputeDigest())
-            throw new ViolationException($"BAK {node.Id} is restored, and has another state or other sessions than the entries give");
+        JudgeState(position, lacksReplies: false);
+    }
+
+    /// <summary>Like <see cref="StartRestored"/>, but the node gets time for the commands that a tool without the application's code has left to it.</summary>
+    public void StartAlone(int position, bool lacksReplies)
+    {
+        Start(position);
+        SimulatedNode started = _world.Nodes[position];
+        bool IsRunning() => started.OwnReplica?.IsRunning != false;
+        if (!IsRunning() && !_world.RunUntil(_world.Queue.Now + (_plan.Node.Raft.ElectionTimeoutMax * 100), IsRunning))
+            throw new ViolationException($"BAK {started.Id} is restored, and its state machine does not come to run: {Phases.Describe(_world)}");
+
+        // The only voter may have gone on meanwhile.
+        if (started.Node!.AppliedIndex <= _backup.Last.Index) JudgeState(position, lacksReplies);
     }
 
     public void Start(int position)
@@ -134,6 +144,14 @@ internal sealed class RestoredCluster
     {
         _world.Nodes[position].Crash(Unsynced.Stays);
         return _world.Nodes[position].Copy();
+    }
+
+    private void JudgeState(int position, bool lacksReplies)
+    {
+        if (_world.Nodes[position].Node is not { } node || node.AppliedIndex != _backup.Last.Index)
+            throw new ViolationException($"BAK n{position + 1} is restored, and does not start with the backup: {Phases.Describe(_world)}");
+        if (node.Digest != _reference.Digest || (!lacksReplies && node.ComputeDigest() != _reference.ComputeDigest()))
+            throw new ViolationException($"BAK {node.Id} is restored, and has another state or other sessions than the entries give");
     }
 
     private void Propose()

@@ -28,16 +28,17 @@ internal static class SweepCommand
         var witnesses = new Option<bool>("--witnesses") { Description = "Run only those of the seeds that have a witness; not with --coverage." };
         var hardships = new Option<bool>("--hardships") { Description = "Run only those of the seeds in which an operator must find a way out; not with --coverage." };
         var services = new Option<bool>("--services") { Description = "Run only those of the seeds that have a service with timers and events; not with --coverage." };
+        var archives = new Option<bool>("--archives") { Description = "Run only those of the seeds in which the cluster writes an archive; not with --coverage." };
         var contents = new Option<bool>("--contents") { Description = "Print how much of everything the runs have had, and what they have had together." };
         var command = new Command("sweep", "Run many seeds. Exit code 1: at least one violation or stuck run.")
         {
-            seeds, jobs, stopAtFirst, coverage, corpus, joining, witnesses, hardships, services, contents,
+            seeds, jobs, stopAtFirst, coverage, corpus, joining, witnesses, hardships, services, archives, contents,
         };
         command.Validators.Add(result =>
         {
-            bool isSelection = result.GetValue(joining) || result.GetValue(witnesses) || result.GetValue(hardships) || result.GetValue(services);
+            bool isSelection = result.GetValue(joining) || result.GetValue(witnesses) || result.GetValue(hardships) || result.GetValue(services) || result.GetValue(archives);
             if (isSelection && (result.GetValue(coverage) || result.GetValue(corpus) is not null))
-                result.AddError("coverage is of all seeds: leave --joining, --witnesses, --hardships and --services out");
+                result.AddError("coverage is of all seeds: leave --joining, --witnesses, --hardships, --services and --archives out");
         });
         command.SetAction(parsed =>
         {
@@ -50,13 +51,14 @@ internal static class SweepCommand
                 OnlyWitnesses = parsed.GetValue(witnesses),
                 OnlyHardships = parsed.GetValue(hardships),
                 OnlyServices = parsed.GetValue(services),
+                OnlyArchives = parsed.GetValue(archives),
                 Contents = parsed.GetValue(contents) ? new SweepContents() : null,
             };
             int code = Run(range, parsed.GetValue(jobs), parsed.GetValue(stopAtFirst), totals, parsed.InvocationConfiguration.Output);
             if (totals.Runs == 0)
             {
                 parsed.InvocationConfiguration.Error.WriteLine(
-                    "No seed was run: --joining, --witnesses, --hardships or --services leaves out all of these. Give more with --seeds.");
+                    "No seed was run: --joining, --witnesses, --hardships, --services or --archives leaves out all of these. Give more with --seeds.");
                 return ExitCodes.WrongUse;
             }
 

@@ -32,6 +32,8 @@ internal sealed class SweepTotals(SweepCoverage? coverage)
 
     public bool OnlyServices { get; init; }
 
+    public bool OnlyArchives { get; init; }
+
     /// <summary>Seeds that were run or skipped.</summary>
     public long Visited => Runs + Volatile.Read(ref _skipped);
 
@@ -59,7 +61,8 @@ internal sealed class SweepTotals(SweepCoverage? coverage)
     public void Run(ulong seed)
     {
         if ((OnlyJoining && !RunPlan.Draw(seed).HasAddresses) || (OnlyWitnesses && RunPlan.Draw(seed).Witnesses == 0)
-            || (OnlyHardships && RunPlan.Draw(seed).Hardship == Hardship.None) || (OnlyServices && RunPlan.Draw(seed).Machine is not { IsService: true }))
+            || (OnlyHardships && RunPlan.Draw(seed).Hardship == Hardship.None) || (OnlyServices && RunPlan.Draw(seed).Machine is not { IsService: true })
+            || (OnlyArchives && !RunPlan.Draw(seed).Archive.IsOn))
         {
             Interlocked.Increment(ref _skipped);
             return;

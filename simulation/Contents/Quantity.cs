@@ -198,4 +198,25 @@ internal enum Quantity : byte
 
     /// <summary>Slow readers that have lost their view, and then found their revision compacted.</summary>
     CompactedReaders,
+
+    ArchiveRuns,
+
+    ArchiveBackups,
+
+    ArchiveListings,
+
+    /// <summary>Jobs on the archive that their leader has seen fail.</summary>
+    ArchiveFailures,
+
+    /// <summary>States that a replay of the archive has built, and the model has confirmed.</summary>
+    RestoredPoints,
+
+    /// <summary>Folders of the archive for which a leader has taken a backup.</summary>
+    ArchiveHistories,
+
+    /// <summary>Stretches of entries that the archive has never got.</summary>
+    ArchiveGaps,
+
+    /// <summary>Full backups that were deleted from the archive for their age.</summary>
+    ExpiredBackups,
 }

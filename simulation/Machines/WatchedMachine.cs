@@ -3,7 +3,6 @@ using System.Diagnostics.CodeAnalysis;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Named;
-using DEngine.Core.StateMachine.Replicas;
 using DEngine.Core.StateMachine.Services;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
@@ -49,13 +48,13 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMa
         : this(node, store, own ?? books.Own.Create(), books.Clock) =>
         (_books, _isWitness, _events) = (books, isWitness, isOldCode ? null : new EventChecker(node));
 
-    private WatchedMachine(NodeId node, IStateMachine store, IStateMachine own, MachineClock clock)
+    private WatchedMachine(NodeId node, IStateMachine store, IStateMachine own, MachineClock clock, string name = OwnMachine.Name)
     {
         (_node, _store, _own, _clock) = (node, store, own, clock);
 
         // Every other node has one more, which is never used (U2).
         NamedStateMachine[] unused = node.Value % 2 == 0 ? [new NamedStateMachine("unused", new Ledger())] : [];
-        _set = new StateMachineSet(store, [new NamedStateMachine(OwnMachine.Name, _own, this), .. unused]);
+        _set = new StateMachineSet(store, [new NamedStateMachine(name, _own, this), .. unused]);
     }
 
     public ulong StateDigest => _set.StateDigest;
@@ -67,7 +66,9 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMa
         ? next.Due - TimeSpan.FromDays(1)
         : _clock.SkippedBefore(_published + 1);
 
-    private Replica Replica => _set.Find(Prefix)!;
+    private bool IsRunning => _set.Find(Prefix) is { IsRunning: true, Code: not null };
+
+    private int Version => _set.Registry.RecordOf(OwnMachine.Name).Code.Version;
 
     public ReadOnlySpan<byte> PartOf(ReadOnlySpan<byte> command) => ProposalIn(command) is { } proposed ? (byte[])[.. Prefix, .. proposed] : command;
 
@@ -77,6 +78,9 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMa
     /// <summary>The same without judging, for a tool that works on entries which need not be committed.</summary>
     public static IStateMachine Unwatched(IStateMachine store, MachineBooks? books) =>
         books is null ? store : new WatchedMachine(new NodeId(1), store, books.Own.Create(), books.Clock);
+
+    /// <summary>Like <see cref="Unwatched"/>, for a tool that lacks the application's code, as the server's program does.</summary>
+    public static IStateMachine WithoutCode(IStateMachine store, MachineBooks books) => new WatchedMachine(new NodeId(1), store, new Ledger(), books.Clock, name: "other");
 
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
@@ -100,8 +104,8 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMa
     {
         _set.Publish(_published = appliedIndex);
         if (_own is Ledger or Warehouse && _eventsOwed != 0) throw new ViolationException($"OWN {_node} has published, and owes {_eventsOwed} events");
-        if (_hasChanged && Replica.IsRunning) _books?.OnPublished(_node, appliedIndex, _own);
-        if (Replica.IsRunning) _events?.OnPublished();
+        if (_hasChanged && IsRunning) _books?.OnPublished(_node, appliedIndex, _own);
+        if (IsRunning) _events?.OnPublished();
         _hasChanged = false;
     }
 
@@ -115,7 +119,7 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMa
     {
         int restores = _restores;
         _set.Restore(restore, _published = appliedIndex);
-        if (Replica.IsRunning && _restores != restores + 1)
+        if (IsRunning && _restores != restores + 1)
             throw new ViolationException($"OWN {_node} does not tell its observer once that its state is replaced");
     }
 
@@ -148,7 +152,7 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMa
     private void Propose(in ApplyContext context, byte[] proposed)
     {
         ReadOnlyMemory<byte> kept = Take(StepKind.Command, context, [.. Prefix, .. proposed], proposed);
-        if (!Replica.IsRunning || _own is not (Ledger or Warehouse)) return;
+        if (!IsRunning || _own is not (Ledger or Warehouse)) return;
         bool hasFailed = _own is Warehouse && NamedStateMachine.TryReadReply(kept, out ReadOnlyMemory<byte> answer) && answer.Span[0] == '!';
         if (!hasFailed) _eventsOwed++;
         if ((_failedIndex == context.Index) != (hasFailed && _set.CanApply([.. Prefix, .. proposed])))
@@ -161,22 +165,22 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMa
         var kept = new ArrayBufferWriter<byte>();
         ApplyContext shifted = _clock.Shift(context);
         _set.Apply(shifted, command, kept);
-        Judge(new MachineStep(kind, shifted with { Version = Replica.Record.Code.Version }, body), kept.WrittenMemory);
+        Judge(new MachineStep(kind, shifted with { Version = Version }, body), kept.WrittenMemory);
         return kept.WrittenMemory;
     }
 
     private void Raise(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
-        int before = Replica.Record.Code.Version;
+        int before = Version;
         _set.Apply(context, command, reply);
-        int after = Replica.Record.Code.Version;
+        int after = Version;
         if (after > before) Judge(new MachineStep(StepKind.Version, context with { Version = after }, Subject: before + 1), kept: default);
     }
 
     private void Judge(in MachineStep step, ReadOnlyMemory<byte> kept)
     {
         _books?.OnApplying(step);
-        if (!Replica.IsRunning) return;
+        if (!IsRunning) return;
         if (_own is not Meter { IsTainted: true } && _books?.OnApplied(_node, step, kept, _failure) is { } events) _events?.Expect(events);
         _hasChanged = true;
     }

@@ -215,4 +215,7 @@ internal enum Concern
 
     /// <summary>In which runs there are slow readers; and, by node, life and ordinal, what one reads and how slowly.</summary>
     SlowReaders = 4300,
+
+    /// <summary>In which runs there is an archive; and, by purpose and ordinal, what befalls it and its jobs, and which points are restored.</summary>
+    Archive = 4400,
 }

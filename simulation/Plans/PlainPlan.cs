@@ -1,3 +1,4 @@
+using DEngine.Core.Archive;
 using DEngine.Core.Nodes;
 using DEngine.Core.Raft;
 using DEngine.Core.StateMachine.Sessions;
@@ -8,6 +9,16 @@ namespace DEngine.Simulation.Plans;
 /// <summary>The plan that scenarios start from: three nodes, nothing drawn, a network and disks that do the same thing every time.</summary>
 internal static class PlainPlan
 {
+    /// <summary>Also of every drawn plan without an archive, so that its scenario has no settings for one.</summary>
+    public static ArchiveOptions Archive { get; } = new()
+    {
+        RunInterval = TimeSpan.FromMilliseconds(50),
+        FullInterval = TimeSpan.FromHours(1),
+        BytesBetweenFullsMin = 1_000_000_000,
+        Period = TimeSpan.Zero,
+        Pause = TimeSpan.FromMilliseconds(100),
+    };
+
     public static RunPlan Create() => new()
     {
         Seed = 1,
@@ -33,6 +44,7 @@ internal static class PlainPlan
             PendingReadsMax = 1000,
             ForwardTimeout = TimeSpan.FromMilliseconds(200),
             ApplyEntriesMax = 64,
+            Archive = Archive,
         },
         Workload = new WorkloadPlan { ClientCount = 1, KeyCount = 1, ThinkTimeMax = TimeSpan.FromMilliseconds(10), LeaseReads = 0, OperationsMax = 0 },
         Network = new NetworkPlan

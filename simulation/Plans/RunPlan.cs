@@ -72,6 +72,8 @@ public sealed record RunPlan
 
     internal ViewPlan Views { get; init; }
 
+    internal ArchivePlan Archive { get; init; }
+
     /// <summary>Takes the place of the phases in which everything heals. It needs a client.</summary>
     internal Hardship Hardship { get; init; }
 
@@ -99,5 +101,5 @@ public sealed record RunPlan
     }
 
     /// <summary>Draws the plan of a seed.</summary>
-    public static RunPlan Draw(ulong seed) => HardshipDraw.Draw(seed) ?? Swarm.Draw(seed);
+    public static RunPlan Draw(ulong seed) => HardshipDraw.Draw(seed) ?? ArchiveDraw.Draw(Swarm.Draw(seed));
 }

@@ -23,7 +23,7 @@ internal static class LeftoverJudge
         foreach (SimulatedNode node in world.Nodes)
         {
             if (!world.TakesPart(node) || node.Node is not { } running) continue;
-            string left = FindGrowingLog(running, plan.Node.Snapshots);
+            string left = IsUntold(world, node) ? "" : FindGrowingLog(running, plan.Node.Snapshots);
             if (left.Length == 0) left = FindUnsynced(node, plan, world.Queue.Now);
             if (left.Length == 0) left = FindOldSnapshots(world, node, plan.Disk.SnapshotsRetained);
             if (left.Length == 0) left = FindOldSegments(node, running.Raft.Log.FirstIndex);
@@ -45,6 +45,10 @@ internal static class LeftoverJudge
         return false;
     }
 
+    /// <summary>A node that does not hear the leader does not learn how far the archive reaches, and keeps its log within the bound in bytes.</summary>
+    private static bool IsUntold(SimulatedWorld world, SimulatedNode node) =>
+        node.Node!.Archive is not null && world.LeaderOr(-1) is >= 0 and var leader && world.Network.IsCut(leader, node.Position);
+
     /// <summary>No node that could write a snapshot lets the log grow beyond where one is due, and what is covered by one is dropped.</summary>
     private static string FindGrowingLog(Node node, SnapshotPolicy policy)
     {
@@ -55,7 +59,9 @@ internal static class LeftoverJudge
         long kept = raft.Snapshot.Last.Index - raft.Log.Base.Index;
         bool isSending = false;
         foreach (PeerProgress peer in raft.Peers) isSending |= peer.Transfer is not null;
-        return kept > policy.RetainedEntries && !isSending ? $"keeps {kept} entries that are in {raft.Snapshot}; {policy.RetainedEntries} are wanted" : "";
+
+        // A node keeps the last entry that the archive has.
+        return kept > Math.Max(policy.RetainedEntries, node.Archive is null ? 0 : 1) && !isSending ? $"keeps {kept} entries that are in {raft.Snapshot}; {policy.RetainedEntries} are wanted" : "";
     }
 
     /// <summary>A node may put a snapshot off while the entries since the last one are small beside it.</summary>

@@ -3,6 +3,7 @@ using DEngine.Core.Raft;
 using DEngine.Core.Replication;
 using DEngine.Core.Snapshots;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Archives;
 using DEngine.Simulation.Checking;
 using DEngine.Simulation.Checking.Histories;
 using DEngine.Simulation.Excuses;
@@ -42,6 +43,7 @@ internal static class Phases
         // No node can go on, by design; what has been answered until then is judged all the same.
         CompareDigests(world);
         world.Machine?.JudgeContexts();
+        JudgeOfArchive(world, plan)?.JudgeAll();
         world.Restores.JudgeAll();
         string undecided = JudgeHistory(world);
         return undecided.Length > 0 ? Ending.StuckIf(undecided) : new Ending(RunVerdict.Unrecoverable, reason);
@@ -105,6 +107,7 @@ internal static class Phases
         if (busy.Length > 0) return busy;
         string withoutLease = leases.FindLack();
         if (withoutLease.Length > 0) return withoutLease;
+        if (JudgeOfArchive(world, plan)?.FindLag(quiet) is { Length: > 0 } lag) return lag;
 
         // An election at the very end may have called for another snapshot, which a slow disk takes its time for (seed 6003767).
         world.RunUntil(world.Queue.Now + quiet, () => AtRest(world) && !LeftoverJudge.IsSnapshotDue(world, plan));
@@ -133,12 +136,16 @@ internal static class Phases
         if (plan.HasAddresses && OrderJudge.FindUndone(world, plan, quiet * 3) is { Length: > 0 } undone) return undone;
         world.States.JudgeEncoding();
         if (MembershipJudge.FindNoUpgrade(world, quiet) is { Length: > 0 } notUpgraded) return notUpgraded;
+        if (JudgeOfArchive(world, plan)?.FindLag(quiet) is { Length: > 0 } lag) return lag;
         CompareDigests(world);
         JudgeCounters(world);
         world.Machine?.JudgeContexts();
+        JudgeOfArchive(world, plan)?.JudgeAll();
         world.Restores.JudgeAll();
         return JudgeHistory(world);
     }
+
+    private static ArchiveJudge? JudgeOfArchive(SimulatedWorld world, RunPlan plan) => world.Archive is { } archive ? new ArchiveJudge(world, plan, archive) : null;
 
     /// <summary>In a cluster at peace an operator moves leadership, and no client writes: the new leader must take over at once and answer reads.</summary>
     private static string HandOver(SimulatedWorld world, RunPlan plan, TimeSpan bound)

@@ -88,6 +88,7 @@ internal sealed partial class SimulatedWorld
         home.Checker.Check(node.Position, running);
         home.Levels.JudgeEnd(node.Id, running.Raft.Log.Last, node.Program.Level);
         home.Accounts.Check(node.Position, running);
+        if (isPass && running.Archive is not null) Archive!.Checker.AfterPass(node);
         if (isPass) home.Memberships.OnPass(node.Position, running);
         if (isPass && !node.IsWitness && !node.HasGoneWrong) ReadPromises.JudgeCounts(node.Branch, node.Id, running.Sessions, node.View());
         KeyLeases.Look();
@@ -161,6 +162,9 @@ internal sealed partial class SimulatedWorld
             case EventKind.SnapshotScrub:
                 node.OnSnapshotScrub();
                 break;
+            case EventKind.ArchiveAnswers:
+                node.OnArchiveAnswer(Archive!.Take(happened.Number));
+                break;
             case EventKind.Wake:
                 node.OnWake();
                 break;
@@ -205,6 +209,9 @@ internal sealed partial class SimulatedWorld
                 break;
             case EventKind.HolderWakes:
                 Holders[happened.Number].OnWake();
+                break;
+            case EventKind.ArchiveWorks:
+                Archive!.OnArrival(happened.Number);
                 break;
             case EventKind.ClientWake:
                 _clients[happened.Number].OnWake();

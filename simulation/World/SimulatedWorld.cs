@@ -3,6 +3,7 @@ using DEngine.Core.Output;
 using DEngine.Core.Raft;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Archives;
 using DEngine.Simulation.Backups;
 using DEngine.Simulation.Checking.Histories;
 using DEngine.Simulation.Contents;
@@ -65,6 +66,7 @@ internal sealed partial class SimulatedWorld
         Machine = plan.Machine is { } own ? new MachineBooks(own, Branches) : null;
         MachineOperator = plan.Machine?.CreateOld is null ? null : new MachineOperator(this, plan, Machine!);
         (Backups, Restores) = (new BackupShelf(this, plan), new RestoreJudge(this, plan));
+        Archive = plan.Archive.IsOn ? new SimulatedArchive(this, plan) : null;
         NodeId[] ids = [.. Enumerable.Range(1, plan.NodeCount).Select(id => new NodeId((uint)id))];
         Member[] members =
         [
@@ -150,6 +152,9 @@ internal sealed partial class SimulatedWorld
 
     /// <summary>Null: the run has no releases.</summary>
     public MachineOperator? MachineOperator { get; }
+
+    /// <summary>Null: the run has none.</summary>
+    public SimulatedArchive? Archive { get; }
 
     public TenureChecker Tenures { get; } = new();
 

@@ -80,6 +80,12 @@ internal enum EventKind : byte
     /// <summary>Lock holder <c>Number</c> asked to be called at this time.</summary>
     HolderWakes,
 
+    /// <summary>Job <c>Number</c> reaches the archive, whatever has become of its node.</summary>
+    ArchiveWorks,
+
+    /// <summary><c>Node</c> hears what has come of job <c>Number</c> in the archive.</summary>
+    ArchiveAnswers,
+
     /// <summary>Decides: the next fault is due.</summary>
     Fault,
 

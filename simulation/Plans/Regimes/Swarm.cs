@@ -93,6 +93,7 @@ internal static class Swarm
             PendingWritesMax = random.Chance(0.2) ? 3 : 1000,
             PendingReadsMax = random.Chance(0.2) ? 3 : 1000,
             ForwardTimeout = electionMin * 2,
+            Archive = PlainPlan.Archive,
             ApplyEntriesMax = MoreOftenFew((int)random.Between(1, 64)),
         };
     }

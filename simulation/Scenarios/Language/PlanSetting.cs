@@ -1,4 +1,5 @@
 using System.Globalization;
+using DEngine.Core.Archive;
 using DEngine.Core.Memory;
 using DEngine.Core.Nodes;
 using DEngine.Core.Persistence;
@@ -74,6 +75,15 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         new("starts-in-memory", p => Text(p.Pages.InMemory), (p, w) => p with { Pages = p.Pages with { InMemory = w.Fraction("share", 1) } }),
         Count("slow-readers", p => p.Views.Readers, (p, n) => p with { Views = p.Views with { Readers = n } }, 0, 8),
         Count("view-bytes", p => p.Views.RetainedBytesMax, (p, n) => p with { Views = p.Views with { RetainedBytesMax = n } }, 0),
+        new("archive", p => p.Archive.IsOn ? "yes" : "no", (p, w) => p with { Archive = p.Archive with { IsOn = YesNo(w) } }),
+        new("archive-faults", p => Text(p.Archive.Faults), (p, w) => p with { Archive = p.Archive with { Faults = w.Fraction("share", 1) } }),
+        Period("archive-interval", p => p.Node.Archive.RunInterval, (p, t) => WithArchive(p, p.Node.Archive with { RunInterval = t })),
+        Count("archive-run-bytes", p => p.Node.Archive.RunBytesMax, (p, n) => WithArchive(p, p.Node.Archive with { RunBytesMax = n })),
+        Period("archive-full-interval", p => p.Node.Archive.FullInterval, (p, t) => WithArchive(p, p.Node.Archive with { FullInterval = t })),
+        Count("archive-full-bytes", p => (int)p.Node.Archive.BytesBetweenFullsMin, (p, n) => WithArchive(p, p.Node.Archive with { BytesBetweenFullsMin = n })),
+        Time("archive-period", p => p.Node.Archive.Period, (p, t) => WithArchive(p, p.Node.Archive with { Period = t })),
+        Period("archive-listing", p => p.Node.Archive.SurveyInterval, (p, t) => WithArchive(p, p.Node.Archive with { SurveyInterval = t })),
+        Period("archive-pause", p => p.Node.Archive.Pause, (p, t) => WithArchive(p, p.Node.Archive with { Pause = t })),
         Count("old-minor", p => p.OldLevel.Minor, (p, n) => p with { OldLevel = new FeatureLevel(0, (byte)n) }, 1, FeatureLevel.Newest.Minor - 1),
         Count("budget", p => (int)(p.Node.Memory?.Bytes ?? 0), (p, n) => WithMemory(p, n, p.Node.Memory?.DataBytes ?? n), 0),
         Count("budget-data", p => (int)(p.Node.Memory?.DataBytes ?? 0), (p, n) => WithMemory(p, p.Node.Memory?.Bytes ?? n, n), 0),
@@ -252,6 +262,8 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
 
     private static RunPlan WithMemory(RunPlan plan, long bytes, long dataBytes) =>
         plan with { Node = plan.Node with { Memory = bytes == 0 ? null : new MemoryBudget(bytes) { DataBytes = dataBytes } } };
+
+    private static RunPlan WithArchive(RunPlan plan, ArchiveOptions archive) => plan with { Node = plan.Node with { Archive = archive } };
 
     private static RunPlan WithStore(RunPlan plan, StoreBounds bounds) => plan with { Node = plan.Node with { Store = bounds } };
 

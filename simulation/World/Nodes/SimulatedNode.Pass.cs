@@ -83,6 +83,7 @@ internal sealed partial class SimulatedNode : IPassPort
         bool mustCampaign = !IsWitness && MembershipChecker.MustCampaign(Running.Raft, now);
         _conduct!.Begin(now);
         _administration!.BeforePass(now);
+        if (Running.Archive is not null) _world.Archive!.Checker.BeforePass(this);
         Pages?.IsOnLoop = true;
         _pass!.Run();
         Pages?.IsOnLoop = false;

@@ -21,6 +21,7 @@ using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Frames;
+using DEngine.Simulation.Archives;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Answers;
@@ -265,7 +266,17 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         bool isMended = wasDamaged && Pages!.Store.Damage is null && result is SnapshotResult.Received;
         if (isMended) _world.Contents.Add(Quantity.MendedStates);
         if ((Running.AppliedIndex != applied || isMended) && !HasGoneWrong && !LacksData) JudgeRestored();
+        if (Running.AppliedIndex != applied && !IsWitness) _world.Archive?.Checker.Forfeit(Running.AppliedIndex);
         if (Running.AppliedIndex != applied) _world.OnMoment(this, Moment.Restored);
+        OnInput();
+    }
+
+    /// <summary>As in production, a backup that a state machine has spoilt is followed by a snapshot, which halts that state machine.</summary>
+    public void OnArchiveAnswer(ArchiveTask task)
+    {
+        _conduct!.Begin(Now);
+        Running.Archive!.OnDone(task.Job, Now);
+        if (task.HasCaptureFailed) Running.SaveSnapshot();
         OnInput();
     }
 

@@ -238,9 +238,14 @@ internal sealed partial class SimulatedNode
         _world.Levels.OnStarted(Id, life.Incarnation, Program.Level);
         NodeStart start = recovery.Begin(Id, membership, OptionsOfProgram(), machine, life.Stamp with { Logins = _world.Administrators.RememberedBy(life.Directory) }) with { Listed = _world.FileOf(this) };
         _worker.Start(watched);
-        var ports = new NodePorts(this, this, this, this, this) { DateMsAt = now => _world.WallClocks.DateMsAt(Position, _world.Queue.Now - ((Now - now) / Clock.NominalRate)) };
+        var ports = new NodePorts(this, this, this, this, this)
+        {
+            DateMsAt = now => _world.WallClocks.DateMsAt(Position, _world.Queue.Now - ((Now - now) / Clock.NominalRate)),
+            Archive = Program.Level >= FeatureLevel.Fourth && !IsEstranged ? _world.Archive?.Connect(this, Holdings) : null,
+        };
         Node = new Node(start, ports, _draws.Of(Concern.Node, Position, Life), Now);
         Pages?.HasStarted = true;
+        if (Node.Archive is not null) _world.Archive!.Checker.OnStarted(this);
         var reads = new ReadIndexChecker(Node, () => Home.States.Last, IsStillCommitted);
         _conduct = new ConductChecker(
             Node, _plan.OptionsOf(Position), this, reads, last => _world.HasForged(Id, MessageKind.SnapshotChunk) || _world.Rotten.WasHit(last), Now);

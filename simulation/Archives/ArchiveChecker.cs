@@ -1,0 +1,187 @@
+using DEngine.Core.Archive;
+using DEngine.Core.Nodes;
+using DEngine.Core.Raft;
+using DEngine.Protocol.Archive;
+using DEngine.Simulation.Contents;
+using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.World;
+using DEngine.Simulation.World.Nodes;
+using DEngine.Storage.Archive;
+
+namespace DEngine.Simulation.Archives;
+
+/// <summary>
+/// Judges the archive while a run goes on: which points it gets (B1) and loses (B4), what nodes claim about it, and what they keep for it (B3).
+/// <see cref="ArchiveJudge"/> restores the points at the end.
+/// </summary>
+internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryArchive archive)
+{
+    /// <summary>A node may take a few passes to drop what exceeds the bound of its log.</summary>
+    private const int ExcessPassesMax = 3;
+
+    private readonly Seen?[] _seen = new Seen?[plan.NodeCount];
+
+    /// <summary>Entries that a node was entitled to drop before the archive had them.</summary>
+    private readonly HashSet<long> _forfeited = [];
+    private readonly HashSet<ArchiveHistory> _histories = [];
+    private List<Stretch> _present = [];
+
+    /// <summary>What the archive would restore if nothing were ever deleted.</summary>
+    private List<Stretch> _ever = [];
+    private long _lastLogged;
+    private long _lastForfeited;
+
+    /// <summary>No entry up to here is owed, because a leader has then found no file of its branch, or the entry has outlived the period before its run was written.</summary>
+    private long _owedAfter;
+
+    /// <summary>A start may find its log damaged, or a snapshot that the log does not reach. The log then begins anew.</summary>
+    public void OnStarted(SimulatedNode node)
+    {
+        RaftNode raft = node.Node!.Raft;
+        if (!node.IsWitness && (node.IsHurt || raft.IsRecovering || raft.Log.Base == raft.Snapshot.Last) && raft.Log.Base.Index > 0) Forfeit(raft.Log.Base.Index);
+    }
+
+    public void OnSubmitted(SimulatedNode node, ArchiveJob job)
+    {
+        // What this very pass has committed must be known before the job is judged.
+        Node running = node.Node!;
+        world.Checker.Check(node.Position, running);
+        Seen seen = SeenOf(node);
+        if (job is ArchiveJob.Survey) seen.HasFoundBranch = archive.Files.Any(file => file.History.IsOf(running.Raft.Membership.History));
+        if (job is ArchiveJob.Full full && _histories.Add(full.History)) world.Contents.Add(Quantity.ArchiveHistories);
+    }
+
+    /// <summary>A job has written or deleted files.</summary>
+    public void OnChanged()
+    {
+        (List<Stretch> before, _present, _ever) = (_present, Stretch.In(archive), Stretch.In(archive.Copy!));
+        _lastLogged = archive.Files.Where(static file => file.Kind != ArchiveFileKind.Full).Select(static file => file.Last.Index).Append(_lastLogged).Max();
+        if (_ever.Find(stretch => !world.Branches.Contains(stretch.Last.Position)) is { FirstIndex: > 0 } wrong)
+            throw new ViolationException($"ARC the archive has {wrong.Last.Position}, which is not committed");
+        if (LastIndexOn(world.States, _present) < LastIndexOn(world.States, before) && world.Divergence.WrongCount == 0)
+            throw new ViolationException($"ARC revision {LastIndexOn(world.States, before)} was the last that could be restored, and has been deleted");
+        foreach (Stretch stretch in before) JudgeDeletion(stretch);
+    }
+
+    /// <summary>Call it before each pass of a node that has the archive.</summary>
+    public void BeforePass(SimulatedNode node)
+    {
+        RaftNode raft = node.Node!.Raft;
+        SeenOf(node).BaseIndex = raft.Log.Base.Index;
+        if (raft.IsRoomShort || raft.DropDue > raft.Log.Base.Index) Forfeit(raft.Log.LastIndex);
+        if (!SeenOf(node).HasFoundBranch && raft.IsLeader && node.Node.Archive!.RestorableIndex == 0) _owedAfter = Math.Max(_owedAfter, raft.Log.LastIndex);
+    }
+
+    /// <summary>A node may lack the entries up to an index. A start takes the first entry on disk as the log's base, so it may come to lack the next one too.</summary>
+    public void Forfeit(long lastIndex)
+    {
+        for (long index = Math.Max(_lastLogged, _lastForfeited) + 1; index <= lastIndex + 1; index++) _forfeited.Add(index);
+        _lastForfeited = Math.Max(_lastForfeited, lastIndex + 1);
+    }
+
+    public void AfterPass(SimulatedNode node)
+    {
+        (Node running, Seen seen) = (node.Node!, SeenOf(node));
+        RaftNode raft = running.Raft;
+        long bytesBeforeDrop = raft.Log.Bytes;
+        for (long index = seen.BaseIndex + 1; index <= raft.Log.Base.Index; index++) bytesBeforeDrop += node.Branch.EntryAt(index).Size;
+        if ((bytesBeforeDrop > plan.Node.Snapshots.LogBytesMax || raft.IsRoomShort) && raft.Log.Base.Index > seen.BaseIndex && !node.IsWitness) Forfeit(raft.Log.Base.Index);
+        bool isExcess = raft.Log.Bytes > Math.Max(plan.Node.Snapshots.LogBytesMax, raft.LogBytesMax) && !raft.IsRecovering
+            && raft.Log.Base.Index < Math.Min(raft.Snapshot.Last.Index, running.AppliedIndex);
+        seen.ExcessPasses = isExcess ? seen.ExcessPasses + 1 : 0;
+        if (seen.ExcessPasses > ExcessPassesMax)
+            throw new ViolationException($"ARC the log of {node.Id} has {raft.Log.Bytes} bytes, which is beyond its bound, and keeps entries that are in {raft.Snapshot}");
+
+        (long, long) claim = (running.Archive!.RestorableIndex, running.AppliedIndex);
+        while (seen.AppliedAt.Count < running.AppliedIndex) seen.AppliedAt.Add(node.Now);
+        if (claim != seen.Claim && !node.IsWitness) JudgeClaim(node, running.Archive, seen);
+        seen.Claim = claim;
+    }
+
+    /// <summary>Once the runs have caught up: every revision since the first backup could be restored at some time, unless a bound or a fault explains the hole.</summary>
+    public void JudgeHoles()
+    {
+        (long reach, ArchiveHistory reached) = (0, default);
+        foreach (Stretch stretch in _ever.Where(stretch => stretch.LastIndexOn(world.States, world.Branches) > 0).OrderBy(static stretch => stretch.FirstIndex))
+        {
+            long missing = reach + 1;
+            bool isHole = reach > 0 && missing > _owedAfter && stretch.FirstIndex > missing;
+
+            // A backup may lie within the entries that no run has.
+            long unlogged = missing;
+            while (isHole && unlogged > 1 && !_forfeited.Contains(unlogged) && !HasRunWith(unlogged - 1, reached)) unlogged--;
+            if (isHole && !_forfeited.Contains(unlogged))
+                throw new ViolationException($"ARC revisions {missing} to {stretch.FirstIndex - 1} were never archived, although no node had a reason to drop them");
+            bool isRecorded = archive.Copy!.Files.Any(file => file.Kind == ArchiveFileKind.Gap && file.FirstIndex <= missing && missing <= file.Last.Index);
+            bool hasLaterRun = archive.Copy.Files.Any(file => file.Kind == ArchiveFileKind.Run && file.History == reached && file.FirstIndex > missing);
+            if (isHole && hasLaterRun && !isRecorded)
+                throw new ViolationException($"ARC revisions {missing} to {stretch.FirstIndex - 1} were never archived, and no gap says so");
+            if (isHole) world.Contents.Add(Quantity.ArchiveGaps);
+            if (stretch.LastIndexOn(world.States, world.Branches) is var last && last > reach) (reach, reached) = (last, stretch.History);
+        }
+    }
+
+    /// <summary>The last revision of the cluster's present branch that the archive can restore now; 0: there is none.</summary>
+    public long LastRestorableIndex() => LastIndexOn(world.States, _present);
+
+    private bool HasRunWith(long index, ArchiveHistory history) =>
+        archive.Copy!.Files.Any(file => file.Kind == ArchiveFileKind.Run && file.History == history && file.FirstIndex <= index && index <= file.Last.Index);
+
+    private long LastIndexOn(CommittedStates branch, List<Stretch> stretches) => stretches.Select(stretch => stretch.LastIndexOn(branch, world.Branches)).Append(0).Max();
+
+    /// <summary>A point stands for all the time until the next point of its history, so that one has to be older than the period too.</summary>
+    private void JudgeDeletion(Stretch before)
+    {
+        long lost = before.Last.Index;
+        while (lost >= before.FirstIndex && _present.Find(kept => kept.History == before.History && kept.Contains(lost)) is { FirstIndex: > 0 } kept) lost = kept.FirstIndex - 1;
+        if (lost < before.FirstIndex) return;
+        world.Contents.Add(Quantity.ExpiredBackups);
+
+        Stretch next = _present.Where(kept => kept.History == before.History && kept.FirstIndex > lost).OrderBy(static kept => kept.FirstIndex).FirstOrDefault();
+        if (lost == before.Last.Index) _owedAfter = Math.Max(_owedAfter, next.FirstIndex);
+
+        // Elapsed time is never ahead of the fastest sound clock.
+        TimeSpan stamp = (next.FirstIndex > 0 ? world.Branches.Of(next.Last.Position).EntryAt(next.FirstIndex) : world.Branches.Of(before.Last.Position).EntryAt(lost)).Stamp.Time;
+        TimeSpan age = (world.Queue.Now * (1 + plan.Clocks.Drift)) - stamp, period = plan.Node.Archive.Period;
+        if (period == TimeSpan.Zero || (age < period && !world.HasClockFault))
+            throw new ViolationException($"ARC revision {lost} has been deleted at the age of {age.TotalSeconds:F3} s; the period is {period.TotalSeconds:F3} s");
+    }
+
+    /// <summary>
+    /// A node may claim a revision that it has not applied yet. Its age may leave out time without a leader, and time before it had the entry, so the age is held
+    /// against the lesser of two times: since this life applied the entry, and from that entry to the newest.
+    /// </summary>
+    private void JudgeClaim(SimulatedNode node, ArchiveKeeper keeper, Seen seen)
+    {
+        (long claimed, long applied, CommittedStates branch) = (keeper.RestorableIndex, node.Node!.AppliedIndex, node.Branch);
+        if (claimed > 0 && !_ever.Exists(stretch => stretch.Contains(claimed) && (claimed > applied || stretch.LastIndexOn(branch, world.Branches) >= claimed)))
+            throw new ViolationException($"ARC {node.Id} says that revision {claimed} can be restored, which the archive has never been able to");
+        long oldest = LastIndexOn(branch, _ever) + 1;
+        if (oldest > applied || world.HasClockFault) return;
+        TimeSpan least = branch.EntryAt(applied).Stamp.Time - branch.EntryAt(oldest).Stamp.Time;
+        if (least > node.Now - seen.AppliedAt[(int)oldest - 1]) least = node.Now - seen.AppliedAt[(int)oldest - 1];
+        if (keeper.Age < (least / 2) - plan.Node.Raft.ElectionTimeoutMin)
+            throw new ViolationException($"ARC {node.Id} gives the age {keeper.Age.TotalSeconds:F3} s, and revision {oldest} has waited for {least.TotalSeconds:F3} s at least");
+    }
+
+    private Seen SeenOf(SimulatedNode node) => _seen[node.Position] is { } seen && seen.Life == node.Life ? seen : _seen[node.Position] = new Seen(node.Life);
+
+    /// <summary>Of one life of a node.</summary>
+    private sealed record Seen(int Life)
+    {
+        /// <summary>When it has applied or restored each entry, from the first on, by its own clock.</summary>
+        public List<TimeSpan> AppliedAt { get; } = [];
+
+        public (long RestorableIndex, long AppliedIndex) Claim { get; set; }
+
+        /// <summary>Of its log, before the present pass.</summary>
+        public long BaseIndex { get; set; }
+
+        public int ExcessPasses { get; set; }
+
+        /// <summary>False: when its last listing began, the archive had no file of its branch.</summary>
+        public bool HasFoundBranch { get; set; } = true;
+    }
+}

@@ -1,0 +1,192 @@
+using System.Buffers;
+using DEngine.Core.Replication;
+using DEngine.Core.StateMachine;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Backups;
+using DEngine.Simulation.Contents;
+using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Machines;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.Plans.Drawing;
+using DEngine.Simulation.Runs;
+using DEngine.Simulation.World;
+using DEngine.Simulation.World.Nodes;
+using DEngine.Storage.Archive;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Simulation.Archives;
+
+/// <summary>At the end of a run the archive has everything, and each point that it lists, or has ever listed, restores to the model's state (B2, B5).</summary>
+internal sealed class ArchiveJudge(SimulatedWorld world, RunPlan plan, SimulatedArchive archive)
+{
+    private const int TimesPerSpan = 4;
+
+    private static readonly NodeId Tool = new(1);
+
+    private DeterministicRandom _random = new Draws(plan.Seed).Of(Concern.Archive, 4);
+
+    /// <summary>Lets a cluster at peace go on until the archive has all its entries, and its nodes say so.</summary>
+    /// <returns>What does not come about; empty: nothing.</returns>
+    public string FindLag(TimeSpan quiet)
+    {
+        // A backup that has failed late is followed by a pause of several times its duration.
+        TimeSpan patience = quiet + (archive.JobTimeMax * 6) + (plan.Node.Archive.RunInterval * 4);
+        for (TimeSpan at = world.Queue.Now, end = at + patience; DescribeLag() is { } lag; world.RunUntil(at += plan.Node.Raft.HeartbeatInterval))
+        {
+            if (at > end) return $"LIVE {lag} after {patience.TotalSeconds:F3} s of quiet: {Phases.Describe(world)}";
+        }
+
+        // A node with a wrong state may have led, and nothing is promised of what it has written.
+        if (!IsWritten || world.Divergence.WrongCount > 0 || archive.Checker.LastRestorableIndex() < world.States.LastIndex) return "";
+        archive.Checker.JudgeHoles();
+        Within("the last point", JudgeLastPoint);
+        return "";
+    }
+
+    public void JudgeAll()
+    {
+        if (world.Divergence.WrongCount > 0) return;
+        var listed = ArchiveCatalog.Read(archive.Files);
+        var ever = ArchiveCatalog.Read(archive.Files.Copy!);
+        foreach (ArchiveSpan span in ever.Spans) Within($"the span from {span.First.Position}", () => JudgeSpan(archive.Files.Copy!, span));
+        foreach (ArchiveSpan span in listed.Spans) Within($"a time of the span from {span.First.Position}", () => JudgeTimes(listed, span));
+        if (listed.Spans.Count > 0) JudgeRestore(listed, listed.Spans[(int)_random.Next(listed.Spans.Count)]);
+    }
+
+    private bool IsWritten => world.Checker.CommittedMembership?.Level >= FeatureLevel.Fourth;
+
+    private static void Within(string what, Action judge)
+    {
+        try
+        {
+            judge();
+        }
+        catch (Exception wrong) when (wrong is ViolationException or InvalidDataException or RestorePointException)
+        {
+            throw new ViolationException($"ARC in a restore of {what}: {wrong.Message}", wrong.InnerException);
+        }
+    }
+
+    /// <summary>The date of each entry of a branch, by its index.</summary>
+    private static long[] DatesOf(CommittedStates branch)
+    {
+        (long[] dates, RecordedDate? date, TimeSpan time) = (new long[branch.LastIndex + 1], null, TimeSpan.Zero);
+        for (long index = 1; index <= branch.LastIndex; index++)
+        {
+            Entry entry = branch.EntryAt(index);
+            (date, time) = (RecordedDate.In(entry) ?? date, entry.Stamp.Time > time ? entry.Stamp.Time : time);
+            dates[index] = date?.DateMsAt(time) ?? 0;
+        }
+
+        return dates;
+    }
+
+    private static FoundPoint? TryFind(PointFinder finder, RestorePoint point)
+    {
+        try
+        {
+            return finder.Find(point);
+        }
+        catch (RestorePointException)
+        {
+            return null;
+        }
+    }
+
+    private string? DescribeLag()
+    {
+        if (!IsWritten) return null;
+        if (world.LeaderOr(-1) is not (>= 0 and var leader)) return "no node leads and writes the archive";
+        if (world.Nodes[leader].Node!.DoubtIndex > 0) return null;
+        long last = archive.Checker.LastRestorableIndex();
+        if (last < world.States.LastIndex) return $"the archive ends at revision {last} of {world.States.LastIndex}";
+        if (world.Nodes[leader].Node!.Archive!.Writer.Progress.Tip?.Point.Index < last) return $"the runs do not reach the backup of revision {last}";
+        foreach (SimulatedNode node in world.Nodes)
+        {
+            if (!world.TakesPart(node) || node.IsWitness || world.Network.IsCut(leader, node.Position) || node.Node?.Archive is not { } keeper) continue;
+            if (archive.HasJobOf(node) || keeper.Age > TimeSpan.Zero || keeper.RestorableIndex < last)
+                return $"the archive has all {last} revisions, and {node.Id} gives revision {keeper.RestorableIndex} and the age {keeper.Age.TotalSeconds:F3} s";
+        }
+
+        return null;
+    }
+
+    /// <summary>Dates help to tell which history came last, so wrong clocks may leave that choice to the operator. They never cause a wrong answer.</summary>
+    private void JudgeLastPoint()
+    {
+        var finder = new PointFinder(archive.Files, ArchiveCatalog.Read(archive.Files));
+        FoundPoint? found = world.WallClocks.WrongCount > 0 || world.HasClockFault ? TryFind(finder, new RestorePoint()) : finder.Find(new RestorePoint());
+        if (found is { } point && (point.Index != world.States.LastIndex || !world.States.Contains(point.Span.Last.Position)))
+            throw new ViolationException($"it is {point}, and the cluster is at {world.States.Last}");
+    }
+
+    /// <summary>Each backup is loaded, and one replay from the first of them passes every point.</summary>
+    private void JudgeSpan(IArchive files, ArchiveSpan span)
+    {
+        CommittedStates branch = world.Branches.Of(span.Last.Position);
+        foreach (ArchiveFile full in span.Fulls)
+        {
+            var store = new OnceOnlyStore(Tool, plan.TreeFill);
+            using var scratch = new SimulatedDisk();
+            using var replay = new ArchiveReplay(files, span, WatchedMachine.Unwatched(store, world.Machine), scratch, plan.Node.Sessions);
+            replay.Load(full);
+            for (long index = full.Last.Index, last = full == span.Fulls[0] ? span.Last.Index : index; index <= last; index++)
+            {
+                replay.ApplyThrough(index);
+                if (!branch.Contains(replay.Applier.Applied)) throw new ViolationException($"{replay.Applier.Applied} is not of the same log as {span.Last.Position}");
+                ReadPromises.OnRestored(branch, Tool, store.Inner.View());
+                ReadPromises.JudgeCounts(branch, Tool, replay.Applier.SessionCount, store.Inner.View());
+                world.Contents.Add(Quantity.RestoredPoints);
+            }
+
+            new QueryChecker(branch, "a replay").JudgeWhole(store.Inner.Root);
+        }
+    }
+
+    /// <summary>A time means the entry at which the date passed it. It is refused if the history lists no such entry, or several.</summary>
+    private void JudgeTimes(ArchiveCatalog catalog, ArchiveSpan span)
+    {
+        ArchiveSpan[] spans = [.. catalog.Spans.Where(other => other.History == span.History)];
+        long[] dates = DatesOf(world.Branches.Of(spans.Max(static other => other.Last.Position)));
+        for (int round = 0; round < TimesPerSpan; round++)
+        {
+            long atMs = dates[_random.Between(span.First.Index, span.Last.Index)] + _random.Between(0, 2) - 1;
+            long[] meant =
+            [
+                .. Enumerable.Range(1, dates.Length - 2)
+                    .Where(index => dates[index] <= atMs && atMs < dates[index + 1] && Array.Exists(spans, other => other.Contains(index) && other.Contains(index + 1))),
+            ];
+            var point = new RestorePoint { At = DateTimeOffset.FromUnixTimeMilliseconds(atMs), History = span.History.Folder };
+            long? found = TryFind(new PointFinder(archive.Files, catalog), point)?.Index;
+            if (found != (meant is [var only] ? only : null))
+                throw new ViolationException($"the date {atMs} gives {(found is null ? "no revision" : $"revision {found}")}; the model has [{string.Join(", ", meant)}]");
+        }
+    }
+
+    /// <summary>One point goes the whole way, into a new cluster. The tool has the application's code in half of the runs.</summary>
+    private void JudgeRestore(ArchiveCatalog catalog, ArchiveSpan span)
+    {
+        // As for other backups, a restored cluster is judged without releases and halts.
+        if (plan.Machine?.CreateOld is not null) return;
+        long index = _random.Between(span.First.Index, span.Last.Index);
+        bool lacksCode = world.Machine is not null && _random.Chance(0.5);
+        Within($"revision {index}{(lacksCode ? " without the application's code" : "")}", () =>
+        {
+            FoundPoint found = new PointFinder(archive.Files, catalog).Find(new RestorePoint { Revision = index, History = span.History.Folder });
+            var store = new OnceOnlyStore(Tool, plan.TreeFill);
+            IStateMachine machine = lacksCode ? WatchedMachine.WithoutCode(store, world.Machine!) : WatchedMachine.Unwatched(store, world.Machine);
+            var file = new ArrayBufferWriter<byte>();
+            using var scratch = new SimulatedDisk();
+            using var replay = new ArchiveReplay(archive.Files, found.Span, machine, scratch, plan.Node.Sessions);
+            replay.Load(found.Span.FullFor(found.Index));
+            replay.ApplyThrough(found.Index);
+            replay.WriteBackup(bytes => file.Write(bytes.Span));
+            replay.ConfirmRestOfRun();
+            Entry[] entries = world.Checker.EntriesThrough(world.Branches.Of(span.Last.Position).PositionAt(index));
+            world.Restores.JudgeState(new Backup(Tool, file.WrittenSpan.ToArray(), entries), lacksReplies: lacksCode && plan.Machine!.IsService);
+        });
+    }
+}

@@ -1,0 +1,98 @@
+using System.Buffers;
+using DEngine.Core.Archive;
+using DEngine.Core.StateMachine;
+using DEngine.Simulation.World.Disks;
+using DEngine.Simulation.World.Nodes;
+using DEngine.Storage.Archive;
+using DEngine.Storage.Backups;
+
+namespace DEngine.Simulation.Archives;
+
+/// <summary>A job on its way from one life of a node to the archive and back. It may outlive that process, as a request to a server does.</summary>
+internal sealed class ArchiveTask
+{
+    private readonly SimulatedPages? _pages;
+    private readonly Holdings _holdings;
+    private ArchiveJob.Full? _uncaptured;
+    private ReadOnlyMemory<byte> _backup;
+
+    public ArchiveTask(ArchiveJob job, SimulatedNode node, Holdings holdings)
+    {
+        (Job, Position, Life, _pages, _holdings, _uncaptured) = (job, node.Position, node.Life, node.Pages, holdings, job as ArchiveJob.Full);
+        if (_uncaptured is null) return;
+
+        // The capture is now the archive's to dispose of, and it pins the node's pages for as long as possible.
+        holdings.States--;
+        _pages?.Backups.Add(ReadCapture);
+    }
+
+    public ArchiveJob Job { get; }
+
+    public int Position { get; }
+
+    public int Life { get; }
+
+    /// <summary>What the archive had when a listing began.</summary>
+    public HashSet<ArchiveFile> FilesAtStart { get; init; } = [];
+
+    /// <summary>A state machine could not save its state for the backup.</summary>
+    public bool HasCaptureFailed { get; private set; }
+
+    /// <summary>Does the job by the code of production.</summary>
+    /// <exception cref="IOException">The archive has refused.</exception>
+    public void Do(IArchive archive)
+    {
+        if (Job is not ArchiveJob.Full full)
+        {
+            ArchiveWork.Do(archive, Job);
+            return;
+        }
+
+        ReadCapture();
+        if (Job.Failure is null) ArchiveWork.WriteFull(archive, full, TakeBackup);
+    }
+
+    /// <summary>Fails the job, and releases its capture if it has one.</summary>
+    public void Fail(string why)
+    {
+        Job.Failure ??= why;
+        Release();
+    }
+
+    private ReadOnlyMemory<byte> TakeBackup()
+    {
+        (ReadOnlyMemory<byte> taken, _backup) = (_backup, default);
+        return taken;
+    }
+
+    private void ReadCapture()
+    {
+        if (_uncaptured is not { } full) return;
+        try
+        {
+            _backup = _pages is null ? Write(full) : _pages.WithoutFaults(() => Write(full));
+            Release();
+        }
+        catch (CaptureFailedException failure)
+        {
+            HasCaptureFailed = true;
+            Fail(failure.Message);
+        }
+    }
+
+    private static ReadOnlyMemory<byte> Write(ArchiveJob.Full full)
+    {
+        var file = new ArrayBufferWriter<byte>();
+        var writer = new BackupWriter(full.Capture);
+        while (writer.Next() is { IsEmpty: false } bytes) file.Write(bytes.Span);
+        return file.WrittenMemory;
+    }
+
+    private void Release()
+    {
+        if (_uncaptured is not { } full) return;
+        _uncaptured = null;
+        _holdings.States++;
+        full.Capture.Dispose();
+    }
+}

@@ -1,0 +1,122 @@
+using DEngine.Core.Archive;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Contents;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.Plans.Drawing;
+using DEngine.Simulation.World;
+using DEngine.Simulation.World.Disks;
+using DEngine.Simulation.World.Nodes;
+
+namespace DEngine.Simulation.Archives;
+
+/// <summary>
+/// The one archive of a run, and the way there. A job takes effect some time after it was submitted, and its node hears of that later still. While faults last,
+/// the archive is slow, away or full for spells of a few election timeouts, and single jobs take very long on either way, or lose their answer.
+/// </summary>
+internal sealed class SimulatedArchive
+{
+    private const int SpellTimeouts = 4;
+    private const int DelayTimeoutsMax = 12;
+
+    private readonly SimulatedWorld _world;
+    private readonly RunPlan _plan;
+    private readonly Draws _draws;
+    private readonly SortedDictionary<long, ArchiveTask> _tasks = [];
+    private long _submitted;
+
+    public SimulatedArchive(SimulatedWorld world, RunPlan plan)
+    {
+        (_world, _plan, _draws) = (world, plan, new Draws(plan.Seed));
+        Checker = new ArchiveChecker(world, plan, Files);
+    }
+
+    private enum Spell
+    {
+        Well,
+        Slow,
+        Away,
+        Full,
+    }
+
+    public MemoryArchive Files { get; } = new() { Copy = new MemoryArchive() };
+
+    public ArchiveChecker Checker { get; }
+
+    /// <summary>The longest that a job takes, there and back.</summary>
+    public TimeSpan JobTimeMax => Timeout * DelayTimeoutsMax * 2;
+
+    private TimeSpan Timeout => _plan.Node.Raft.ElectionTimeoutMin;
+
+    private double Faults => _world.IsSettled ? 0 : _plan.Archive.Faults;
+
+    private Spell Present => _draws.Of(Concern.Archive, 1, _world.Queue.Now.Ticks / (Timeout * SpellTimeouts).Ticks) is var random && random.Chance(Faults)
+        ? (Spell)random.Between((long)Spell.Slow, (long)Spell.Full)
+        : Spell.Well;
+
+    /// <summary>For the life of a node that is beginning.</summary>
+    public IArchivePort Connect(SimulatedNode node, Holdings holdings) => new Port(this, node, holdings);
+
+    /// <summary>Whether a job of a running process has not come back.</summary>
+    public bool HasJobOf(SimulatedNode node) => _tasks.Values.Any(task => (task.Position, task.Life) == (node.Position, node.Life));
+
+    /// <summary>A job reaches the archive.</summary>
+    public void OnArrival(long number)
+    {
+        ArchiveTask task = _tasks[number];
+        DeterministicRandom random = _draws.Of(Concern.Archive, 3, number);
+        if (Present == Spell.Away) task.Fail("The archive is away.");
+        else Do(task, ref random);
+        if (random.Chance(Faults / 3)) task.Fail("The answer was lost.");
+        if (QuantityOf(task.Job) is { } quantity) _world.Contents.Add(quantity);
+        _world.Queue.After(DrawDelay(ref random), new SimulationEvent(EventKind.ArchiveAnswers, task.Position, task.Life, Number: number));
+    }
+
+    /// <summary>A job has come back to its node.</summary>
+    public ArchiveTask Take(long number) => _tasks.Remove(number, out ArchiveTask? task) ? task : throw new InvalidOperationException($"job {number} has come back twice");
+
+    private static Quantity? QuantityOf(ArchiveJob job) => job switch
+    {
+        { Failure: not null } => Quantity.ArchiveFailures,
+        ArchiveJob.Run => Quantity.ArchiveRuns,
+        ArchiveJob.Full => Quantity.ArchiveBackups,
+        ArchiveJob.Survey => Quantity.ArchiveListings,
+        _ => null,
+    };
+
+    private void Submit(ArchiveJob job, SimulatedNode node, Holdings holdings)
+    {
+        _tasks.Add(++_submitted, new ArchiveTask(job, node, holdings) { FilesAtStart = job is ArchiveJob.Survey ? [.. Files.Files] : [] });
+        Checker.OnSubmitted(node, job);
+        DeterministicRandom random = _draws.Of(Concern.Archive, 2, _submitted);
+        _world.Queue.After(DrawDelay(ref random), new SimulationEvent(EventKind.ArchiveWorks, Number: _submitted));
+    }
+
+    private void Do(ArchiveTask task, ref DeterministicRandom random)
+    {
+        DeterministicRandom misses = random;
+        Files.IsFull = Present == Spell.Full;
+        Files.DeletionsMax = random.Chance(Faults) ? (int)random.Next(8) : int.MaxValue;
+        if (task.Job is ArchiveJob.Survey) Files.Unlisted = [.. Files.Files.Where(file => !task.FilesAtStart.Contains(file) && misses.Chance(0.5))];
+        try
+        {
+            task.Do(Files);
+        }
+        catch (IOException refusal)
+        {
+            task.Fail(refusal.Message);
+        }
+
+        Files.Unlisted = [];
+        if (task.Job is not ArchiveJob.Survey) Checker.OnChanged();
+    }
+
+    private TimeSpan DrawDelay(ref DeterministicRandom random) =>
+        random.Between(new TimeSpan(1), random.Chance(Faults / 6) ? Timeout * DelayTimeoutsMax : Present == Spell.Slow ? Timeout * 2 : Timeout / 20);
+
+    private sealed class Port(SimulatedArchive archive, SimulatedNode node, Holdings holdings) : IArchivePort
+    {
+        public void Submit(ArchiveJob job) => archive.Submit(job, node, holdings);
+
+        public void Abandon(ArchiveJob.Full job) => archive._tasks.Values.First(task => task.Job == job).Fail("The backup was given up.");
+    }
+}

@@ -1,0 +1,28 @@
+using DEngine.Protocol.Archive;
+using DEngine.Simulation.Invariants.Answers;
+using DEngine.Storage.Archive;
+
+namespace DEngine.Simulation.Archives;
+
+/// <summary>The points that one full backup and the runs behind it can restore. The checkers work these out themselves, without the engine's catalog.</summary>
+internal readonly record struct Stretch(ArchiveHistory History, long FirstIndex, ArchivePoint Last)
+{
+    public static List<Stretch> In(MemoryArchive archive)
+    {
+        ArchiveFile[] files = [.. archive.Files];
+        return [.. files.Where(static file => file.Kind == ArchiveFileKind.Full).Select(full => new Stretch(full.History, full.Last.Index, files.Aggregate(
+            full.Last,
+            (last, run) => run.Kind == ArchiveFileKind.Run && run.History == full.History && run.FirstIndex <= last.Index + 1 && run.Last.Index > last.Index ? run.Last : last)))];
+    }
+
+    public bool Contains(long index) => index >= FirstIndex && index <= Last.Index;
+
+    /// <summary>The last of its points that is a state of this branch; 0: none is.</summary>
+    public long LastIndexOn(CommittedStates branch, CommittedBranches branches)
+    {
+        CommittedStates own = branches.Of(Last.Position);
+        long index = Math.Min(Last.Index, branch.LastIndex);
+        while (index >= FirstIndex && own != branch && own.PositionAt(index) != branch.PositionAt(index)) index--;
+        return index >= FirstIndex ? index : 0;
+    }
+}

@@ -1,0 +1,38 @@
+using DEngine.Core.Archive;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Simulation.Plans.Drawing;
+
+/// <summary>Draws in which runs there is an archive, with intervals so short that a run sees several backups expire. The few runs with long values have none.</summary>
+internal static class ArchiveDraw
+{
+    private const double Share = 0.125;
+
+    public static RunPlan Draw(RunPlan plan)
+    {
+        DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Archive);
+        if (plan.Workload.ValueLengthMax >= 1 << 20 || !random.Chance(Share)) return plan;
+        TimeSpan timeout = plan.Node.Raft.ElectionTimeoutMin;
+        var options = new ArchiveOptions
+        {
+            RunInterval = timeout * random.Between(2, 20) / 10,
+            RunBytesMax = 256 << (int)random.Next(8),
+            FullInterval = timeout * random.Between(4, 60),
+            BytesBetweenFullsMin = random.Chance(0.3) ? random.Between(1, 50_000) : 1_000_000_000,
+            Period = random.Chance(0.25) ? TimeSpan.Zero : timeout * random.Between(3, 40),
+
+            // Frequent listings would mend what a leader gets wrong, before any checker sees it.
+            SurveyInterval = random.Chance(0.5) ? TimeSpan.FromHours(1) : timeout * random.Between(2, 20),
+            Pause = timeout,
+        };
+
+        // Nothing is archived below feature level 0.4. A new cluster of new programs begins there, and in the others an operator raises the level.
+        plan = plan with { IsForming = plan.IsForming || (plan.OldNodes == 0 && random.Chance(0.5)) };
+        return plan with
+        {
+            Archive = new ArchivePlan(IsOn: true, Faults: random.Chance(0.2) ? 0 : random.Between(1, 10) / 25.0),
+            Node = plan.Node with { Archive = options },
+            Faults = plan is { IsForming: false, Faults.Updates: Updates.None } ? plan.Faults with { Updates = Updates.Upgrade } : plan.Faults,
+        };
+    }
+}

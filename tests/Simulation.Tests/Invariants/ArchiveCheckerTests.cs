@@ -1,0 +1,95 @@
+using DEngine.Core.Archive;
+using DEngine.Protocol.Archive;
+using DEngine.Protocol.Log;
+using DEngine.Simulation.Archives;
+using DEngine.Simulation.Contents;
+using DEngine.Storage.Archive;
+using static DEngine.Simulation.Tests.Invariants.Stage;
+
+namespace DEngine.Simulation.Tests.Invariants;
+
+public sealed class ArchiveCheckerTests
+{
+    private const string Writes = "wait 200ms; c0 put x 1; until c0 ok; wait 200ms; c0 put x 2; until c0 ok; wait 200ms";
+
+    private readonly Stage _stage = new(Writes, "forming yes; archive yes; archive-period 60s", election: "until somebody leads");
+
+    private MemoryArchive Files => _stage.World.Archive!.Files;
+
+    private ArchiveChecker Checker => _stage.World.Archive!.Checker;
+
+    private ArchiveJudge Judge => new(_stage.World, _stage.Plan, _stage.World.Archive!);
+
+    private ArchiveFile LastRun => Files.Files.Last(file => file.Kind == ArchiveFileKind.Run);
+
+    [Fact]
+    public void A_sound_archive_passes_with_every_point_restored()
+    {
+        Assert.Equal("", Judge.FindLag(Ms(100)));
+        Judge.JudgeAll();
+        Assert.InRange(_stage.World.Contents[Quantity.RestoredPoints], 3, _stage.World.States.LastIndex);
+    }
+
+    [Fact]
+    public void The_last_point_must_not_be_deleted()
+    {
+        Files.Delete([LastRun.Name]);
+        Red("ARC", "was the last that could be restored", Checker.OnChanged);
+    }
+
+    [Fact]
+    public void A_point_within_the_period_must_not_be_deleted()
+    {
+        ArchiveFile first = Files.Files.First(file => file.Kind == ArchiveFileKind.Full);
+        WriteEmpty(ArchiveFile.Full(first.History, LastRun.Last));
+        Files.Delete([first.Name]);
+        Red("ARC", "has been deleted at the age of", Checker.OnChanged);
+    }
+
+    [Fact]
+    public void A_node_must_not_claim_more_than_the_archive_has()
+    {
+        _stage.Node(2).Archive!.Writer.Progress.RestorableIndex += 5;
+        Red("ARC", "which the archive has never been able to", () => Checker.AfterPass(_stage[2]));
+    }
+
+    [Fact]
+    public void An_archive_that_stays_behind_a_quiet_cluster_is_stuck()
+    {
+        int leader = _stage.World.LeaderOr(-1) + 1;
+        _stage.Node(leader).Archive!.Writer.Progress.Tip = null;
+        _stage[leader].Propose(1);
+        _stage.World.RunUntil(_stage.World.Queue.Now + Ms(100));
+        Red("LIVE", "the archive ends at revision", Judge.FindLag(Ms(100)));
+    }
+
+    [Fact]
+    public void A_point_that_restores_to_another_state_is_found_even_without_a_digest()
+    {
+        ArchiveFile file = LastRun;
+        var run = ArchiveRun.Read(Files, file);
+        Entry last = run.Entries[file.Last.Index];
+        List<Entry> entries = [.. Enumerable.Range((int)file.FirstIndex, (int)(file.Last.Index - file.FirstIndex)).Select(index => run.Entries[index])];
+        entries.Add(new Entry(last.Position, EntryKind.Noop, default, last.Stamp));
+        Files.Copy!.Delete([file.Name]);
+        ArchiveWork.Do(Files, new ArchiveJob.Run(file.History, run.Previous, entries, digest: 0));
+        Red("ARC", "where the model has x = '2'", Judge.JudgeAll);
+    }
+
+    [Fact]
+    public void A_hole_needs_a_reason()
+    {
+        ArchiveFile[] runs = [.. Files.Files.Where(file => file.Kind == ArchiveFileKind.Run)];
+        (ArchiveHistory history, ArchivePoint end) = (runs[^1].History, runs[^1].Last);
+        WriteEmpty(ArchiveFile.Full(history, end));
+        Files.Copy!.Delete([runs[^2].Name]);
+        Checker.OnChanged();
+        Red("ARC", "no node had a reason to drop them", Checker.JudgeHoles);
+    }
+
+    private void WriteEmpty(ArchiveFile file)
+    {
+        using IArchiveUpload upload = Files.Create(file.Name);
+        upload.Complete();
+    }
+}
