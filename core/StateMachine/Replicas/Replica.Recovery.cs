@@ -21,6 +21,9 @@ internal sealed partial class Replica
     /// <summary>What was agreed before this entry no longer binds this replica: an operator has chosen its state.</summary>
     private long _adoptedAt;
 
+    /// <summary>The state that the journal of a halted replica follows; null: it has not been read yet.</summary>
+    public MachineImage? LastGoodState => _image;
+
     /// <summary>A job of its own is with the snapshots' thread.</summary>
     public bool IsBusy => _job is not null;
 

@@ -76,6 +76,14 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
         if (step.Kind == StepKind.Skip || IsOwnAdoption(step)) Rebuild();
     }
 
+    /// <summary>For a tool that runs the code elsewhere: hands over the steps that it has kept. It can never catch up afterwards.</summary>
+    public MachineStep[] TakeJournal()
+    {
+        MachineStep[] steps = [.. _journal];
+        _journal.Clear();
+        return steps;
+    }
+
     public void Publish(long appliedIndex)
     {
         if (!IsRunning) return;

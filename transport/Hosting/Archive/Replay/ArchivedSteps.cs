@@ -1,0 +1,78 @@
+using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Replicas;
+using DEngine.Storage.Archive;
+
+namespace DEngine.Archive.Replay;
+
+/// <summary>What an entry has asked of a state machine, and whether an operator has later left it out.</summary>
+internal readonly record struct ArchivedStep(MachineStep Step, bool IsSkipped);
+
+/// <summary>
+/// Reads one state machine's saved state and its later steps from an archive. It replays the log without any of the application's code, so the steps are those
+/// that the cluster's replicas have got: without repeats and refused commands, and with their callers and versions.
+/// </summary>
+internal sealed class ArchivedSteps
+{
+    private const int BatchEntries = 1024;
+
+    private readonly ScratchReplay _scratch;
+    private readonly FoundPoint _end;
+    private readonly string _name;
+    private readonly Queue<MachineStep> _waiting = new();
+    private readonly HashSet<long> _skipped = [];
+
+    /// <param name="scratch">Has no code, and has loaded nothing yet.</param>
+    /// <param name="full">The backup to begin with.</param>
+    /// <param name="end">Of the steps.</param>
+    /// <param name="name">Of the state machine.</param>
+    public ArchivedSteps(ScratchReplay scratch, ArchiveFile full, FoundPoint end, string name)
+    {
+        (_scratch, _end, _name) = (scratch, end, name);
+        scratch.Replay.Load(full);
+        scratch.Replay.RecallMachines();
+        Saved = !Record.IsUsed ? MachineImage.Initial(full.Last.Index)
+            : scratch.Machines.Find(name)?.LastGoodState ?? throw new IOException($"The state of \"{name}\" cannot be read back from the temporary folder.");
+    }
+
+    /// <summary>The state that the steps follow. It is older than the backup if the state machine was halted then.</summary>
+    public MachineImage Saved { get; }
+
+    public long LastIndex => _end.Index;
+
+    /// <summary>What the log has said so far of the state machine, which may be further than the steps have been given.</summary>
+    public MachineRecord Record => _scratch.Machines.Registry.RecordOf(_name);
+
+    /// <summary>Call it once.</summary>
+    /// <exception cref="ArgumentException">No entry has named the state machine.</exception>
+    public IEnumerable<ArchivedStep> Read()
+    {
+        ArchiveReplay replay = _scratch.Replay;
+        while (true)
+        {
+            // The order to skip a command comes later in the log, and is refused once a majority has agreed beyond that command.
+            TakeJournals();
+            bool isAtEnd = replay.Applier.AppliedIndex == _end.Span.Last.Index;
+            while (_waiting.TryPeek(out MachineStep step) && (isAtEnd || step.Index < Record.Comparison.AgreedIndex))
+                yield return new ArchivedStep(_waiting.Dequeue(), _skipped.Contains(step.Index));
+            if (_waiting.Count == 0 && replay.Applier.AppliedIndex >= _end.Index) break;
+            replay.ApplyThrough(Math.Min(replay.Applier.AppliedIndex + BatchEntries, _end.Span.Last.Index));
+        }
+
+        if (Record.IsUsed) yield break;
+        IEnumerable<string> used = _scratch.Machines.Registry.Records.Where(static named => named.Value.IsUsed).Select(static named => $"\"{named.Key}\"");
+        throw new ArgumentException($"The archive has no command for a state machine \"{_name}\". It has commands for: {string.Join(", ", used.DefaultIfEmpty("none"))}.");
+    }
+
+    /// <summary>The journals of the other state machines are emptied too, because they would grow with the archive.</summary>
+    private void TakeJournals()
+    {
+        foreach (Replica replica in _scratch.Machines.Replicas)
+        {
+            foreach (MachineStep step in replica.TakeJournal().Where(_ => replica.Name == _name))
+            {
+                if (step.Kind == StepKind.Skip) _skipped.Add(step.Subject);
+                else if (step.Kind != StepKind.Adopt && step.Index <= _end.Index) _waiting.Enqueue(step);
+            }
+        }
+    }
+}

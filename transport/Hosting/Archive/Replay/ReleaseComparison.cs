@@ -1,0 +1,249 @@
+using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Replicas;
+using DEngine.Protocol.Services;
+
+namespace DEngine.Archive.Replay;
+
+/// <summary>
+/// Gives each archived step to today's code and to the release before. Replies, timers and events are compared after every step. States are compared at intervals
+/// that grow with their size, so that the work stays in proportion to the steps, and a difference is then found by bisection.
+/// </summary>
+internal sealed class ReleaseComparison : IDisposable
+{
+    /// <summary>Each step pays for saving so many bytes of the state.</summary>
+    private const int StateBytesPerStep = 1024;
+
+    private const int ShownBytes = 400;
+
+    private readonly string _name;
+    private readonly Func<IStateMachine> _create;
+    private readonly Func<IStateMachine>? _createOld;
+    private readonly ArchivedSteps _steps;
+    private readonly ReplayedCode _today;
+
+    /// <summary>The steps since the states were last the same.</summary>
+    private readonly List<ArchivedStep> _uncompared = [];
+    private (MachineImage Today, MachineImage Old) _same;
+
+    /// <summary>Null: there is none, or the cluster's version has passed it.</summary>
+    private ReplayedCode? _old;
+    private long _commands;
+    private long _commandsAtHash;
+    private long _hashedIndex;
+    private long _comparedIndex;
+    private long _repliesCheckedIndex;
+    private long _stateCheckedIndex;
+
+    /// <summary>The first command since the last recorded check whose handler has thrown. It may have thrown in the cluster too.</summary>
+    private (long Index, Exception Thrown)? _suspect;
+
+    public ReleaseComparison(string name, Func<IStateMachine> create, Func<IStateMachine>? createOld, ArchivedSteps steps)
+    {
+        (_name, _create, _createOld, _steps, _same) = (name, create, createOld, steps, (steps.Saved, steps.Saved));
+        _today = new ReplayedCode(name, create(), steps.Saved);
+        _old = createOld is null ? null : new ReplayedCode(name, createOld(), steps.Saved);
+        if (_old?.Version < steps.Record.Code.Version) DropOld();
+    }
+
+    public ReplayResult Run(CancellationToken cancellationToken)
+    {
+        ReplayDifference? difference = FindDifference(cancellationToken);
+        if (difference is null && _old is not null) _comparedIndex = _steps.LastIndex;
+        return new ReplayResult
+        {
+            Difference = difference,
+            Machine = _today.Machine,
+            FirstRevision = _steps.Saved.Index,
+            LastRevision = difference is null ? _steps.LastIndex : _today.Index,
+            Commands = _commands,
+            ComparedRevision = _comparedIndex,
+            RepliesCheckedRevision = _repliesCheckedIndex,
+            StateCheckedRevision = _stateCheckedIndex,
+        };
+    }
+
+    /// <summary>Today's instance is the caller's.</summary>
+    public void Dispose() => DropOld();
+
+    private static ReplayDifference At(ReplayedCode today, ReplayDifferenceKind kind, (string Today, string Before) results) => new()
+    {
+        Kind = kind,
+        Revision = today.Index,
+        FirstRevision = today.Index,
+        Command = today.Command,
+        Today = results.Today,
+        Before = results.Before,
+        Exception = today.Thrown,
+    };
+
+    /// <summary>Of the last step, but for the states.</summary>
+    private static ReplayDifference? CompareOutcomes(ReplayedCode today, ReplayedCode? old)
+    {
+        if (today.Halt is not null || old?.Halt is not null)
+        {
+            return At(today, ReplayDifferenceKind.Halt, (Outcome(today), old is null ? "not known without the release before" : Outcome(old)));
+        }
+
+        if (old is null) return null;
+        if (!today.Answer.Span.SequenceEqual(old.Answer.Span)) return At(today, ReplayDifferenceKind.Reply, Excerpts(today.Answer.Span, old.Answer.Span));
+        if (today.DataDigest == old.DataDigest) return null;
+        (string Today, string Before) events = (today.DescribeEvents(), old.DescribeEvents());
+        return events.Today != events.Before ? At(today, ReplayDifferenceKind.Events, events) : At(today, ReplayDifferenceKind.Timers, (today.DescribeTimers(), old.DescribeTimers()));
+
+        static string Outcome(ReplayedCode code) => code.Halt is { } halt ? $"halts: {halt}" : code.Answer.IsEmpty ? "goes on" : Excerpt(code.Answer.Span, 0);
+    }
+
+    private static (string Today, string Before) Excerpts(ReadOnlySpan<byte> today, ReadOnlySpan<byte> before)
+    {
+        int from = Math.Max(0, today.CommonPrefixLength(before) - (ShownBytes / 2));
+
+        // The excerpt must not begin within a character.
+        while (from > 0 && (today[from] & 0xC0) == 0x80) from--;
+        return (Excerpt(today, from), Excerpt(before, from));
+    }
+
+    private static string Excerpt(ReadOnlySpan<byte> bytes, int from) =>
+        $"{(from > 0 ? "…" : "")}{new ByteExcerpt(bytes.Slice(from, Math.Min(ShownBytes, bytes.Length - from)).ToArray(), bytes.Length - from)}";
+
+    private static bool AreSame(MachineImage one, MachineImage? other) =>
+        one.Pieces.Count == other?.Pieces.Count && one.Pieces.Zip(other.Pieces).All(static pair => pair.First.AsSpan().SequenceEqual(pair.Second));
+
+    private ReplayDifference? FindDifference(CancellationToken cancellationToken)
+    {
+        if (CheckDefaults() is { } unreadable) return unreadable;
+        foreach (ArchivedStep step in _steps.Read())
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            bool isCheck = step.Step.Kind is StepKind.Check or StepKind.RepliesAgreed or StepKind.StateAgreed;
+            if ((isCheck ? TakeCheck(step.Step) : Take(step)) is { } difference) return difference;
+        }
+
+        return CompareStates() ?? CheckDefaults();
+    }
+
+    private ReplayDifference? CheckDefaults()
+    {
+        _today.CheckDefaults(_steps.Record.Code);
+        return _today.Halt is null && _old?.Halt is null ? null : CompareOutcomes(_today, _old);
+    }
+
+    private ReplayDifference? Take(in ArchivedStep step)
+    {
+        if (_old?.Version < step.Step.Context.Version)
+        {
+            if (CompareStates() is { } beforeRaise) return beforeRaise;
+            _comparedIndex = step.Step.Index - 1;
+            DropOld();
+        }
+
+        _today.Take(step);
+        _old?.Take(step);
+        if (!step.IsSkipped && IsApplications(step.Step)) _commands++;
+        if (_today.Thrown is { } thrown) _suspect ??= (step.Step.Index, thrown);
+
+        // Another outcome is often the consequence of another state.
+        if (CompareOutcomes(_today, _old) is { } difference) return Bisect() ?? difference;
+        if (_old is null) return null;
+        _uncompared.Add(step);
+        return step.Step.Kind != StepKind.Begin && (long)_uncompared.Count * StateBytesPerStep >= _today.Bytes ? CompareStates() : null;
+
+        static bool IsApplications(in MachineStep step) =>
+            step.Kind == StepKind.Command || (step.Kind == StepKind.Service && (step.Bytes.Span is [(byte)ServiceCommandKind.Fire] || ServiceCommand.IsCall(step.Bytes.Span)));
+    }
+
+    /// <summary>Holds today's code against what a majority of the cluster has recorded.</summary>
+    private ReplayDifference? TakeCheck(MachineStep step)
+    {
+        if (step is { Kind: StepKind.Check, Subject: not 0 })
+        {
+            if ((_commands - _commandsAtHash + 1) * StateBytesPerStep < _today.Bytes) step = step with { Subject = 0 };
+            else (_commandsAtHash, _hashedIndex) = (_commands, step.Index);
+        }
+
+        _today.Take(new ArchivedStep(step, IsSkipped: false));
+        if (_today.Halt is not null) return Bisect() ?? (step.Kind == StepKind.Check ? CompareOutcomes(_today, _old) : DescribeFailedCheck(step));
+        if (step.Kind == StepKind.StateAgreed && step.Subject == _hashedIndex && step.Shape == _today.Shape) _stateCheckedIndex = step.Subject;
+        if (step.Kind == StepKind.RepliesAgreed) _repliesCheckedIndex = step.Subject;
+        if (_suspect?.Index < _repliesCheckedIndex) _suspect = null;
+        return null;
+    }
+
+    /// <summary>A state may have been wrong for some time before it gave a wrong reply, so only a check of the state shows that all was well.</summary>
+    private ReplayDifference DescribeFailedCheck(in MachineStep agreed)
+    {
+        long first = Math.Max(_steps.Saved.Index, _stateCheckedIndex) + 1;
+        string replies = _repliesCheckedIndex >= first ? $" The replies were right up to revision {_repliesCheckedIndex}." : "";
+        (long Index, Exception Thrown)? suspect = _suspect?.Index < agreed.Subject ? _suspect : null;
+        return new ReplayDifference
+        {
+            Kind = ReplayDifferenceKind.RecordedCheck,
+            FirstRevision = first,
+            Revision = agreed.Subject,
+            Today = $"{_today.Halt}.{replies}{(suspect is null ? "" : $" The command of revision {suspect.Value.Index} throws.")}",
+            Before = _old is null
+                ? "the log has only digests. To find the command, give the release that wrote these entries as UpdatedFrom."
+                : "the same as today, so other code has written these entries. Give that as UpdatedFrom, or begin later with FromRevision.",
+            Exception = suspect?.Thrown,
+        };
+    }
+
+    private ReplayDifference? CompareStates()
+    {
+        if (_old is null || _uncompared.Count == 0) return null;
+        if (CompareStates(_today, _old, out (MachineImage, MachineImage) saved) is { } difference)
+        {
+            // Bisection begins with saved states, so it cannot repeat what depends on anything else.
+            return _uncompared.Count == 1 ? difference : Bisect() ?? difference with { FirstRevision = _uncompared[0].Step.Index, Command = null };
+        }
+
+        (_same, _comparedIndex) = (saved, _uncompared[^1].Step.Index);
+        _uncompared.Clear();
+        return null;
+    }
+
+    /// <summary>A release may save the same state in another form. So today's code reads what the old code has saved, and that must be its own state.</summary>
+    private ReplayDifference? CompareStates(ReplayedCode today, ReplayedCode old, out (MachineImage Today, MachineImage Old) saved)
+    {
+        saved = default;
+        if ((today.Save(), old.Save()) is not ({ } ofToday, { } ofOld)) return CompareOutcomes(today, old);
+        saved = (ofToday, ofOld);
+        if (AreSame(ofToday, ofOld)) return null;
+        using var reread = new ReplayedCode(_name, _create(), ofOld);
+        if (reread.Halt is { } halt) return At(today, ReplayDifferenceKind.Halt, ($"halts: {halt}", Excerpt(old.DescribeState(), 0))) with { Exception = reread.Thrown };
+        bool isSame = today.Machine.ComputeDigest() is not 0 and var digest ? digest == reread.Machine.ComputeDigest() : AreSame(ofToday, reread.Save());
+        return isSame ? null : At(today, ReplayDifferenceKind.State, Excerpts(today.DescribeState(), reread.DescribeState()));
+    }
+
+    /// <returns>Null: the states are the same after all steps that have not been compared.</returns>
+    private ReplayDifference? Bisect()
+    {
+        if (_old is null || _uncompared.Count == 0 || CompareAfter(_uncompared.Count) is not { } first) return null;
+        for (int same = 0, different = _uncompared.Count; different - same > 1;)
+        {
+            int middle = (same + different) / 2;
+            if (CompareAfter(middle) is { } earlier) (different, first) = (middle, earlier);
+            else same = middle;
+        }
+
+        return first;
+    }
+
+    private ReplayDifference? CompareAfter(int count)
+    {
+        using ReplayedCode today = new(_name, _create(), _same.Today), old = new(_name, _createOld!(), _same.Old);
+        foreach (ArchivedStep step in _uncompared.Take(count))
+        {
+            today.Take(step);
+            old.Take(step);
+        }
+
+        return CompareStates(today, old, out _);
+    }
+
+    private void DropOld()
+    {
+        _old?.Dispose();
+        _old = null;
+    }
+}

@@ -1,0 +1,150 @@
+using System.Buffers;
+using System.Text;
+using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Named;
+using DEngine.Core.StateMachine.Replicas;
+using DEngine.Core.StateMachine.Services;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Services;
+using DEngine.StateMachines;
+
+namespace DEngine.Archive.Replay;
+
+/// <summary>One instance of the application's code in a replay. It runs in a node's own <see cref="Replica"/>, so it halts wherever a node would.</summary>
+internal sealed class ReplayedCode : IStateMachineObserver, IDisposable
+{
+    private readonly NamedStateMachine _code;
+    private readonly StateMachineSet _set;
+    private readonly Replica _replica;
+    private readonly ArrayBufferWriter<byte> _reply = new();
+    private ServiceData _dataBefore = ServiceData.Blank;
+    private StepKind _kind;
+
+    /// <param name="name">Of the state machine.</param>
+    /// <param name="machine">Empty.</param>
+    /// <param name="saved">The state to begin with. If the code cannot read it, <see cref="Halt"/> says so.</param>
+    public ReplayedCode(string name, IStateMachine machine, MachineImage saved)
+    {
+        _set = new StateMachineSet(store: null, _code = new NamedStateMachine(name, machine, this));
+        _set.OnLevel(FeatureLevel.Fourth);
+        (_replica, Index) = (_set.Find(name)!, saved.Index);
+        PartRestore? part = saved.Header.IsInitial ? null : new PartRestore(machine, saved.Header, hasSteps: false, isIsolated: true);
+        part?.Begin();
+        foreach (byte[] piece in saved.Pieces) part?.Read(piece);
+        part?.End();
+        _replica.Restore(part, Index);
+        NoteHalt();
+    }
+
+    public IStateMachine Machine => _code.Machine;
+
+    public int Version => _code.Version;
+
+    /// <inheritdoc cref="NamedStateMachine.Shape"/>
+    public uint Shape => _code.Shape;
+
+    /// <summary>Of the state, when it was last saved, hashed or read.</summary>
+    public long Bytes => _code.Bytes;
+
+    /// <summary>Of the last step.</summary>
+    public long Index { get; private set; }
+
+    /// <summary>Why a node would not go on with this code; null: it would.</summary>
+    public string? Halt { get => field ?? _replica.Fault?.Cause; private set; }
+
+    /// <summary>What the last step has thrown, whether that halts the state machine or only fails the command.</summary>
+    public Exception? Thrown { get; private set; }
+
+    /// <summary>The last step, for people; null: it was the engine's own.</summary>
+    public StateMachineCommand? Command => RecentLog.Of(_replica).Commands is [.., var last] && last.Index == Index ? last : null;
+
+    /// <summary>What came of the last step. Of an exception only the type counts, as between nodes.</summary>
+    public ReadOnlyMemory<byte> Answer => Halt is { } halt ? Encoding.UTF8.GetBytes($"halts: {halt}")
+        : Thrown is { } thrown ? Encoding.UTF8.GetBytes($"throws {thrown.GetType().Name}")
+        : _kind == StepKind.Service && ServiceReply.TryRead(_reply.WrittenMemory) is { } reply ? reply.Status == ServiceStatus.Ok ? reply.Body : Encoding.UTF8.GetBytes($"{reply.Status}")
+        : NamedStateMachine.TryReadReply(_reply.WrittenMemory, out ReadOnlyMemory<byte> own) ? own : default;
+
+    /// <summary>Covers all timers that were set or cancelled, and all stored events.</summary>
+    public ulong DataDigest => Data.Digest;
+
+    private ServiceData Data => _code.Service?.Applied ?? ServiceData.Blank;
+
+    public void Take(in ArchivedStep archived)
+    {
+        MachineStep step = archived.Step;
+        _reply.ResetWrittenCount();
+        (Index, _kind, _dataBefore, Thrown) = (step.Index, step.Kind, Data, null);
+        if (!archived.IsSkipped) _replica.Take(step, _reply);
+        else if (step.Kind == StepKind.Service) _code.Service?.Skip(step.Context, step.Bytes);
+
+        // The first command follows its initial state within one entry.
+        if (step.Kind != StepKind.Begin) _set.Publish(Index);
+        _replica.OnSnapshot(Index - 1);
+        if (step.Kind == StepKind.Check && _replica.IsRunning) HashState();
+        NoteHalt();
+    }
+
+    /// <summary>Halts if this code gives a stored member another default than the cluster's.</summary>
+    public void CheckDefaults(MachineCode ofCluster)
+    {
+        _replica.Record.Code = ofCluster;
+        if (Halt is null) _ = _replica.HaltsForChangedDefault(Index);
+    }
+
+    /// <returns>Null: the code cannot save its state, and has halted.</returns>
+    public MachineImage? Save()
+    {
+        using var job = new MachineJob.Read(Machine.Capture(), new ImageHeader(Index), keepsPieces: true);
+        Finish(job);
+        _code.Bytes = job.Bytes;
+        if (job.Failure is not { } failure) return job.Image;
+        (Halt, Thrown) = ($"the application's code cannot save the state as of entry {Index} ({MachineFault.Quote(failure)})", failure);
+        return null;
+    }
+
+    /// <summary>The state as JSON, or as the application's own state machine saves it.</summary>
+    public byte[] DescribeState()
+    {
+        var text = new ArrayBufferWriter<byte>();
+        foreach (ReadOnlyMemory<byte> part in _code.Service?.CaptureJson() ?? (Save()?.Pieces ?? []).Select(static piece => (ReadOnlyMemory<byte>)piece)) text.Write(part.Span);
+        return text.WrittenSpan.ToArray();
+    }
+
+    /// <summary>Those that the last step has emitted.</summary>
+    public string DescribeEvents() =>
+        Join(Data.Events.After(_dataBefore.Events.Newest.Number).Select(static stored => $"{stored.Name} {Encoding.UTF8.GetString(stored.Json.Span)}"), "emits no event");
+
+    /// <summary>What the last step has done to them.</summary>
+    public string DescribeTimers() => Join(
+        Data.Timers.All.Except(_dataBefore.Timers.All).Select(static timer => $"sets \"{timer.Key}\" for {timer.Due:c}: {timer.Message} {Encoding.UTF8.GetString(timer.Json)}")
+            .Concat(_dataBefore.Timers.All.Where(timer => Data.Timers.Find(timer.Key) is null).Select(static timer => $"ends \"{timer.Key}\"")),
+        "changes no timer");
+
+    public void Dispose() => _set.Dispose();
+
+    void IStateMachineObserver.OnEvent(StateMachineEvent emitted)
+    {
+    }
+
+    void IStateMachineObserver.OnRestored()
+    {
+    }
+
+    void IStateMachineObserver.OnFailed(long index, Exception failure) => Thrown = failure;
+
+    private static string Join(IEnumerable<string> parts, string none) => string.Join("; ", parts.DefaultIfEmpty(none));
+
+    /// <summary>These jobs read a state in memory, and use no storage.</summary>
+    private static void Finish(MachineJob job) => job.Finish(storage: null!);
+
+    private void HashState()
+    {
+        using MachineJob? job = _replica.BeginJob(snapshot: default);
+        if (job is null) return;
+        Finish(job);
+        _ = _replica.OnJobDone(job);
+    }
+
+    private void NoteHalt() => _set.TellEvents(happened => Thrown = (happened as MachineHalted)?.Failure ?? Thrown);
+}
