@@ -1,0 +1,41 @@
+using DEngine;
+using Xunit;
+
+namespace Tickets.Tests;
+
+public sealed class ReplayTests : IDisposable
+{
+    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("box-office-");
+
+    public void Dispose() => _directory.Delete(recursive: true);
+
+    [Fact]
+    public async Task Todays_code_does_with_the_archived_commands_what_the_release_before_does()
+    {
+        // In your application: open your cluster's archive, and give the class of your last release as UpdatedFrom.
+        using var archive = new BackupArchive(_directory.FullName);
+        await FillAsync(archive);
+
+        ReplayResult result = new MachineReplay(archive, "seats", () => new BoxOffice()) { UpdatedFrom = () => new BoxOffice() }.Run();
+        Assert.True(result.Difference is null, result.ToString());
+        Assert.Equal(2, result.Commands);
+    }
+
+    /// <summary>Stands in for a cluster in production.</summary>
+    private async Task FillAsync(BackupArchive archive)
+    {
+        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        var services = new EngineServices { StateMachines = { ["seats"] = () => new BoxOffice() } };
+        await using var cluster = await EmbeddedTestCluster.StartAsync(1, services, options => (options.Backup.To, options.Backup.IntervalSecs) = (_directory.FullName, 1));
+        EmbeddedEngine node = await cluster.WaitForLeaderAsync();
+        await UntilArchivedAsync(revision: 1);
+        Reservation? held = await node.Service("seats").SendAsync(new Hold(7, "ada"));
+        await node.Service("seats").SendAsync(new Confirm(7, held!.Id));
+        await UntilArchivedAsync((await node.GetRecentCommandsAsync("seats"))[^1].Index);
+
+        async Task UntilArchivedAsync(long revision)
+        {
+            while (!(await archive.ListAsync()).Any(span => span.LastRevision >= revision)) await Task.Delay(20, patience.Token);
+        }
+    }
+}
