@@ -112,11 +112,13 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
             // A backup may lie within the entries that no run has.
             long unlogged = missing;
             while (isHole && unlogged > 1 && !_forfeited.Contains(unlogged) && !HasRunWith(unlogged - 1, reached)) unlogged--;
-            if (isHole && !_forfeited.Contains(unlogged))
+
+            // The runs of a deposed leader may have filled the beginning of a gap.
+            ArchiveFile[] gaps = [.. archive.Copy!.Files.Where(file => file.Kind == ArchiveFileKind.Gap && file.FirstIndex <= missing && missing <= file.Last.Index)];
+            if (isHole && !_forfeited.Contains(unlogged) && !gaps.Any(gap => _forfeited.Any(index => index >= gap.FirstIndex && index <= missing)))
                 throw new ViolationException($"ARC revisions {missing} to {stretch.FirstIndex - 1} were never archived, although no node had a reason to drop them");
-            bool isRecorded = archive.Copy!.Files.Any(file => file.Kind == ArchiveFileKind.Gap && file.FirstIndex <= missing && missing <= file.Last.Index);
             bool hasLaterRun = archive.Copy.Files.Any(file => file.Kind == ArchiveFileKind.Run && file.History == reached && file.FirstIndex > missing);
-            if (isHole && hasLaterRun && !isRecorded)
+            if (isHole && hasLaterRun && gaps.Length == 0)
                 throw new ViolationException($"ARC revisions {missing} to {stretch.FirstIndex - 1} were never archived, and no gap says so");
             if (isHole) world.Contents.Add(Quantity.ArchiveGaps);
             if (stretch.LastIndexOn(world.States, world.Branches) is var last && last > reach) (reach, reached) = (last, stretch.History);

@@ -54,6 +54,17 @@ public sealed class ArchiveCheckerTests
     }
 
     [Fact]
+    public void A_follower_forgets_what_it_was_told_of_a_branch_that_has_been_given_up()
+    {
+        int follower = _stage[1].IsLeader ? 2 : 1;
+        ArchiveProgress progress = _stage.Node(follower).Archive!.Writer.Progress;
+        ArchiveTip told = progress.Tip!.Value;
+        (progress.Tip, progress.RestorableIndex) = (told with { History = told.History with { Branch = told.History.Branch + 1 } }, 99);
+        _stage[follower].OnPump();
+        Assert.Equal(0, progress.RestorableIndex);
+    }
+
+    [Fact]
     public void An_archive_that_stays_behind_a_quiet_cluster_is_stuck()
     {
         int leader = _stage.World.LeaderOr(-1) + 1;
