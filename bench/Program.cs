@@ -45,6 +45,8 @@ switch (args)
         return await ClusterCommand.UntilInterruptedAsync(stop => RestartCommand.RunAsync(executable, count, stop));
     case ["services", .. string[] release] when release.Length <= 1:
         return await ClusterCommand.UntilInterruptedAsync(stop => ServicesCommand.RunAsync(release.FirstOrDefault(), stop));
+    case ["replay", string archive]:
+        return await ReplayCommand.RunAsync(archive);
     case ["state"]:
         return StateCommand.Execute(keys: 1_000_000, valueBytes: 100, memoryBytes: 64L << 20);
     case ["strategies"]:
@@ -74,6 +76,7 @@ switch (args)
                                           records three servers under load with dotnet-trace, as speedscope files
             restart EXECUTABLE [ENTRIES]  how long nodes take to serve again with so many entries (1,000,000) behind their snapshot
             services [RELEASE_DIRECTORY]  a service's commands beside puts, 100,000 timers at rest and due at once, and a JsonStateMachine beside that release's
+            replay DIRECTORY              entries that a restore from that archive replays in a second
             state                         what a key costs the two key-value stores, in bytes of memory and in time
             strategies                    puts by turns with DiskFirst and MemFirst, by flush policy: medians and their ratio
             sync                          one entry and a sync in both logs by turns: medians and their ratio

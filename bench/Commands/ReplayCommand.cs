@@ -1,0 +1,26 @@
+using System.Diagnostics;
+using System.Globalization;
+
+namespace DEngine.Bench.Commands;
+
+/// <summary>Times the restore of each history in an archive, from its first full backup to its last entry before the next one.</summary>
+internal static class ReplayCommand
+{
+    public static async Task<int> RunAsync(string location)
+    {
+        using var archive = new BackupArchive(location);
+        foreach (RestorableSpan span in await archive.ListAsync())
+        {
+            // The names of the files are the only place that shows where the second backup is.
+            long last = Directory.GetFiles(Directory.GetDirectories(location, $"*-{span.History}")[0], "*.snap")
+                .Select(static file => long.Parse(Path.GetFileName(file).Split('-')[0], CultureInfo.InvariantCulture) - 1)
+                .Where(index => index >= span.FirstRevision).Append(span.LastRevision).Min();
+            long began = Stopwatch.GetTimestamp();
+            await archive.SaveAsync(Stream.Null, new RestorePoint { Revision = last, History = span.History });
+            double seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
+            Console.WriteLine($"history {span.History}: {last - span.FirstRevision:N0} entries replayed and saved in {seconds:F1} s, {(last - span.FirstRevision) / seconds:N0} a second");
+        }
+
+        return 0;
+    }
+}
