@@ -49,6 +49,9 @@ need_kubernetes() {
   conda_install kubernetes-server=1.34 || lacks Kubernetes "put kube-apiserver, kube-controller-manager and kubeadm on PATH, or install micromamba"
 }
 
+# The S3 server of the tests.
+need_s3() { command -v weed >/dev/null || conda_install seaweedfs || lacks SeaweedFS "put weed on PATH, or install micromamba"; }
+
 need_toolchain() { command -v clang >/dev/null || install_packages gcc libc6-dev; }
 
 need_actionlint() { command -v actionlint >/dev/null || conda_install actionlint || lacks actionlint "put it on PATH, or install micromamba"; }
