@@ -78,6 +78,7 @@ public sealed partial class TcpPort
     private async Task<bool> ServeHttpsAsync(TlsConnection tls, IPAddress source, bool isForClient, byte[] buffer, CancellationToken deadline)
     {
         Func<TlsConnection, bool>? http = _services.HttpsConnections;
+        tls = tls with { MayBeMember = _services.AdmitsPeers };
         if (http is not null && isForClient) return http(tls);
         if (http is not null && PlainHttp.IsHealthCheck(tls.Received.Span)) return await _places.OnHealthCheckAsync(tls.Socket).ConfigureAwait(false) && http(tls);
         if (http is null) Refuse(source, "it speaks HTTP, which a node inside an application does not");

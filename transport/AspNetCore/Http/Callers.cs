@@ -2,6 +2,7 @@ using System.Net;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography.X509Certificates;
 using DEngine.Network.Access;
+using DEngine.Network.Tls;
 using DEngine.Protocol.Access;
 using DEngine.Tls;
 
@@ -34,7 +35,7 @@ internal static class Callers
 
     public static string OriginOf(HttpContext context) => OriginOf(context.Connection.RemoteIpAddress);
 
-    public static string OriginOf(IPAddress? address) => address is null ? "" : (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString();
+    public static string OriginOf(IPAddress? address) => address is null ? "unix" : (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString();
 
     /// <summary>Null: the request has none.</summary>
     public static string? TokenOf(HttpContext context) =>
@@ -62,7 +63,7 @@ internal static class Callers
     public static Task DemandRescuerAsync(HttpContext context, EmbeddedEngine engine, string path)
     {
         string? name = CertificateNameOf(context);
-        bool isMember = context.Connection.ClientCertificate is { } shown && CertificateChecks.IsMember(shown) && !context.Request.Headers.ContainsKey(RelayedHeader);
+        bool isMember = IsMember(context) && !context.Request.Headers.ContainsKey(RelayedHeader);
         bool goesByCertificate = engine.Metrics.IsWitness && engine.Options.Tls is { EnableTls: true, AllowClearText: false };
         if (goesByCertificate ? isMember || name == AccessFields.Root : isMember && engine.Leader is null)
         {
@@ -87,11 +88,14 @@ internal static class Callers
         return caller;
     }
 
+    private static Subject? SubjectOf(HttpContext context) => context.Connection.ClientCertificate is not { } certificate ? null
+        : Subjects.GetValue(certificate, static shown => new(CertificateChecks.CommonNameOf(shown), CertificateChecks.IsMember(shown)));
+
+    private static bool IsMember(HttpContext context) => SubjectOf(context) is { IsMember: true } && context.Features.Get<TlsConnection>() is not { MayBeMember: false };
+
     private static string? CertificateNameOf(HttpContext context)
     {
-        if (context.Connection.ClientCertificate is not { } certificate) return null;
-        Subject subject = Subjects.GetValue(certificate, static shown => new(CertificateChecks.CommonNameOf(shown), CertificateChecks.IsMember(shown)));
-        if (!subject.IsMember || context.Request.Headers[RelayedHeader] is not [{ } relayed, ..]) return subject.Name;
+        if (!IsMember(context) || context.Request.Headers[RelayedHeader] is not [{ } relayed, ..]) return SubjectOf(context)?.Name;
         return relayed.Length > NamePrefix.Length ? Uri.UnescapeDataString(relayed[NamePrefix.Length..]) : null;
     }
 

@@ -40,6 +40,7 @@ internal sealed class TlsConnectionContext : DefaultConnectionContext, ITlsConne
         Transport = new DuplexPipe(_input.Reader, _output.Writer);
         ConnectionClosed = _closed.Token;
         ClientCertificate = connection.Certificate;
+        Features.Set(connection);
         Features.Set<ITlsConnectionFeature>(this);
         Features.Set<ITlsApplicationProtocolFeature>(this);
         _running = Task.WhenAll(Task.Run(ReceiveAsync), SendAsync());

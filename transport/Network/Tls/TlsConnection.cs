@@ -12,6 +12,9 @@ internal sealed record TlsConnection(Socket Socket, Stream Stream, X509Certifica
     /// <summary>What the port has read from the stream already.</summary>
     public ReadOnlyMemory<byte> Received { get; init; }
 
+    /// <summary>False: the node admits no peer, so no certificate is a member's, whatever its usages.</summary>
+    public bool MayBeMember { get; init; } = true;
+
     public bool IsHttp2 { get; init; }
 
     /// <summary>The other side would have taken HTTP/1.1 too, as a client of gRPC would not.</summary>

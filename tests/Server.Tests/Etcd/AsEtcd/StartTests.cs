@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
 using DEngine.Etcd.Rpc;
 using DEngine.Server.Tests.CommandLine;
 using DEngine.Server.Tests.Etcd.Admin;
@@ -108,6 +109,38 @@ public sealed class StartTests : IDisposable
 
         Assert.Equal((HttpStatusCode.Unauthorized, 400), (refused.StatusCode, (await clear.PostAsync("/v3/kv/range", Key)).Code));
         Assert.Equal(0, (await Session.Run(["put", "key", "value", "--endpoints", $"https://{_addresses[0]}", "--timeout", "60", .. files.ClientArguments])).ExitCode);
+    }
+
+    /// <summary>Common tools issue certificates with both usages to etcd's users. In a cluster that marks a member, which may speak for others.</summary>
+    [Fact]
+    public async Task A_certificate_with_both_usages_cannot_speak_for_root()
+    {
+        using Credentials files = new();
+        using RealNode node = _etcd.Start([
+            "--data-dir", _etcd.Data, "--listen-client-urls", $"https://{_addresses[0]}", "--listen-metrics-urls", $"http://{_addresses[1]}",
+            "--cert-file", files.Member.Certificate, "--key-file", files.Member.Key, "--trusted-ca-file", files.Authority, "--client-cert-auth"]);
+        (await HealthyAsync(node, _addresses[1])).Dispose();
+        using var certificate = X509Certificate2.CreateFromPemFile(files.ApiServer.Certificate, files.ApiServer.Key);
+        using var authority = X509CertificateLoader.LoadCertificateFromFile(files.Authority);
+        using SocketsHttpHandler handler = new();
+        handler.SslOptions.ClientCertificates = [certificate];
+        handler.SslOptions.CertificateChainPolicy = new() { TrustMode = X509ChainTrustMode.CustomRootTrust, CustomTrustStore = { authority }, RevocationMode = X509RevocationMode.NoCheck };
+        using HttpClient http = new(handler) { BaseAddress = new Uri($"https://{_addresses[0]}") };
+        Assert.Equal(HttpStatusCode.OK, await PostAsync("auth/user/add", """{"name":"root","password":"secret"}"""));
+        _ = await PostAsync("auth/role/add", """{"name":"root"}""");
+        Assert.Equal(HttpStatusCode.OK, await PostAsync("auth/user/grant", """{"user":"root","role":"root"}"""));
+        Assert.Equal(HttpStatusCode.OK, await PostAsync("auth/enable", "{}"));
+
+        http.DefaultRequestHeaders.Add("DEngine-Caller", "name=root");
+        using HttpResponseMessage read = await http.GetAsync(new Uri("/get?key=key", UriKind.Relative));
+        Assert.Equal(HttpStatusCode.Unauthorized, read.StatusCode);
+
+        async Task<HttpStatusCode> PostAsync(string path, string json)
+        {
+            using StringContent body = new(json);
+            using HttpResponseMessage answer = await http.PostAsync(new Uri($"/v3/{path}", UriKind.Relative), body);
+            return answer.StatusCode;
+        }
     }
 
     /// <summary>A peer needs no login, and etcd's clients' port lets none in.</summary>

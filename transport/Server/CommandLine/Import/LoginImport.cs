@@ -86,6 +86,7 @@ internal sealed class LoginImport(EtcdSource source, Login? login, Terminal term
             $"{(names.Length == 1 ? "1 user has" : $"{names.Length} users have")} no password, because etcd gives none out: {string.Join(", ", names.Take(NamesShownMax))}"
             + $"{(names.Length > NamesShownMax ? " and others" : "")}. Certificates log them in as before. Set passwords in the new cluster with 'dengine user passwd NAME'"
             + (isRequired ? "" : ", before 'dengine auth enable'"));
+        terminal.Warn("in a cluster, a certificate with both serverAuth and clientAuth marks a member, and has full access. If etcd's users have such certificates, use a new authority");
         if (isRequired && !users.Any(user => user.HasPassword && user.Roles.Contains(ImportedAccess.Root)))
             terminal.Warn("no user with the role root has a password, so only a certificate lets an administrator in. Without one, import again with --user root");
     }
