@@ -18,8 +18,8 @@ internal sealed class ClientAddresses
 
     private readonly Lock _gate = new();
 
-    /// <summary>The last answer of each member, or the question that is under way. Callers share it, so a flood of lists is no flood of questions.</summary>
-    private Dictionary<(uint Id, string Address), Task<string>> _answers = [];
+    /// <summary>The last question to each member. Callers share it, so a flood of lists is no flood of questions.</summary>
+    private Dictionary<(uint Id, string Address), Question> _questions = [];
 
     /// <summary>
     /// HOST:PORT by the id of each member that serves clients. A member that does not answer has the address that it last gave, or else that for its peers.
@@ -30,24 +30,26 @@ internal sealed class ClientAddresses
         Dictionary<uint, string> found = serving.ToDictionary(
             member => member.Id, member => (member.Id == engine.NodeId ? engine.Options.Cluster.AdvertiseAddress : null) ?? member.Address);
         if (context.Request.Headers.ContainsKey(AskedByNodeHeader)) return found;
-        foreach (((uint id, _), Task<string> answer) in Ask(engine, serving.Where(member => member.Id != engine.NodeId))) found[id] = await answer.ConfigureAwait(false);
+        foreach (((uint id, _), Question question) in Ask(engine, serving.Where(member => member.Id != engine.NodeId)))
+            found[id] = question.WasSilent ? question.Known : await question.Answer.ConfigureAwait(false) ?? question.Known;
         return found;
     }
 
-    private static async Task<string> AskAsync(EmbeddedEngine engine, EngineMember member, string known)
+    /// <returns>Null: the member has not answered.</returns>
+    private static async Task<string?> AskAsync(EmbeddedEngine engine, EngineMember member)
     {
-        if (!NodeAddress.TryParse(member.Address, out NodeAddress address)) return known;
+        if (!NodeAddress.TryParse(member.Address, out NodeAddress address)) return null;
         using CancellationTokenSource patience = new(Patience);
         try
         {
             using HttpRequestMessage request = new(HttpMethod.Post, TcpDialer.UrlOf(address, "/v3/cluster/member/list")) { Headers = { { AskedByNodeHeader, "true" } } };
             using HttpResponseMessage response = await NodeCalls.Of(engine).SendAsync(request, patience.Token).ConfigureAwait(false);
             using JsonDocument list = JsonDocument.Parse(await response.Content.ReadAsByteArrayAsync(patience.Token).ConfigureAwait(false));
-            return OwnAddressIn(list.RootElement, engine.History.Root, member.Id) ?? known;
+            return OwnAddressIn(list.RootElement, engine.History.Root, member.Id);
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException or JsonException or KeyNotFoundException or InvalidOperationException)
         {
-            return known;
+            return null;
         }
     }
 
@@ -64,16 +66,21 @@ internal sealed class ClientAddresses
         static bool Is(JsonElement text, ulong number) => text.ValueEquals(number.ToString(CultureInfo.InvariantCulture));
     }
 
-    private Dictionary<(uint Id, string Address), Task<string>> Ask(EmbeddedEngine engine, IEnumerable<EngineMember> others)
+    private Dictionary<(uint Id, string Address), Question> Ask(EmbeddedEngine engine, IEnumerable<EngineMember> others)
     {
         lock (_gate)
         {
-            return _answers = others.ToDictionary(member => (member.Id, member.Address), member => _answers.GetValueOrDefault((member.Id, member.Address)) switch
+            return _questions = others.ToDictionary(member => (member.Id, member.Address), member => _questions.GetValueOrDefault((member.Id, member.Address)) switch
             {
-                { IsCompleted: false } underWay => underWay,
-                { IsCompletedSuccessfully: true } last => AskAsync(engine, member, last.Result),
-                _ => AskAsync(engine, member, member.Address),
+                { Answer.IsCompleted: false } underWay => underWay,
+                { Answer.IsCompletedSuccessfully: true } last => new Question(AskAsync(engine, member), last.Answer.Result ?? last.Known, WasSilent: last.Answer.Result is null),
+                _ => new Question(AskAsync(engine, member), member.Address, WasSilent: false),
             });
         }
     }
+
+    /// <param name="Answer">The member's.</param>
+    /// <param name="Known">The address to show without an answer.</param>
+    /// <param name="WasSilent">The member has not answered the question before, so no caller waits for this one.</param>
+    private sealed record Question(Task<string?> Answer, string Known, bool WasSilent);
 }
