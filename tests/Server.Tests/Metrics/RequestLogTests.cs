@@ -15,16 +15,16 @@ public sealed class RequestLogTests
         using Lines lines = new();
         await FaceCluster.RunAsync(1, options => (options.Monitoring.LargeRequestBytes, options.Monitoring.SlowRequestMs) = (300_000, 0), async cluster =>
         {
-            for (int i = 0; i < 4; i++) await cluster.Trusted.PutAsync($"own/\e[2J\n/name{i}", string.Concat(Enumerable.Repeat("hush", 25_000)));
+            for (int i = 0; i < 4; i++) await cluster.Trusted.PutAsync($"own/\e[J\n/name7f/{i}", string.Concat(Enumerable.Repeat("hush", 25_000)));
             await SecuredNode.SecureAsync(cluster.Trusted.Auth);
             IKeyValueClient client = cluster.Connect(face, user: "app");
-            for (int i = 0; i < 5; i++) Assert.Equal(4, (await client.GetRangeAsync(KeyRange.Prefix("own/\e[2J\n/name"))).Entries.Count);
+            for (int i = 0; i < 5; i++) Assert.Equal(4, (await client.GetRangeAsync(KeyRange.Prefix("own/\e[J\n/name7f/"))).Entries.Count);
             await Waiting.UntilAsync(() => !lines.Requests.IsEmpty);
         }, lines);
 
         string line = lines.Requests.First();
         Assert.Contains($"A large request: {face.ToString().ToLowerInvariant()} ", line, StringComparison.Ordinal);
-        Assert.Contains($@"under ""own/\u001b[2J | /"" from {(face == Face.Embedded ? "the application" : "the user \"app\" at 127.0.0.1")} took", line, StringComparison.Ordinal);
+        Assert.Contains($@"under ""own/\u001b[J | /"" from {(face == Face.Embedded ? "the application" : "the user \"app\" at 127.0.0.1")} took", line, StringComparison.Ordinal);
         Assert.DoesNotMatch("hush|name", line);
 
         // A second line would need a pause of ten seconds between two reads.

@@ -12,6 +12,8 @@ namespace DEngine.Load;
 /// <summary>Writes the line for a slow or very large request. It has no value, and of the key only a prefix: the rest may be a secret, such as a session's id.</summary>
 internal sealed partial class RequestLog(ILogger logger, uint node, MonitoringOptions options, Func<Caller, string?> userOf)
 {
+    private const int LevelsMax = 2;
+
     private readonly TimeSpan _slowFrom = options.SlowRequestMs == 0 ? TimeSpan.MaxValue : TimeSpan.FromMilliseconds(options.SlowRequestMs);
 
     public void ListenTo(RequestMeter meter) =>
@@ -32,7 +34,11 @@ internal sealed partial class RequestLog(ILogger logger, uint node, MonitoringOp
     private static string PrefixOf(byte[] key)
     {
         Span<int> lengths = stackalloc int[KeyPrefixes.CountMax];
-        int count = KeyPrefixes.Find(Encoding.Latin1.GetString(key, 0, Math.Min(key.Length, SampleBuffer.KeyBytesMax)), lengths);
+        string text = Encoding.Latin1.GetString(key, 0, Math.Min(key.Length, SampleBuffer.KeyBytesMax));
+        int count = Math.Min(KeyPrefixes.Find(text, lengths), LevelsMax);
+
+        // A part with a digit is more likely an id than a name.
+        while (count > 0 && text.AsSpan(0, lengths[count - 1]).ContainsAnyInRange('0', '9')) count--;
         return count == 0 ? "" : $" under {Quote(Encoding.UTF8.GetString(key, 0, lengths[count - 1]))}";
     }
 
