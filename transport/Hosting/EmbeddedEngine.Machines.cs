@@ -129,7 +129,7 @@ public sealed partial class EmbeddedEngine
         if (order is MachineControl.Raise && level < FeatureLevel.Fourth && _storage.Machines.TryFind(order.Name)?.Machine is IJsonStateMachine { HasOwnHook: true })
             throw new InvalidRequestException("OnVersionRaised needs feature level 0.4. Say `dengine upgrade` (UpgradeAsync) first.", ErrorCodes.UpgradeRequired);
         var form = new ReplyForm<byte[]>(static reply => reply.ToArray()) { Machine = order.Name };
-        ControlReply reply = ControlReply.Read(await Service.ExecuteAsync(RequestContext.Embedded, CommandBuffer.Copy(order.ToBytes()), form, cancellationToken).ConfigureAwait(false));
+        ControlReply reply = ControlReply.Read(await Service.ExecuteAsync(RequestContext.Internal, CommandBuffer.Copy(order.ToBytes()), form, cancellationToken).ConfigureAwait(false));
         if (reply.Refusal.Length > 0) throw new InvalidRequestException(reply.Refusal);
 
         // So that the caller's next request at this node meets the effect.

@@ -1,4 +1,6 @@
 using DEngine.Core.DiskSpace;
+using DEngine.Engine;
+using DEngine.Network.Service;
 using DEngine.Runtime.EventLoop;
 
 namespace DEngine.Store;
@@ -17,9 +19,10 @@ internal static class Defragmentation
         EngineStatus status = await engine.GetStatusAsync(cancellationToken).ConfigureAwait(false);
         long compacted = status.Store.CompactRevision, oldestChange = status.Numbers[NodeNumber.StoreOldestChange.Position];
         if (oldestChange == 0 || oldestChange > compacted) return compacted;
+        IKeyValueClient client = new EngineClient(engine.Service, RequestContext.Internal);
         try
         {
-            if (status.Store.Revision == compacted) await WriteRevisionAsync(engine.Client, cancellationToken).ConfigureAwait(false);
+            if (status.Store.Revision == compacted) await WriteRevisionAsync(client, cancellationToken).ConfigureAwait(false);
         }
         catch (StorageFullException)
         {
@@ -27,7 +30,7 @@ internal static class Defragmentation
             return compacted;
         }
 
-        return await engine.Client.CompactAsync(compacted + 1, cancellationToken).ConfigureAwait(false);
+        return await client.CompactAsync(compacted + 1, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>If an earlier marker has not expired yet, deleting it makes the revision.</summary>

@@ -10,6 +10,9 @@ internal readonly record struct RequestContext(Caller Caller)
     /// <summary>Of the application that embeds the node.</summary>
     public static RequestContext Embedded => new(Caller.Trusted) { CountedAs = RequestFace.Embedded };
 
+    /// <summary>A step of an administrator's request, which its own face has counted.</summary>
+    public static RequestContext Internal => new(Caller.Trusted);
+
     /// <summary>The face for which the service counts the request. Null: the face counts it, for one of its requests may be several of the service's.</summary>
     public RequestFace? CountedAs { get; init; }
 
