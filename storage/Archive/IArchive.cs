@@ -9,7 +9,10 @@ internal interface IArchive : IDisposable
     /// <summary>What people call the place. It holds no credentials.</summary>
     string Location { get; }
 
-    /// <summary>The files whose folders begin with a prefix, in any order. A place that was never written has none.</summary>
+    /// <summary>
+    /// The files whose folders begin with a prefix, read as they are enumerated. Any order is right. A reader needs least memory if a folder's files come in
+    /// order of name, or its backups first.
+    /// </summary>
     IEnumerable<ArchiveItem> List(string prefix);
 
     /// <summary>Opens a file to be read once from its beginning. The caller disposes of it.</summary>

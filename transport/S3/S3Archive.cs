@@ -22,14 +22,12 @@ internal sealed class S3Archive(S3Address address, S3Limits limits) : IArchive
         // Folder by folder, so that other things in the bucket are not listed, however many they are.
         List<string> folders = [.. Pages(address.Folder + prefix).SelectMany(static page => page.CommonPrefixes ?? []).Distinct()];
         return
-        [
-            .. from folder in folders
-               where folder.AsSpan(address.Folder.Length).Count('-') == 2
-               from page in Pages(folder)
-               from file in page.S3Objects ?? []
-               where file.Key != folder
-               select new ArchiveItem(file.Key[address.Folder.Length..], file.Size ?? 0),
-        ];
+            from folder in folders
+            where folder.AsSpan(address.Folder.Length).Count('-') == 2
+            from page in Pages(folder)
+            from file in page.S3Objects ?? []
+            where file.Key != folder
+            select new ArchiveItem(file.Key[address.Folder.Length..], file.Size ?? 0);
     }
 
     public Stream Open(string name) => new S3Download(_session, address.Folder + name);

@@ -8,7 +8,9 @@ internal sealed class ArchivePlace : IDisposable
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-archive-");
 
-    public string Path => System.IO.Path.Combine(_directory.FullName, "archive");
+    public ArchivePlace() => Path = _directory.CreateSubdirectory("archive").FullName;
+
+    public string Path { get; }
 
     public string[] FilesOf(string pattern) => Directory.Exists(Path) ? [.. Directory.GetFiles(Path, pattern, SearchOption.AllDirectories).Order(StringComparer.Ordinal)] : [];
 

@@ -63,13 +63,26 @@ public sealed class ArchiveWritingTests : IDisposable
     }
 
     [Fact]
+    public async Task A_directory_that_is_not_mounted_is_not_made_on_the_nodes_own_disk()
+    {
+        Directory.Delete(_place.Path);
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1, _place.Configure);
+        long revision = await cluster.Any.Client.PutAsync("k", "v");
+        await cluster.UntilLoggedAsync("There is no directory");
+        Assert.False(Directory.Exists(_place.Path));
+
+        Directory.CreateDirectory(_place.Path);
+        await _place.UntilArchivedAsync(revision);
+    }
+
+    [Fact]
     public async Task A_leader_that_finds_the_archive_emptied_writes_a_new_full_backup()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3, _place.Configure);
         EmbeddedEngine leader = await cluster.LeaderAsync();
         long revision = await leader.Client.PutAsync("k", "v");
         await EngineCluster.UntilAsync(() => cluster.Running.All(engine => engine.Metrics.BackupRevision >= revision));
-        Directory.Delete(_place.Path, recursive: true);
+        Directory.Delete(Directory.GetDirectories(_place.Path)[0], recursive: true);
         await cluster.StopNodeAsync((int)leader.NodeId);
         await _place.UntilArchivedAsync(revision);
         Assert.StartsWith("k=v", await _place.DescribeAsync(point: null), StringComparison.Ordinal);

@@ -19,6 +19,7 @@ public sealed class ArchiveCommandTests : IAsyncLifetime, IDisposable
 
     public async Task InitializeAsync()
     {
+        Directory.CreateDirectory(Archive);
         await _node.InitializeAsync();
         await UntilArchivedAsync(1);
     }

@@ -105,6 +105,6 @@ public sealed class ArchiveContractTests(S3Server server) : IDisposable
     }
 
     private IArchive Open(string place, string prefix = "a") => place == "directory"
-        ? new DirectoryArchive(Path.Combine(_directory.FullName, prefix))
+        ? new DirectoryArchive(_directory.CreateSubdirectory(prefix).FullName)
         : Files.OpenS3(server.LocationOf($"{_directory.Name}/{prefix}"), Files.Patient with { PageFiles = 3, BatchFiles = 4 });
 }

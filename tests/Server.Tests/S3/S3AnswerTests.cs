@@ -105,6 +105,6 @@ public sealed class S3AnswerTests
     private static string FailureOfListing(string location)
     {
         using S3Archive archive = Files.OpenS3(location);
-        return Assert.ThrowsAny<IOException>(() => archive.List("")).Message;
+        return Assert.ThrowsAny<IOException>(() => archive.Names()).Message;
     }
 }

@@ -37,7 +37,7 @@ public sealed class S3CredentialTests(S3Server server) : IDisposable
         Assert.Contains("The credentials are wrong", said, StringComparison.Ordinal);
         Assert.DoesNotContain("hunter2", said, StringComparison.Ordinal);
         using S3Archive archive = Files.OpenS3(server.LocationOf("a").Replace(S3Server.Bucket, "other", StringComparison.Ordinal));
-        Assert.Contains("no bucket \"other\"", Assert.ThrowsAny<IOException>(() => archive.List("")).Message, StringComparison.Ordinal);
+        Assert.Contains("no bucket \"other\"", Assert.ThrowsAny<IOException>(() => archive.Names()).Message, StringComparison.Ordinal);
     }
 
     [Theory]

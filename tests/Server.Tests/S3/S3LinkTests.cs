@@ -36,7 +36,7 @@ public sealed class S3LinkTests(S3Server server) : IDisposable
         using S3Archive archive = Open(Hasty);
         archive.Write(Name, [1]);
         (_link.BytesPerConnection, _link.FallsSilent) = (0, true);
-        Action[] calls = [() => archive.List(""), () => archive.Write(Name, [1]), () => archive.Write(Name, new byte[4 << 20]), () => archive.Delete([Name])];
+        Action[] calls = [() => archive.Names(), () => archive.Write(Name, [1]), () => archive.Write(Name, new byte[4 << 20]), () => archive.Delete([Name])];
         foreach (Task call in calls.Select(OnOwnThread).ToArray())
             Assert.Contains("has been silent for 2 s", (await Assert.ThrowsAnyAsync<IOException>(() => call.WaitAsync(Waiting.Limit))).Message, StringComparison.Ordinal);
         Assert.InRange(_link.Connections, calls.Length, calls.Length + 1);
@@ -49,7 +49,7 @@ public sealed class S3LinkTests(S3Server server) : IDisposable
     {
         S3Archive archive = Open(new S3Limits { Silence = TimeSpan.FromHours(1) });
         (_link.BytesPerConnection, _link.FallsSilent) = (0, true);
-        Task call = OnOwnThread(() => archive.List(""));
+        Task call = OnOwnThread(() => archive.Names());
         await Waiting.UntilAsync(() => _link.Connections > 0);
         archive.Dispose();
         await Assert.ThrowsAnyAsync<IOException>(() => call.WaitAsync(Waiting.Limit));

@@ -4,32 +4,24 @@ using DEngine.Storage.Disk;
 namespace DEngine.Archive;
 
 /// <summary>An archive in a directory. Several nodes may write it at once, so it takes no lock.</summary>
-/// <param name="root">A full path; it is made with the first file.</param>
+/// <param name="root">A full path. It is never made here: if a share is not mounted, the archive would grow on the node's own disk, and be lost with it.</param>
 internal sealed class DirectoryArchive(string root) : IArchive
 {
     public string Location => root;
 
-    public IEnumerable<ArchiveItem> List(string prefix) => Guarded(() =>
+    public IEnumerable<ArchiveItem> List(string prefix)
     {
-        List<ArchiveItem> items = [];
-        if (!Path.Exists(root)) return items;
+        ThrowIfAbsent();
 
         // A folder such as lost+found is not the archive's, and may be closed to this user.
-        foreach (DirectoryInfo folder in new DirectoryInfo(root).GetDirectories($"{prefix}*").Where(static folder => folder.Name.Count('-') == 2))
-        {
-            try
-            {
-                // Another node may delete a file meanwhile.
-                items.AddRange(folder.EnumerateFiles().Where(static file => file.Exists).Select(file => new ArchiveItem($"{folder.Name}/{file.Name}", file.Length)));
-            }
-            catch (DirectoryNotFoundException)
-            {
-                // The folder has gone with its last file.
-            }
-        }
+        return Guarded(() => new DirectoryInfo(root).GetDirectories($"{prefix}*")).Where(static folder => folder.Name.Count('-') == 2)
+            .SelectMany(static folder => FilesIn(folder).Where(IsBackup).Concat(FilesIn(folder).Where(static file => !IsBackup(file)))
 
-        return items;
-    });
+                // Another node may delete a file meanwhile.
+                .Where(static file => file.Exists).Select(file => new ArchiveItem($"{folder.Name}/{file.Name}", file.Length)));
+
+        static bool IsBackup(FileInfo file) => file.Extension == ".snap";
+    }
 
     public Stream Open(string name) => Guarded(() =>
     {
@@ -44,7 +36,11 @@ internal sealed class DirectoryArchive(string root) : IArchive
         }
     });
 
-    public IArchiveUpload Create(string name) => Guarded(() => new Upload(PathOf(name)));
+    public IArchiveUpload Create(string name)
+    {
+        ThrowIfAbsent();
+        return Guarded(() => new Upload(PathOf(name)));
+    }
 
     public void Delete(IReadOnlyList<string> names) => _ = Guarded(() =>
     {
@@ -69,6 +65,25 @@ internal sealed class DirectoryArchive(string root) : IArchive
         {
             throw new IOException(refused.Message, refused);
         }
+    }
+
+    private static IEnumerable<FileInfo> FilesIn(DirectoryInfo folder) => Guarded(() =>
+    {
+        try
+        {
+            return folder.EnumerateFiles();
+        }
+        catch (DirectoryNotFoundException)
+        {
+            // The folder has gone with its last file.
+            return [];
+        }
+    });
+
+    private void ThrowIfAbsent()
+    {
+        if (!Directory.Exists(root))
+            throw new IOException($"There is no directory {root}, or this user cannot reach it. Check the name and the mount. For a new archive, make the directory first.");
     }
 
     private string PathOf(string name) => Path.Combine(root, name);

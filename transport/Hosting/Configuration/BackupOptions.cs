@@ -3,7 +3,7 @@ namespace DEngine.Configuration;
 /// <summary>The archive of continuous backups (<c>[backup]</c>), from feature level 0.4 on. Give every node with data the same settings.</summary>
 public sealed class BackupOptions
 {
-    /// <summary>A directory that all nodes reach, or <c>s3://BUCKET/PREFIX</c>. Default null: there is no archive.</summary>
+    /// <summary>An existing directory that all nodes reach, or <c>s3://BUCKET/PREFIX</c>. Default null: there is no archive.</summary>
     public string? To { get; set; }
 
     /// <summary>A write waits at most so many seconds until it is sent to the archive. Default 5, range 1 to 3600.</summary>
