@@ -79,13 +79,18 @@ internal abstract class ArchiveJob
 
         public IReadOnlyList<SurveyedHistory> Histories { get; set; } = [];
 
-        public IReadOnlyList<string> Expired { get; set; } = [];
+        /// <summary>The job that deletes what has expired; null: nothing has.</summary>
+        public Prune? Expired { get; set; }
     }
 
-    /// <summary>Deletes files, in this order.</summary>
-    internal sealed class Prune(IReadOnlyList<string> names) : ArchiveJob
+    /// <summary>Deletes the named files, and then the runs and gaps of some histories, each up to an index.</summary>
+    internal sealed class Prune(IReadOnlyList<string> names, IReadOnlyList<(ArchiveHistory History, long LastIndex)> logs) : ArchiveJob
     {
         public IReadOnlyList<string> Names => names;
+
+        public IReadOnlyList<(ArchiveHistory History, long LastIndex)> Logs => logs;
+
+        public long Deleted { get; set; }
     }
 }
 

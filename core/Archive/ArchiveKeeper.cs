@@ -71,10 +71,11 @@ internal sealed class ArchiveKeeper(RaftNode raft, ArchiveWriter writer, Message
             return raft.LacksData ? appliedIndex : through;
         }
 
-        // A disk that is short of space, or damaged, waits only as long as a working archive needs for its next run.
+        // A disk that is short of space, or damaged, waits only as long as a working archive needs for its next run. It does not wait at all once a gap is certain.
         _holdingSince ??= now;
         bool isDiskWaiting = raft.IsRoomShort || raft.DropDue > log.Base.Index;
-        return log.Bytes > policy.LogBytesMax || (isDiskWaiting && now - _holdingSince > 2 * options.RunInterval) ? appliedIndex : through;
+        bool hasWaited = now - _holdingSince > 2 * options.RunIntervalOnShortDisk || _progress.Tip?.Point.Index < log.Base.Index;
+        return log.Bytes > policy.LogBytesMax || (isDiskWaiting && hasWaited) ? appliedIndex : through;
     }
 
     private void Tell(in ArchiveNotice notice, TimeSpan now)

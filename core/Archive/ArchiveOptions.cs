@@ -3,15 +3,20 @@ namespace DEngine.Core.Archive;
 /// <summary>When a leader writes to the archive, and how long files stay there.</summary>
 internal sealed record ArchiveOptions
 {
+    private static readonly TimeSpan DefaultRunInterval = TimeSpan.FromSeconds(5);
+
     /// <summary>The longest that an entry waits for its run to begin, while the archive keeps up.</summary>
-    public TimeSpan RunInterval { get; init; } = TimeSpan.FromSeconds(5);
+    public TimeSpan RunInterval { get; init; } = DefaultRunInterval;
+
+    /// <summary>Entries that wait for the archive take disk space. When that is short, a longer interval does not count.</summary>
+    public TimeSpan RunIntervalOnShortDisk => RunInterval < DefaultRunInterval ? RunInterval : DefaultRunInterval;
 
     /// <summary>The most that one run holds, unless it is a single entry. A run begins early when half of this has gathered.</summary>
     public int RunBytesMax { get; init; } = 8 << 20;
 
     public TimeSpan FullInterval { get; init; } = TimeSpan.FromHours(24);
 
-    /// <summary>A full backup is taken early after so many bytes of runs, or four times the store if that is more. This bounds the time of a restore.</summary>
+    /// <summary>A full backup is taken early after so many bytes of runs, or four times the state if that is more. This bounds the time of a restore.</summary>
     public long BytesBetweenFullsMin { get; init; } = 1L << 30;
 
     /// <summary>Every point of this period stays restorable; zero: no file is deleted.</summary>

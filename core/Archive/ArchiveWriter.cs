@@ -1,4 +1,5 @@
 using DEngine.Core.Log;
+using DEngine.Core.Nodes.Machines;
 using DEngine.Core.Raft;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
@@ -15,8 +16,8 @@ namespace DEngine.Core.Archive;
 /// </summary>
 internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort port, ArchiveOptions options)
 {
-    /// <summary>Runs of so many times the store's size call for a full backup.</summary>
-    private const int RunBytesPerStoreByte = 4;
+    /// <summary>Runs of so many times the state's size call for a full backup.</summary>
+    private const int RunBytesPerStateByte = 4;
 
     /// <summary>After a long job has failed, the next waits so many times as long as that one took, so that a failing archive costs the node little.</summary>
     private const int PausePerFailure = 4;
@@ -40,7 +41,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
     private ArchivePoint? _full;
     private long _bytesSinceFull;
     private long _gapEnd;
-    private IReadOnlyList<string> _expired = [];
+    private ArchiveJob.Prune? _expired;
 
     /// <summary>What views had retained on disk when the running backup began; null: none runs, or it has been abandoned.</summary>
     private long? _retainedAtCapture;
@@ -49,6 +50,9 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
 
     /// <summary>Null: the node has no key-value store.</summary>
     public required IStore? Store { private get; init; }
+
+    /// <summary>Null: the node has no named state machines.</summary>
+    public required MachineKeeper? Machines { private get; init; }
 
     /// <summary>Captures the applied state for a backup.</summary>
     public required Func<SnapshotCapture> Capture { private get; init; }
@@ -61,6 +65,9 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
 
     /// <summary>Jobs of this node that have failed.</summary>
     public long Failures { get; private set; }
+
+    /// <summary>A restore keeps the commands to state machines in memory, so a cluster that has any takes its backups sooner.</summary>
+    private long BytesBetweenFullsMin => options.BytesBetweenFullsMin / (Machines is { Set.Replicas.IsEmpty: false } ? 16 : 1);
 
     private bool IsWriting => raft.IsLeader && raft.Term == _term;
 
@@ -106,14 +113,15 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
 
     private void BeginTerm(TimeSpan now)
     {
-        (_term, _hasSurveyed, _full, _gapEnd, _expired) = (raft.Term, false, null, 0, []);
+        (_term, _hasSurveyed, _full, _gapEnd, _expired) = (raft.Term, false, null, 0, null);
         _lookAt = _runAt = _longAt = _surveyAt = now;
         if (Progress.Tip is { } told && IsForeign(told.Point)) (Progress.Tip, Progress.RestorableIndex) = (null, 0);
     }
 
     private void Advance(ArchiveTip tip, TimeSpan now)
     {
-        _lookAt = now + (options.RunInterval / LooksPerInterval);
+        _lookAt = now + (options.RunIntervalOnShortDisk / LooksPerInterval);
+        if (raft.IsRoomShort && _runAt > now + options.RunIntervalOnShortDisk) _runAt = now + options.RunIntervalOnShortDisk;
         RaftLog log = raft.Log;
         long first = tip.Point.Index + 1;
         if (first > applier.AppliedIndex) return;
@@ -142,11 +150,11 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
             TimeSpan time = raft.ClusterTimeAt(now);
             Submit(new ArchiveJob.Survey(History.Root, Progress.Tip, Applied with { Time = time, DateMs = applier.Date!.Value.DateMsAt(time) }, options.Period), now);
         }
-        else if (_expired.Count > 0)
+        else if (_expired is not null)
         {
             // Before a backup, which may need the space.
-            Submit(new ArchiveJob.Prune(_expired), now);
-            _expired = [];
+            Submit(_expired, now);
+            _expired = null;
         }
         else if (Progress.Tip is { } tip && IsFullDue() && applier.CanCapture)
         {
@@ -160,7 +168,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
     /// <summary>An idle cluster takes none: its last backup still has its state. Elapsed time pauses while a cluster is down, and the date may step back, so either counts.</summary>
     private bool IsFullDue() => _full is not { } full || (applier.AppliedIndex > full.Index
         && (applier.Time - full.Time >= options.FullInterval || applier.DateMs - full.DateMs >= options.FullInterval.TotalMilliseconds
-            || _bytesSinceFull > Math.Max(options.BytesBetweenFullsMin, RunBytesPerStoreByte * raft.StateBytes)));
+            || _bytesSinceFull > Math.Max(BytesBetweenFullsMin, RunBytesPerStateByte * (raft.StateBytes + (Machines?.LargestBytes ?? 0)))));
 
     /// <summary>A backup keeps the pages that die while it is written. A slow archive must not fill the node's disk with them (B3).</summary>
     private void AbandonFullIfInTheWay()

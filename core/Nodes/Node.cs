@@ -122,7 +122,13 @@ public sealed partial class Node
         };
         if (ports.Archive is { } archive)
         {
-            var writer = new ArchiveWriter(_raft, _applier, archive, _options.Archive) { Store = _storeKeeper?.Store, Capture = Capture, DigestSpacing = _options.DigestSpacing };
+            var writer = new ArchiveWriter(_raft, _applier, archive, _options.Archive)
+            {
+                Store = _storeKeeper?.Store,
+                Machines = Machines,
+                Capture = Capture,
+                DigestSpacing = _options.DigestSpacing,
+            };
             Archive = new ArchiveKeeper(_raft, writer, _sender, _options.Archive, _options.Snapshots, now);
         }
 

@@ -146,11 +146,13 @@ internal sealed class ArchiveJudge(SimulatedWorld world, RunPlan plan, Simulated
         }
     }
 
-    /// <summary>A time means the entry at which the date passed it. It is refused if the history lists no such entry, or several.</summary>
+    /// <summary>A time means the entry at which the date ran through it, or else stepped over it for good. It is refused if the history lists no such entry, or several.</summary>
     private void JudgeTimes(ArchiveCatalog catalog, ArchiveSpan span)
     {
         ArchiveSpan[] spans = [.. catalog.Spans.Where(other => other.History == span.History)];
-        long[] dates = DatesOf(world.Branches.Of(spans.Max(static other => other.Last.Position)));
+        LogPosition last = spans.Max(static other => other.Last.Position);
+        CommittedStates branch = world.Branches.Of(last);
+        long[] dates = DatesOf(branch);
         for (int round = 0; round < TimesPerSpan; round++)
         {
             long atMs = dates[_random.Between(span.First.Index, span.Last.Index)] + _random.Between(0, 2) - 1;
@@ -159,7 +161,11 @@ internal sealed class ArchiveJudge(SimulatedWorld world, RunPlan plan, Simulated
                 .. Enumerable.Range(1, dates.Length - 2)
                     .Where(index => dates[index] <= atMs && atMs < dates[index + 1] && Array.Exists(spans, other => other.Contains(index) && other.Contains(index + 1))),
             ];
+            long[] lived = Array.FindAll(meant, index => atMs - dates[index] < (branch.EntryAt(index + 1).Stamp.Time - branch.EntryAt(index).Stamp.Time).TotalMilliseconds);
+            if (lived.Length > 0 || dates[last.Index] <= atMs) meant = lived;
+#pragma warning disable RS0030 // The date comes from the log.
             var point = new RestorePoint { At = DateTimeOffset.FromUnixTimeMilliseconds(atMs), History = span.History.Folder };
+#pragma warning restore RS0030
             long? found = TryFind(new PointFinder(archive.Files, catalog), point)?.Index;
             if (found != (meant is [var only] ? only : null))
                 throw new ViolationException($"the date {atMs} gives {(found is null ? "no revision" : $"revision {found}")}; the model has [{string.Join(", ", meant)}]");

@@ -5,36 +5,24 @@ namespace DEngine.Storage.Archive;
 /// <summary>What one listing of an archive shows, by the names of its files alone. Files of other names are left out.</summary>
 internal sealed class ArchiveCatalog
 {
-    private ArchiveCatalog(List<ArchiveFile> files, List<(string Name, ArchiveFile File)> leftovers)
+    private ArchiveCatalog(List<ArchiveFile> files)
     {
-        (Files, Leftovers) = (files, leftovers);
+        Files = files;
         Spans = [.. files.GroupBy(static file => file.History).SelectMany(SpansOf).OrderBy(static span => span.First.DateMs)];
     }
 
     /// <summary>By history, then by first index.</summary>
     public IReadOnlyList<ArchiveFile> Files { get; }
 
-    /// <summary>Uploads that are not finished, each with the name that it would get.</summary>
-    public IReadOnlyList<(string Name, ArchiveFile File)> Leftovers { get; }
-
     /// <summary>All that can be restored, by the date at which it begins.</summary>
     public IReadOnlyList<ArchiveSpan> Spans { get; }
 
-    public static ArchiveCatalog Read(IArchive archive, string prefix = "")
-    {
-        List<ArchiveFile> files = [];
-        List<(string, ArchiveFile)> leftovers = [];
-        foreach ((string name, long bytes) in archive.List(prefix))
-        {
-            if (ArchiveFile.TryParse(name, bytes) is { } file) files.Add(file);
-            else if (name.IndexOf(ArchiveFile.PartialMark, StringComparison.Ordinal) is > 0 and var mark && ArchiveFile.TryParse(name[..mark]) is { } meant) leftovers.Add((name, meant));
-        }
-
-        // Of the runs that begin alike the longest comes first, and the others are then not needed.
-        return new ArchiveCatalog(
-            [.. files.OrderBy(static file => (file.History.Root, file.History.Branch, file.History.Number, file.FirstIndex, -file.Last.Index, file.Last.Position.Term, file.Last.Digest))],
-            leftovers);
-    }
+    /// <remarks>Of the runs that begin alike the longest comes first, and the others are then not needed.</remarks>
+    public static ArchiveCatalog Read(IArchive archive) => new(
+    [
+        .. archive.List("").Select(static item => ArchiveFile.TryParse(item.Name, item.Bytes)).OfType<ArchiveFile>()
+            .OrderBy(static file => (file.History.Root, file.History.Branch, file.History.Number, file.FirstIndex, -file.Last.Index, file.Last.Position.Term, file.Last.Digest)),
+    ]);
 
     /// <summary>The entries behind a span that no run has, up to the next file of its history; null: the history ends with the span.</summary>
     public ArchiveHole? HoleAfter(ArchiveSpan span)

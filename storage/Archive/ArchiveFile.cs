@@ -5,6 +5,8 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Storage.Archive;
 
+#pragma warning disable RS0030 // These dates come from the log or from a caller. No clock is read.
+
 internal enum ArchiveFileKind
 {
     /// <summary>A backup, in the format of every other backup.</summary>

@@ -32,7 +32,7 @@ internal sealed class ArchiveReplay : IDisposable
     private readonly Queue<ArchiveFile> _runs = new();
     private readonly Queue<ArchiveFile> _fulls = new();
     private SnapshotId _machinePartsId;
-    private (ArchiveFile File, ArchiveRun Content)? _run;
+    private (ArchiveFile Listed, ArchiveRun Content)? _run;
 
     /// <summary>The last entry at which the state is known to be the cluster's.</summary>
     private long _confirmedIndex;
@@ -95,7 +95,7 @@ internal sealed class ArchiveReplay : IDisposable
         Invariant.Holds(index <= _span.Last.Index, "a replay ends within its span", index, _span.Last.Index);
         while (Applier.AppliedIndex < index)
         {
-            if (!(_run?.File.Last.Index > Applier.AppliedIndex)) ReadNextRun();
+            if (!(_run?.Listed.Last.Index > Applier.AppliedIndex)) ReadNextRun();
             (ArchiveFile file, ArchiveRun run) = _run!.Value;
             long last = Math.Min(Math.Min(index, file.Last.Index), Applier.AppliedIndex + BatchEntries);
             if (_fulls.TryPeek(out ArchiveFile? full)) last = Math.Min(last, full.Last.Index);
@@ -130,7 +130,7 @@ internal sealed class ArchiveReplay : IDisposable
     /// <summary>Only the end of a run has a digest. Digests are a chain, so the state at a point within the run is confirmed by going on to there.</summary>
     public void ConfirmRestOfRun()
     {
-        if (_run is { File.Last: { Digest: not 0 } last } && _confirmedIndex < Applier.AppliedIndex) ApplyThrough(last.Index);
+        if (_run is { Listed.Last: { Digest: not 0 } last } && _confirmedIndex < Applier.AppliedIndex) ApplyThrough(last.Index);
     }
 
     public void Dispose() => _machineParts.Dispose();

@@ -74,7 +74,7 @@ internal sealed record ArchiveRun(ArchivePoint Previous, RaftLog Entries)
     public static ArchiveRun Read(IArchive archive, ArchiveFile file)
     {
         if (file.Bytes < Magic.Length + sizeof(uint) || file.Bytes > FileBytesMax) throw ArchiveDamage.Of(archive, file, $"it has {file.Bytes} bytes, which no run has");
-        byte[] bytes = GC.AllocateUninitializedArray<byte>((int)file.Bytes);
+        byte[] bytes = new byte[file.Bytes];
         using (Stream source = ArchiveDamage.Open(archive, file))
         {
             if (source.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false) < bytes.Length) throw ArchiveDamage.Of(archive, file, "it ends early");

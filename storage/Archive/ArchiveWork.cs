@@ -1,5 +1,4 @@
 using DEngine.Core.Archive;
-using DEngine.Protocol.Archive;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Storage.Archive;
@@ -19,10 +18,10 @@ internal static class ArchiveWork
                 using (IArchiveUpload upload = archive.Create(ArchiveFile.Gap(gap.History, gap.Previous, gap.Last).Name)) upload.Complete();
                 break;
             case ArchiveJob.Survey survey:
-                Survey(archive, survey);
+                ArchiveSurvey.Do(archive, survey);
                 break;
             case ArchiveJob.Prune prune:
-                archive.Delete(prune.Names);
+                ArchiveSurvey.Prune(archive, prune);
                 break;
             default:
                 Invariant.Broken($"unknown job {job}");
@@ -52,19 +51,5 @@ internal static class ArchiveWork
         job.Bytes = ArchiveRun.Write(job, file.Name, upload);
         upload.Complete();
         job.Last = file.Last;
-    }
-
-    private static void Survey(IArchive archive, ArchiveJob.Survey job)
-    {
-        var catalog = ArchiveCatalog.Read(archive, ArchiveHistory.PrefixOf(job.Root));
-        job.Expired = ArchiveRetention.FindExpired(catalog, job.Tip?.History, job.Now, job.Period);
-        job.Histories = [.. catalog.Files.GroupBy(static file => file.History).Select(files =>
-        {
-            // A backup may be ahead of the runs, and the entries between are still owed. Only those before the first backup are not.
-            IEnumerable<ArchiveFile> ends = files.Where(static file => file.Kind != ArchiveFileKind.Full).Concat(files.Where(static file => file.Kind == ArchiveFileKind.Full).Take(1));
-            var tip = new ArchiveTip(files.Key, ends.MaxBy(static file => file.Last.Index)!.Last);
-            if (catalog.Spans.Where(span => span.History == files.Key).MaxBy(static span => span.Last.Index) is not { } span) return new SurveyedHistory(tip, 0, default, 0);
-            return new SurveyedHistory(tip, span.Last.Index, span.Fulls[^1].Last, span.Runs.Where(run => run.Last.Index > span.Fulls[^1].Last.Index).Sum(static run => run.Bytes));
-        })];
     }
 }

@@ -1,7 +1,10 @@
 using System.Globalization;
+using DEngine.Core.StateMachine;
 using DEngine.Protocol.Archive;
 
 namespace DEngine.Storage.Archive;
+
+#pragma warning disable RS0030 // These dates come from the log or from a caller. No clock is read.
 
 /// <summary>An entry of the archive after which the state can be restored.</summary>
 internal readonly record struct FoundPoint(ArchiveSpan Span, long Index)
@@ -17,7 +20,7 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
 {
     private const int ChoicesShownMax = 4;
 
-    public static string Show(DateTimeOffset date) => date.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
+    public static string Show(DateTimeOffset date) => date.ToUniversalTime().ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 
     /// <summary>The spans of one history, or of all if none is named.</summary>
     /// <exception cref="RestorePointException">There are none.</exception>
@@ -41,32 +44,38 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
     {
         if (point is { Revision: not null, At: not null }) throw new ArgumentException("Set either Revision or At, not both.", nameof(point));
         IReadOnlyList<ArchiveSpan> spans = SpansOf(point.History);
+        if (point.History is null) RefuseSeveralClusters();
         return point.Revision is { } revision ? FindRevision(spans, revision) : point.At is { } at ? FindDate(spans, at) : FindLast(spans, point.History is not null);
     }
 
     public static bool IsNamed(ArchiveHistory history, string name) =>
         name.Equals(history.Id, StringComparison.OrdinalIgnoreCase) || name.Equals(history.Folder, StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>A cluster that ended before another began has been replaced by it. Two that ran side by side are a choice for the operator.</summary>
+    /// <summary>Nothing in the files tells which cluster is meant: the one that has been silent for long may be idle, and not replaced.</summary>
+    private void RefuseSeveralClusters()
+    {
+        // All clusters that were migrated from release 0.1.0-preview have the same root.
+        if (catalog.Files.Select(static file => (file.History.Root, file.History.Root == Applier.MigratedBranch ? file.History.Number : 0)).Distinct().Count() == 1) return;
+        IEnumerable<string> choices = catalog.Spans.GroupBy(static span => span.History).Select(static history => (history.Key.Id, history.Max(static span => span.Last.DateMs)))
+            .OrderByDescending(static history => history.Item2).Take(ChoicesShownMax)
+            .Select(static history => $"--history {history.Id} (last written at {Show(DateTimeOffset.FromUnixTimeMilliseconds(history.Item2))})");
+        throw new RestorePointException(
+            $"The archive has several clusters, because of a restore or because they share it. Choose one: {string.Join(", or ", choices)}. 'dengine backup list' shows all histories.");
+    }
+
     private FoundPoint FindLast(IReadOnlyList<ArchiveSpan> spans, bool isHistoryNamed)
     {
         ArchiveSpan[] lasts = [.. spans.GroupBy(static span => span.History).Select(static history => history.MaxBy(static span => span.Last.Index)!)];
-
-        ArchiveSpan[] ofClusters = [.. lasts.GroupBy(static span => span.History.Root).Select(static cluster => cluster.MaxBy(static span => (span.Last.Position.Term, span.Last.DateMs))!)];
-        ArchiveSpan last = ofClusters.MaxBy(static span => span.Last.DateMs)!;
+        ArchiveSpan last = lasts.MaxBy(static span => (span.Last.Position.Term, span.Last.DateMs))!;
 
         // A wrong clock makes the date step back, and an older image of a disk the term. Where the two disagree, only the operator knows which it was.
-        _ = Only(
+        FoundPoint found = Only(
             [.. lasts.Where(span => span == last || ((span.History.Root, span.History.Branch) == (last.History.Root, last.History.Branch) && span.Last.DateMs > last.Last.DateMs))
                 .Select(static span => new FoundPoint(span, span.Last.Index))],
             "One history of the cluster has the last term, and another the last date");
-        long beganMs = spans.Where(span => span.History.Root == last.History.Root).Min(static span => span.First.DateMs);
-        FoundPoint found = Only(
-            [.. ofClusters.Where(span => span == last || span.Last.DateMs >= beganMs).Select(static span => new FoundPoint(span, span.Last.Index))],
-            "Several clusters have written this archive at the same time");
 
         // An operator who asks for the last state must learn that the cluster had a later one.
-        ArchiveFile newest = catalog.Files.Where(file => file.History.Root == last.History.Root && (!isHistoryNamed || file.History == last.History)).MaxBy(static file => file.Last.DateMs)!;
+        ArchiveFile newest = catalog.Files.Where(file => !isHistoryNamed || file.History == last.History).MaxBy(static file => file.Last.DateMs)!;
         string? lack = catalog.HoleAfter(last)?.ToString()
             ?? (newest.History != last.History && newest.Last.DateMs > last.Last.DateMs ? $"The later history {newest.History.Id} has no full backup." : null);
         return lack is null ? found : throw new RestorePointException(
@@ -87,23 +96,31 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
     {
         long atMs = at.ToUnixTimeMilliseconds();
         List<FoundPoint> found = [];
-        foreach (ArchiveSpan span in spans)
+        foreach (IGrouping<ArchiveHistory, ArchiveSpan> history in spans.GroupBy(static span => span.History))
         {
-            foreach (ArchiveFile file in span.Runs.Where(file => file.DateMsMin <= atMs && atMs < file.DateMsMax))
-            {
-                var run = ArchiveRun.Read(archive, file);
-                for (ArchivePoint point = run.Previous, next; point.Index < file.Last.Index; point = next)
-                {
-                    next = ArchiveRun.After(point, run.Entries[point.Index + 1]);
-                    var here = new FoundPoint(span, point.Index);
-                    if (point.DateMs <= atMs && atMs < next.DateMs && span.Contains(point.Index) && !found.Contains(here)) found.Add(here);
-                }
-            }
+            // A step of the date over the time stands for a time without a leader, unless the date has come back since, or has also run through that time.
+            (FoundPoint Point, bool IsStep)[] crossings = [.. history.SelectMany(span => CrossingsOf(span, atMs)).Distinct()];
+            bool countsSteps = Array.TrueForAll(crossings, static crossing => crossing.IsStep) && history.MaxBy(static span => span.Last.Index)!.Last.DateMs > atMs;
+            found.AddRange(crossings.Where(crossing => countsSteps || !crossing.IsStep).Select(static crossing => crossing.Point));
         }
 
         if (found.Count == 0) throw Absent(spans, $"the state at {Show(at)}", atMs, static point => point.DateMs);
         bool isOneHistory = found.TrueForAll(point => point.Span.History == found[0].Span.History);
         return Only(found, isOneHistory ? $"The cluster's date stepped back, so it passed {Show(at)} more than once" : $"{Show(at)} lies in several histories");
+    }
+
+    private IEnumerable<(FoundPoint Point, bool IsStep)> CrossingsOf(ArchiveSpan span, long atMs)
+    {
+        foreach (ArchiveFile file in span.Runs.Where(file => file.DateMsMin <= atMs && atMs < file.DateMsMax))
+        {
+            var run = ArchiveRun.Read(archive, file);
+            for (ArchivePoint point = run.Previous, next; point.Index < file.Last.Index; point = next)
+            {
+                next = ArchiveRun.After(point, run.Entries[point.Index + 1]);
+                if (point.DateMs <= atMs && atMs < next.DateMs && span.Contains(point.Index))
+                    yield return (new FoundPoint(span, point.Index), atMs - point.DateMs >= (next.Time - point.Time).TotalMilliseconds);
+            }
+        }
     }
 
     private RestorePointException Absent(IReadOnlyList<ArchiveSpan> spans, string what, long wanted, Func<ArchivePoint, long> measure)

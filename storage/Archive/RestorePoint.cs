@@ -1,5 +1,7 @@
 namespace DEngine;
 
+#pragma warning disable RS0030 // These dates come from the log or from a caller. No clock is read.
+
 /// <summary>Chooses a state in an archive. With nothing set, it is the last one that the archive has.</summary>
 public sealed record RestorePoint
 {
@@ -9,7 +11,7 @@ public sealed record RestorePoint
     /// <summary>The state at this time, by the cluster's date. Set either this or <see cref="Revision"/>.</summary>
     public DateTimeOffset? At { get; init; }
 
-    /// <summary>The history in which to look, as a listing names it. It is needed only where the point lies in more than one.</summary>
+    /// <summary>The history in which to look, as a listing names it. It is needed where the archive has several clusters, or the point lies in several histories.</summary>
     public string? History { get; init; }
 }
 

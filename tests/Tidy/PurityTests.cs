@@ -47,6 +47,7 @@ public sealed class PurityTests
     public void Protocol_is_pure() => MustBePure(
         "DEngine.Protocol",
         new Excepted("System.GC", "memory without zeroing it first: no collection is forced and nothing is asked"),
+        new Excepted("System.DateTimeOffset", "the date of an entry, which comes from the log"),
         new Excepted("System.Security.Cryptography.CryptographicOperations", OfPasswords),
         new Excepted("System.Security.Cryptography.HashAlgorithmName", OfPasswords),
         new Excepted("System.Security.Cryptography.Rfc2898DeriveBytes", OfPasswords));
@@ -65,7 +66,7 @@ public sealed class PurityTests
     [Fact]
     public void Storage_is_pure_but_for_the_real_disk() => MustBePure(
         "DEngine.Storage",
-        new Excepted("System.DateTimeOffset", "RawNodeOptions: the host hands in its wall clock"),
+        new Excepted("System.DateTimeOffset", "RawNodeOptions: the host hands in its wall clock; and the dates in an archive, which come from the log"),
         new Excepted("System.IO.Directory", OfRealDisk),
         new Excepted("System.IO.DirectoryInfo", OfRealDisk),
         new Excepted("System.IO.DirectoryNotFoundException", OfRealDisk),
@@ -89,7 +90,7 @@ public sealed class PurityTests
         new Excepted("Microsoft.Win32.SafeHandles.SafeFileHandle", OfRealDisk));
 
     [Fact]
-    public void Simulation_is_pure() => MustBePure("DEngine.Simulation");
+    public void Simulation_is_pure() => MustBePure("DEngine.Simulation", new Excepted("System.DateTimeOffset", "a time in an archive, which comes from the log"));
 
     [Fact]
     public void Testing_is_pure_but_for_its_suites() => MustBePure(

@@ -2,6 +2,8 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Protocol.Archive;
 
+#pragma warning disable RS0030 // These dates come from the log or from a caller. No clock is read.
+
 /// <summary>The state after one entry, as the archive names it. The dates of the following entries are computed from it.</summary>
 /// <param name="Position">Of the entry.</param>
 /// <param name="Time">The cluster's elapsed time there, in whole milliseconds.</param>

@@ -127,7 +127,8 @@ public sealed class ArchiveRestoreTests : IDisposable
         long revision = await one.Any.Client.PutAsync("owner", "one");
         await _place.UntilArchivedAsync(revision, span => span.History == ofOne);
 
-        Assert.Contains("--history", (await Assert.ThrowsAsync<RestorePointException>(() => _place.SaveAsync(point: null))).Message, StringComparison.Ordinal);
+        foreach (RestorePoint point in new RestorePoint[] { new(), new() { Revision = revision }, new() { Revision = revision + 1000 } })
+            Assert.Contains("several clusters", (await Assert.ThrowsAsync<RestorePointException>(() => _place.SaveAsync(point))).Message, StringComparison.Ordinal);
         Assert.StartsWith("owner=one", await _place.DescribeAsync(new RestorePoint { History = ofOne }), StringComparison.Ordinal);
         Assert.StartsWith("owner=two", await _place.DescribeAsync(new RestorePoint { History = ofTwo }), StringComparison.Ordinal);
     }
@@ -143,14 +144,14 @@ public sealed class ArchiveRestoreTests : IDisposable
             for (undone = kept; undone < kept + 10;) undone = await before.Any.Client.PutAsync("a", "undone");
         }
 
-        string old = Assert.Single(await _place.ListAsync()).History;
+        string old = Assert.Single(await _place.ListAsync()).History, young;
         await using (var cluster = new EngineCluster(1, _place.Configure))
         {
             EmbeddedEngine restored = await _place.RestoreAsync(cluster, new RestorePoint { Revision = kept });
-            await _place.UntilArchivedAsync(await restored.Client.PutAsync("a", "new"), span => span.History != old);
+            young = (await _place.UntilArchivedAsync(await restored.Client.PutAsync("a", "new"), span => span.History != old)).History;
         }
 
-        Assert.StartsWith("a=new", await _place.DescribeAsync(point: null), StringComparison.Ordinal);
+        Assert.StartsWith("a=new", await _place.DescribeAsync(new RestorePoint { History = young }), StringComparison.Ordinal);
         Assert.StartsWith("a=undone", await _place.DescribeAsync(new RestorePoint { Revision = undone, History = old }), StringComparison.Ordinal);
     }
 

@@ -1,4 +1,7 @@
+using DEngine.Core.Archive;
 using DEngine.Protocol.Archive;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 using DEngine.Storage.Archive;
 
@@ -20,7 +23,7 @@ public sealed class RetentionTests
             int middle = random.Next(1, 50), now = 100 + random.Next(40), period = random.Next(1, 120);
             List<string> names = [.. Write(Older, 1, middle, random), .. Write(Own, middle, 100, random)];
             HashSet<(ArchiveHistory History, long Index)> before = PointsOf(names);
-            List<string> expired = ArchiveRetention.FindExpired(CatalogOf(names), Own, At(now), TimeSpan.FromHours(period));
+            List<string> expired = FindExpired(names, At(now), TimeSpan.FromHours(period));
             var needed = before.Where(point => point.Index >= now - period).Append(before.Where(point => point.History == Own).MaxBy(point => point.Index)).ToHashSet();
 
             Assert.Subset(PointsOf(names.Except(expired.Take(random.Next(expired.Count)))), needed);
@@ -38,30 +41,30 @@ public sealed class RetentionTests
     [Fact]
     public void The_state_of_an_idle_cluster_stays_while_a_new_backup_is_ahead_of_its_runs()
     {
-        ArchiveCatalog catalog = CatalogOf([ArchiveFile.Full(Own, At(1)).Name, ArchiveFile.Full(Own, At(1000)).Name]);
-        Assert.Empty(ArchiveRetention.FindExpired(catalog, Own, At(1001), TimeSpan.FromDays(1)));
+        List<string> names = [ArchiveFile.Full(Own, At(1)).Name, ArchiveFile.Full(Own, At(1000)).Name];
+        Assert.Empty(FindExpired(names, At(1001), TimeSpan.FromDays(1)));
     }
 
     [Fact]
     public void A_clock_that_jumps_ahead_deletes_nothing()
     {
-        ArchiveCatalog catalog = CatalogOf(Write(Own, 1, 100, new Random(1)));
-        Assert.Empty(ArchiveRetention.FindExpired(catalog, Own, At(100) with { DateMs = At(100_000).DateMs }, TimeSpan.FromDays(7)));
+        List<string> names = Write(Own, 1, 100, new Random(1));
+        Assert.Empty(FindExpired(names, At(100) with { DateMs = At(100_000).DateMs }, TimeSpan.FromDays(7)));
     }
 
     [Fact]
     public void Older_histories_stay_until_the_present_one_has_a_full_backup()
     {
-        ArchiveCatalog catalog = CatalogOf([.. Write(Older, 1, 50, new Random(1)), .. Write(Own, 50, 100, new Random(2)).Where(name => !name.EndsWith(".snap", StringComparison.Ordinal))]);
-        Assert.Empty(ArchiveRetention.FindExpired(catalog, Own, At(1000), TimeSpan.FromDays(1)));
+        List<string> names = [.. Write(Older, 1, 50, new Random(1)), .. Write(Own, 50, 100, new Random(2)).Where(name => !name.EndsWith(".snap", StringComparison.Ordinal))];
+        Assert.Empty(FindExpired(names, At(1000), TimeSpan.FromDays(1)));
     }
 
     [Fact]
     public void An_unfinished_upload_goes_when_a_later_backup_is_whole_and_files_of_other_names_stay()
     {
         string[] partial = [.. new[] { 5, 20 }.Select(index => $"{ArchiveFile.Full(Own, At(index)).Name}{ArchiveFile.PartialMark}x")];
-        ArchiveCatalog catalog = CatalogOf([ArchiveFile.Full(Own, At(10)).Name, .. partial, $"{Own.Folder}/notes.txt", $"{ArchiveFile.Full(Own, At(1)).Name}.copy"]);
-        Assert.Equal([partial[0]], ArchiveRetention.FindExpired(catalog, Own, At(1000), TimeSpan.FromDays(1)));
+        List<string> names = [ArchiveFile.Full(Own, At(10)).Name, .. partial, $"{Own.Folder}/notes.txt", $"{ArchiveFile.Full(Own, At(1)).Name}.copy"];
+        Assert.Equal([partial[0]], FindExpired(names, At(1000), TimeSpan.FromDays(1)));
     }
 
     [Fact]
@@ -71,6 +74,28 @@ public sealed class RetentionTests
         ArchiveCatalog catalog = CatalogOf([ArchiveFile.Full(Own, wronglyDated).Name, ArchiveFile.Full(Own with { Number = 3 }, later).Name]);
         string refusal = Assert.Throws<RestorePointException>(() => new PointFinder(new Listing([]), catalog).Find(new RestorePoint())).Message;
         Assert.Contains("--revision 50 --history 00000003", refusal, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_clock_that_was_briefly_years_ahead_leaves_later_times_exact_and_gives_none_beyond_the_end()
+    {
+        long[] dates = [At(2).DateMs, At(90_000).DateMs, At(4).DateMs, At(5).DateMs];
+        List<Entry> entries = [.. dates.Select((dateMs, i) => new Entry(At(i + 2).Position, EntryKind.Noop, EntryDate.Append([], dateMs), new(At(i + 2).Time, FeatureLevel.Fourth)))];
+        var archive = new Listing([ArchiveFile.Full(Own, At(1)).Name]);
+        ArchiveWork.Do(archive, new ArchiveJob.Run(Own, At(1), entries, digest: 7));
+        var finder = new PointFinder(archive, ArchiveCatalog.Read(archive));
+        Assert.Equal(4, finder.Find(new RestorePoint { At = At(4).Date.AddMinutes(30) }).Index);
+        Assert.Throws<RestorePointException>(() => finder.Find(new RestorePoint { At = At(6).Date }));
+    }
+
+    /// <returns>The files in the order in which they are deleted.</returns>
+    private static List<string> FindExpired(List<string> names, ArchivePoint now, TimeSpan period)
+    {
+        var archive = new Listing([.. names]);
+        var survey = new ArchiveJob.Survey(Own.Root, new ArchiveTip(Own, now), now, period);
+        ArchiveWork.Do(archive, survey);
+        if (survey.Expired is { } prune) ArchiveWork.Do(archive, prune);
+        return archive.Deleted;
     }
 
     private static ArchivePoint At(long index) => new(new LogPosition(1, index), TimeSpan.FromHours(index), StartMs + (index * 3_600_000), 7);
@@ -108,15 +133,33 @@ public sealed class RetentionTests
 
     private sealed class Listing(string[] names) : IArchive
     {
+        private readonly Dictionary<string, MemoryStream> _files = names.Distinct().ToDictionary(name => name, _ => new MemoryStream());
+
         public string Location => "the archive";
 
-        public IEnumerable<ArchiveItem> List(string prefix) => names.Select(name => new ArchiveItem(name, 1));
+        public List<string> Deleted { get; } = [];
 
-        public Stream Open(string name) => throw new NotSupportedException();
+        public IEnumerable<ArchiveItem> List(string prefix) =>
+            _files.Where(file => file.Key.StartsWith(prefix, StringComparison.Ordinal)).Select(file => new ArchiveItem(file.Key, file.Value.Length));
 
-        public IArchiveUpload Create(string name) => throw new NotSupportedException();
+        public Stream Open(string name) => new MemoryStream(_files[name].ToArray());
 
-        public void Delete(IReadOnlyList<string> names) => throw new NotSupportedException();
+        public IArchiveUpload Create(string name) => new Upload(_files[name] = new MemoryStream());
+
+        public void Delete(IReadOnlyList<string> names) => Deleted.AddRange(names);
+
+        public void Dispose()
+        {
+        }
+    }
+
+    private sealed class Upload(MemoryStream file) : IArchiveUpload
+    {
+        public void Write(ReadOnlyMemory<byte> bytes) => file.Write(bytes.Span);
+
+        public void Complete()
+        {
+        }
 
         public void Dispose()
         {

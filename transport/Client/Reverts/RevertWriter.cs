@@ -48,7 +48,7 @@ internal sealed class RevertWriter(IKeyValueClient client, IEnumerable<RevertCha
             }
             catch (DEngineException error) when (attempt < AttemptsMax && error is UnknownOutcomeException or NoLeaderException or NotReadyException or OverloadedException)
             {
-                // A repeat is harmless: a key that the first attempt has written no longer has the revision that the condition names.
+                // A repeat writes only keys that are still as the plan has shown them. One that the first attempt has written has another revision.
                 await Task.Delay(Pause * attempt, cancellationToken).ConfigureAwait(false);
             }
         }

@@ -47,6 +47,8 @@ internal sealed partial class NodeArchive : IDisposable
         ? $"The writes of the last {age} s cannot be restored from the archive {Archiver.Location}. {Cause}"
         : null;
 
+    private bool IsFailing => _failures.Keys.Any(static kind => kind != typeof(ArchiveJob.Prune));
+
     private bool NeedsUpgrade => _loop!.Counters.Members is { IsInitial: false } members && members.Level < FeatureLevel.Fourth;
 
     private string Cause => NeedsUpgrade ? "The archive needs feature level 0.4: run 'dengine upgrade'."
@@ -81,7 +83,7 @@ internal sealed partial class NodeArchive : IDisposable
         long applied = _loop!.Counters[NodeNumber.AppliedIndex];
         try
         {
-            while (_failures.IsEmpty && await _loop.CallAsync((node, now) => node.Archive!.Writer.Hurry(applied, now), patience.Token).ConfigureAwait(false))
+            while (!IsFailing && await _loop.CallAsync((node, now) => node.Archive!.Writer.Hurry(applied, now), patience.Token).ConfigureAwait(false))
                 await Task.Delay(FlushPause, patience.Token).ConfigureAwait(false);
         }
         catch (Exception ended) when (ended is OperationCanceledException or ObjectDisposedException)
@@ -132,7 +134,7 @@ internal sealed partial class NodeArchive : IDisposable
         if (_failures.TryRemove(job.GetType(), out _) && job is ArchiveJob.Run or ArchiveJob.Survey) WorksAgain(_log, _node, Describe(job), Archiver.Location);
         if (job is ArchiveJob.Full full) FullWritten(_log, _node, full.Point.Index, full.Bytes, Archiver.Location, full.History.Id);
         if (job is ArchiveJob.Gap gap) GapRecorded(_log, _node, gap.Previous.Index + 1, gap.Last.Index);
-        if (job is ArchiveJob.Prune prune) Pruned(_log, _node, prune.Names.Count, Archiver.Location);
+        if (job is ArchiveJob.Prune prune) Pruned(_log, _node, prune.Deleted, Archiver.Location);
     }
 
     [LoggerMessage(800, LogLevel.Information, "[Node {Node}] A full backup of revision {Revision} ({Bytes} bytes) is in the archive {Location}, history {History}")]
@@ -149,7 +151,7 @@ internal sealed partial class NodeArchive : IDisposable
     private static partial void GapRecorded(ILogger logger, uint node, long first, long last);
 
     [LoggerMessage(804, LogLevel.Information, "[Node {Node}] Deleted {Count} files from the archive {Location} that no point within backup.keep_days needs")]
-    private static partial void Pruned(ILogger logger, uint node, int count, string location);
+    private static partial void Pruned(ILogger logger, uint node, long count, string location);
 
     [LoggerMessage(805, LogLevel.Warning, "[Node {Node}] Nothing is written to the archive {Location} until the cluster is at feature level 0.4. "
         + "Update every node, then run 'dengine upgrade'")]

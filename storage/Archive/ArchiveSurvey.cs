@@ -1,0 +1,117 @@
+using DEngine.Core.Archive;
+using DEngine.Core.StateMachine;
+using DEngine.Protocol.Archive;
+
+namespace DEngine.Storage.Archive;
+
+/// <summary>
+/// What a leader learns from a listing of its cluster's files: how far each history reaches, and what no point within the period needs (B4). An archive may
+/// have millions of runs, so only those behind a history's newest backup are remembered.
+/// </summary>
+internal static class ArchiveSurvey
+{
+    private const int DeletionBatch = 1000;
+
+    public static void Do(IArchive archive, ArchiveJob.Survey job)
+    {
+        SortedDictionary<string, Listed> histories = new(StringComparer.Ordinal);
+        List<(string Name, ArchiveFile Meant)> unfinished = [];
+        foreach ((string name, long bytes) in archive.List(ArchiveHistory.PrefixOf(job.Root)))
+        {
+            if (ArchiveFile.TryParse(name, bytes) is { } file)
+            {
+                if (!histories.TryGetValue(file.History.Folder, out Listed? listed)) histories[file.History.Folder] = listed = new Listed(file);
+                listed.Add(file);
+            }
+            else if (name.IndexOf(ArchiveFile.PartialMark, StringComparison.Ordinal) is > 0 and var mark && ArchiveFile.TryParse(name[..mark]) is { } meant)
+            {
+                unfinished.Add((name, meant));
+            }
+        }
+
+        job.Histories = [.. histories.Values.Select(static listed => listed.Summarize())];
+        job.Expired = FindExpired(job, histories.Values, unfinished);
+    }
+
+    /// <summary>Backups go first, so that a deletion which is interrupted leaves no span that begins and then breaks off.</summary>
+    public static void Prune(IArchive archive, ArchiveJob.Prune job)
+    {
+        IEnumerable<string> runs = job.Logs.SelectMany(log => archive.List(log.History.Folder).Select(static item => item.Name)
+            .Where(name => ArchiveFile.TryParse(name) is { Kind: not ArchiveFileKind.Full } file && file.Last.Index <= log.LastIndex));
+        foreach (string[] names in job.Names.Concat(runs).Chunk(DeletionBatch))
+        {
+            archive.Delete(names);
+            job.Deleted += names.Length;
+        }
+    }
+
+    private static ArchiveJob.Prune? FindExpired(ArchiveJob.Survey job, ICollection<Listed> histories, List<(string Name, ArchiveFile Meant)> unfinished)
+    {
+        // Only a history with a backup of its own can take the place of the older ones.
+        if (histories.FirstOrDefault(listed => listed.History == job.Tip?.History) is not { NewestFull: { } newest } own) return null;
+        List<string> names = [.. unfinished.Where(upload => IsOwn(upload.Meant.History) && upload.Meant.Last.Time < newest.Last.Time).Select(static upload => upload.Name)];
+        List<(ArchiveHistory, long)> logs = [];
+        foreach (Listed listed in histories.Where(listed => IsOwn(listed.History)))
+        {
+            // A history that has ended goes as a whole. Any other is kept from its last backup before the period on.
+            bool hasEnded = listed != own && IsOld(listed.Last);
+            ArchiveFile? kept = hasEnded ? null : listed.Fulls.Where(full => IsOld(full.Last)).MaxBy(static full => full.Last.Index);
+            long lastIndex = hasEnded ? listed.Last.Index : kept?.Last.Index ?? 0;
+            names.AddRange(listed.Fulls.Where(full => full != kept && full.Last.Index <= lastIndex).OrderBy(static full => full.Last.Index).Select(static full => full.Name));
+            if (listed.FirstLogEnd <= lastIndex) logs.Add((listed.History, lastIndex));
+        }
+
+        return names.Count + logs.Count > 0 ? new ArchiveJob.Prune(names, logs) : null;
+
+        // All clusters that were migrated from release 0.1.0-preview have the same root.
+        bool IsOwn(ArchiveHistory history) => history == own.History || history.Root != Applier.MigratedBranch;
+
+        // Elapsed time has to agree, so that a clock which jumps ahead deletes nothing.
+        bool IsOld(ArchivePoint point) => job.Period != TimeSpan.Zero && job.Now.DateMs - point.DateMs > job.Period.TotalMilliseconds && job.Now.Time - point.Time > job.Period;
+    }
+
+    /// <summary>The files of one history so far.</summary>
+    private sealed class Listed(ArchiveFile first)
+    {
+        private readonly List<(long FirstIndex, long LastIndex, long Bytes)> _runsSinceFull = [];
+        private ArchivePoint _lastLogged;
+
+        public ArchiveHistory History => first.History;
+
+        public List<ArchiveFile> Fulls { get; } = [];
+
+        public ArchiveFile? NewestFull { get; private set; }
+
+        /// <summary>The lowest index with which a run or a gap ends.</summary>
+        public long FirstLogEnd { get; private set; } = long.MaxValue;
+
+        public ArchivePoint Last => NewestFull?.Last.Index > _lastLogged.Index ? NewestFull.Last : _lastLogged;
+
+        public void Add(ArchiveFile file)
+        {
+            bool isSinceFull = !(file.Last.Index <= NewestFull?.Last.Index);
+            if (file.Kind == ArchiveFileKind.Full)
+            {
+                Fulls.Add(file);
+                if (isSinceFull) NewestFull = file;
+                _runsSinceFull.RemoveAll(run => run.LastIndex <= file.Last.Index);
+                return;
+            }
+
+            FirstLogEnd = Math.Min(FirstLogEnd, file.Last.Index);
+            if (file.Last.Index > _lastLogged.Index) _lastLogged = file.Last;
+            if (isSinceFull && file.Kind == ArchiveFileKind.Run) _runsSinceFull.Add((file.FirstIndex, file.Last.Index, file.Bytes));
+        }
+
+        public SurveyedHistory Summarize()
+        {
+            if (NewestFull is not { Last: var full }) return new SurveyedHistory(new ArchiveTip(History, _lastLogged), 0, default, 0);
+            _runsSinceFull.Sort();
+            long reach = _runsSinceFull.Aggregate(full.Index, static (reached, run) => run.FirstIndex <= reached + 1 ? Math.Max(reached, run.LastIndex) : reached);
+
+            // A backup may be ahead of the runs, and the entries between are still owed. Only those before the first backup are not.
+            ArchivePoint firstFull = Fulls.MinBy(static file => file.Last.Index)!.Last;
+            return new SurveyedHistory(new ArchiveTip(History, firstFull.Index > _lastLogged.Index ? firstFull : _lastLogged), reach, full, _runsSinceFull.Sum(static run => run.Bytes));
+        }
+    }
+}
