@@ -1,0 +1,30 @@
+using DEngine.Core.StateMachine.Times;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Invariants.Answers;
+
+namespace DEngine.Simulation.Tests.Invariants;
+
+public sealed class TimelineCheckerTests
+{
+    [Fact]
+    public void A_timeline_that_gives_another_revision_than_the_store_had_is_found_out()
+    {
+        var times = new TimelineKeeper();
+        TimelineChecker agreeing = new(), differing = new();
+        for (int index = 1; index <= 4; index++)
+        {
+            long dateMs = 1_800_000_000_000 + (2000 * index);
+            var stamp = new EntryStamp(TimeSpan.FromSeconds(2 * index), FeatureLevel.Fourth);
+            var entry = new Entry(new LogPosition(1, index), EntryKind.Noop, EntryDate.Append([], dateMs), stamp);
+            times.OnApplied(index, revision: index, dateMs, dateMs);
+            agreeing.OnCommitted(entry, revision: index);
+            differing.OnCommitted(entry, revision: 1);
+        }
+
+        agreeing.Judge(times.Current);
+        Assert.StartsWith("TIME", Assert.Throws<ViolationException>(() => differing.Judge(times.Current)).Message, StringComparison.Ordinal);
+    }
+}
