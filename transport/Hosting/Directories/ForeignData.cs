@@ -14,6 +14,10 @@ internal static class ForeignData
             ? $"the data directory {nested}"
             : null);
 
+    /// <summary>The path of a data directory of another node within a db_root_dir.</summary>
+    public static string? FindOtherNodeIn(string root, uint node) =>
+        FoldersIn(root).FirstOrDefault(folder => uint.TryParse(Path.GetFileName(folder), out uint id) && id != node && IsDataDirectory(folder));
+
     public static string? FindEtcdIn(string directory) =>
         Directory.Exists(Path.Combine(directory, "member", "snap")) || Directory.Exists(Path.Combine(directory, "member", "wal"))
             ? "etcd's data (member/), which only 'dengine import --from-etcd' can take over"

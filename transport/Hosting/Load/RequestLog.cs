@@ -37,8 +37,8 @@ internal sealed partial class RequestLog(ILogger logger, uint node, MonitoringOp
         string text = Encoding.Latin1.GetString(key, 0, Math.Min(key.Length, SampleBuffer.KeyBytesMax));
         int count = Math.Min(KeyPrefixes.Find(text, lengths), LevelsMax);
 
-        // A part with a digit is more likely an id than a name.
-        while (count > 0 && text.AsSpan(0, lengths[count - 1]).ContainsAnyInRange('0', '9')) count--;
+        // A part with a digit or an at sign is more likely an id or a person than a kind of key.
+        while (count > 0 && text.AsSpan(0, lengths[count - 1]).IndexOfAny("0123456789@") >= 0) count--;
         return count == 0 ? "" : $" under {Quote(Encoding.UTF8.GetString(key, 0, lengths[count - 1]))}";
     }
 

@@ -174,6 +174,22 @@ public sealed class StartTests : IDisposable
             .Select(entry => $"{entry.FullName} {entry.LastWriteTimeUtc.Ticks}").Order(StringComparer.Ordinal)];
     }
 
+    [Theory]
+    [InlineData("2/identity", "holds the data of a cluster's node")]
+    [InlineData("identity", "the folder above")]
+    [InlineData("snap/db wal/0.wal", "holds the data of a real etcd")]
+    public async Task Data_that_it_would_not_serve_is_not_taken_for_an_empty_directory(string files, string refusal)
+    {
+        foreach (string file in files.Split(' ').Select(name => Path.Combine(_etcd.Data, name)))
+        {
+            Directory.CreateDirectory(Path.GetDirectoryName(file)!);
+            await File.WriteAllTextAsync(file, "data");
+        }
+
+        await RefusedAsync(_etcd.Start(["--data-dir", _etcd.Data, "--listen-client-urls", $"http://{_addresses[0]}"]), refusal);
+        Assert.False(Path.Exists(Path.Combine(_etcd.Data, "1")));
+    }
+
     [Fact]
     public async Task Every_refusal_is_named_at_once_and_nothing_is_made()
     {

@@ -89,12 +89,21 @@ internal sealed partial class EtcdSettings
     private void CheckDirectory()
     {
         string directory = Options.Cluster.DbRootDir, ofEtcd = Path.Combine(directory, "member");
+        if (Directory.Exists(Path.Combine(directory, "snap")) && Directory.Exists(Path.Combine(directory, "wal"))) ofEtcd = directory;
         string? state = _given["initial-cluster-state"];
         if (Directory.Exists(ofEtcd))
         {
             _given.Report(
                 $"{ScreenText.Quote(ofEtcd)} holds the data of a real etcd, which DEngine cannot read. Nothing has been changed. To keep that data, start etcd on it, run "
                 + "'dengine import --from-etcd ENDPOINT FILE' and 'dengine snapshot restore FILE --data-dir NEW/1', and give --data-dir NEW. To begin empty, give another directory");
+        }
+        else if (ForeignData.IsDataDirectory(directory))
+        {
+            _given.Report("data-dir", $"the folder above {ScreenText.Quote(directory)}, because the member keeps its files in DIRECTORY/1");
+        }
+        else if (ForeignData.FindOtherNodeIn(directory, Options.Cluster.NodeId) is { } other)
+        {
+            _given.Report($"{ScreenText.Quote(other)} holds the data of a cluster's node, which only 'dengine start' can run. Nothing has been changed. To begin empty, give another directory");
         }
         else if (state is not (null or "new" or "existing"))
         {

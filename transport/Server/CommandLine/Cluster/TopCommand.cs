@@ -19,7 +19,7 @@ internal sealed class TopCommand(Terminal terminal) : ClusterCommand(terminal)
     protected override async Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
     {
         ClusterReply reply = await cluster.GetAsync(TopApi.Path, cancellationToken).ConfigureAwait(false);
-        if (reply.Status == HttpStatusCode.NotFound) throw new CommandFailedException(ExitCode.No, "this node runs a release without top; name a newer one with --endpoints");
+        if (reply.Status == HttpStatusCode.NotFound) throw new CommandFailedException(ExitCode.No, "this address has no top: it is a monitoring port, or a node of an older release. Name a newer node's own port with --endpoints");
         if (parsed.GetValue(_once)) return reply;
         Terminal output = Terminal.NoticingClosedPipe();
         try

@@ -9,6 +9,7 @@ namespace DEngine.Server.CommandLine.Cluster;
 internal static class TopText
 {
     private const int BarWidth = 10;
+    private const double RestShareMin = 0.1;
 
     public static string Of(TopAnswer top)
     {
@@ -21,6 +22,8 @@ internal static class TopText
         int width = top.Callers.Select(row => row.PerSecond).Concat(top.Prefixes.Select(row => row.PerSecond)).Select(load => MethodOf(load).Length).Append(6).Max();
         Table("caller", top.Callers.Select(row => (row.PerSecond, row.User is { } user ? $"user {Shown(user)}" : Shown(row.Address ?? ""))));
         Table("keys", top.Prefixes.Select(row => (row.PerSecond, NameOf(row.Keys))));
+        if (top.Total.Requests - ShownRequests(top) is var rest && rest > RestShareMin * top.Total.Requests)
+            Line($"{Bar(rest, top.Total.Requests)}{Rate(rest),12}  name no key, or keys without a common prefix");
         if (top.Data is not { } data) return text.ToString();
 
         Line("");
@@ -47,11 +50,15 @@ internal static class TopText
     /// <summary>A method of etcd's API is known without its service.</summary>
     private static string MethodOf(TopRates load) => Shown(load.Mostly is ['/', ..] route ? route : load.Mostly?.Split('/')[^1] ?? "");
 
-    private static string NameOf(TopKeys keys)
-    {
-        string name = keys.Prefix ?? keys.Key ?? "";
-        return ScreenText.Show(keys.Encoding is null ? Encoding.UTF8.GetBytes(name) : Convert.FromBase64String(name)) + (keys.Prefix is null ? "" : "*");
-    }
+    /// <summary>A row that lies under another row's prefix is counted there too.</summary>
+    private static double ShownRequests(TopAnswer top) => top.Prefixes
+        .Where(row => !top.Prefixes.Any(other => !ReferenceEquals(other, row) && other.Keys.Prefix is not null && BytesOf(row.Keys).AsSpan().StartsWith(BytesOf(other.Keys))))
+        .Sum(static row => row.PerSecond.Requests);
+
+    private static string NameOf(TopKeys keys) => ScreenText.Show(BytesOf(keys)) + (keys.Prefix is null ? "" : "*");
+
+    private static byte[] BytesOf(TopKeys keys) =>
+        (keys.Prefix ?? keys.Key ?? "") is var name && keys.Encoding is null ? Encoding.UTF8.GetBytes(name) : Convert.FromBase64String(name);
 
     private static string Shown(string text) => ScreenText.Show(Encoding.UTF8.GetBytes(text));
 

@@ -70,8 +70,11 @@ internal sealed class ImportCommand(Terminal terminal)
             using BackupFile file = new(path, parsed.GetValue(_force));
             using EtcdSource source = new(endpoint, certificates, TimeSpan.FromSeconds(parsed.GetValue(_timeout)));
             if (login is not null) await source.LogInAsync(login.User, login.Password, cancellationToken).ConfigureAwait(false);
-            ImportedAccess access = parsed.GetValue(_withoutLogins) ? new() : await new LoginImport(source, login, terminal).RunAsync(cancellationToken).ConfigureAwait(false);
+            LoginImport logins = new(source, login);
+            ImportedAccess access = parsed.GetValue(_withoutLogins) ? new() : await logins.RunAsync(cancellationToken).ConfigureAwait(false);
             ImportResult result = await new EtcdImport(source, access, terminal).RunAsync(file, cancellationToken).ConfigureAwait(false);
+            logins.Warnings.ForEach(terminal.Warn);
+            if (parsed.GetValue(_withoutLogins) && login is not null) terminal.Warn("the file has no users, so anyone can read and write the new cluster until 'dengine auth enable'");
             if (parsed.GetValue(_certificate) is not null && !access.RequiresLogins)
                 terminal.Warn("if only clients with a certificate may reach the data, set tls.enable_mtls on every node: a backup cannot demand that");
             terminal.Out.WriteLine(

@@ -13,12 +13,14 @@ namespace DEngine.Server.CommandLine.Import;
 /// </summary>
 /// <param name="source">Logged in, if there is a login.</param>
 /// <param name="login">Null: etcd was reached without a password.</param>
-/// <param name="terminal">Gets what the operator has to do.</param>
-internal sealed class LoginImport(EtcdSource source, Login? login, Terminal terminal)
+internal sealed class LoginImport(EtcdSource source, Login? login)
 {
     private const int NamesShownMax = 10;
 
     private readonly ImportedAccess _access = new();
+
+    /// <summary>What the operator has to do. It speaks of the file, so it is shown only when that has been written.</summary>
+    public List<string> Warnings { get; } = [];
 
     /// <exception cref="InvalidDataException">No store can hold them.</exception>
     public async Task<ImportedAccess> RunAsync(CancellationToken cancellationToken)
@@ -33,7 +35,7 @@ internal sealed class LoginImport(EtcdSource source, Login? login, Terminal term
         {
             isRequired = true;
             await CopyOwnUserAsync(cancellationToken).ConfigureAwait(false);
-            terminal.Warn("etcd does not show this user the other users and roles, so the file lacks them. To have them, import again as a user with the role root");
+            Warnings.Add("etcd does not show this user the other users and roles, so the file lacks them. To have them, import again as a user with the role root");
         }
         catch (RpcException absent) when (absent.StatusCode == StatusCode.Unimplemented)
         {
@@ -74,7 +76,7 @@ internal sealed class LoginImport(EtcdSource source, Login? login, Terminal term
     private bool IsUsable(string what, string name)
     {
         if (ImportedAccess.MistakeOfName(what, name) is not { } mistake) return true;
-        terminal.Warn($"the {what} {ScreenText.Quote(name)} is left out. {mistake}");
+        Warnings.Add($"the {what} {ScreenText.Quote(name)} is left out. {mistake}");
         return false;
     }
 
@@ -82,12 +84,12 @@ internal sealed class LoginImport(EtcdSource source, Login? login, Terminal term
     {
         string[] names = [.. users.Where(user => !user.HasPassword).Select(user => ScreenText.Quote(user.Name))];
         if (names.Length == 0) return;
-        terminal.Warn(
+        Warnings.Add(
             $"{(names.Length == 1 ? "1 user has" : $"{names.Length} users have")} no password, because etcd gives none out: {string.Join(", ", names.Take(NamesShownMax))}"
             + $"{(names.Length > NamesShownMax ? " and others" : "")}. Certificates log them in as before. Set passwords in the new cluster with 'dengine user passwd NAME'"
             + (isRequired ? "" : ", before 'dengine auth enable'"));
-        terminal.Warn("in a cluster, a certificate with both serverAuth and clientAuth marks a member, and has full access. If etcd's users have such certificates, use a new authority");
+        Warnings.Add("in a cluster, a certificate with both serverAuth and clientAuth marks a member, and has full access. If etcd's users have such certificates, use a new authority");
         if (isRequired && !users.Any(user => user.HasPassword && user.Roles.Contains(ImportedAccess.Root)))
-            terminal.Warn("no user with the role root has a password, so only a certificate lets an administrator in. Without one, import again with --user root");
+            Warnings.Add("no user with the role root has a password, so only a certificate lets an administrator in. Without one, import again with --user root");
     }
 }
