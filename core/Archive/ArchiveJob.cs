@@ -72,6 +72,9 @@ internal abstract class ArchiveJob
         /// <summary>How far the leader believed the archive to reach before the listing.</summary>
         public ArchiveTip? Tip => tip;
 
+        /// <summary>The last entry that the leader believed to be restorable; 0: none.</summary>
+        public long RestorableIndex { get; init; }
+
         /// <summary>Only its time and its date count.</summary>
         public ArchivePoint Now => now;
 

@@ -23,7 +23,7 @@ internal sealed record ArchiveOptions
     public TimeSpan Period { get; init; } = TimeSpan.FromDays(7);
 
     /// <summary>How often the leader lists the archive, to delete old files and to notice lost ones.</summary>
-    public TimeSpan SurveyInterval { get; init; } = TimeSpan.FromHours(1);
+    public TimeSpan SurveyInterval { get; init; } = TimeSpan.FromMinutes(10);
 
     /// <summary>The shortest pause after a failure, and the interval at which followers are told how far the archive reaches.</summary>
     public TimeSpan Pause { get; init; } = TimeSpan.FromSeconds(1);

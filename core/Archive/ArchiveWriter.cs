@@ -33,6 +33,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
     private TimeSpan _longAt;
     private TimeSpan _surveyAt;
     private long _term;
+    private bool _isFailing;
 
     /// <summary>This term's leader has listed the archive, so the four fields below are known.</summary>
     private bool _hasSurveyed;
@@ -105,6 +106,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
         if (job is ArchiveJob.Run) _entries.Clear();
         if (job.Failure is not null) Failures++;
         if (!IsWriting || job.Begun.Term != _term) return;
+        if (job is { Failure: null } and (ArchiveJob.Advance or ArchiveJob.Full)) _isFailing = false;
         if (job.Failure is not null) OnFailed(job, now);
         else if (job is ArchiveJob.Advance advance) OnAdvanced(advance, now);
         else if (job is ArchiveJob.Full full) OnFullWritten(full, now);
@@ -148,7 +150,8 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
         if (now >= _surveyAt)
         {
             TimeSpan time = raft.ClusterTimeAt(now);
-            Submit(new ArchiveJob.Survey(History.Root, Progress.Tip, Applied with { Time = time, DateMs = applier.Date!.Value.DateMsAt(time) }, options.Period), now);
+            ArchivePoint present = Applied with { Time = time, DateMs = applier.Date!.Value.DateMsAt(time) };
+            Submit(new ArchiveJob.Survey(History.Root, Progress.Tip, present, options.Period) { RestorableIndex = Progress.RestorableIndex }, now);
         }
         else if (_expired is not null)
         {
@@ -192,6 +195,10 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
         if (job is ArchiveJob.Full) _longAt = now + options.Pause + ((now - job.Begun.At) * PausePerFailure);
         else if (job.IsLong) _longAt = now + options.Pause;
         else _lookAt = _runAt = now + options.Pause;
+
+        // Whatever has made a write fail may have taken files along. One listing for each series of failures finds that out.
+        if (job is not (ArchiveJob.Advance or ArchiveJob.Full) || _isFailing) return;
+        (_isFailing, _surveyAt) = (true, now);
     }
 
     private void OnAdvanced(ArchiveJob.Advance job, TimeSpan now)

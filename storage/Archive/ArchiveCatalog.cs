@@ -18,9 +18,9 @@ internal sealed class ArchiveCatalog
     public IReadOnlyList<ArchiveSpan> Spans { get; }
 
     /// <remarks>Of the runs that begin alike the longest comes first, and the others are then not needed.</remarks>
-    public static ArchiveCatalog Read(IArchive archive) => new(
+    public static ArchiveCatalog Read(IArchive archive, string prefix = "") => new(
     [
-        .. archive.List("").Select(static item => ArchiveFile.TryParse(item.Name, item.Bytes)).OfType<ArchiveFile>()
+        .. archive.List(prefix).Select(static item => ArchiveFile.TryParse(item.Name, item.Bytes)).OfType<ArchiveFile>()
             .OrderBy(static file => (file.History.Root, file.History.Branch, file.History.Number, file.FirstIndex, -file.Last.Index, file.Last.Position.Term, file.Last.Digest)),
     ]);
 

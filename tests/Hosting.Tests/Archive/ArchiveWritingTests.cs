@@ -76,6 +76,19 @@ public sealed class ArchiveWritingTests : IDisposable
     }
 
     [Fact]
+    public async Task Files_that_vanish_under_a_running_leader_are_noticed_at_its_next_write()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1, _place.Configure);
+        long first = await cluster.Any.Client.PutAsync("k", "first");
+        await EngineCluster.UntilAsync(() => cluster.Any.Metrics.BackupRevision >= first && _place.FilesOf("*.partial-*").Length == 0);
+        Directory.Move(Directory.GetDirectories(_place.Path)[0], _place.Path + "-lost");
+
+        await _place.UntilArchivedAsync(await cluster.Any.Client.PutAsync("k", "second"));
+        await cluster.UntilLoggedAsync("can no longer restore");
+        Assert.StartsWith("k=second", await _place.DescribeAsync(point: null), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_leader_that_finds_the_archive_emptied_writes_a_new_full_backup()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3, _place.Configure);

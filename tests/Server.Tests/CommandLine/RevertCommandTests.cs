@@ -158,6 +158,12 @@ public sealed class RevertCommandTests(ServedNode node, SecuredNode secured) : I
             Session compacted = await RunAt("revert", "--prefix", "k/", "--at", at, "--yes");
             Session beyond = await RunAt("revert", "--prefix", "k/", "--revision", "999999", "--from", folder.FullName, "--yes");
             Session done = await RunAt("revert", "--all", "--at", at, "--from", folder.FullName, "--yes");
+            using ServedNode unrelated = new();
+            await unrelated.InitializeAsync();
+            Session foreign = await Session.RunWith(["revert", "--all", "--revision", $"{then}", "--from", folder.FullName, "--yes"], AddressOf(unrelated));
+            await unrelated.DisposeAsync();
+            Assert.Equal(1, foreign.ExitCode);
+            Assert.Contains("has nothing of this cluster", foreign.Error, StringComparison.Ordinal);
 
             Assert.Equal((1, 1, 0, ""), (compacted.ExitCode, beyond.ExitCode, done.ExitCode, done.Error));
             Assert.Contains("add --from ARCHIVE. Nothing was changed.", compacted.Error, StringComparison.Ordinal);

@@ -1,4 +1,5 @@
 using DEngine.Protocol.Client;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 using DEngine.Threads;
@@ -9,6 +10,9 @@ namespace DEngine.Store;
 internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
 {
     private static readonly StoreQuery.Ranges Nothing = new([]);
+
+    /// <summary>That of the cluster which has answered last.</summary>
+    public HistoryId History => channel.History;
 
     /// <exception cref="NotSupportedException">The client is an application's own, and does not implement the member.</exception>
     public static StoreCalls Of(IKeyValueClient client) => (client as IStoreClient)?.Calls ?? throw new NotSupportedException(

@@ -18,12 +18,15 @@ internal static partial class ArchiveLocation
         return Expand(location) is null ? "a path that begins with a variable which is not set" : null;
     }
 
+    /// <summary>The full path of an archive in a directory; null: the text names none.</summary>
+    public static string? DirectoryOf(string location) => FindFault(location) is null && !IsS3(location) ? Path.GetFullPath(Expand(location)!) : null;
+
     /// <summary>Contacts nothing yet.</summary>
     /// <exception cref="ArgumentException">The text names no archive that this program can use.</exception>
     public static IArchive Open(string location, EngineServices? services)
     {
         if (FindFault(location) is { } fault) throw new ArgumentException($"An archive is {Allowed}, and this is {fault}.");
-        if (!IsS3(location)) return new DirectoryArchive(Path.GetFullPath(Expand(location)!));
+        if (DirectoryOf(location) is { } directory) return new DirectoryArchive(directory);
         return services?.OpenS3?.Invoke(location)
             ?? throw new ArgumentException("An archive in S3 needs the package DEngine.S3. Add it, and call AddDEngineS3() on the host's services, or WithS3() on the engine's.");
     }

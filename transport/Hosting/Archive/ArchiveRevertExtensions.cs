@@ -1,7 +1,9 @@
 using DEngine.Archive;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.Archive;
 using DEngine.Protocol.KeyValue;
 using DEngine.Storage.Archive;
+using DEngine.Store;
 
 namespace DEngine;
 
@@ -15,7 +17,7 @@ public static class ArchiveRevertExtensions
     /// <param name="client">The store that is to change.</param>
     /// <param name="keys">What to put back.</param>
     /// <param name="archive">Has the old values.</param>
-    /// <param name="point">A revision or a time of the archive.</param>
+    /// <param name="point">A revision or a time of the archive. It is looked for in the client's own cluster, unless it names a history.</param>
     /// <param name="progress">Told the share of the archive's files that has been read, from 0 to 1.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <exception cref="RestorePointException">The archive cannot give exactly that point.</exception>
@@ -31,7 +33,8 @@ public static class ArchiveRevertExtensions
 
         // A wrong address or a missing right should show before a long replay.
         _ = await RevertPlan.ReadStoreRevisionAsync(client, keys, cancellationToken).ConfigureAwait(false);
-        FoundPoint found = await BackupArchive.RunAsync(() => archive.Find(point)).WaitAsync(cancellationToken).ConfigureAwait(false);
+        ulong cluster = (client as IStoreClient)?.Calls.History.Root ?? 0;
+        FoundPoint found = await BackupArchive.RunAsync(() => Find(archive, point, cluster)).WaitAsync(cancellationToken).ConfigureAwait(false);
         using ScratchReplay scratch = await BackupArchive.RunAsync(() => archive.ReplayTo(found, progress, cancellationToken)).ConfigureAwait(false);
         RevertPlan plan = await RevertPlan.MakeAsync(client, keys, found.Index, Read(scratch.Store, keys).ToAsyncEnumerable(), cancellationToken).ConfigureAwait(false);
         try
@@ -48,6 +51,16 @@ public static class ArchiveRevertExtensions
             plan.Dispose();
             throw;
         }
+    }
+
+    /// <summary>Another cluster's keys would replace this one's, so only an operator who names its history gets them.</summary>
+    private static FoundPoint Find(BackupArchive archive, RestorePoint point, ulong cluster)
+    {
+        if (point.History is not null || cluster == 0) return archive.Find(point);
+        var own = ArchiveCatalog.Read(archive.Files, ArchiveHistory.PrefixOf(cluster));
+        if (own.Files.Count > 0) return new PointFinder(archive.Files, own).Find(point);
+        throw new RestorePointException(
+            $"{archive.Files.Location} has nothing of this cluster, only of another or of one before a restore. To use that all the same: {archive.Find(point)}");
     }
 
     private static IEnumerable<KeyValueEntry> Read(IStore store, KeyRange keys)

@@ -7,6 +7,9 @@ namespace DEngine.Archive;
 /// <param name="root">A full path. It is never made here: if a share is not mounted, the archive would grow on the node's own disk, and be lost with it.</param>
 internal sealed class DirectoryArchive(string root) : IArchive
 {
+    /// <summary>The path of the file that this node has written last; null: there is none to look for.</summary>
+    private string? _lastWritten;
+
     public string Location => root;
 
     public IEnumerable<ArchiveItem> List(string prefix)
@@ -39,11 +42,16 @@ internal sealed class DirectoryArchive(string root) : IArchive
     public IArchiveUpload Create(string name)
     {
         ThrowIfAbsent();
-        return Guarded(() => new Upload(PathOf(name)));
+
+        // The failure makes the leader list the archive at once, so it does not go on adding runs that nothing leads to.
+        if (Interlocked.Exchange(ref _lastWritten, null) is { } last && !File.Exists(last))
+            throw new IOException($"{last} was written last, and is gone. Files have been deleted, or a share has been mounted or unmounted there.");
+        return Guarded(() => new Upload(PathOf(name), path => Volatile.Write(ref _lastWritten, path)));
     }
 
     public void Delete(IReadOnlyList<string> names) => _ = Guarded(() =>
     {
+        Volatile.Write(ref _lastWritten, null);
         foreach (string path in names.Select(PathOf).Where(File.Exists)) File.Delete(path);
         foreach (string folder in names.Select(name => Path.GetDirectoryName(PathOf(name))!).Distinct())
             if (Directory.Exists(folder) && !Directory.EnumerateFileSystemEntries(folder).Any()) Cleanup.Try(() => Directory.Delete(folder));
@@ -94,13 +102,14 @@ internal sealed class DirectoryArchive(string root) : IArchive
         private const long UnsyncedBytesMax = 8 << 20;
 
         private readonly string _path;
+        private readonly Action<string> _onComplete;
         private readonly FileStream _file;
         private long _syncedBytes;
         private bool _isComplete;
 
-        public Upload(string path)
+        public Upload(string path, Action<string> onComplete)
         {
-            _path = path;
+            (_path, _onComplete) = (path, onComplete);
             if (!Directory.Exists(Folder)) PrivateFiles.MakeDirectory(Folder);
 
             // It holds every value, so only the user of the process may read it.
@@ -127,6 +136,7 @@ internal sealed class DirectoryArchive(string root) : IArchive
                 return true;
             });
             RealDisk.SyncNames(Folder);
+            _onComplete(_path);
         }
 
         public void Dispose()

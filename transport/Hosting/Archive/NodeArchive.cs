@@ -134,6 +134,8 @@ internal sealed partial class NodeArchive : IDisposable
         if (_failures.TryRemove(job.GetType(), out _) && job is ArchiveJob.Run or ArchiveJob.Survey) WorksAgain(_log, _node, Describe(job), Archiver.Location);
         if (job is ArchiveJob.Full full) FullWritten(_log, _node, full.Point.Index, full.Bytes, Archiver.Location, full.History.Id);
         if (job is ArchiveJob.Gap gap) GapRecorded(_log, _node, gap.Previous.Index + 1, gap.Last.Index);
+        if (job is ArchiveJob.Survey { RestorableIndex: > 0 } survey && !survey.Histories.Any(listed => listed.RestorableIndex >= survey.RestorableIndex))
+            LacksFiles(_log, _node, Archiver.Location, survey.RestorableIndex);
         if (job is ArchiveJob.Prune prune) Pruned(_log, _node, prune.Deleted, Archiver.Location);
     }
 
@@ -152,6 +154,10 @@ internal sealed partial class NodeArchive : IDisposable
 
     [LoggerMessage(804, LogLevel.Information, "[Node {Node}] Deleted {Count} files from the archive {Location} that no point within backup.keep_days needs")]
     private static partial void Pruned(ILogger logger, uint node, long count, string location);
+
+    [LoggerMessage(806, LogLevel.Warning, "[Node {Node}] The archive {Location} can no longer restore revision {Revision}. Files have been deleted, a share is not "
+        + "mounted, or the nodes do not have the same place. A new full backup follows")]
+    private static partial void LacksFiles(ILogger logger, uint node, string location, long revision);
 
     [LoggerMessage(805, LogLevel.Warning, "[Node {Node}] Nothing is written to the archive {Location} until the cluster is at feature level 0.4. "
         + "Update every node, then run 'dengine upgrade'")]

@@ -46,8 +46,12 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
 
     private void CheckArchive()
     {
-        if (ledger.AreUsable(FieldPaths.BackupTo) && options.Backup.To is { } location && ArchiveLocation.FindFault(location) is { } fault)
-            ledger.ReportAcross(FieldPaths.BackupTo, fault, ArchiveLocation.Allowed);
+        if (!ledger.AreUsable(FieldPaths.BackupTo) || options.Backup.To is not { } location) return;
+        if (ArchiveLocation.FindFault(location) is { } fault) ledger.ReportAcross(FieldPaths.BackupTo, fault, ArchiveLocation.Allowed);
+
+        // A share that hangs must not hold up a start, so only 'dengine check' looks.
+        if (purpose == ReadingPurpose.Check && ArchiveLocation.DirectoryOf(location) is { } directory && !Directory.Exists(directory))
+            ledger.Notice($"{FieldPaths.BackupTo}: there is no directory {directory}. Nothing is archived until you make it, or mount its share");
     }
 
     private void CheckMemory()

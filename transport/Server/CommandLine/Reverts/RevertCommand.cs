@@ -96,7 +96,10 @@ internal sealed class RevertCommand(Terminal terminal)
         catch (Exception e) when (e is DEngineException or CommandFailedException or IOException or UnauthorizedAccessException or OperationCanceledException)
         {
             bool isInterrupted = cancellationToken.IsCancellationRequested;
-            string message = $"{ReasonOf(isInterrupted ? new OperationCanceledException() : e)} {report?.Standing ?? NothingChanged}";
+
+            // A refusal speaks of one transaction, and earlier ones may have been written.
+            string reason = ReasonOf(isInterrupted ? new OperationCanceledException() : e).Replace("Nothing was done: ", "", StringComparison.Ordinal);
+            string message = $"{reason} {report?.Standing ?? NothingChanged}";
             string code = isInterrupted ? "interrupted" : (e as DEngineException)?.Code ?? "failed";
             if (_options.IsJson(parsed))
                 terminal.Out.WriteLine(JsonSerializer.Serialize(new ErrorAnswer(code, message, null), ApiJson.Default.ErrorAnswer));
