@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using System.Text;
 using DEngine.Configuration;
@@ -13,6 +14,8 @@ namespace DEngine.Load;
 internal sealed partial class RequestLog(ILogger logger, uint node, MonitoringOptions options, Func<Caller, string?> userOf)
 {
     private const int LevelsMax = 2;
+
+    private static readonly SearchValues<char> MarksOfIds = SearchValues.Create("0123456789@");
 
     private readonly TimeSpan _slowFrom = options.SlowRequestMs == 0 ? TimeSpan.MaxValue : TimeSpan.FromMilliseconds(options.SlowRequestMs);
 
@@ -38,7 +41,7 @@ internal sealed partial class RequestLog(ILogger logger, uint node, MonitoringOp
         int count = Math.Min(KeyPrefixes.Find(text, lengths), LevelsMax);
 
         // A part with a digit or an at sign is more likely an id or a person than a kind of key.
-        while (count > 0 && text.AsSpan(0, lengths[count - 1]).IndexOfAny("0123456789@") >= 0) count--;
+        while (count > 0 && text.AsSpan(0, lengths[count - 1]).ContainsAny(MarksOfIds)) count--;
         return count == 0 ? "" : $" under {Quote(Encoding.UTF8.GetString(key, 0, lengths[count - 1]))}";
     }
 
