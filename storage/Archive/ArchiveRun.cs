@@ -14,7 +14,7 @@ namespace DEngine.Storage.Archive;
 
 /// <summary>A file of consecutive committed entries. Its checksum covers its name too, so a renamed or misplaced file is not believed. See docs/internals/archive.md.</summary>
 /// <param name="Previous">The state before the first entry.</param>
-/// <param name="Entries">Their payloads refer to the bytes of the file.</param>
+/// <param name="Entries">Their payloads lie in small arrays, as those of a node's log do.</param>
 internal sealed record ArchiveRun(ArchivePoint Previous, RaftLog Entries)
 {
     /// <summary>Far more than a run and the largest entry together. It bounds what a foreign file can make a reader allocate.</summary>
@@ -93,6 +93,9 @@ internal sealed record ArchiveRun(ArchivePoint Previous, RaftLog Entries)
         var previous = new ArchivePoint(
             new LogPosition(fields.Number(min: 1), file.FirstIndex - 1), TimeSpan.FromMilliseconds(fields.Number(0, timeMsMax)), fields.Number(1, EntryDate.MsMax), (ulong)fields.Number());
         var entries = new RaftLog((int)Math.Min(file.Last.Index - previous.Index, file.Bytes), previous.Position);
+
+        // The store copies a value at once if it would keep a large array alive, which makes a replay several times slower.
+        var slabs = new PayloadSlabs();
         while (!fields.IsAtEnd)
         {
             var position = new LogPosition(fields.Number(min: entries.Last.Term), entries.LastIndex + 1);
@@ -101,7 +104,7 @@ internal sealed record ArchiveRun(ArchivePoint Previous, RaftLog Entries)
             if (level.IsNewer) throw new InvalidDataException(level.Refusal(file.Name));
             fields.Require(kind is >= (long)EntryKind.Noop and <= (long)EntryKind.Membership);
             var stamp = new EntryStamp(TimeSpan.FromMilliseconds(fields.Number(0, timeMsMax)), level);
-            entries.Append(new Entry(position, (EntryKind)kind, fields.Bytes(), stamp));
+            entries.Append(new Entry(position, (EntryKind)kind, slabs.Copy(fields.Bytes().Span), stamp));
         }
 
         return fields.IsValid && entries.Last == file.Last.Position ? new ArchiveRun(previous, entries) : null;
