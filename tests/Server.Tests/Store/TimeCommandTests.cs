@@ -17,28 +17,28 @@ public sealed class TimeCommandTests(ServedNode node)
     [Fact]
     public async Task The_time_that_get_shows_for_a_change_reads_watches_and_compacts_what_was_before_it()
     {
-        long before = await node.Put("t/a", "before");
+        long before = await node.Put("timed/a", "before");
         await node.UntilNextSecondAsync(before);
-        long after = await node.Put("t/a", "after");
+        long after = await node.Put("timed/a", "after");
 
-        string[] shown = (await Run("get", "t/a", "--show-time")).Out.Split('\t');
+        string[] shown = (await Run("get", "timed/a", "--show-time")).Out.Split('\t');
         string at = shown[0];
 
         Assert.Equal("after\n", shown[1]);
         Assert.InRange(DateTimeOffset.Parse(at, CultureInfo.InvariantCulture), DateTimeOffset.UtcNow.AddMinutes(-5), DateTimeOffset.UtcNow.AddSeconds(1));
-        Assert.Equal($"{at}\tt/a\tafter\n", (await Run("get", "t/", "--prefix", "--show-time")).Out);
-        Assert.Equal("before\n", (await Run("get", "t/a", "--at", at)).Out);
-        Assert.Equal("t/a\tbefore\n", (await Run("get", "t/", "--prefix", "--at", at)).Out);
-        Assert.Equal("t/a\tbefore\n", (await Run("scan", "t/", "--at", at)).Out);
-        Assert.Equal("t/a\tbefore\n", (await Run("scan", "t/", "--revision", $"{before}")).Out);
-        Assert.Equal($"{at}\t{after}\tput\tt/a\tafter", await FirstLineAsync("watch", "t/", "--prefix", "--at", at, "--show-time"));
+        Assert.Equal($"{at}\ttimed/a\tafter\n", (await Run("get", "timed/", "--prefix", "--show-time")).Out);
+        Assert.Equal("before\n", (await Run("get", "timed/a", "--at", at)).Out);
+        Assert.Equal("timed/a\tbefore\n", (await Run("get", "timed/", "--prefix", "--at", at)).Out);
+        Assert.Equal("timed/a\tbefore\n", (await Run("scan", "timed/", "--at", at)).Out);
+        Assert.Equal("timed/a\tbefore\n", (await Run("scan", "timed/", "--revision", $"{before}")).Out);
+        Assert.Equal($"{at}\t{after}\tput\ttimed/a\tafter", await FirstLineAsync("watch", "timed/", "--prefix", "--at", at, "--show-time"));
 
         string time = (await node.Get($"/times?revisions={after},{before}")).Field("times")[0].GetProperty("time").GetRawText();
-        Assert.Equal(time, JsonElement.Parse((await Run("get", "t/a", "--show-time", "--json")).Out).GetProperty("time").GetRawText());
-        Assert.Equal(time, JsonElement.Parse((await Run("get", "t/", "--prefix", "--show-time", "--json")).Out).GetProperty("entries")[0].GetProperty("time").GetRawText());
+        Assert.Equal(time, JsonElement.Parse((await Run("get", "timed/a", "--show-time", "--json")).Out).GetProperty("time").GetRawText());
+        Assert.Equal(time, JsonElement.Parse((await Run("get", "timed/", "--prefix", "--show-time", "--json")).Out).GetProperty("entries")[0].GetProperty("time").GetRawText());
         Assert.Equal(0, (await Run("compact", "--at", at)).ExitCode);
-        Assert.Equal("before\n", (await Run("get", "t/a", "--at", at)).Out);
-        Assert.Equal(1, (await Run("get", "t/a", "--revision", $"{before - 1}")).ExitCode);
+        Assert.Equal("before\n", (await Run("get", "timed/a", "--at", at)).Out);
+        Assert.Equal(1, (await Run("get", "timed/a", "--revision", $"{before - 1}")).ExitCode);
     }
 
     [Theory]
