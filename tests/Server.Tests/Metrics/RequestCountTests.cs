@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using System.Net.Sockets;
 using DEngine.Protocol.Messages;
 using DEngine.Server.Tests.Access;
@@ -74,6 +75,27 @@ public sealed class RequestCountTests
         Assert.Equal([6, 5, 5], ((string[])["http", "gateway", "grpc"]).Select(face => scrape.Sum(Requests, $"face={face}", "method=other")));
         Assert.DoesNotContain("typo", scrape.Text, StringComparison.OrdinalIgnoreCase);
         Assert.Equal((10, 5), (scrape.Sum("dengine_http_requests_total", "status=404"), scrape.Sum("dengine_http_requests_total", "status=503")));
+    });
+
+    [Fact]
+    public Task An_application_hears_the_answers_over_HTTP_from_the_released_meter() => FaceCluster.RunAsync(1, configure: null, async cluster =>
+    {
+        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri($"http://{cluster.Nodes.Endpoints[0]}") };
+        (await http.GetAsync(new Uri("/typo", UriKind.Relative))).Dispose();
+        long notFound = 0;
+        using MeterListener listener = new();
+        listener.InstrumentPublished = (instrument, _) =>
+        {
+            if (instrument is { Meter.Name: "DEngine.Http", Name: "dengine_http_requests_total" }) listener.EnableMeasurementEvents(instrument);
+        };
+        listener.SetMeasurementEventCallback<long>((_, count, tags, _) => notFound += tags is [{ Key: "status", Value: 404 }] ? count : 0);
+        listener.Start();
+
+        await Waiting.UntilAsync(() =>
+        {
+            listener.RecordObservableInstruments();
+            return notFound > 0;
+        });
     });
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using DEngine.Engine;
 using DEngine.Server.Metrics;
 using DEngine.Server.Page;
@@ -14,6 +15,7 @@ internal sealed class NodeHandle : IDisposable
 
     private volatile EmbeddedEngine? _engine;
     private volatile MetricsCollector? _metrics;
+    private volatile Meter? _httpMeter;
 
     /// <summary>Null while it is starting.</summary>
     public EmbeddedEngine? Engine => _engine;
@@ -35,6 +37,7 @@ internal sealed class NodeHandle : IDisposable
     {
         Activity.Start(engine);
         engine.Metrics.Requests.StartSampling(engine.UserOf);
+        _httpMeter = HttpMeter.Of(engine.Metrics);
         (_metrics, _engine) = (new MetricsCollector(engine.Metrics), engine);
     }
 
@@ -42,6 +45,7 @@ internal sealed class NodeHandle : IDisposable
     {
         Activity.Dispose();
         _metrics?.Dispose();
+        _httpMeter?.Dispose();
     }
 
     /// <summary>From now on this node is not ready, so that load balancers turn away before connections are cut.</summary>

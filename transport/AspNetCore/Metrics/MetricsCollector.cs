@@ -20,7 +20,8 @@ internal sealed class MetricsCollector : IDisposable
         _listener.InstrumentPublished = (instrument, listener) =>
         {
             bool isOfNode = node is null ? instrument.Meter.Name == MeterName : instrument.Meter == node.Meter;
-            if (isOfNode || instrument.Meter.Name.StartsWith(MeterName + ".", StringComparison.Ordinal))
+            bool isOfAnotherNode = node is not null && instrument.Meter.Scope is EngineMetrics owner && owner != node;
+            if (isOfNode || (!isOfAnotherNode && instrument.Meter.Name.StartsWith(MeterName + ".", StringComparison.Ordinal)))
                 listener.EnableMeasurementEvents(instrument, new Source(FamilyOf(instrument), [.. instrument.Meter.Tags ?? []]));
         };
         _listener.SetMeasurementEventCallback<byte>((i, value, tags, state) => Record(state, value, tags));

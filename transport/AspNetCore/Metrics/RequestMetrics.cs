@@ -4,8 +4,8 @@ using DEngine.Store;
 namespace DEngine.Server.Metrics;
 
 /// <summary>
-/// The views of the <see cref="RequestMeter"/> that exist only at <c>/metrics</c>: the durations, the names of gRPC that etcd's rules read, and the released
-/// names for HTTP. gRPC's series have no <c>node_id</c>, as <see cref="EtcdMetrics"/> explains.
+/// The views of the <see cref="RequestMeter"/> that exist only at <c>/metrics</c>: the durations, and the names of gRPC that etcd's rules read.
+/// gRPC's series have no <c>node_id</c>, as <see cref="EtcdMetrics"/> explains.
 /// </summary>
 internal static class RequestMetrics
 {
@@ -22,10 +22,6 @@ internal static class RequestMetrics
         RequestSeries[] timed = [.. all.Where(series => series.Method.Kind == MethodKind.Timed)];
         page.WriteDurations("dengine_request_duration_seconds", "From the arrival of a request to its answer, but for those that are meant to wait", Durations(
             timed, method => PrometheusText.Labels([new("node_id", node.NodeId), new("face", RequestSummary.NameOf(method.Face)), new("method", method.Name)])));
-
-        RequestSeries[] http = [.. all.Where(series => series.Method.Face is RequestFace.Http or RequestFace.Gateway && series.Status != Http.HttpCounting.ClientLeft)];
-        page.Write("dengine_http_requests_total", "Requests answered over HTTP", MetricKind.Counter, Counts(http, series => PrometheusText.Labels([new("status", series.Status)])));
-        page.Write("dengine_http_request_seconds_total", "Time that they took", MetricKind.Counter, http.Sum(series => series.Seconds));
 
         RequestSeries[] grpc = [.. all.Where(series => series.Method.GrpcType is not null)];
         page.Write("grpc_server_started_total", "Calls of gRPC that have begun; a unary one counts when it ends", MetricKind.Counter,

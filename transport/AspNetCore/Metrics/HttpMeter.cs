@@ -1,0 +1,25 @@
+using System.Diagnostics.Metrics;
+using DEngine.Network.Requests;
+using DEngine.Server.Http;
+
+namespace DEngine.Server.Metrics;
+
+/// <summary>The meter <c>DEngine.Http</c>: a view of the <see cref="RequestMeter"/> by status of HTTP.</summary>
+internal static class HttpMeter
+{
+    public static Meter Of(EngineMetrics node)
+    {
+        Meter meter = new($"{MetricsCollector.MeterName}.Http", null, node.Meter.Tags, scope: node);
+        _ = meter.CreateObservableCounter("dengine_http_requests_total", () => CountsByStatus(node), null, "Requests answered over HTTP");
+        _ = meter.CreateObservableCounter("dengine_http_request_seconds_total", () => Answered(node).Sum(series => series.Seconds), "s", "Time that they took");
+        return meter;
+    }
+
+    private static IEnumerable<Measurement<long>> CountsByStatus(EngineMetrics node) =>
+        from series in Answered(node)
+        group series by series.Status into alike
+        select new Measurement<long>(alike.Sum(series => series.Count), new KeyValuePair<string, object?>("status", alike.Key));
+
+    private static IEnumerable<RequestSeries> Answered(EngineMetrics node) =>
+        node.Requests.Series.Where(series => series.Method.Face is RequestFace.Http or RequestFace.Gateway && series.Status != HttpCounting.ClientLeft);
+}
