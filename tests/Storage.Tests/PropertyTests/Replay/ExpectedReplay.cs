@@ -39,12 +39,16 @@ internal sealed class ExpectedReplay
         if (End < reach && !IsTailLost) LoseTail();
         bool isHeaderLost = parts.Find(part => part.Sequence == last)!.WrongBits > 1;
         HasUnexplainedBytes = isHeaderLost && files[last].AsSpan().LastIndexOfAnyExcept((byte)0) >= (uint)End;
+        IsCutShort = files[last].Length < (uint)End + RecordHeader.Bytes;
     }
 
     public long FirstRead { get; }
 
     /// <summary>Something stands behind the end, and no header says that the file is a recycled one.</summary>
     public bool HasUnexplainedBytes { get; }
+
+    /// <summary>The last file has no room for a record, and no drawn segment is full.</summary>
+    public bool IsCutShort { get; }
 
     /// <summary>Records, in order.</summary>
     public List<LogPart> Believed { get; } = [];

@@ -30,7 +30,7 @@ internal sealed class ReplayJudge(ExpectedReplay expected, LogReplay replay)
         bool isReadAgain = expected.HasMetDamage && expected.FirstRead < expected.FirstNeeded;
         if (isReadAgain) JudgeStart(start);
         if (isReadAgain && refusal is not null) return;
-        if (replay.IsReachInDoubt && (replay.TornBytes > 0 || expected.HasUnexplainedBytes) && !expected.IsTailLost) expected.LoseTail();
+        if (replay.IsReachInDoubt && (replay.TornBytes > 0 || expected.HasUnexplainedBytes || expected.IsCutShort) && !expected.IsTailLost) expected.LoseTail();
         bool mayLackNote = expected.Damages.Count > 0 || expected.Life.Recovery == RecoveryReason.Damaged;
         bool isNoteMissing = expected.FirstRead > expected.FirstNeeded;
         string? due = isNoteMissing && !mayLackNote ? $"{SegmentName.Of(expected.FirstRead - 1)} is missing" : null;

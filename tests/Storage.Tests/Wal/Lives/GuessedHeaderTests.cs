@@ -68,5 +68,23 @@ public sealed class GuessedHeaderTests
         Assert.Throws<StorageDamagedException>(() => bench.Open());
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(5)]
+    [InlineData(8)]
+    [InlineData(47)]
+    public void An_older_vote_is_not_believed_if_the_file_is_cut_within_the_last_vote_and_its_copy_is_lost(int bytesLeft)
+    {
+        using var bench = new LogBench();
+        bench.Begin(40);
+        bench.Commit(new PersistBatch { HardState = new HardState(3, new NodeId(2)) });
+        (string file, long offset, long length) = Harm.Find(bench.Disk, 40);
+        bench.Log.Dispose();
+        byte[] copy = bench.Disk.Peek(HardStateFile.Name);
+        Harm.LosePlaceOfCopy(bench.Disk, BitConverter.ToInt64(copy, 8) > BitConverter.ToInt64(copy, HardStateFile.SlotBytes + 8) ? 0 : 1);
+        bench.Disk.CutShort(file, offset + length + bytesLeft);
+        Assert.Throws<StorageDamagedException>(() => bench.Open());
+    }
+
     private static void LoseHeader(LogBench bench) => bench.Disk.Poke(SegmentName.Of(2), 0, new byte[SegmentHeader.Bytes]);
 }
