@@ -5,6 +5,7 @@ using DEngine.Core.Snapshots;
 using DEngine.Protocol.Messages;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.World;
+using DEngine.Simulation.World.Disks;
 using DEngine.Simulation.World.Nodes;
 using DEngine.Storage.Wal;
 using DEngine.Testing.Disk;
@@ -76,7 +77,10 @@ internal static class LeftoverJudge
     private static string FindUnsynced(SimulatedNode node, RunPlan plan, TimeSpan now)
     {
         if (plan.Disk.Flush is not { } limits || node.DiskWorker.UnsyncedSince is not { } since) return "";
-        TimeSpan overdue = now - since - limits.Interval;
+
+        // A step may be under way when the sync falls due, and two more begin and end the sync. Each of them may stall (seed 4023).
+        TimeSpan slowestDisk = plan.Disk.LatencyMax * ((3 * (plan.Disk.Stall > 0 ? SimulatedDiskWorker.StallFactor : 1)) + SimulatedDiskWorker.SyncFactorMax);
+        TimeSpan overdue = now - since - limits.Interval - slowestDisk;
         return overdue > plan.Node.Raft.ElectionTimeoutMax * 2 ? $"has not synced for {overdue.TotalSeconds:F3} s longer than it may" : "";
     }
 

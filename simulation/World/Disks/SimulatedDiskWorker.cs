@@ -17,6 +17,12 @@ namespace DEngine.Simulation.World.Disks;
 /// </summary>
 internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, SimulatedNode node, DiskFaults faults)
 {
+    /// <summary>A step that stalls takes so many times as long.</summary>
+    public const int StallFactor = 10;
+
+    /// <summary>A sync in the background takes up to so many times as long as a step.</summary>
+    public const int SyncFactorMax = 4;
+
     private readonly Draws _draws = new(plan.Seed);
     private readonly List<PersistBatch> _submitted = [];
     private LogWork? _work;
@@ -189,14 +195,14 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
         _isAtStep = true;
         DeterministicRandom random = _draws.Of(Concern.DiskLatency, node.Position, ++_steps);
         TimeSpan latency = random.Between(plan.Disk.LatencyMin, plan.Disk.LatencyMax);
-        if (random.Chance(plan.Disk.Stall)) latency *= 10;
+        if (random.Chance(plan.Disk.Stall)) latency *= StallFactor;
         world.Queue.After(latency, new SimulationEvent(EventKind.DiskDone, node.Position, node.Life));
     }
 
     private (TimeSpan DoneAt, bool IsEarly) DrawSync()
     {
         DeterministicRandom random = _draws.Of(Concern.BackgroundSync, node.Position, ++_syncs);
-        TimeSpan doneAt = world.Queue.Now + (random.Between(plan.Disk.LatencyMin, plan.Disk.LatencyMax) * (1 + random.Next(4)));
+        TimeSpan doneAt = world.Queue.Now + (random.Between(plan.Disk.LatencyMin, plan.Disk.LatencyMax) * (1 + random.Next(SyncFactorMax)));
         world.Queue.At(doneAt, new SimulationEvent(EventKind.FlushDue, node.Position, node.Life));
         return (doneAt, random.Chance(0.5));
     }
