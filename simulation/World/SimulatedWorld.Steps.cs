@@ -167,6 +167,20 @@ internal sealed partial class SimulatedWorld
     private bool PerformOnProcess(SimulatedNode node, NodeStep step)
     {
         if (node.Node is null || node.HasLeftLoop) return false;
+        try
+        {
+            return PerformOnRunning(node, step);
+        }
+        catch (SimulatedCrashException)
+        {
+            // A request that is refused at once has its answer as an effect, and the process may be due to end there (seed 2786).
+            EndProcess(node, Unsynced.Stays, node.DownTime());
+            return true;
+        }
+    }
+
+    private bool PerformOnRunning(SimulatedNode node, NodeStep step)
+    {
         switch (step)
         {
             case StopStep stop:
@@ -204,7 +218,7 @@ internal sealed partial class SimulatedWorld
                 AcceptLoss(node);
                 return false;
             case SuspectStep:
-                if (node.PausedUntil <= Queue.Now) node.Suspect(node.Node.Raft.Leader);
+                if (node.PausedUntil <= Queue.Now) node.Suspect(node.Node!.Raft.Leader);
                 return true;
             case UpgradeStep:
                 if (node.PausedUntil <= Queue.Now) node.Upgrade();
