@@ -85,21 +85,21 @@ internal sealed class LimitsChecker(RunPlan plan)
         if (entries.Length > 1) Hold(node, "bytes of entries are in one message", bytes, plan.Node.Raft.AppendBytesMax);
     }
 
-    /// <summary>
-    /// A leader sends part of a snapshot. The bytes were paced when they were asked for; a slow disk may give all at once that may be on its way.
-    /// </summary>
-    public void OnChunk(Node node, int position, int bytes, TimeSpan now)
+    /// <summary>A leader sends part of a snapshot.</summary>
+    public void OnChunk(Node node, int bytes) => Hold(node, "bytes of a snapshot are in one message", bytes, plan.Node.Snapshots.ChunkBytes);
+
+    /// <summary>A leader asks its disk for part of a snapshot. The pace is judged here, because a disk that has hung gives many parts at once (seed 2178).</summary>
+    public void OnChunkAsked(Node node, int position, int bytes, TimeSpan now)
     {
-        Hold(node, "bytes of a snapshot are in one message", bytes, plan.Node.Snapshots.ChunkBytes);
         long rate = plan.Node.Snapshots.BytesPerSecondMax;
         if (rate == 0) return;
         ref Pace pace = ref _paces[position];
         if (pace.Node != node) pace = new Pace { Node = node, Since = now };
         pace.Ahead = Math.Max(0, pace.Ahead - ((now - pace.Since).TotalSeconds * rate)) + bytes;
         pace.Since = now;
-        long burst = (Window + plan.Node.Snapshots.ChunkBytes) * node.Raft.Peers.Length;
+        long burst = 2L * plan.Node.Snapshots.ChunkBytes;
         if (pace.Ahead > burst)
-            throw new ViolationException($"LIM {node.Id} is {pace.Ahead:F0} bytes of snapshots ahead of the {rate} a second that are allowed, and of the {burst} that may be under way");
+            throw new ViolationException($"LIM {node.Id} is {pace.Ahead:F0} bytes of snapshots ahead of the {rate} a second that are allowed, and {burst} may be");
     }
 
     /// <summary>Rounds are limited by time and not by the number of reads: here forty in each heartbeat interval for which a leader waits for a quorum.</summary>

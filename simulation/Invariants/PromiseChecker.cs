@@ -36,13 +36,12 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
     /// <param name="position">Its position.</param>
     /// <param name="target">The receiver.</param>
     /// <param name="frame">The bytes.</param>
-    /// <param name="now">By the node's clock.</param>
-    public void OnSend(Node node, int position, NodeId target, ReadOnlySpan<byte> frame, TimeSpan now)
+    public void OnSend(Node node, int position, NodeId target, ReadOnlySpan<byte> frame)
     {
         var kind = (MessageKind)frame[FrameFormat.HeaderBytes];
         if (target == node.Id) throw new ViolationException($"WIRE {node.Id} sends a {kind} to itself, where nothing arrives");
         if (!IsPromise(kind)) return;
-        var judge = new Judge(this, node, position, target, now);
+        var judge = new Judge(this, node, position, target);
         if (_decoder.DecodePeerMessage(frame, ref judge) is var error and not DecodeError.None)
             throw new ViolationException($"WIRE {node.Id} sends a frame that cannot be decoded: {error}");
     }
@@ -97,7 +96,7 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
             throw new ViolationException($"REC {node.Id} gives {previous} for what precedes {answer.Anchor}; that is of term {term}");
     }
 
-    private readonly struct Judge(PromiseChecker owner, Node node, int position, NodeId target, TimeSpan now) : IPeerMessageHandler
+    private readonly struct Judge(PromiseChecker owner, Node node, int position, NodeId target) : IPeerMessageHandler
     {
         private readonly DurableShadow _disk = owner.DiskOf(position);
 
@@ -170,7 +169,7 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
         {
             WitnessChecker.OnChunk(node.Raft, target, message);
             if (node.Raft.ProgressOf(target) is not { IsWitness: true }) owner.JudgeChunk(node, message, bytes);
-            owner._limits.OnChunk(node, position, bytes.Length, now);
+            owner._limits.OnChunk(node, bytes.Length);
         }
 
         private void OnDigestNotice(in DigestNotice message)

@@ -331,6 +331,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         _conduct!.OnSubmitted(request, _isInPass);
         if (request is SnapshotRequest.Save save) Home.Levels.OnSaving(Id, save.Capture);
         if (request is SnapshotRequest.Store store) Holdings.OnLent(store.Bytes);
+        if (request is SnapshotRequest.Read read) _world.Limits.OnChunkAsked(Running, Position, read.Length, Now);
         _snapshots.Submit(request);
     }
 
@@ -355,7 +356,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     private void Send(NodeId target, ReadOnlySpan<byte> frame, bool isAhead)
     {
         CountEffect(PassEffect.Message);
-        Home.Promises.OnSend(Running, Position, target, frame, Now);
+        Home.Promises.OnSend(Running, Position, target, frame);
         _conduct!.OnSent(target, frame);
         _administration!.OnSent(target, frame);
         if (FrameFormat.KindOf(frame) == MessageKind.VoteResponse) Home.Times.OnVote(this, target, Heard.Read<VoteResponse>(frame));

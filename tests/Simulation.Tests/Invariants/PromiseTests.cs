@@ -18,7 +18,7 @@ public sealed class PromiseTests
     {
         var stage = new Stage();
         PromiseChecker checker = stage.World.Promises;
-        void Send(byte[] frame) => checker.OnSend(stage.Node(2), 1, N1, frame, default);
+        void Send(byte[] frame) => checker.OnSend(stage.Node(2), 1, N1, frame);
         Send(Frame(new AppendAccepted(1, new LogPosition(1, 1), 0)));
         Send(Frame(new VoteResponse(1, Granted: true, stage[1].Identity)));
         Red("PRM", "acknowledges entries up to", () => Send(Frame(new AppendAccepted(1, new LogPosition(1, 2), 0))));

@@ -23,7 +23,7 @@ public sealed class WireTests
     public void What_a_node_sends_is_for_another_one_and_can_be_decoded()
     {
         PromiseChecker checker = _stage.World.Promises;
-        void Send(NodeId target, byte[] frame) => checker.OnSend(_stage.Node(2), 1, target, frame, default);
+        void Send(NodeId target, byte[] frame) => checker.OnSend(_stage.Node(2), 1, target, frame);
         Send(N1, _right);
         Red("WIRE", "sends a AppendAccepted to itself", () => Send(N2, _right));
         Red("WIRE", "sends a frame that cannot be decoded", () => Send(N1, WithoutBody(MessageKind.AppendAccepted)));
