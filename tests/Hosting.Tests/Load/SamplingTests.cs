@@ -42,6 +42,16 @@ public sealed class SamplingTests : IDisposable
     }
 
     [Fact]
+    public void Keys_with_a_small_share_are_named_beside_a_busy_prefix_under_the_same_parent()
+    {
+        for (int i = 0; i < 400; i++) Record("10.0.0.1", $"/registry/configmaps/default/{i}");
+        for (int i = 0; i < 20; i++) Record("10.0.0.1", i % 2 == 0 ? "/registry/secrets" : "/registry/pods");
+        Assert.Equal(
+            ["/registry/configmaps/default/", "/registry/pods", "/registry/secrets"],
+            Read().Keys.Heaviest(static tally => tally.Count, 8).Select(static row => row.Prefix).Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
     public void A_flood_of_keys_and_callers_hides_neither_a_busy_caller_nor_one_large_read_nor_one_error()
     {
         const int Slices = 3, Requests = 200_000;

@@ -99,6 +99,17 @@ internal sealed class PrefixTree
     {
         if (measure(Total) < least) return 0;
         double explained = Prefixes.Sum(child => child.Value.Name(prefix + child.Key, measure, least, named));
+
+        // Beside a longer prefix that is named, this prefix's row would mostly repeat that one, and hide its own keys.
+        if (explained > 0)
+        {
+            foreach ((string name, Tally key) in Keys.Where(key => measure(key.Value) >= least))
+            {
+                named.Add(new PrefixTally(prefix + name, IsKey: true, key));
+                explained += measure(key);
+            }
+        }
+
         if (prefix.Length == 0 || measure(Total) - explained < least) return explained;
         named.Add(Narrowest(prefix, measure));
         return measure(Total);
