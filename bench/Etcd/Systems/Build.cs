@@ -8,7 +8,10 @@ internal sealed record Build(string Server)
 {
     public const string Today = "today";
 
-    private const string Core = "DEngine.Core.dll", Compiled = "bin/Release/net10.0";
+    /// <summary>Marks a directory of libraries. The core would not, because the simulator puts it beside a native server.</summary>
+    private const string Hosting = "DEngine.Hosting.dll";
+
+    private const string Compiled = "bin/Release/net10.0";
 
     public string Name { get; init; } = Today;
 
@@ -33,9 +36,9 @@ internal sealed record Build(string Server)
         string? server = Below("dengine", "dist/dengine", $"transport/Server/{Compiled}/dengine").FirstOrDefault(File.Exists);
         string? libraries = server is null ? null : WithLibraries([DirectoryOf(server), .. Below(".", "bench", $"transport/Server/{Compiled}")]);
         if (server is null || libraries is null)
-            throw new ArgumentException($"{directory} lacks dengine or {Core}. Name a built clone, or the output of `dotnet build transport/Server -c Release`.");
+            throw new ArgumentException($"{directory} lacks dengine or {Hosting}. Name a built clone, or the output of `dotnet build transport/Server -c Release`.");
 
-        name ??= AssemblyName.GetAssemblyName(Path.Combine(libraries, Core)).Version!.ToString(3);
+        name ??= AssemblyName.GetAssemblyName(Path.Combine(libraries, Hosting)).Version!.ToString(3);
         return new Build(server) { Name = name, Libraries = libraries }.With(parts[1..]);
 
         IEnumerable<string> Below(params string[] paths) => paths.Select(path => Path.GetFullPath(path, directory));
@@ -74,5 +77,5 @@ internal sealed record Build(string Server)
     private static string DirectoryOf(string server) =>
         Path.GetDirectoryName(File.Exists(server) ? File.ResolveLinkTarget(server, returnFinalTarget: true)?.FullName ?? server : server)!;
 
-    private static string? WithLibraries(params string[] directories) => directories.FirstOrDefault(directory => File.Exists(Path.Combine(directory, Core)));
+    private static string? WithLibraries(params string[] directories) => directories.FirstOrDefault(directory => File.Exists(Path.Combine(directory, Hosting)));
 }
