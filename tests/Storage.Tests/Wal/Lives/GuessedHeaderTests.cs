@@ -57,13 +57,8 @@ public sealed class GuessedHeaderTests
     public void An_older_vote_is_not_believed_if_header_last_record_and_newer_copy_cannot_be_read()
     {
         using var bench = new LogBench();
-        bench.Begin(40);
-        bench.Commit(new PersistBatch { HardState = new HardState(3, new NodeId(2)) });
-        (string file, long offset, long length) = Harm.Find(bench.Disk, 40);
-        bench.Log.Dispose();
-        byte[] copy = bench.Disk.Peek(HardStateFile.Name);
-        Harm.LosePlaceOfCopy(bench.Disk, BitConverter.ToInt64(copy, 8) > BitConverter.ToInt64(copy, HardStateFile.SlotBytes + 8) ? 0 : 1);
-        bench.Disk.Poke(file, offset + length, [.. Enumerable.Repeat((byte)0xA7, RecordHeader.Bytes)]);
+        (string file, long vote) = VoteAndLoseItsCopy(bench);
+        bench.Disk.Poke(file, vote, [.. Enumerable.Repeat((byte)0xA7, RecordHeader.Bytes)]);
         LoseHeader(bench);
         Assert.Throws<StorageDamagedException>(() => bench.Open());
     }
@@ -76,14 +71,21 @@ public sealed class GuessedHeaderTests
     public void An_older_vote_is_not_believed_if_the_file_is_cut_within_the_last_vote_and_its_copy_is_lost(int bytesLeft)
     {
         using var bench = new LogBench();
+        (string file, long vote) = VoteAndLoseItsCopy(bench);
+        bench.Disk.CutShort(file, vote + bytesLeft);
+        Assert.Throws<StorageDamagedException>(() => bench.Open());
+    }
+
+    /// <returns>Where the vote is in the log.</returns>
+    private static (string File, long Offset) VoteAndLoseItsCopy(LogBench bench)
+    {
         bench.Begin(40);
         bench.Commit(new PersistBatch { HardState = new HardState(3, new NodeId(2)) });
         (string file, long offset, long length) = Harm.Find(bench.Disk, 40);
         bench.Log.Dispose();
         byte[] copy = bench.Disk.Peek(HardStateFile.Name);
         Harm.LosePlaceOfCopy(bench.Disk, BitConverter.ToInt64(copy, 8) > BitConverter.ToInt64(copy, HardStateFile.SlotBytes + 8) ? 0 : 1);
-        bench.Disk.CutShort(file, offset + length + bytesLeft);
-        Assert.Throws<StorageDamagedException>(() => bench.Open());
+        return (file, offset + length);
     }
 
     private static void LoseHeader(LogBench bench) => bench.Disk.Poke(SegmentName.Of(2), 0, new byte[SegmentHeader.Bytes]);
