@@ -43,16 +43,16 @@ XML
 }
 
 for name in Caching Configuration DataProtection DistributedLock Orleans; do
-  sed -n '/^```csharp/,/^```$/{/^```/!p;}' "$root/transport/Extensions/$name/README.md" | build "readme-$name" "DEngine.Extensions.$name"
+  sed -n '/^```csharp/,/^```$/{/^```/!p;}' "$root/transport/Integrations/Extensions/$name/README.md" | build "readme-$name" "DEngine.Extensions.$name"
   for file in README.md LICENSE "lib/net10.0/DEngine.Extensions.$name.xml"; do must test -s "cache/dengine.extensions.${name,,}/$version/$file"; done
 done
-sed -n '/^```csharp/,/^```$/{/^```/!p;}' "$root/transport/Aspire/Client/README.md" | build Web DEngine.Aspire.Client
+sed -n '/^```csharp/,/^```$/{/^```/!p;}' "$root/transport/Integrations/Aspire/Client/README.md" | build Web DEngine.Aspire.Client
 must test ! -e cache/dengine.core
 say "the READMEs' programs build, and bring no engine"
 
 # The app host of that README, with the server that its package brings.
 mkdir apphost
-sed -n '/^```csharp/,/^```$/{/^```/!p;}' "$root/transport/Aspire/Hosting/README.md" \
+sed -n '/^```csharp/,/^```$/{/^```/!p;}' "$root/transport/Integrations/Aspire/Hosting/README.md" \
   | sed "s/nodes: 3/&, port: ${ports}21/; s/(\"web\")/&.WithHttpEndpoint(${ports}24, isProxied: false)/; s/CreateBuilder(args)/CreateBuilder(new DistributedApplicationOptions { DisableDashboard = true })/" >apphost/Program.cs
 cat >apphost/apphost.csproj <<XML
 $(head -n 1 "$root/examples/aspire/AppHost/AppHost.csproj")

@@ -100,7 +100,7 @@ program client transport/Client/README.md Microsoft.NET.Sdk "DEngine.Client=$ver
 came=$(cd "$NUGET_PACKAGES" && echo *)
 [ "$came" = "dengine.client dengine.protocol" ] || fail "DEngine.Client brings more than itself: $came"
 
-program hosted transport/Extensions/Hosting/README.md Microsoft.NET.Sdk.Web "DEngine.Extensions.Hosting=$version"
+program hosted transport/Integrations/Extensions/Hosting/README.md Microsoft.NET.Sdk.Web "DEngine.Extensions.Hosting=$version"
 [ ! -e "$NUGET_PACKAGES/dengine.core" ] || fail "DEngine.Extensions.Hosting brings the engine"
 
 # The warnings reach an application through the packages that bring the client. In C# 12, like the program below.
@@ -190,7 +190,7 @@ echo "packages: a state machine of one's own: ok"
 program web docs/guides/embedding.md Microsoft.NET.Sdk.Web "DEngine.AspNetCore=$version" "DEngine.Etcd=$version"
 
 [ ! -e "$work/web/out/AWSSDK.Core.dll" ] || fail "a package other than DEngine.S3 brings the AWS SDK"
-program s3 transport/S3/README.md Microsoft.NET.Sdk.Web "DEngine.S3=$version"
+program s3 transport/Integrations/S3/README.md Microsoft.NET.Sdk.Web "DEngine.S3=$version"
 
 "$root/.ci/test-tutorial.sh" "$work/packages"
 

@@ -21,7 +21,7 @@ public sealed partial class SourceTests
     public void No_test_is_switched_off()
     {
         Findings.MustBeExcepted(Matches(SkippedTest(), Part.Code), "A test that cannot run says so when it runs; it is not switched off.",
-            new Excepted("core/StateMachine/Control/MachineStep.cs", "the number of a kind of step"));
+            new Excepted("core/Machines/Control/MachineStep.cs", "the number of a kind of step"));
     }
 
     [Fact]

@@ -64,9 +64,9 @@ public sealed class MutantTests
     [Fact]
     public void A_mutant_of_what_the_simulator_does_not_run_names_a_test()
     {
-        Mutant mutant = MutantText.Parse("X1-a.mutant", "bug: b\nnotices: n\nseen: s\ntest: tests/Hosting.Tests A_sentence\n@@ transport/Hosting/A.cs\n-old\n");
+        Mutant mutant = MutantText.Parse("X1-a.mutant", "bug: b\nnotices: n\nseen: s\ntest: tests/Hosting.Tests A_sentence\n@@ transport/Node/Hosting/A.cs\n-old\n");
         Assert.Equal(new MutantTest("tests/Hosting.Tests", "A_sentence"), mutant.Test);
-        Assert.Throws<MutantException>(() => MutantText.Parse("X1-a.mutant", "bug: b\nnotices: n\nseen: s\ntest: all\n@@ transport/Hosting/A.cs\n-old\n"));
+        Assert.Throws<MutantException>(() => MutantText.Parse("X1-a.mutant", "bug: b\nnotices: n\nseen: s\ntest: all\n@@ transport/Node/Hosting/A.cs\n-old\n"));
     }
 
     [Theory]
