@@ -109,7 +109,7 @@ spec:
             matchLabels: { app: dengine }
       containers:
         - name: dengine
-          image: dengine:0.4.0
+          image: dengine:0.5.0
           env:
             - name: DENGINE__CLUSTER__NODE_ID
               valueFrom:
