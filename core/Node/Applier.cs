@@ -14,6 +14,7 @@ using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Services;
 
@@ -118,9 +119,13 @@ public sealed class Applier
         return status;
     }
 
-    /// <summary>Whether this node could apply a command, if it were committed.</summary>
-    internal bool CanApply(ReadOnlySpan<byte> payload) =>
-        !SessionEnvelope.TryRead(payload, out SessionEnvelope envelope) || envelope.Closes || _stateMachine.CanApply(envelope.Command);
+    /// <summary>Why this node could not apply a command, if it were committed; null: it could.</summary>
+    internal Refusal? RefusalOf(ReadOnlySpan<byte> payload)
+    {
+        if (!SessionEnvelope.TryRead(payload, out SessionEnvelope envelope) || envelope.Closes) return null;
+        if (_machines is not null) return ((IMachineSetHolder)_stateMachine).RefusalOf(envelope.Command);
+        return _stateMachine.CanApply(envelope.Command) ? null : Refusal.Unreadable;
+    }
 
     /// <summary>
     /// Migrated entries have no time. Nodes migrate from snapshots at different indexes and cannot compute one chain over them, so the chain begins with the

@@ -101,7 +101,11 @@ public sealed partial class Node
     private void ExecuteForwarded(ReplyTarget target, EntryKind kind, long leaderTerm, ReadOnlySpan<byte> payload, TimeSpan waited, TimeSpan now)
     {
         ForwardedCopy copy = LeadsIn(leaderTerm) ? _copies.Note(target.Peer, target.Id, _raft.Term) : ForwardedCopy.Barred;
-        if ((copy == ForwardedCopy.Barred ? CommandStatus.Unknown : RefusalOf(kind, payload, waited)) is not { } refusal)
+        if (copy == ForwardedCopy.Barred)
+        {
+            Answer(target, CommandStatus.Unknown, default);
+        }
+        else if (RefusalOf(kind, payload, waited) is not { } refusal)
         {
             Propose(target, kind, payload.ToArray(), now);
             if (copy == ForwardedCopy.Later) _copies.OnLaterCopyProposed(_raft.Log.LastIndex);
@@ -113,7 +117,7 @@ public sealed partial class Node
         }
         else
         {
-            // Found by seed 2425: the second copy met a full queue while the first was applied.
+            // The first copy of the frame may have been applied.
             Answer(target, CommandStatus.Unknown, default);
         }
     }
@@ -121,30 +125,30 @@ public sealed partial class Node
     /// <summary>Why a command is not taken; null: it is. What cannot reach the leader, or a majority, is kept back while its outcome is certain.</summary>
     private Refusal? RefusalOf(EntryKind kind, ReadOnlySpan<byte> payload, TimeSpan waited)
     {
-        if (_stopping || IsInDoubt) return CommandStatus.NoLeader;
-        if (IsFull(payload)) return CommandStatus.Overloaded;
-        if (!_raft.IsLeader) return !_raft.Leader.IsNone && _ports.Network.IsConnected(_raft.Leader) ? null : CommandStatus.NoLeader;
+        if (_stopping || IsInDoubt) return Refusal.NoLeader;
+        if (IsFull(payload)) return Refusal.TooManyWrites;
+        if (!_raft.IsLeader) return !_raft.Leader.IsNone && _ports.Network.IsConnected(_raft.Leader) ? null : Refusal.NoLeader;
 
         // The client asks again, and is told the cause as soon as its node has caught up.
-        if (IsStrangersSession(kind, payload)) return CommandStatus.NoLeader;
-        if (LacksFreeSpaceFor(kind, payload)) return CommandStatus.StorageFull;
-        if (RefusalByMachines(payload) is { } byMachines) return new Refusal(byMachines, IsOfMemory: byMachines == CommandStatus.StorageFull);
-        if (IsBacklogged(payload, waited)) return CommandStatus.Overloaded;
-        if (NeedsUpgrade(payload) || !_timer.CanApply(_applier, payload)) return CommandStatus.Malformed;
-        if (!_raft.TakesProposals || !IsConnectedToQuorum) return CommandStatus.NoLeader;
+        if (IsStrangersSession(kind, payload)) return Refusal.NoLeader;
+        Refusal? refusal = RefusalByDisk(kind, payload) ?? RefusalByMachines(payload) ?? RefusalByBacklog(payload, waited)
+            ?? RefusalByLevel(payload) ?? _timer.RefusalOf(_applier, payload);
+        if (refusal is not null) return refusal;
+        if (!_raft.TakesProposals || !IsConnectedToQuorum) return Refusal.NoLeader;
         if (kind != EntryKind.Command) return null;
-        if (_pages?.NeedsLostValue(payload) == true) return CommandStatus.NoLeader;
-        if (IsOutgrown && _timer.CostOf(payload) is not null) return new Refusal(CommandStatus.Overloaded, IsOfMemory: true);
-        return Memory.RefusalOf(payload, IsOutgrown || IsHistoryInTheWay, _applier.Applied, out bool isLargeDeletion) is { } byMemory
-            ? new Refusal(byMemory, IsOfMemory: byMemory != CommandStatus.NoLeader, isLargeDeletion) : null;
+        if (_pages?.NeedsLostValue(payload) == true) return new(CommandStatus.NoLeader, RefusalCause.LostValue);
+        if (IsOutgrown && _timer.CostOf(payload) is not null) return Refusal.MemoryInUse;
+        return Memory.RefusalOf(payload, IsOutgrown || IsHistoryInTheWay, _applier.Applied);
     }
 
     /// <summary>The command is parsed only when the disk is nearly full, which keeps the usual put cheap.</summary>
-    private bool LacksFreeSpaceFor(EntryKind kind, ReadOnlySpan<byte> payload)
+    private Refusal? RefusalByDisk(EntryKind kind, ReadOnlySpan<byte> payload)
     {
         long bytes = PendingWriteBytes + payload.Length;
-        if (!_freeSpace.BlocksGrowth(bytes)) return false;
-        return _freeSpace.IsReserveUsedUp(bytes, _now) || _storeKeeper is null || (DiskGrowth.IsCausedBy(kind, payload) && !MakesRoomInMachine(payload));
+        if (!_freeSpace.BlocksGrowth(bytes)) return null;
+        NodeId full = _freeSpace.IsOwnDiskFull(bytes) ? Id : _fullDisks.FullVoter;
+        if (_freeSpace.IsReserveUsedUp(bytes, _now) || _storeKeeper is null) return new(CommandStatus.StorageFull, RefusalCause.DiskExhausted) { Node = full };
+        return DiskGrowth.IsCausedBy(kind, payload) && !MakesRoomInMachine(payload) ? new(CommandStatus.StorageFull, RefusalCause.DiskFull) { Node = full } : null;
     }
 
     private bool IsFull(ReadOnlySpan<byte> payload) => RenewalReserve.IsFull(
@@ -178,7 +182,9 @@ public sealed partial class Node
     private void Refuse(ReplyTarget target, Refusal refusal)
     {
         CountRefusal(refusal.Status);
-        Answer(target, refusal.Status, refusal.IsLargeDeletion ? RefusalCause.LargeDeletion : refusal.IsOfMemory ? RefusalCause.Memory : default);
+        ReadOnlySpan<byte> reply = refusal.At(Id).Encode();
+        bool knowsCauses = _raft.KnowsCauses(target.Route == ReplyRoute.Peer ? target.Peer : Id);
+        Answer(target, refusal.Status, knowsCauses ? reply : RefusalCodec.ForRelease(refusal.Status, reply));
     }
 
     private void CountRefusal(CommandStatus refusal)
@@ -323,11 +329,6 @@ public sealed partial class Node
     };
 
     private readonly record struct Proposal(LogPosition Position, ReplyTarget Target, int Bytes, MachineCost? Cost, PromisedMemory Memory);
-
-    private readonly record struct Refusal(CommandStatus Status, bool IsOfMemory, bool IsLargeDeletion = false)
-    {
-        public static implicit operator Refusal(CommandStatus status) => new(status, IsOfMemory: false);
-    }
 
     /// <summary>A command on its way to the leader, and what was committed here when it left.</summary>
     private readonly record struct Forwarded(ReplyTarget Target, NodeId Asked, long CommitIndex, int Bytes);

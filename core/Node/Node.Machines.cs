@@ -16,10 +16,10 @@ public sealed partial class Node
     /// <summary>Null: the node's state machine is no <see cref="StateMachineSet"/>.</summary>
     internal MachineKeeper? Machines { get; }
 
-    private CommandStatus? RefusalByMachines(ReadOnlySpan<byte> payload)
+    private Refusal? RefusalByMachines(ReadOnlySpan<byte> payload)
     {
         if (Machines is null || !SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)) return null;
-        return Machines.RefusalOf(_machineHolder!.PartOf(envelope.Command), _now)?.Status;
+        return Machines.RefusalOf(_machineHolder!.PartOf(envelope.Command), _now);
     }
 
     private bool MakesRoomInMachine(ReadOnlySpan<byte> payload) =>

@@ -17,13 +17,13 @@ public sealed partial class Node
     private bool HasUnchecked => _unchecked.Count > 0;
 
     /// <summary>
-    /// Whether this leader's log holds so much for a state machine that a follower would stop waiting for its answer. Members that hold their own operations back
+    /// Refuses when this leader's log holds so much for a state machine that a follower would stop waiting for its answer. Members that hold their own operations back
     /// stay below that; nodes of release 0.1 and sessions of clients do not.
     /// </summary>
     /// <param name="payload">Of the command that has come.</param>
     /// <param name="waited">How long it has waited for <c>CanApply</c>, whose cost only the leader knows.</param>
-    private bool IsBacklogged(ReadOnlySpan<byte> payload, TimeSpan waited) =>
-        _timer.CostOf(payload) is { } cost && waited + (cost.Proposed * cost.Median) > _options.ForwardTimeout / 2;
+    private Refusal? RefusalByBacklog(ReadOnlySpan<byte> payload, TimeSpan waited) =>
+        _timer.CostOf(payload) is { } cost && waited + (cost.Proposed * cost.Median) > _options.ForwardTimeout / 2 ? Refusal.SlowMachine(cost.Name) : null;
 
     private bool MustWaitForCheck(ReadOnlySpan<byte> payload) => (HasUnchecked || !_timer.MayCheck) && _raft.IsLeader && !IsFull(payload);
 
@@ -41,14 +41,15 @@ public sealed partial class Node
             TimeSpan waited = now - command.ArrivedAt;
             if (command.Target.Route == ReplyRoute.Peer) ExecuteForwarded(command.Target, command.Kind, command.Term, command.Payload.Span, waited, now);
             else if (LeadsIn(command.Term)) ExecuteNow(command.Target, command.Kind, command.Payload, waited, now);
-            else Refuse(command.Target, CommandStatus.NoLeader);
+            else Refuse(command.Target, Refusal.NoLeader);
         }
     }
 
-    private void RefuseOperation(ulong token, OperationOutcome outcome)
+    private void RefuseOperation(ulong token, Refusal refusal)
     {
-        if (outcome == OperationOutcome.Overloaded) CountRefusal(CommandStatus.Overloaded);
-        _ports.Replies.OnOperationResult(token, outcome, default);
+        bool isOverloaded = refusal.Status == CommandStatus.Overloaded;
+        if (isOverloaded) CountRefusal(CommandStatus.Overloaded);
+        _ports.Replies.OnOperationResult(token, isOverloaded ? OperationOutcome.Overloaded : OperationOutcome.NoLeader, refusal.At(Id).Encode());
     }
 
     /// <summary>A command, and the term whose leader it is meant for.</summary>

@@ -33,7 +33,7 @@ public sealed partial class Node
                 case IdentityNotice m: node._raft.OnIdentityNotice(from, m, now); break;
                 case DigestNotice m: node.OnDigestNotice(from, m); break;
                 case DigestReport m: node.OnDigestReport(from, m); break;
-                case MemoryNotice { IsOfFullDisk: true } m: node._fullDisks.OnNotice(from, m, now); break;
+                case MemoryNotice { ReportsFullDisk: true } m: node._fullDisks.OnNotice(from, m, now); break;
                 case MemoryNotice m: node.Memory.OnNotice(from, m, now); break;
                 case StateWanted m: node._raft.OnStateWanted(from, m, now); break;
                 case ValueRequest m: node._donor?.OnRequest(from, m, attachment.Bytes); break;

@@ -6,6 +6,7 @@ using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Messages;
 
 namespace DEngine.Core.Nodes;
 
@@ -54,14 +55,14 @@ public sealed partial class Node
     private bool IsHistoryInTheWay => Store?.Keys is { HistoryRevisions: > 1 } keys && keys.HistoryBytes / 2 > _freeSpace.HistoryBytesMax;
 
     /// <summary>A command of a later feature level stays out of a log that older programs may read.</summary>
-    private bool NeedsUpgrade(ReadOnlySpan<byte> payload)
+    private Refusal? RefusalByLevel(ReadOnlySpan<byte> payload)
     {
         FeatureLevel level = _raft.Membership.Level;
-        if (level >= FeatureLevel.Fourth || _storeKeeper is null || !SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)) return false;
+        if (level >= FeatureLevel.Fourth || _storeKeeper is null || !SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)) return null;
         ReadOnlySpan<byte> command = envelope.Command;
-        if (level < FeatureLevel.Second) return StoreCommand.IsIn(command) || AccessCommand.IsIn(command) || CallerMark.IsIn(command);
+        bool needsSecond = StoreCommand.IsIn(command) || AccessCommand.IsIn(command) || CallerMark.IsIn(command);
         _ = CallerMark.Take(ref command);
-        return AccessCommand.IsOfService(command);
+        return AccessCommand.IsOfService(command) ? Refusal.ServicePermissionsNeedUpgrade : needsSecond && level < FeatureLevel.Second ? Refusal.StoreNeedsUpgrade : null;
     }
 
     /// <summary>The entries that a leader writes by itself.</summary>

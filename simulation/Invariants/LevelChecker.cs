@@ -36,6 +36,8 @@ internal sealed class LevelChecker(SafetyChecker checker)
 
     public bool HasRunBelow(NodeId node, FeatureLevel level) => _programs.Any(program => program.Key.Node == node && program.Value < level);
 
+    public bool HasAnyRunBelow(FeatureLevel level) => _programs.Values.Any(known => known < level);
+
     public void OnStarted(NodeId node, Incarnation life, FeatureLevel known)
     {
         _programs[(node, life)] = known;

@@ -5,6 +5,7 @@ using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Services;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Services;
 using DEngine.Simulation.Invariants;
@@ -73,7 +74,9 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMa
     public ReadOnlySpan<byte> PartOf(ReadOnlySpan<byte> command) => ProposalIn(command) is { } proposed ? (byte[])[.. Prefix, .. proposed] : command;
 
     /// <summary>Without releases the workload also has commands that are cut short, and they are to reach the log.</summary>
-    public bool CanApply(ReadOnlySpan<byte> command) => _books?.Own.CreateOld is null || _set.CanApply(PartOf(command));
+    public Refusal? RefusalOf(ReadOnlySpan<byte> command) => _books?.Own.CreateOld is null ? null : _set.RefusalOf(PartOf(command));
+
+    public bool CanApply(ReadOnlySpan<byte> command) => RefusalOf(command) is null;
 
     /// <summary>The same without judging, for a tool that works on entries which need not be committed.</summary>
     public static IStateMachine Unwatched(IStateMachine store, MachineBooks? books) =>

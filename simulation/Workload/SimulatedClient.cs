@@ -1,5 +1,6 @@
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -375,12 +376,14 @@ internal sealed class SimulatedClient : ISessionPort
     {
         TimeSpan now = _world.Queue.Now;
         operation.Answer = outcome;
-        if (outcome == OperationOutcome.StorageFull && RefusalCause.IsMemory(reply))
+        if (RefusalCodec.Read(outcome, reply) is { Cause: RefusalCause.MemoryBudget or RefusalCause.HeapFull or RefusalCause.EventBound })
         {
             MemoryChecker.OnRefused(operation.Command);
             _world.Contents.Add(Quantity.MemoryRefusals);
         }
 
+        if (RefusalCodec.Read(outcome, reply) is { Status: CommandStatus.StorageFull, IsStated: false } && !_world.Levels.HasAnyRunBelow(FeatureLevel.Fifth))
+            throw new ViolationException($"ANS client {Index} was refused for want of room, and not told the cause");
         switch (outcome)
         {
             case OperationOutcome.Applied:

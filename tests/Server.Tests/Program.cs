@@ -2,11 +2,13 @@ using System.Diagnostics;
 using System.Globalization;
 using DEngine.Server.Tests.Fuzzing;
 using DEngine.Server.Tests.Limits;
+using DEngine.Server.Tests.Processes;
 using DEngine.Server.Tests.Rounds;
 using DEngine.Server.Tests.Storage;
 
 if (args is [BlockedPool.Verb, string part, string directory]) return BlockedPool.Run(part, directory);
 if (args is [RefusalTests.ThrowingVerb, string file, _, .. var command]) return await RefusalTests.RunThrowingAsync(file, command);
+if (args is [ServiceOnFullDiskTests.Verb, string volume, string level, string cause]) return await ServiceOnFullDiskTests.ServeAsync(volume, level, cause);
 if (args is [FuzzCommand.WorkerVerb, string target]) return FuzzCommand.Serve(target);
 if (args is ["fuzz", string output, string duration, .. var targets]) return FuzzCommand.Run(output, duration, targets);
 

@@ -288,8 +288,7 @@ public sealed partial class DEngineClient
             write.End(new WriteResult(outcome, read)
             {
                 OtherReply = isOther ? reply.ToArray() : null,
-                IsOfMemory = RefusalCause.IsMemory(reply),
-                IsLargeDeletion = outcome == OperationOutcome.StorageFull && RefusalCause.IsLargeDeletion(reply),
+                Cause = RefusalCodec.Read(outcome, reply),
             });
         }
 
@@ -314,10 +313,11 @@ public sealed partial class DEngineClient
         private static bool TrySendQuery(NativeConnection connection, ReadTry attempt)
         {
             RemoteRead read = attempt.Read;
-            InvalidRequestException? refusal = read.OfService is not null && !connection.HasServices ? ServiceErrors.UpgradeRequired()
+            DEngineException? refusal = read.OfService is not null && !connection.HasServices ? ServiceErrors.UpgradeRequired()
                 : read.IsOfTime && !connection.HasServices ? StoreErrors.TimesNeedUpgrade()
                 : connection.RefusalOf(read.Query.Length);
-            if (refusal is null) return connection.TrySend(new ClientQuery(attempt.Id, read.Consistency), read.Query.Span);
+            ReadOnlyMemory<byte> query = connection.HasServices || read.QueryBeforeServices.IsEmpty ? read.Query : read.QueryBeforeServices;
+            if (refusal is null) return connection.TrySend(new ClientQuery(attempt.Id, read.Consistency), query.Span);
             attempt.End(refusal);
             return false;
         }

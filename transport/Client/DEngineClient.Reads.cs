@@ -59,6 +59,9 @@ public sealed partial class DEngineClient
         /// <summary>An encoded <see cref="StoreQuery"/>; empty for a get or a scan.</summary>
         public ReadOnlyMemory<byte> Query { get; init; }
 
+        /// <summary>What a node of a release before 0.4 is asked in place of the query; empty: the same.</summary>
+        public ReadOnlyMemory<byte> QueryBeforeServices { get; init; }
+
         /// <summary>A node of a release before 0.4 would hang up on the query.</summary>
         public bool IsOfTime { get; init; }
 

@@ -41,11 +41,11 @@ public sealed partial class DEngineClient
             CommandBuffer command = new ServiceCommand.Call(message, idempotencyKey, json, IsRemote: true).Encode(_prefix);
             WriteResult written = await client.SubmitAsync(command, static (_, written) => written, cancellationToken);
             if (written.Outcome == OperationOutcome.Applied) return ServiceErrors.ReplyIn(written.OtherReply, message);
-            Exception refused = written.Outcome == OperationOutcome.Malformed
-                ? new InvalidRequestException($"The leader has refused {message} for the service \"{name}\". Run the same version of the application on every node.") { IsConfidential = true }
-                : client.ErrorOf(written.Outcome, written.IsOfMemory);
+            if (written.Cause is not { } refusal) throw client.ErrorOf(written);
+            Exception refused = client.ErrorOf(written with { Cause = refusal with { Machine = name } });
             var question = new ServiceRead.Refusal(name, message, idempotencyKey.Length > 0, json, written.Outcome);
-            throw (question.MayHaveCause && client.ConnectedNode is not null ? await CauseOfAsync(question, cancellationToken) : null) ?? refused;
+            bool mustAsk = !refusal.IsStated && question.MayHaveCause && client.ConnectedNode is not null;
+            throw (mustAsk ? await CauseOfAsync(question, cancellationToken) : null) ?? refused;
         }
 
         public async Task<ServiceAnswer> ReadAsync(ServiceRead read, ReadConsistency? consistency, CancellationToken cancellationToken)
@@ -69,7 +69,7 @@ public sealed partial class DEngineClient
             return remote.ServiceAnswer!;
         }
 
-        /// <summary>Null: the node knows no cause, or does not say.</summary>
+        /// <summary>Asks the node what a release before 0.5 has left out of a refusal. Null: the node knows no cause, or does not say.</summary>
         private async Call<Exception?> CauseOfAsync(ServiceRead.Refusal question, CancellationToken cancellationToken)
         {
             try

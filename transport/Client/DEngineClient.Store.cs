@@ -1,3 +1,4 @@
+using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
@@ -72,8 +73,8 @@ public sealed partial class DEngineClient : IStoreClient, IStoreChannel
 
     Call<byte[]?> IStoreChannel.ExecuteAsync(CommandBuffer command, CancellationToken cancellationToken) => SubmitAsync(
         command,
-        static (client, written) => written.Outcome is OperationOutcome.Applied or OperationOutcome.Malformed ? written.OtherReply
-            : throw (written.IsLargeDeletion ? StoreErrors.LargeDeletion() : client.ErrorOf(written.Outcome, written.IsOfMemory)),
+        static (client, written) => written is { Outcome: OperationOutcome.Applied } or { Outcome: OperationOutcome.Malformed, Cause.IsStated: false }
+            ? written.OtherReply : throw client.ErrorOf(written),
         cancellationToken);
 
     void IStoreChannel.LeaveSilentNode(TimeSpan unanswered)
@@ -86,6 +87,7 @@ public sealed partial class DEngineClient : IStoreClient, IStoreChannel
         var read = new RemoteRead
         {
             Query = StoreCodec.Encode(query),
+            QueryBeforeServices = query is StoreQuery.Users users ? StoreCodec.Encode(users with { Question = users.Question.WithoutServices() }) : default,
             IsOfTime = query is StoreQuery.RevisionAt or StoreQuery.TimeOf,
             Consistency = consistency ?? _options.DefaultConsistency,
         };

@@ -59,10 +59,9 @@ public sealed partial class DEngineClient
 
     private KeyValueReply ReplyOf(in WriteResult written) => written switch
     {
-        { OtherReply: not null } => throw ErrorOf(OperationOutcome.Unknown),
         { Outcome: OperationOutcome.Applied, Reply.Status: KeyValueStatus.Ok } => written.Reply,
         { Outcome: OperationOutcome.Applied, Reply.Status: KeyValueStatus.QuotaExceeded } => throw StoreErrors.QuotaExceeded(),
-        _ => throw ErrorOf(written.Outcome, written.IsOfMemory),
+        _ => throw ErrorOf(written),
     };
 
     private sealed class RemoteWrite<T>(DEngineClient client, CommandBuffer command, Func<DEngineClient, WriteResult, T> resultOf, CancellationToken cancellationToken)

@@ -202,16 +202,13 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
         ? throw new ArgumentException($"{nameof(DEngineClientOptions.Endpoints)}: {mistake}", nameof(endpoint))
         : address;
 
-    private Exception ErrorOf(OperationOutcome outcome, bool isOfMemory = false) => outcome switch
+    /// <summary>Of a write that has no result.</summary>
+    private Exception ErrorOf(in WriteResult written) => written switch
     {
-        OperationOutcome.Applied or OperationOutcome.Malformed =>
-            new InvalidRequestException("The cluster does not take this write: its key or value is beyond the cluster's limits, or the cluster has no key-value store."),
-        OperationOutcome.NoLeader => _isDisposed ? Disposed() : NotServed(),
-        OperationOutcome.Overloaded => new OverloadedException("Too many writes are waiting in the cluster, or in this client."),
-        OperationOutcome.StorageFull => StorageFullException.Of(isOfMemory),
-        OperationOutcome.Unknown => new UnknownOutcomeException(
-            $"{(_isDisposed ? "The client has been disposed of" : "No answer came")}: the write may have happened, or may still."),
-        _ => new InvariantViolationException($"unknown outcome {outcome}"),
+        { Outcome: OperationOutcome.NoLeader } when _isDisposed => Disposed(),
+        { Cause: { } refusal } => refusal.IsOfNoLeader() ? NotServed() : refusal.ToException(),
+        { Outcome: OperationOutcome.Applied, OtherReply: null } => new InvalidRequestException("The cluster cannot read this write. Run the same release in client and nodes."),
+        _ => new UnknownOutcomeException($"{(_isDisposed ? "The client has been disposed of" : "No answer came")}: the write may have happened, or may still."),
     };
 
     /// <summary>Under the gate.</summary>

@@ -28,14 +28,7 @@ public sealed class NotReadyException(string message) : DEngineException(ErrorCo
 public sealed class StateMachineHaltedException(string message) : DEngineException(ErrorCodes.Halted, message);
 
 /// <summary>The leader's disk or a voter's memory has no room, or the store has reached its quota. Nothing has happened; reads go on. Make room, then try again.</summary>
-public sealed class StorageFullException(string message) : DEngineException(ErrorCodes.StorageFull, message)
-{
-    internal static StorageFullException Of(bool isMemory) => new(isMemory
-        ? "A voter's memory budget is used up: nothing was written. Reads, deletions and renewals go on. The leader's log names the node, and says whether "
-            + "keys or a state machine take its memory. Free some of that, or give the node more memory."
-        : "The disk of the leader, or of a majority, is full: nothing was written. Reads go on, and so do deletions while the reserve for them lasts. "
-            + "Make room: delete keys, or free space on the volume of the data directory (the node's log names it). It needs no restart.");
-}
+public sealed class StorageFullException(string message) : DEngineException(ErrorCodes.StorageFull, message);
 
 /// <summary>The store no longer keeps a revision that was asked for. Read the present state, and go on from its revision.</summary>
 public sealed class RevisionCompactedException(long compactRevision) : DEngineException(

@@ -1,17 +1,15 @@
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Messages;
 
 namespace DEngine;
 
 /// <summary>What came of a write.</summary>
 internal readonly record struct WriteResult(OperationOutcome Outcome, KeyValueReply Reply, bool IsCancelled = false)
 {
-    /// <summary>For <see cref="OperationOutcome.StorageFull"/>: it is not the disk.</summary>
-    public bool IsOfMemory { get; init; }
-
-    /// <summary>For <see cref="OperationOutcome.StorageFull"/>: the command deletes too many keys at once.</summary>
-    public bool IsLargeDeletion { get; init; }
+    /// <summary>Null: the write has happened, or may have.</summary>
+    public Refusal? Cause { get; init; }
 
     /// <summary>In a remote client, the bytes of a reply that is no <see cref="KeyValueReply"/>.</summary>
     public byte[]? OtherReply { get; init; }

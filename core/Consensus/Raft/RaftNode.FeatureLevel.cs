@@ -45,6 +45,9 @@ public sealed partial class RaftNode
     /// <summary>Whether this program and a node's, as last heard, both name the caller of an order. Two nodes can agree on that without the log.</summary>
     internal bool KnowsCallers(NodeId node) => _options.KnownLevel >= FeatureLevel.Third && (node == Id || SaidBy(node).Incarnation.Level >= FeatureLevel.Third);
 
+    /// <summary>Whether this program and a node's, as last heard, both know the causes of refusals.</summary>
+    internal bool KnowsCauses(NodeId node) => _options.KnownLevel >= FeatureLevel.Fifth && (node == Id || SaidBy(node).Incarnation.Level >= FeatureLevel.Fifth);
+
     /// <summary>
     /// Leaders and candidates treat an outdated peer as one that is down: it would vote and confirm rounds, and never take an entry. So if a majority is put
     /// back before the raise is committed, its leader steps down, and the older programs elect one that removes the raise.

@@ -7,6 +7,7 @@ using System.Text;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Core.StateMachine.Services;
+using DEngine.Protocol.Messages;
 using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Named;
@@ -158,9 +159,21 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
         }
     }
 
-    /// <summary>The same for the body of a <see cref="ServiceCommand"/>.</summary>
-    internal bool CanApplyToService(ReadOnlySpan<byte> body) => Service is { } service && ServiceCommand.TryRead(body.ToArray()) is { } command
-        && (command is not ServiceCommand.Call call || service.MistakeOf(call) is null);
+    /// <summary>Why the body of a <see cref="ServiceCommand"/> can never be applied; null: it can.</summary>
+    internal Refusal? RefusalOfService(ReadOnlySpan<byte> body) => ServiceCommand.TryRead(body.ToArray()) switch
+    {
+        ServiceCommand.Call call => RefusalOfName(call) ?? Service!.RefusalOfJson(call),
+        not null when Service is not null => null,
+        _ => Refusal.Unreadable with { Machine = Name },
+    };
+
+    /// <summary>To a remote caller, a service that exposes nothing does not exist.</summary>
+    internal Refusal? RefusalOfName(ServiceCommand.Call call) => Service switch
+    {
+        null => Refusal.UnknownService(Name),
+        _ when Service.RefusalOfName(call) is { } unknown => call.IsRemote && !Service.Messages.IsAnyExposed ? Refusal.UnknownService(Name) : unknown,
+        _ => null,
+    };
 
     /// <summary>Whether the application declares that a command makes the state no larger.</summary>
     [SuppressMessage("Design", "CA1031", Justification = "No fault of the application's code may end the node.")]

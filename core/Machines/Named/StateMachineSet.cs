@@ -7,6 +7,7 @@ using DEngine.Core.StateMachine.Json;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Services;
 
@@ -19,6 +20,9 @@ internal interface IMachineSetHolder : ICapturesForPurpose
 
     /// <summary>What the set gets of a command.</summary>
     ReadOnlySpan<byte> PartOf(ReadOnlySpan<byte> command) => command;
+
+    /// <summary><see cref="IStateMachine.CanApply"/> with the cause; null: it can.</summary>
+    Refusal? RefusalOf(ReadOnlySpan<byte> command) => Set.RefusalOf(PartOf(command));
 
     /// <summary>What the holder adds to the time of the next entry before the set sees it. Only the simulator does.</summary>
     TimeSpan SkippedTime => TimeSpan.Zero;
@@ -94,12 +98,23 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
     internal ReadOnlyMemory<byte> Payload { get; set; }
 
     /// <inheritdoc/>
-    public bool CanApply(ReadOnlySpan<byte> command)
+    public bool CanApply(ReadOnlySpan<byte> command) => RefusalOf(command) is null;
+
+    /// <summary>Why this program could never apply a command; null: it can.</summary>
+    internal Refusal? RefusalOf(ReadOnlySpan<byte> command)
     {
-        if (ServiceCommand.TryFind(command, out ReadOnlySpan<byte> named)) return Find(named)?.Code?.CanApplyToService(NamePrefix.After(named)) == true;
-        if (!NamePrefix.IsIn(command)) return _store is not null;
-        if (MachineControl.IsIn(command)) return IsIsolating && MachineControl.TryRead(command) is not null;
-        return Find(command)?.Code is { } code && code.CanApply(command[code.Prefix.Length..], out _);
+        if (ServiceCommand.TryFind(command, out ReadOnlySpan<byte> named))
+        {
+            if (Find(named)?.Code is { } service) return service.RefusalOfService(NamePrefix.After(named));
+            return ServiceCommand.IsOfNode(command) ? RefusalOfMissing(named) : Refusal.UnknownService(NamePrefix.NameIn(named));
+        }
+
+        if (!NamePrefix.IsIn(command)) return _store is null ? new(CommandStatus.Malformed, RefusalCause.NoStore) : null;
+        if (MachineControl.IsIn(command)) return IsIsolating && MachineControl.TryRead(command) is not null ? null : Refusal.Unreadable;
+        if (Find(command)?.Code is not { } code) return RefusalOfMissing(command);
+        return code.CanApply(command[code.Prefix.Length..], out _) ? null : Refusal.Unreadable with { Machine = code.Name };
+
+        static Refusal RefusalOfMissing(ReadOnlySpan<byte> named) => new(CommandStatus.Malformed, RefusalCause.MachineMissing) { Machine = NamePrefix.NameIn(named) };
     }
 
     /// <inheritdoc/>

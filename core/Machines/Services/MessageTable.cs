@@ -34,6 +34,8 @@ internal sealed class MessageTable
     /// <summary>The case of the name does not matter. Null: there is none.</summary>
     public MessageType? Find(string name) => _byName.GetValueOrDefault(name);
 
+    public bool IsAnyExposed => All.Any(static type => type.IsExposed);
+
     public MessageType? Find(Type type) => _byType.GetValueOrDefault(type);
 
     /// <summary>What a caller is told about a name that it may not use. To a remote caller, a message that is not exposed does not exist.</summary>

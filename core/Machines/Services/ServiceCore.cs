@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Json;
 using DEngine.Core.StateMachine.Json;
+using DEngine.Protocol.Messages;
 using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Services;
@@ -68,13 +69,19 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
 
     public MessageFormat<T> FormatOf<T>(JsonStrictness strictness) => new(new JsonFormat<T>(json, Rules, strictness), json);
 
-    /// <summary>Why a caller's command can never be applied; null: it can. It does not depend on the state. Any thread.</summary>
-    [SuppressMessage("Design", "CA1031", Justification = "The constructors of the application's messages may throw anything.")]
-    public string? MistakeOf(ServiceCommand.Call call)
+    /// <summary>Why a caller may not name this command; null: it may. It runs no code of the application. Any thread.</summary>
+    public Refusal? RefusalOfName(ServiceCommand.Call call)
     {
         // The exact name is required here, because the leader judges the words of a command by it.
-        if (Messages.Find(call.Message) is not CommandType { Role: MessageRole.Command } type || type.Name != call.Message || (call.IsRemote && !type.IsExposed))
-            return Messages.DescribeUnknown(call.Message, call.IsRemote);
+        bool isKnown = Messages.Find(call.Message) is CommandType { Role: MessageRole.Command } type && type.Name == call.Message && (type.IsExposed || !call.IsRemote);
+        return isKnown ? null : new(CommandStatus.Malformed, RefusalCause.UnknownMessage) { Subject = Messages.DescribeUnknown(call.Message, call.IsRemote) };
+    }
+
+    /// <summary>Why the JSON of a command, whose name is known, can never be applied; null: it can. It does not depend on the state. Any thread.</summary>
+    [SuppressMessage("Design", "CA1031", Justification = "The constructors of the application's messages may throw anything.")]
+    public Refusal? RefusalOfJson(ServiceCommand.Call call)
+    {
+        MessageType type = Messages.Find(call.Message)!;
         try
         {
             // Writing it finds values that nodes would read differently, such as a local time.
@@ -83,7 +90,7 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
         }
         catch (Exception unfit) when (unfit is not OutOfMemoryException)
         {
-            return DescribeUnfit(type, unfit);
+            return new(CommandStatus.Malformed, RefusalCause.UnfitJson) { Subject = DescribeUnfit(type, unfit) };
         }
     }
 

@@ -2,6 +2,7 @@ using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
 using DEngine.Protocol.Services;
 
 namespace DEngine.Core.Service;
@@ -19,27 +20,35 @@ internal sealed class RequestLimits(TxnRules rules)
     };
 
     /// <summary>Whether a command that came over the network may enter the log.</summary>
-    public bool MayPropose(EntryKind kind, ReadOnlySpan<byte> payload)
+    public bool MayPropose(EntryKind kind, ReadOnlySpan<byte> payload) => RefusalOf(kind, payload) is null;
+
+    /// <summary>Why a command that came over the network may not enter the log; null: it may.</summary>
+    public Refusal? RefusalOf(EntryKind kind, ReadOnlySpan<byte> payload)
     {
-        if (kind == EntryKind.RegisterSession) return payload.IsEmpty;
-        if (!SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)) return false;
-        if (envelope.Closes) return true;
-        if (ServiceCommand.TryFind(envelope.Command, out ReadOnlySpan<byte> named)) return !CallerMark.IsIn(envelope.Command) && MayCall(named);
+        if (kind == EntryKind.RegisterSession) return payload.IsEmpty ? null : Refusal.Unreadable;
+        if (!SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)) return Refusal.Unreadable;
+        if (envelope.Closes) return null;
+        if (ServiceCommand.TryFind(envelope.Command, out ReadOnlySpan<byte> named)) return CallerMark.IsIn(envelope.Command) ? Refusal.Unreadable : RefusalOfCall(named);
         if (AccessCommand.IsIn(envelope.Command))
-            return AccessCommand.TryRead(envelope.Command) is { } change && (!change.NamesKeys || rules.MistakeOf(change.Keys) is null);
-        if (StoreCommand.IsIn(envelope.Command)) return MayPropose(envelope.Command);
-        return KeyValueCommand.TryRead(envelope.Command, out KeyValueCommand command)
-            && (command.Key.IsEmpty || rules.IsKeyLength(command.Key.Length)) && rules.MistakeOfValue(Math.Max(command.Value.Length, command.Expected.Length)) is null;
+            return AccessCommand.TryRead(envelope.Command) is not { } change ? Refusal.Unreadable : change.NamesKeys ? Refuse(rules.MistakeOf(change.Keys)) : null;
+        if (StoreCommand.IsIn(envelope.Command)) return RefusalOfStoreCommand(envelope.Command);
+        if (!KeyValueCommand.TryRead(envelope.Command, out KeyValueCommand command)) return Refusal.Unreadable;
+        return Refuse((command.Key.IsEmpty ? null : rules.MistakeOfKey(command.Key.Length)) ?? rules.MistakeOfValue(Math.Max(command.Value.Length, command.Expected.Length)));
     }
 
-    /// <summary>The other kinds of <see cref="ServiceCommand"/> are exempt from rights, so only a node may write them.</summary>
-    private bool MayCall(ReadOnlySpan<byte> named) => NamePrefix.IsValid(NamePrefix.NameIn(named))
-        && ServiceCommand.TryRead(NamePrefix.After(named).ToArray()) is ServiceCommand.Call { IsRemote: true } call && rules.MistakeOfValue(call.Json.Length) is null;
+    private static Refusal? Refuse(RequestMistake? mistake) => mistake is null ? null : Refusal.BeyondLimits(mistake.Message);
 
-    private bool MayPropose(ReadOnlySpan<byte> command) => command.Length <= rules.TransactionBytesMax && StoreCommand.TryRead(command) switch
-    {
-        null or StoreCommand.Maintain => false,
-        StoreCommand.Transact transact => rules.MistakeOf(transact.Transaction) is null,
-        _ => true,
-    };
+    /// <summary>The other kinds of <see cref="ServiceCommand"/> are exempt from rights, so only a node may write them.</summary>
+    private Refusal? RefusalOfCall(ReadOnlySpan<byte> named) =>
+        NamePrefix.IsValid(NamePrefix.NameIn(named)) && ServiceCommand.TryRead(NamePrefix.After(named).ToArray()) is ServiceCommand.Call { IsRemote: true } call
+            ? Refuse(rules.MistakeOfValue(call.Json.Length)) : Refusal.Unreadable;
+
+    private Refusal? RefusalOfStoreCommand(ReadOnlySpan<byte> command) => command.Length > rules.TransactionBytesMax
+        ? Refusal.BeyondLimits($"The request has {command.Length} bytes; at most {rules.TransactionBytesMax} are allowed (raft.limits).")
+        : StoreCommand.TryRead(command) switch
+        {
+            null or StoreCommand.Maintain => Refusal.Unreadable,
+            StoreCommand.Transact transact => Refuse(rules.MistakeOf(transact.Transaction)),
+            _ => null,
+        };
 }

@@ -148,14 +148,19 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     }
 
     /// <summary>Why the leader would not take a command; null: it would, as far as this node knows.</summary>
-    public MachineRefusal? RefusalOf(ReadOnlySpan<byte> command, TimeSpan now)
+    public Refusal? RefusalOf(ReadOnlySpan<byte> command, TimeSpan now)
     {
         bool isOfService = ServiceCommand.TryFind(command, out command);
-        if (isOfService && raft.Membership.Level < FeatureLevel.Fourth) return MachineRefusal.OfLevel;
+        if (isOfService && raft.Membership.Level < FeatureLevel.Fourth) return Refusal.ServicesNeedUpgrade;
         if (set.Find(command) is not { } replica) return null;
         if (raft.IsLeader && (_appliedTerm != raft.Term || !set.IsIsolating) && raft.Membership.Level >= FeatureLevel.Second)
-            return new("The leader has not applied its log yet, so it does not know the versions.", IsHalt: false, MayPass: true);
-        return set.IsIsolating ? GateOf(replica).RefusalOf(command[replica.Prefix.Length..], isOfService, now) : null;
+            return Refusal.LeaderCatchingUp;
+        command = command[replica.Prefix.Length..];
+        if (!set.IsIsolating || GateOf(replica).RefusalOf(command, isOfService, now) is not { } refusal) return null;
+
+        // A caller learns nothing about a service through a command that it cannot send.
+        return isOfService && replica.Code is { } code && ServiceCommand.TryRead(command.ToArray()) is ServiceCommand.Call call
+            ? code.RefusalOfName(call) ?? refusal : refusal;
     }
 
     /// <summary>Whether a command makes room in its state machine, so that a full disk still takes it (D7).</summary>

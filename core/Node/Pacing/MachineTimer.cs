@@ -4,6 +4,7 @@ using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
 using DEngine.Protocol.Services;
 
 namespace DEngine.Core.Pacing;
@@ -63,14 +64,14 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
         return status;
     }
 
-    /// <summary><see cref="Applier.CanApply"/>, timed.</summary>
-    public bool CanApply(Applier applier, ReadOnlySpan<byte> payload)
+    /// <summary><see cref="Applier.RefusalOf"/>, timed.</summary>
+    public Refusal? RefusalOf(Applier applier, ReadOnlySpan<byte> payload)
     {
-        if (CostOf(payload) is not { } cost) return applier.CanApply(payload);
+        if (CostOf(payload) is not { } cost) return applier.RefusalOf(payload);
         Begin(nameof(IStateMachine.CanApply), index: 0, cost.Name);
-        bool canApply = applier.CanApply(payload);
+        Refusal? refusal = applier.RefusalOf(payload);
         _checking += End();
-        return canApply;
+        return refusal;
     }
 
     /// <summary>Has a replica that catches up take steps for one slice, and at most as many as a pass applies.</summary>

@@ -1,6 +1,7 @@
 using DEngine.Core.Nodes;
 using DEngine.Core.Raft;
 using DEngine.Protocol.Client;
+using DEngine.Protocol.Messages;
 
 namespace DEngine.Core.Pacing;
 
@@ -15,7 +16,7 @@ namespace DEngine.Core.Pacing;
 /// <param name="sweepInterval">How often the waiting operations are judged by the newest costs.</param>
 /// <param name="refuse">Answers an operation that never reached the session.</param>
 internal sealed class OperationBacklog(
-    RaftNode raft, SessionClient session, NodeOptions options, TimeSpan sweepInterval, Action<ulong, OperationOutcome> refuse)
+    RaftNode raft, SessionClient session, NodeOptions options, TimeSpan sweepInterval, Action<ulong, Refusal> refuse)
 {
     /// <summary>Under way at all members together, however quick the commands have been: the next ones may be slow. 768 of 5 ms take 3.84 s.</summary>
     private const int ClusterWindowMax = 768;
@@ -50,7 +51,7 @@ internal sealed class OperationBacklog(
         }
         else if (IsFull(command.Length) || (_leaderSince is not null && IsLate(operation, cost.Median * lane.Waiting.Count, now)))
         {
-            refuse(token, OperationOutcome.Overloaded);
+            refuse(token, IsFull(command.Length) ? Refusal.TooManyWrites : Refusal.SlowMachine(cost.Name));
         }
         else
         {
@@ -65,7 +66,7 @@ internal sealed class OperationBacklog(
     public bool TryCancel(ulong token)
     {
         if (!_waiting.TryGetValue(token, out Operation? operation)) return false;
-        Refuse(operation, OperationOutcome.NoLeader);
+        Refuse(operation, Refusal.NoLeader);
         return true;
     }
 
@@ -102,7 +103,7 @@ internal sealed class OperationBacklog(
         {
             while (lane.Waiting.TryDequeue(out Operation? operation))
             {
-                if (!operation.HasLeft) Refuse(operation, OperationOutcome.NoLeader);
+                if (!operation.HasLeft) Refuse(operation, Refusal.NoLeader);
             }
         }
     }
@@ -139,7 +140,7 @@ internal sealed class OperationBacklog(
                 if (operation.HasLeft) continue;
                 if (IsLate(operation, ahead, now))
                 {
-                    Refuse(operation, _leaderSince is null ? OperationOutcome.NoLeader : OperationOutcome.Overloaded);
+                    Refuse(operation, _leaderSince is null ? Refusal.NoLeader : Refusal.SlowMachine(lane.Cost.Name));
                     continue;
                 }
 
@@ -160,10 +161,10 @@ internal sealed class OperationBacklog(
         session.SubmitFenced(operation.Token, operation.Command, operation.Deadline, operation.Fence, now);
     }
 
-    private void Refuse(Operation operation, OperationOutcome outcome)
+    private void Refuse(Operation operation, Refusal refusal)
     {
         Remove(operation);
-        refuse(operation.Token, outcome);
+        refuse(operation.Token, refusal);
     }
 
     private void Remove(Operation operation)

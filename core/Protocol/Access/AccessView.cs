@@ -11,9 +11,20 @@ internal enum AccessQuestion : byte
     GetUser = 3,
     GetRole = 4,
 
-    /// <summary>Asked only after <see cref="AccessView.OmitsServices"/>, as is the next one. The cluster is at feature level 0.4 then, so every node knows both.</summary>
+    /// <summary>Nodes know this and the next one from release 0.4 on. The two questions about roles above leave out permissions on services.</summary>
     ListRolesWithServices = 5,
     GetRoleWithServices = 6,
+}
+
+internal static class AccessQuestions
+{
+    /// <summary>The same question for a node that knows no services.</summary>
+    public static AccessQuestion WithoutServices(this AccessQuestion question) => question switch
+    {
+        AccessQuestion.ListRolesWithServices => AccessQuestion.ListRoles,
+        AccessQuestion.GetRoleWithServices => AccessQuestion.GetRole,
+        _ => question,
+    };
 }
 
 /// <summary>The users and roles that one caller may see. It holds nothing of a password.</summary>
@@ -23,8 +34,8 @@ internal sealed record AccessView(StoreAuthStatus Status, IReadOnlyList<StoreUse
     public required AccessVerdict Whole { get; init; }
 
     /// <summary>
-    /// Its roles have permissions on services that are left out, because clients before 0.4 cannot read them. On the wire this is the answer's flag
-    /// <see cref="StoreAnswer.More"/>, which those clients ignore here.
+    /// Its roles have permissions on services that are left out, because clients before 0.4 cannot read them. Only clients of 0.4 read this, as the answer's flag
+    /// <see cref="StoreAnswer.More"/>, and then ask again.
     /// </summary>
     public bool OmitsServices { get; init; }
 

@@ -50,6 +50,9 @@ public sealed partial class SessionClient
         /// <summary>The last answer has told it to wait for room.</summary>
         public bool IsPutOff { get; set; }
 
+        /// <summary>The reply of the last answer, if that has told it to try again. The user gets it when the operation is given up.</summary>
+        public byte[]? LastRefusal { get; set; }
+
         /// <summary>As if it had never been attempted.</summary>
         public void Reset() => (Session, Sequence, Attempts, Unknowns) = (0, 0, 0, 0);
     }

@@ -82,7 +82,7 @@ public sealed partial class SessionClient
         bool isRenewal = RenewalReserve.IsFor(command.Span);
         if (RenewalReserve.IsFull(Count, Bytes, _options.OperationsMax, _options.OperationBytesMax, command.Length, isRenewal))
         {
-            _port.Complete(id, OperationOutcome.Overloaded, default);
+            _port.Complete(id, OperationOutcome.Overloaded, Refusal.TooManyWrites.Encode());
             return;
         }
 
@@ -324,7 +324,7 @@ public sealed partial class SessionClient
 
         // They would be refused as well, and at their deadline it would look like no leader.
         for (int left = Waiting; left > 0 && TryTakeWaiting(out Operation? operation); left--)
-            Complete(operation, status == CommandStatus.Overloaded ? OperationOutcome.Overloaded : OperationOutcome.StorageFull, default);
+            Complete(operation, status == CommandStatus.Overloaded ? OperationOutcome.Overloaded : OperationOutcome.StorageFull, reply);
     }
 
     private void Attempt(Operation operation)
@@ -359,9 +359,10 @@ public sealed partial class SessionClient
         operation.Attempt = 0;
 
         // What memory or disk has no room for must not hold up the window, for renewals and deletions still pass.
-        bool isOfMemory = status is CommandStatus.Overloaded or CommandStatus.StorageFull && RefusalCause.IsMemory(reply);
-        bool isInTheWay = (isOfMemory || status == CommandStatus.StorageFull) && (long)(_nextSequence - operation.Sequence) > _options.WindowMax / 2;
-        operation.IsPutOff = status == CommandStatus.Overloaded && isOfMemory && !isInTheWay;
+        bool waitsForMemory = RefusalCodec.CauseIn(status, reply) == RefusalCause.MemoryInUse;
+        bool isInTheWay = (waitsForMemory || status == CommandStatus.StorageFull) && (long)(_nextSequence - operation.Sequence) > _options.WindowMax / 2;
+        operation.IsPutOff = status == CommandStatus.Overloaded && waitsForMemory && !isInTheWay;
+        operation.LastRefusal = status == CommandStatus.NoLeader || operation.IsPutOff ? reply.ToArray() : null;
         switch (status)
         {
             case CommandStatus.Applied:
@@ -386,7 +387,7 @@ public sealed partial class SessionClient
                 RetryLater(operation);
                 break;
             case CommandStatus.Overloaded:
-                FinishUnlessApplied(operation, OperationOutcome.Overloaded, default);
+                FinishUnlessApplied(operation, OperationOutcome.Overloaded, reply);
                 break;
             case CommandStatus.StorageFull:
                 FinishUnlessApplied(operation, OperationOutcome.StorageFull, reply);
@@ -428,7 +429,9 @@ public sealed partial class SessionClient
     {
         bool unknown = operation.MayBeApplied || operation.Attempt != 0;
         bool isOverloaded = operation.IsPutOff && !_cancelled.Contains(operation.Id);
-        Finish(operation, unknown ? OperationOutcome.Unknown : isOverloaded ? OperationOutcome.Overloaded : OperationOutcome.NoLeader, default);
+        if (unknown) Finish(operation, OperationOutcome.Unknown, default);
+        else if (isOverloaded) Finish(operation, OperationOutcome.Overloaded, operation.LastRefusal);
+        else Finish(operation, OperationOutcome.NoLeader, operation.IsPutOff ? null : operation.LastRefusal);
     }
 
     private void Finish(Operation operation, OperationOutcome outcome, ReadOnlySpan<byte> reply)

@@ -11,7 +11,7 @@ namespace DEngine.Protocol.Identity;
 public readonly record struct FeatureLevel(byte Major, byte Minor) : IComparable<FeatureLevel>
 {
     /// <summary>Of this program: it reads everything up to this level. Only a version that adds to a format raises it.</summary>
-    public static FeatureLevel Newest => Fourth;
+    public static FeatureLevel Newest => Fifth;
 
     /// <summary>The first that was published: every program knows it.</summary>
     public static FeatureLevel First => new(0, 1);
@@ -24,6 +24,9 @@ public readonly record struct FeatureLevel(byte Major, byte Minor) : IComparable
 
     /// <summary>Adds services with their timers, events and callers, and gives entries a date.</summary>
     public static FeatureLevel Fourth => new(0, 4);
+
+    /// <summary>Messages have tagged extensions, and a refusal names its cause.</summary>
+    public static FeatureLevel Fifth => new(0, 5);
 
     /// <summary>Readable by every version, or not known.</summary>
     public static FeatureLevel None => default;

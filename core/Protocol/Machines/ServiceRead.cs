@@ -91,7 +91,7 @@ internal abstract record ServiceRead(string Service)
         protected override void Write(FieldWriter fields) => fields.Byte(NewestKind);
     }
 
-    /// <summary>Asks why a command was refused, because a refusal carries no text. The answer is the failure, or an empty result if the node knows no cause.</summary>
+    /// <summary>Asks why a command was refused, because the refusal of a release before 0.5 names no cause. The answer is the failure, or an empty result if the node knows no cause.</summary>
     internal sealed record Refusal(string Service, string Message, bool HasKey, ReadOnlyMemory<byte> Json, OperationOutcome Outcome) : ServiceRead(Service)
     {
         public override ReadConsistency? Confirmation => ReadConsistency.Eventual;

@@ -1,3 +1,4 @@
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
 
@@ -12,21 +13,36 @@ namespace DEngine.Protocol.Messages;
 /// <param name="HasPages">Its snapshots are checkpoints, which do not grow with history.</param>
 internal readonly record struct MemoryNotice(long Term, long Bytes, long DataBytes, bool CountsValues, bool IsOutgrown, bool HasPages) : IPeerMessage<MemoryNotice>
 {
+    private const byte DiskFullTag = 1;
+
     public static MessageKind Kind => MessageKind.MemoryNotice;
 
     public TermRule SentIn => TermRule.From(Term);
 
-    /// <summary>
-    /// The sender's disk takes no new data. The format has no field for that, so it is an outrun snapshot with an odd size. A leader of release 0.3.0 sees only
-    /// the outrun snapshot, and rightly holds puts back if a commit needs this member.
-    /// </summary>
-    public bool IsOfFullDisk => IsOutgrown && (Bytes & 1) == 1;
+    /// <summary>The sender's disk takes no new data. An extension, from feature level 0.5 on.</summary>
+    public bool IsDiskFull { get; init; }
 
-    public MemoryNotice OfFullDisk() => this with { Bytes = Bytes | 1, IsOutgrown = true };
+    /// <summary>Whether the notice reports a full disk, in either form.</summary>
+    public bool ReportsFullDisk => IsDiskFull || (IsOutgrown && (Bytes & 1) == 1);
 
-    public static MemoryNotice Read(ref BodyReader body) => new(body.Term(), body.Int64(min: 0), body.Int64(min: 0), body.Boolean(), body.Boolean(), body.Boolean());
+    /// <summary>The notice as a report of a full disk. Below level 0.5 a released node may read it, which takes an outrun snapshot with an odd size for that.</summary>
+    public MemoryNotice OfFullDisk(FeatureLevel level) =>
+        level >= FeatureLevel.Fifth ? this with { IsDiskFull = true } : this with { Bytes = Bytes | 1, IsOutgrown = true };
 
-    public void Write(ref BodyWriter body) => body.Int64(Term).Int64(Bytes).Int64(DataBytes).Boolean(CountsValues).Boolean(IsOutgrown).Boolean(HasPages);
+    public static MemoryNotice Read(ref BodyReader body)
+    {
+        var notice = new MemoryNotice(body.Term(), body.Int64(min: 0), body.Int64(min: 0), body.Boolean(), body.Boolean(), body.Boolean());
+        var fields = new TaggedFields(body.Rest());
+        while (fields.TryNext(out byte tag, out _)) notice = tag == DiskFullTag ? notice with { IsDiskFull = true } : notice;
+        if (!fields.IsComplete) body.Fail(DecodeError.TrailingBytes);
+        return notice;
+    }
 
-    public string Describe() => $"term {Term}, {DataBytes} of {Bytes} bytes for {(CountsValues ? "data" : "keys")}{(IsOutgrown ? ", outgrown" : "")}";
+    public void Write(ref BodyWriter body)
+    {
+        body.Int64(Term).Int64(Bytes).Int64(DataBytes).Boolean(CountsValues).Boolean(IsOutgrown).Boolean(HasPages);
+        if (IsDiskFull) TaggedFields.Write(ref body, DiskFullTag, default);
+    }
+
+    public string Describe() => $"term {Term}, {DataBytes} of {Bytes} bytes for {(CountsValues ? "data" : "keys")}{(IsOutgrown ? ", outgrown" : "")}{(IsDiskFull ? ", disk full" : "")}";
 }

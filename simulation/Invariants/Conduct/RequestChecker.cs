@@ -1,6 +1,7 @@
 using DEngine.Core.Nodes;
 using DEngine.Core.Raft;
 using DEngine.Core.StateMachine.Named;
+using DEngine.Protocol.Messages;
 using DEngine.Simulation.Machines;
 
 namespace DEngine.Simulation.Invariants.Conduct;
@@ -41,7 +42,7 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
         if (!request.IsRead && options.Memory is not null && node.AppliedIndex < _raft.Log.LastIndex && _raft.Log[node.AppliedIndex + 1].Term < _raft.Term) return;
 
         // The own state machine may be waiting for an announcement, or for the end of a halt.
-        if (!request.IsRead && node.Machines?.RefusalOf(MachineName.ToPrefix(OwnMachine.Name), now) is { MayPass: true }) return;
+        if (!request.IsRead && node.Machines?.RefusalOf(MachineName.ToPrefix(OwnMachine.Name), now) is { Status: CommandStatus.NoLeader }) return;
         throw new ViolationException($"WAIT {node.Id} fails a {(request.IsRead ? "read" : "write")}, although it serves and {_raft.Leader} leads");
     }
 

@@ -11,10 +11,12 @@ internal static class ProgramsDraw
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Programs);
         if (random.Chance(0.25) && !plan.Faults.SparesProcesses)
         {
+            int oldNodes = (int)random.Between(1, plan.NodeCount);
+            FeatureLevel older = random.Chance(0.4) ? FeatureLevel.Third : random.Chance(0.5) ? FeatureLevel.Second : FeatureLevel.First;
             return plan with
             {
-                OldNodes = (int)random.Between(1, plan.NodeCount),
-                OldLevel = random.Chance(0.4) ? FeatureLevel.Third : random.Chance(0.5) ? FeatureLevel.Second : FeatureLevel.First,
+                OldNodes = oldNodes,
+                OldLevel = random.Chance(0.25) ? FeatureLevel.Fourth : older,
                 Faults = plan.Faults with { Updates = Updates.Rolling },
             };
         }

@@ -5,7 +5,11 @@ namespace DEngine.Simulation.Scenarios.Conditions;
 /// <summary>The cluster's feature level, as the node's log has it.</summary>
 internal sealed record LevelCondition(string Text, int Node, FeatureLevel Level) : Condition(Text)
 {
-    public override bool Holds(Scene scene) => scene.World.Nodes[Node].Node?.Raft.Membership.Level == Level;
+    /// <summary>The level is above that of the old programs. A file of an earlier release then means what an upgrade reaches, so the newest level counts too.</summary>
+    public bool IsOfNewPrograms { get; init; }
+
+    public override bool Holds(Scene scene) =>
+        scene.World.Nodes[Node].Node?.Raft.Membership.Level is { } level && (level == Level || (IsOfNewPrograms && level == FeatureLevel.Newest));
 
     public override string Actual(Scene scene) => scene.World.Nodes[Node].Node is { } node ? $"it is {node.Raft.Membership.Level}" : "the node is down";
 }

@@ -92,7 +92,7 @@ internal sealed class ConditionParser(RunPlan plan)
                 return node => new OutdatedCondition($"{Name(node)} outdated", node);
             case "level":
                 FeatureLevel level = StepParser.ReadLevel(words);
-                return node => new LevelCondition($"{Name(node)} level {level}", node, level);
+                return node => new LevelCondition($"{Name(node)} level {level}", node, level) { IsOfNewPrograms = level > plan.OldLevel };
             case "members":
                 return ReadMembers(words);
             case "is":

@@ -397,6 +397,7 @@ internal sealed class StepParser(RunPlan plan)
         : words.Skip($"{FeatureLevel.Second}") ? FeatureLevel.Second
         : words.Skip($"{FeatureLevel.Third}") ? FeatureLevel.Third
         : words.Skip($"{FeatureLevel.Fourth}") ? FeatureLevel.Fourth
+        : words.Skip($"{FeatureLevel.Fifth}") ? FeatureLevel.Fifth
         : throw words.Wrong($"'{words.Peek}' is no feature level; the levels are {FeatureLevel.First} to {FeatureLevel.Newest}");
 
     public static MessageKind? ReadKind(Words words)

@@ -7,7 +7,7 @@ namespace DEngine.Hosting.Tests.Releases;
 /// <summary>Real nodes, some of which run as a program that knows only an older level.</summary>
 public sealed class FeatureLevelTests
 {
-    private const string Needed = "Install DEngine 0.4";
+    private const string Needed = "Install DEngine 0.5";
 
     [Theory]
     [InlineData(1)]
@@ -34,8 +34,8 @@ public sealed class FeatureLevelTests
         await cluster.UntilLoggedAsync("node 3 runs a program");
         await RestartAsync(3, FeatureLevel.Newest);
         Assert.Equal($"{old}", await LevelAsync(cluster.Any));
-        Assert.Equal("0.4", await UpgradeAsync(cluster));
-        await EngineCluster.UntilAsync(async () => await LevelAsync(cluster.Engines[2]!) == "0.4");
+        Assert.Equal("0.5", await UpgradeAsync(cluster));
+        await EngineCluster.UntilAsync(async () => await LevelAsync(cluster.Engines[2]!) == "0.5");
 
         await cluster.StopNodeAsync(3);
         var refusal = await Assert.ThrowsAsync<InvalidDataException>(() => StartAsync(cluster, 3, old));
@@ -52,7 +52,7 @@ public sealed class FeatureLevelTests
         await using var cluster = new EngineCluster(2);
         EmbeddedEngine founder = await StartAsync(cluster, 1, FeatureLevel.Newest, FirstIsAlone);
         await founder.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
-        Assert.Equal("0.4", await LevelAsync(founder));
+        Assert.Equal("0.5", await LevelAsync(founder));
 
         await StartAsync(cluster, 2, FeatureLevel.First, SecondIsLearner);
         var refusal = await Assert.ThrowsAsync<InvalidRequestException>(() => founder.JoinMemberAsync(2, cluster.EndpointOf(2)));
@@ -67,7 +67,7 @@ public sealed class FeatureLevelTests
         await using var cluster = new EngineCluster(2, SecondIsLearner);
         EmbeddedEngine founder = await StartAsync(cluster, 1, FeatureLevel.Newest);
         await founder.Client.PutAsync("a", "1");
-        Assert.Equal("0.4", await LevelAsync(founder));
+        Assert.Equal("0.5", await LevelAsync(founder));
 
         EmbeddedEngine learner = await StartAsync(cluster, 2, FeatureLevel.First);
         await cluster.UntilLoggedAsync("[Node 1] Node 2 takes no entries and does not count");
@@ -80,6 +80,7 @@ public sealed class FeatureLevelTests
     [InlineData(1)]
     [InlineData(3)]
     [InlineData(4)]
+    [InlineData(5)]
     public async Task A_restored_cluster_is_at_the_newest_level_and_an_old_program_starts_only_from_an_old_backup(byte minor)
     {
         using var backup = new MemoryStream();
@@ -101,12 +102,12 @@ public sealed class FeatureLevelTests
         await EmbeddedEngine.RestoreSnapshotAsync(second, root, 1);
 
         // The second voter never starts, so the old program forms no cluster.
-        Exception? refusal = await Record.ExceptionAsync(() => StartAsync(cluster, 1, minor == 1 ? FeatureLevel.First : FeatureLevel.Third));
-        Assert.Equal(minor == 4, refusal?.Message.Contains(Needed, StringComparison.Ordinal) ?? false);
+        Exception? refusal = await Record.ExceptionAsync(() => StartAsync(cluster, 1, new FeatureLevel(0, Math.Min(minor, FeatureLevel.Fourth.Minor))));
+        Assert.Equal(minor == 5, refusal?.Message.Contains(Needed, StringComparison.Ordinal) ?? false);
         if (refusal is null) await cluster.StopNodeAsync(1);
         EmbeddedEngine restored = await StartAsync(cluster, 1, FeatureLevel.Newest, FirstIsAlone);
         await restored.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
-        Assert.Equal(("0.4", "1"), (await LevelAsync(restored), (await restored.Client.GetAsync("a"))?.ValueText));
+        Assert.Equal(("0.5", "1"), (await LevelAsync(restored), (await restored.Client.GetAsync("a"))?.ValueText));
     }
 
     private static void FirstIsAlone(DEngineOptions options) => options.Cluster.InitialCluster = [options.Cluster.InitialCluster[0]];

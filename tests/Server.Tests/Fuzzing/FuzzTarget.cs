@@ -16,6 +16,7 @@ internal sealed record FuzzTarget(string Name, Func<IEnumerable<byte[]>> Samples
         new("handshake", WireTargets.HelloSamples, WireTargets.ParseHello) { HasOwnPropertyTest = true },
         new("login", WireTargets.LoginSamples, WireTargets.ParseLogin),
         new("service-reads", WireTargets.ServiceReadSamples, WireTargets.ParseServiceRead),
+        new("refusal", WireTargets.RefusalSamples, WireTargets.ParseRefusal),
         new("token", RequestTargets.TokenSamples, RequestTargets.ParseToken),
         new("http-query", RequestTargets.QuerySamples, RequestTargets.ParseQuery),
         new("http-body", RequestTargets.BodySamples, RequestTargets.ParseBody),

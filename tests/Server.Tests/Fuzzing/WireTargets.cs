@@ -71,6 +71,11 @@ internal static class WireTargets
 
     public static bool ParseServiceRead(byte[] input) => ServiceRead.TryRead(input) is not null | ServiceAnswer.TryRead(input) is not null;
 
+    public static IEnumerable<byte[]> RefusalSamples() =>
+        [Refusal.ServicesNeedUpgrade.Encode(), (Refusal.UnknownService("seats") with { Node = new(2), Limit = 9 }).Encode()];
+
+    public static bool ParseRefusal(byte[] input) => RefusalCodec.Read(OperationOutcome.Malformed, input) is { IsStated: true } refusal && refusal.ToException().Code != "";
+
     private static IEnumerable<byte[]> Golden(bool hellos)
     {
         using var file = new StreamReader(typeof(WireTargets).Assembly.GetManifestResourceStream("golden-frames.txt")!);

@@ -85,7 +85,7 @@ public sealed class StoreAuth
 
     /// <summary>All roles, in ascending order of name.</summary>
     public Task<IReadOnlyList<StoreRole>> ListRolesAsync(CancellationToken cancellationToken = default) =>
-        AskAsync(AccessQuestion.ListRoles, "", static view => view.Roles, cancellationToken).AsTask();
+        AskAsync(AccessQuestion.ListRolesWithServices, "", static view => view.Roles, cancellationToken).AsTask();
 
     /// <summary>A user; null if there is none of that name. Every user may ask for itself.</summary>
     public Task<StoreUser?> GetUserAsync(string name, CancellationToken cancellationToken = default) =>
@@ -93,7 +93,7 @@ public sealed class StoreAuth
 
     /// <summary>A role; null if there is none of that name. Every user may ask for its own roles.</summary>
     public Task<StoreRole?> GetRoleAsync(string name, CancellationToken cancellationToken = default) =>
-        AskAsync(AccessQuestion.GetRole, name, view => view.Roles.FirstOrDefault(role => role.Name == name), cancellationToken).AsTask();
+        AskAsync(AccessQuestion.GetRoleWithServices, name, view => view.Roles.FirstOrDefault(role => role.Name == name), cancellationToken).AsTask();
 
     /// <summary>An empty message, as from a variable that is not set, would widen the permission to the whole service.</summary>
     private static ServicePermission PermissionOf(string service, ServiceAccess access, string? message) => message is ""

@@ -99,7 +99,7 @@ internal sealed class NativeConnection : IAsyncDisposable
         var hello = new ClientHello
         {
             VersionMin = Handshake.WireVersion,
-            VersionMax = receiver is IStoreResponseHandler ? Handshake.CurrentWatchesVersion : Handshake.WireVersion,
+            VersionMax = receiver is IStoreResponseHandler ? Handshake.CausesVersion : Handshake.WireVersion,
             Role = ConnectionRole.Client,
             ClusterId = clusterId,
             Sender = NodeId.None,
@@ -153,7 +153,7 @@ internal sealed class NativeConnection : IAsyncDisposable
     }
 
     /// <summary>Why the node can never take a query or a watch of so many bytes; null: it can.</summary>
-    public InvalidRequestException? RefusalOf(int bytes) =>
+    public DEngineException? RefusalOf(int bytes) =>
         _store is null ? StoreErrors.UpgradeRequired()
         : bytes <= FrameFormat.PayloadBytesMax(FrameBytesMax) ? null
         : new InvalidRequestException($"The request has {bytes} bytes, which is beyond the limits of the node (raft.limits).", ErrorCodes.TooLarge);

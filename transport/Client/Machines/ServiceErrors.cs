@@ -1,4 +1,4 @@
-using DEngine.Protocol.Identity;
+using DEngine.Protocol.Messages;
 using DEngine.Protocol.Services;
 
 namespace DEngine.Services;
@@ -6,8 +6,7 @@ namespace DEngine.Services;
 /// <summary>What the callers of a service are told, in the same words on every face.</summary>
 internal static class ServiceErrors
 {
-    public static InvalidRequestException UpgradeRequired() => new(
-        $"Services need feature level {FeatureLevel.Fourth}. Update every node, then say `dengine upgrade` (UpgradeAsync).", ErrorCodes.UpgradeRequired);
+    public static DEngineException UpgradeRequired() => Refusal.ServicesNeedUpgrade.ToException();
 
     /// <exception cref="InvalidRequestException">The JSON of the message is too long.</exception>
     public static void CheckLength(string message, int bytes, int bytesMax)

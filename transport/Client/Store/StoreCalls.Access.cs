@@ -14,9 +14,7 @@ internal sealed partial class StoreCalls
     {
         // A name that no user or role can have would not fit on the wire.
         var query = new StoreQuery.Users(question, AccessFields.MistakeOfName("user", name) is null ? name : "");
-        AccessView view = (await QueryAsync(query, ReadConsistency.Linearizable, cancellationToken)).Access!;
-        if (!view.OmitsServices || question is not (AccessQuestion.ListRoles or AccessQuestion.GetRole)) return view;
-        return await GetAccessAsync(question == AccessQuestion.GetRole ? AccessQuestion.GetRoleWithServices : AccessQuestion.ListRolesWithServices, name, cancellationToken);
+        return (await QueryAsync(query, ReadConsistency.Linearizable, cancellationToken)).Access!;
     }
 
     public async Call<AccessStatus> ChangeAsync(AccessCommand command, CancellationToken cancellationToken)
@@ -24,9 +22,8 @@ internal sealed partial class StoreCalls
         if (command.NamesKeys) ThrowIf(rules.MistakeOf(command.Keys));
         if (!command.NamesService) return (AccessStatus)(await ExecuteAsync(command.Encode(), cancellationToken)).Detail;
 
-        // Below its level the command is refused as malformed, or the store answers that it is invalid.
+        // Below its level, a release before 0.5 refuses the command as malformed, or its store answers that it is invalid.
         return await channel.ExecuteAsync(command.Encode(), cancellationToken) is { } bytes && StoreReply.TryRead(bytes) is { } reply ? (AccessStatus)reply.Detail
-            : throw new InvalidRequestException(
-                "Nothing was done: permissions on services need feature level 0.4. Update every node, then say `dengine upgrade` (UpgradeAsync).", ErrorCodes.UpgradeRequired);
+            : throw Refusal.ServicePermissionsNeedUpgrade.ToException();
     }
 }

@@ -142,7 +142,7 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
         byte[]? bytes = await channel.ExecuteAsync(command, cancellationToken);
         if (bytes is not null && StoreReply.TryRead(bytes) is { } reply) return reply;
 
-        // A refusal does not say why, for older programs have no word for it.
+        // A release before 0.5 does not say why it refuses.
         bool isUpgraded = bytes is null && (await QueryAsync(Nothing, ReadConsistency.Linearizable, cancellationToken)).CompactRevision > 0;
         throw isUpgraded
             ? new InvalidRequestException("The cluster does not take this request: a key or value is beyond its limits (raft.limits), or it has only just been upgraded.")

@@ -1,4 +1,6 @@
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Store;
@@ -24,12 +26,6 @@ internal static class StoreErrors
         _ => throw new InvariantViolationException($"{status} is no refusal"),
     };
 
-    public static InvalidRequestException LargeDeletion() => new(
-        $"Nothing was done: one request may delete as many keys as an eighth of each voter's memory budget holds, and at most {StoreLimits.KeysPerRevisionMax}. "
-        + "Delete in pieces: read some keys with a limit, and delete up to the last. DeleteAllAsync, 'dengine delete --prefix --in-pieces' and POST /delete with "
-        + "a limit do that.",
-        ErrorCodes.TooLarge);
-
     public static StorageFullException QuotaExceeded() =>
         new("Nothing was written: the store's keys and values would exceed store.max_bytes. Delete keys, or raise that setting on every node.");
 
@@ -38,9 +34,7 @@ internal static class StoreErrors
         + "Read the present state, and watch from its revision.",
         ErrorCodes.HistoryChanged);
 
-    public static InvalidRequestException TimesNeedUpgrade() => new(
-        "The times of revisions need feature level 0.4. Update every node, then say `dengine upgrade` (UpgradeAsync).", ErrorCodes.UpgradeRequired);
+    public static DEngineException TimesNeedUpgrade() => Refusal.NeedsLevel("The times of revisions", FeatureLevel.Fourth).ToException();
 
-    public static InvalidRequestException UpgradeRequired() => new(
-        "History, transactions, leases and watches need feature level 0.2. Update every node, then say `dengine upgrade` (UpgradeAsync).", ErrorCodes.UpgradeRequired);
+    public static DEngineException UpgradeRequired() => Refusal.StoreNeedsUpgrade.ToException();
 }

@@ -1,5 +1,4 @@
 using DEngine.Core.Nodes;
-using DEngine.Core.Nodes.Machines;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Json;
 using DEngine.Core.StateMachine.Replicas;
@@ -64,22 +63,6 @@ public sealed partial class EmbeddedEngine
 
     internal Task AdoptStateAsync(Administrator? by, string name, uint nodeId, CancellationToken cancellationToken) =>
         OrderMachineAsync(by, new MachineControl.Adopt(name, new NodeId(nodeId)), cancellationToken);
-
-    /// <summary>Why a command was not taken, by what this node knows; null: its state machine is not the reason.</summary>
-    internal async Task<DEngineException?> ExplainRefusalAsync(byte[] command, OperationOutcome outcome, CancellationToken cancellationToken)
-    {
-        try
-        {
-            // The leader may have applied more than this node.
-            if (outcome is OperationOutcome.Malformed or OperationOutcome.StorageFull) _ = await Service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
-            MachineRefusal? seen = await AskLoopAsync((node, now) => node.Machines!.RefusalOf(command, now), cancellationToken).ConfigureAwait(false);
-            return seen is { } obstacle ? Refusals.Explain(outcome, obstacle) : null;
-        }
-        catch (DEngineException)
-        {
-            return null;
-        }
-    }
 
     /// <summary>Reads the published state of a state machine, unless that has halted. The caller has confirmed the read.</summary>
     /// <exception cref="StateMachineHaltedException">It has halted, and does not recover in time.</exception>

@@ -79,7 +79,7 @@ public sealed partial class EmbeddedEngine
         };
         IStore? store = IStoreHolder.StoreIn(storage.StateMachine);
         _watches = StartWatches(store);
-        var errors = new RequestErrors(services.RequestTimeout, () => _condition.WhyRefused, () => _condition.WhyNotReady ?? _condition.WhyNotWritten, () => Leader);
+        var errors = new RequestErrors(services.RequestTimeout, () => _condition.WhyRefused, () => _condition.WhyNotReady, () => Leader);
         Service = new StoreService(_loop, storage.Reader, _clock, errors, new AuditLog(NodeId))
         {
             Node = NodeId,

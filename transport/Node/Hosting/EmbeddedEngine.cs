@@ -178,7 +178,7 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
     /// <summary>Whether a read that asks for this consistency gets it.</summary>
     internal bool Grants(ReadConsistency asked) => Service.Reads.Of(asked) == asked;
 
-    private Task<TResult> AskLoopAsync<TResult>(Func<Node, TimeSpan, TResult> ask, CancellationToken cancellationToken) => AskLoopAsync(by: null, ask, cancellationToken);
+    internal Task<TResult> AskLoopAsync<TResult>(Func<Node, TimeSpan, TResult> ask, CancellationToken cancellationToken) => AskLoopAsync(by: null, ask, cancellationToken);
 
     /// <summary>Waits for what the loop answers.</summary>
     /// <param name="by">Is judged again in the same step; null: the application asks.</param>

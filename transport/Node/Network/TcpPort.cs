@@ -76,7 +76,7 @@ public sealed partial class TcpPort : IAsyncDisposable
         _memory = new ByteBudget(options.ClientBytesMax);
         _readMemory = new ByteBudget(options.ClientBytesMax / 2);
         _room = new AnswerRoom(options.ClientBytesMax);
-        ushort version = services.Clients?.StoreService is null ? Receipt.WireVersion : Handshake.CurrentWatchesVersion;
+        ushort version = services.Clients?.StoreService is null ? Receipt.WireVersion : Handshake.CausesVersion;
         _identity = services.Identity with { VersionMax = Math.Max(services.Identity.VersionMax, version) };
     }
 
@@ -338,6 +338,7 @@ public sealed partial class TcpPort : IAsyncDisposable
             : new ClientConnection(stream, _clients!, _options, _memory, _readMemory, hello.FrameBytesMax)
             {
                 SpeaksStore = hello.VersionMax >= Handshake.StoreVersion && _services.Clients.StoreService is not null,
+                KnowsCauses = answer.Version >= Handshake.CausesVersion,
                 KeepsWatches = hello.VersionMax < Handshake.CurrentWatchesVersion,
                 Room = _room,
                 Node = _identity.Node,

@@ -30,6 +30,9 @@ internal sealed class FullDisks(RaftNode raft, INetwork network, MessageSender s
     /// <summary>The same at a leader, even if every voter that is away came back with room. Only that is worth giving history up for.</summary>
     public bool BlockGrowthForGood => _full.Count > 0 && raft.IsLeader && !raft.Membership.IsQuorum(node => !IsFull(node));
 
+    /// <summary>At a leader: a voter whose disk is full, if there is one.</summary>
+    public NodeId FullVoter => _full.Find(full => raft.Membership.IsVoter(full.Peer)).Peer;
+
     public void OnNotice(NodeId from, in MemoryNotice notice, TimeSpan now)
     {
         if (notice.Term != raft.Term) return;
@@ -58,7 +61,7 @@ internal sealed class FullDisks(RaftNode raft, INetwork network, MessageSender s
         raft.HaveOthersRoom = raft.IsLeader && now - _unwritableSince >= electionTimeout && HasQuorumWithoutLeader();
         if (!(isFull || (raft.IsLeader && BlockGrowth)) || now < _nextNoticeAt || raft.Membership.Level < FeatureLevel.Third || !raft.IsMember) return;
         _nextNoticeAt = now + (electionTimeout / 2);
-        MemoryNotice notice = (budget ?? Unlimited).ToNotice(raft.Term, isOutgrown: false).OfFullDisk();
+        MemoryNotice notice = (budget ?? Unlimited).ToNotice(raft.Term, isOutgrown: false).OfFullDisk(raft.Membership.Level);
         foreach (ref readonly Member member in raft.Membership.Members)
         {
             if (member.Id != raft.Id && (raft.IsLeader || member.Id == raft.Leader)) sender.Send(member.Id, notice);

@@ -51,7 +51,7 @@ internal sealed record MemoryBudget(long Bytes)
     /// <param name="checkpointBytes">What the last checkpoint wrote beside its pages.</param>
     public long BurstBytesOfSave(long checkpointBytes) => HasPages ? Math.Min(BurstBytes, Math.Max(CheckpointBurstBytesMax, 2 * checkpointBytes)) : BurstBytes;
 
-    /// <summary>The lowest bit of the size is left to <see cref="MemoryNotice.IsOfFullDisk"/>.</summary>
+    /// <summary>The size is even, because releases before 0.5 give an odd one a meaning (<see cref="MemoryNotice.OfFullDisk"/>).</summary>
     public MemoryNotice ToNotice(long term, bool isOutgrown) => new(term, Bytes & ~1L, DataBytes, CountsValues, isOutgrown, HasPages);
 
     public long BytesOf(StoreSize size) => size.IndexBytes + (CountsValues ? size.ValueBytes : 0);

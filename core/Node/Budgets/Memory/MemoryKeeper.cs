@@ -168,15 +168,12 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
     /// <param name="payload">Of the entry.</param>
     /// <param name="isOutgrown">Writers have outrun a snapshot, or a compaction that the disk needs.</param>
     /// <param name="applied">The newest entry that the store has.</param>
-    /// <param name="isLargeDeletion">The command is refused because it deletes too much at once, and waiting does not help.</param>
-    public CommandStatus? RefusalOf(ReadOnlySpan<byte> payload, bool isOutgrown, LogPosition applied, out bool isLargeDeletion)
+    public Refusal? RefusalOf(ReadOnlySpan<byte> payload, bool isOutgrown, LogPosition applied)
     {
-        (_admitted, _admittedDeletionBytes, isLargeDeletion) = (default, 0, false);
+        (_admitted, _admittedDeletionBytes) = (default, 0);
         if ((Budget is null && _voters.Count == 0) || store() is not { } engine) return null;
         CountInherited(engine, applied);
-        CommandStatus? refusal = RefusalOfDeletions(payload, engine);
-        isLargeDeletion = refusal == CommandStatus.StorageFull;
-        return refusal ?? RefusalOfGrowth(payload, engine, isOutgrown);
+        return RefusalOfDeletions(payload, engine) ?? RefusalOfGrowth(payload, engine, isOutgrown);
     }
 
     /// <summary>The command that was judged last is proposed. Its room is held until <see cref="Release"/>.</summary>
@@ -197,7 +194,7 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
     /// Deletions have a room of their own, so a full store can be emptied. A deletion that exceeds it is refused. One that only finds it taken waits for a commit
     /// or a compaction, which come by themselves.
     /// </summary>
-    private CommandStatus? RefusalOfDeletions(ReadOnlySpan<byte> payload, StoreEngine engine)
+    private Refusal? RefusalOfDeletions(ReadOnlySpan<byte> payload, StoreEngine engine)
     {
         long room = DeletionBytesMax;
         long comingBytes = (_promised + _inherited.Growth).IndexBytes;
@@ -209,19 +206,19 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
 
         // A store from an earlier release, or from a larger budget, may have leases that were never charged for their end.
         var cost = DeletionCost.Of(command, engine, room, areLeasesPaid: DataBytes <= RefusedFromBytes);
-        if (cost.HasRange && cost.Bytes > room) return CommandStatus.StorageFull;
+        if (cost.HasRange && cost.Bytes > room) return new(CommandStatus.StorageFull, RefusalCause.LargeDeletion);
 
         // Entries before this one may put keys into the range, which have not been counted. After a restart that may be all keys. The client asks again.
-        if (cost.HasRange && comingBytes > room) return _inherited.Growth != default ? CommandStatus.NoLeader : CommandStatus.Overloaded;
+        if (cost.HasRange && comingBytes > room) return _inherited.Growth != default ? Refusal.LeaderCatchingUp : Refusal.MemoryInUse;
         if (cost.Bytes == 0) return null;
         long pendingBytes = _promisedDeletionBytes + cost.Bytes;
-        if (_promisedDeletionBytes > 0 && pendingBytes > room) return CommandStatus.Overloaded;
-        if (engine.Keys.DeletionBytes + pendingBytes > room && IsHistoryBursting(engine)) return CommandStatus.Overloaded;
+        if (_promisedDeletionBytes > 0 && pendingBytes > room) return Refusal.MemoryInUse;
+        if (engine.Keys.DeletionBytes + pendingBytes > room && IsHistoryBursting(engine)) return Refusal.MemoryInUse;
         _admittedDeletionBytes = cost.Bytes;
         return null;
     }
 
-    private CommandStatus? RefusalOfGrowth(ReadOnlySpan<byte> payload, StoreEngine engine, bool isOutgrown)
+    private Refusal? RefusalOfGrowth(ReadOnlySpan<byte> payload, StoreEngine engine, bool isOutgrown)
     {
         // Far from every limit, a command is not worth reading.
         long worstCase = StoreGrowth.FactorMax * (options.PendingWriteBytesMax + payload.Length);
@@ -230,14 +227,14 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
         ReadOnlySpan<byte> command = CommandIn(payload);
         _admitted = StoreGrowth.Gross(command, engine);
         if (_admitted == default) return null;
-        if (isBursting) return CommandStatus.Overloaded;
+        if (isBursting) return Refusal.MemoryInUse;
         if (FirstWithoutRoom(engine, _admitted).IsNone) return null;
 
         // Those entries may delete a key that this one seems only to replace, and fill its room (seed 619). The client asks again.
-        if (_inherited.Growth != default) return CommandStatus.NoLeader;
+        if (_inherited.Growth != default) return Refusal.LeaderCatchingUp;
         if (FirstWithoutRoom(engine, StoreGrowth.Net(command, engine)) is not { IsNone: false } full) return null;
         (Refusals, FullNode) = (Refusals + 1, full);
-        return CommandStatus.StorageFull;
+        return new(CommandStatus.StorageFull, RefusalCause.MemoryBudget) { Node = full };
     }
 
     private static ReadOnlySpan<byte> CommandIn(ReadOnlySpan<byte> payload)

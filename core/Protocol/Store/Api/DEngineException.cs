@@ -1,3 +1,5 @@
+using DEngine.Protocol.Client;
+
 namespace DEngine;
 
 /// <summary>A request was not carried out as asked. The subclass says whether anything may have happened and what to do next.</summary>
@@ -8,6 +10,9 @@ public abstract class DEngineException : Exception
 
     /// <summary>One of <see cref="ErrorCodes"/>: for programs, and the same over HTTP.</summary>
     public string Code { get; }
+
+    /// <summary>The outcome of a command whose refusal has named no cause, as that of a release before 0.5; otherwise null.</summary>
+    internal OperationOutcome? UnexplainedOutcome { get; set; }
 }
 
 /// <summary>The request can never succeed as it is: mend it. Nothing has changed.</summary>

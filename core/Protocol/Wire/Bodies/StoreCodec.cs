@@ -86,7 +86,7 @@ internal static class StoreCodec
         {
             More = flags[0],
             Reply = flags[1] ? StoreReply.Read(fields) : null,
-            Access = flags[2] ? AccessView.Read(fields) with { OmitsServices = flags[0] } : null,
+            Access = flags[2] ? AccessView.Read(fields) : null,
             Time = flags[3] ? ReadTime(fields) : null,
             Pages = fields.List(StoreLimits.PartsMax, ReadPage),
             Leases = fields.List(StoreLimits.PageEntriesMax, ReadLease),

@@ -55,6 +55,9 @@ public static class Handshake
     /// <summary>The version from which a client notices that its watch has given way to another client's, and a node answers requests for progress.</summary>
     internal const ushort CurrentWatchesVersion = 4;
 
+    /// <summary>The version from which a client is told the cause of a refusal.</summary>
+    internal const ushort CausesVersion = 5;
+
     private const int PrefixBytes = 6;
     private const int ChecksumBytes = 4;
     private const byte ClientHelloType = 1;

@@ -78,9 +78,9 @@ internal sealed class MachineSetProperty(TestDice dice)
         byte[] command = [.. PrefixOf(name), .. dice.OneIn(8) ? [] : (byte[])[(byte)dice.Below(200)]];
         long index = replica.Applier.AppliedIndex + 1;
         byte[] payload = [.. replica.Session, .. BitConverter.GetBytes(index), .. new byte[8], .. command];
-        if (replica.Applier.CanApply(payload) != (machine is not null && (name == StoreName || command.Length > PrefixOf(name).Length)))
+        if (replica.Applier.RefusalOf(payload) is null != (machine is not null && (name == StoreName || command.Length > PrefixOf(name).Length)))
             throw Wrong($"a leader is wrong about {Convert.ToHexString(command)}");
-        if (!replica.Applier.CanApply([.. replica.Session, .. BitConverter.GetBytes(ulong.MaxValue), .. new byte[8]]))
+        if (replica.Applier.RefusalOf([.. replica.Session, .. BitConverter.GetBytes(ulong.MaxValue), .. new byte[8]]) is not null)
             throw Wrong("a session cannot be closed");
         if (machine is null)
         {

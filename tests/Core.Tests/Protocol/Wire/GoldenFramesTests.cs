@@ -45,6 +45,7 @@ public sealed class GoldenFramesTests
         Sample.Of(new SnapshotChunk(7, new SnapshotId(Last, 1000, 0xA1B2C3D4), 64), [1, 2, 3]),
         Sample.Of(new SnapshotProgress(7, new SnapshotId(Last, 1000, 0xA1B2C3D4), 67, One)),
         Sample.Of(new MemoryNotice(7, 288 << 20, 126 << 20, CountsValues: true, IsOutgrown: false, HasPages: true)),
+        Sample.Of(new MemoryNotice(7, 288 << 20, 126 << 20, CountsValues: true, IsOutgrown: false, HasPages: true) { IsDiskFull = true }),
         Sample.Of(new StateWanted(7)),
         Sample.Of(new DigestNotice(7, 40, 0xFEDCBA9876543210, true)),
         Sample.Of(new DigestReport(7, 40, 0xFEDCBA9876543210)),

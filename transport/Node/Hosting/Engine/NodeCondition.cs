@@ -39,10 +39,6 @@ internal sealed class NodeCondition(
         var health => WhatIsWrong(health) ?? (leader() is { } known ? OfWayTo(known) ?? WhyStalled() : NoLeader),
     });
 
-    /// <summary>Why a node that leads may still take no write; null: it knows no reason.</summary>
-    public string? WhyNotWritten => counters[NodeNumber.PagesDamaged] == 0 ? null
-        : "A value in this node's pages is damaged, and a write that compares or keeps it is refused. Its log says more.";
-
     /// <summary>Why a follower that is behind will not catch up by itself; null: it knows no reason.</summary>
     public string? WhyBehind => Pressure != DiskPressure.NoRoomForState && !metrics.IsStorageFull ? null
         : "The disk of this node has no room for what its leader sends. Make room on the volume of its data directory; it needs no restart. "

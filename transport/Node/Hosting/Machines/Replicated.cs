@@ -30,10 +30,9 @@ internal sealed class Replicated<TMachine>(EmbeddedEngine engine, HostedMachine 
         {
             kept = await engine.Service.ExecuteAsync(context, buffer, _reply, cancellationToken).ConfigureAwait(false);
         }
-        catch (DEngineException refused) when (Refusals.OutcomeOf(refused) is { } outcome and not OperationOutcome.Overloaded)
+        catch (DEngineException refused) when (refused.UnexplainedOutcome is { } outcome and not OperationOutcome.Overloaded)
         {
-            DEngineException? seen = await engine.ExplainRefusalAsync(buffer.Span.ToArray(), outcome, cancellationToken).ConfigureAwait(false);
-            if ((seen ?? Refusals.OfPassedBound(outcome, hosted)) is { } cause) throw cause;
+            if (await new ReleasedRefusals(engine).FindCauseAsync(hosted, buffer.Span.ToArray(), outcome, cancellationToken).ConfigureAwait(false) is { } cause) throw cause;
             throw;
         }
 

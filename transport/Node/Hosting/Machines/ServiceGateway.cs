@@ -58,7 +58,7 @@ internal sealed class ServiceGateway(EmbeddedEngine engine, HostedMachines machi
         }
     }
 
-    /// <summary>Carries a command through the node's own session. A native client proposes its commands itself, and asks only why one was refused.</summary>
+    /// <summary>Carries a command through the node's own session. A native client proposes its commands itself.</summary>
     /// <returns>The reply in the stored form.</returns>
     public async Call<ReadOnlyMemory<byte>> SendAsync(RequestContext context, string service, ServiceCommand.Call call, CancellationToken cancellationToken)
     {
@@ -70,7 +70,7 @@ internal sealed class ServiceGateway(EmbeddedEngine engine, HostedMachines machi
         {
             answer = await engine.Service.ExecuteAsync(context, call.Encode(machine.Prefix), form, cancellationToken);
         }
-        catch (DEngineException refused) when (Refusals.OutcomeOf(refused) is { } outcome)
+        catch (DEngineException refused) when (refused.UnexplainedOutcome is { } outcome)
         {
             // This thread delivers the answers of other callers, so the application's constructors must not run on it.
             var question = new ServiceRead.Refusal(service, call.Message, call.IdempotencyKey.Length > 0, call.Json, outcome);
@@ -185,10 +185,9 @@ internal sealed class ServiceGateway(EmbeddedEngine engine, HostedMachines machi
     {
         // A witness has no state, whichever program it runs.
         if (engine.Metrics.IsWitness && engine.Service.Errors.Refusal() is { } refusal) throw refusal;
-        if (machines.TryFind(service) is { Service: { } core } machine && (!context.IsRemote || core.Messages.All.Any(static type => type.IsExposed))) return machine;
-        string message = context.IsRemote
-            ? $"Node {engine.NodeId} exposes no service \"{service}\". The nodes add it with AddDEngineService, and expose its messages with .Expose()."
-            : $"This node has no service \"{service}\". It has: [{string.Join(", ", machines.All.Where(static known => known.Service is not null).Select(static known => known.Name))}].";
+        if (machines.TryFind(service) is { Service: { } core } machine && (!context.IsRemote || core.Messages.IsAnyExposed)) return machine;
+        if (context.IsRemote) throw Refusal.UnknownService(service).At(new(engine.NodeId)).ToException();
+        string message = $"This node has no service \"{service}\". It has: [{string.Join(", ", machines.All.Where(static known => known.Service is not null).Select(static known => known.Name))}].";
         throw new InvalidRequestException(message, ErrorCodes.NotFound) { IsConfidential = true };
     }
 
@@ -237,7 +236,7 @@ internal sealed class ServiceGateway(EmbeddedEngine engine, HostedMachines machi
         bool IsVisible(string name) => messages.Find(name) is { Role: MessageRole.Event, IsExposed: true } && Allows(context, read.Service, ServiceAccess.Events, name);
     }
 
-    /// <summary>Throws why a command was refused.</summary>
+    /// <summary>Throws why a command was refused, for a leader or a client of a release before 0.5.</summary>
     /// <returns>An empty result: this node knows no cause.</returns>
     private async Task<ServiceAnswer> ThrowCauseAsync(RequestContext context, ServiceRead.Refusal refused, CancellationToken cancellationToken)
     {
@@ -253,13 +252,11 @@ internal sealed class ServiceGateway(EmbeddedEngine engine, HostedMachines machi
         if (refused.Outcome == OperationOutcome.Malformed)
         {
             ServiceErrors.CheckLength(call.Message, call.Json.Length, engine.Options.Limits.MaxValueBytes);
-            if (machine.Service!.Messages.Find(call.Message) is not { Role: MessageRole.Command } type || (call.IsRemote && !type.IsExposed))
-                throw Unknown(machine.Service, call.Message, context);
-            if (machine.Service.MistakeOf(call) is { } mistake) throw new InvalidRequestException(mistake);
+            if ((machine.Service!.RefusalOfName(call) ?? machine.Service.RefusalOfJson(call)) is { } mistake) throw mistake.ToException();
         }
 
-        DEngineException? cause = await engine.ExplainRefusalAsync(call.Encode(machine.Prefix).Span.ToArray(), refused.Outcome, cancellationToken).ConfigureAwait(false)
-            ?? Refusals.OfPassedBound(refused.Outcome, machine);
+        DEngineException? cause = await new ReleasedRefusals(engine)
+            .FindCauseAsync(machine, call.Encode(machine.Prefix).Span.ToArray(), refused.Outcome, cancellationToken).ConfigureAwait(false);
         return cause is null ? new ServiceAnswer.Result(default) : throw cause;
     }
 }

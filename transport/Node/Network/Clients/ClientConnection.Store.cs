@@ -38,6 +38,9 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
     /// <summary>False: the client speaks an older version.</summary>
     public bool SpeaksStore { get; init; }
 
+    /// <summary>The client reads the cause of a refusal, from wire version 5 on.</summary>
+    public bool KnowsCauses { get; init; }
+
     /// <inheritdoc cref="RequestContext.KeepsWatches"/>
     public bool KeepsWatches { get; init; }
 

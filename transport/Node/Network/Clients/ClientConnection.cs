@@ -174,7 +174,7 @@ internal sealed partial class ClientConnection : IFlushable
         if (kind == MessageKind.ClientWatch) RefuseWatch(id, isStranger);
         else if (kind != MessageKind.ClientCommand) DecideHere(RentRead(id, limit, default, default), isStranger ? ReadStatus.Unauthenticated : ReadStatus.Overloaded);
         else if (isStranger) RefuseCommand(BeginCommand(id, StoreMethods.Native.Other), AccessVerdict.Unauthenticated, LongRequest);
-        else AnswerHere(BeginCommand(id, StoreMethods.Native.Other), CommandStatus.Overloaded);
+        else Refuse(BeginCommand(id, StoreMethods.Native.Other), Refusal.TooManyWrites);
         _spans?.Next = default;
         return true;
     }
@@ -211,7 +211,7 @@ internal sealed partial class ClientConnection : IFlushable
 
         // Of a command that is refused, only the key is of interest.
         (command.Bytes, command.Payload) = (payload.Length, (mayPropose ? payload : payload[..Math.Min(payload.Length, RefusedBytesKept)]).ToArray());
-        if (!mayPropose) AnswerHere(command, CommandStatus.Malformed);
+        if (!mayPropose) Refuse(command, _service.Encoded.RefusalOf(kind, payload) ?? Refusal.Unreadable);
         else if (_service.Access.IsEnabled) PauseFor(AdmitAsync(command, kind));
         else Submit(command, kind, command.Payload);
     }
@@ -240,8 +240,8 @@ internal sealed partial class ClientConnection : IFlushable
 
         command.Payload = payload;
         PostResult result = _services.Loop.TrySubmitCommand(command, command.Id, kind, payload);
-        if (result == PostResult.Full) AnswerHere(command, CommandStatus.Overloaded);
-        else if (result == PostResult.Closed) AnswerHere(command, CommandStatus.NoLeader);
+        if (result == PostResult.Full) Refuse(command, Refusal.TooManyWrites);
+        else if (result == PostResult.Closed) Refuse(command, Refusal.NoLeader);
     }
 
     /// <summary>On the loop's thread.</summary>
@@ -252,6 +252,7 @@ internal sealed partial class ClientConnection : IFlushable
         EndCommand(command, OutcomeOf(command, status, reply), _decidedAt, reply.Length);
         if (AccessRefusal.In(reply) is not AccessVerdict.Allowed and var verdict) status = OnRefusedByLog(verdict, status);
         _spans?.EndWrite(id, status, leader, reply);
+        reply = ForClient(status, reply);
 
         // A transaction's reply can exceed the smallest frame that a client may name, and the loop must not fail over that.
         bool fits = reply.Length <= _frameBytesMax - ResultOverheadBytes;
@@ -285,9 +286,15 @@ internal sealed partial class ClientConnection : IFlushable
         ulong id = command.Id;
         EndCommand(command, outcome ?? OutcomeOf(command, status, reply), _service.Now, reply.Length);
         _spans?.EndWrite(id, status, _services.Loop.Counters.Leader, reply);
-        _answers.Add(new ClientResult(id, status, _services.Loop.Counters.Leader), reply);
+        _answers.Add(new ClientResult(id, status, _services.Loop.Counters.Leader), ForClient(status, reply));
         _answers.Wake();
     }
+
+    private void Refuse(PendingCommand command, Refusal refusal) => AnswerHere(command, refusal.Status, refusal.At(Node).Encode());
+
+    /// <summary>A refusal stays certain without its cause, so a cause that exceeds the client's frames is left out too.</summary>
+    private ReadOnlySpan<byte> ForClient(CommandStatus status, ReadOnlySpan<byte> reply) =>
+        KnowsCauses && reply.Length <= _frameBytesMax - ResultOverheadBytes ? reply : RefusalCodec.ForRelease(status, reply);
 
     private readonly struct RequestHandler(ClientConnection connection) : IClientRequestHandler
     {

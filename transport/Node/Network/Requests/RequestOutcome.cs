@@ -86,7 +86,7 @@ internal static class RequestOutcomes
         CommandStatus.NoLeader => RequestOutcome.NoLeader,
         CommandStatus.Overloaded or CommandStatus.SessionWindowExceeded => RequestOutcome.Overloaded,
         CommandStatus.Unknown => RequestOutcome.UnknownOutcome,
-        CommandStatus.StorageFull => RefusalCause.IsLargeDeletion(reply) ? RequestOutcome.TooLarge : RequestOutcome.StorageFull,
+        CommandStatus.StorageFull => RefusalCodec.CauseIn(status, reply) == RefusalCause.LargeDeletion ? RequestOutcome.TooLarge : RequestOutcome.StorageFull,
 
         // A command that its caller may not send is malformed, and the reply says why.
         _ => OfReply(reply) is not RequestOutcome.Ok and var refusal ? refusal : RequestOutcome.InvalidRequest,

@@ -15,7 +15,7 @@ namespace DEngine.Network.Service;
 /// <param name="Read">On the loop; total. Gets nothing if the command was not applied.</param>
 internal sealed record ReplyForm<T>(Func<ReadOnlySpan<byte>, T> Read)
 {
-    /// <summary>The caller reads the store's refusals itself, and takes "malformed" for an answer.</summary>
+    /// <summary>The caller reads the store's refusals itself, and takes a "malformed" without a cause for an answer.</summary>
     public bool IsRaw { get; init; }
 
     /// <summary>The application's state machine that the command is for; null: the store.</summary>
@@ -38,8 +38,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
     private readonly TimeSpan _startedAt = service.Now;
     private OperationOutcome _outcome;
     private RequestOutcome _replied;
-    private bool _isOfMemory;
-    private bool _isLargeDeletion;
+    private Refusal? _refusal;
     private KeyValueReply _simple;
     private T _result = default!;
 
@@ -71,8 +70,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
     void IOperationReceiver.OnOperationResult(OperationOutcome outcome, ReadOnlySpan<byte> reply)
     {
         (_outcome, _result) = (outcome, form.Read(outcome == OperationOutcome.Applied ? reply : default));
-        _isOfMemory = RefusalCause.IsMemory(reply);
-        _isLargeDeletion = outcome == OperationOutcome.StorageFull && RefusalCause.IsLargeDeletion(reply);
+        _refusal = RefusalCodec.Read(outcome, reply);
         EngineActivities.End(Span?.SetTag(EngineActivities.LeaderTag, (long)service.Loop.Counters.Leader.Value), outcome, OperationOutcome.Applied);
         if (form.IsJudged) _ = KeyValueReply.TryRead(reply, out _simple);
         if (form.Machine is null) Span?.SetReply(reply);
@@ -83,12 +81,11 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
     void IDecidedAnswer.Run()
     {
         End();
-        bool isDone = form.IsRaw ? _outcome is OperationOutcome.Applied or OperationOutcome.Malformed
+        bool isDone = form.IsRaw ? _outcome == OperationOutcome.Applied || _refusal is { Status: CommandStatus.Malformed, IsStated: false }
             : _outcome == OperationOutcome.Applied && (form.Machine is not null || _simple.Status == KeyValueStatus.Ok);
         if (_outcome != OperationOutcome.Unknown && AccessRefusal.In(_simple) is not AccessVerdict.Allowed and var verdict) _ = RepeatAsync(verdict);
         else if (isDone) Finish(error: null);
-        else if (_isLargeDeletion) Finish(StoreErrors.LargeDeletion());
-        else Finish(_simple.Status == KeyValueStatus.QuotaExceeded ? StoreErrors.QuotaExceeded() : ErrorOf(_outcome));
+        else Finish(_simple.Status == KeyValueStatus.QuotaExceeded ? StoreErrors.QuotaExceeded() : ErrorOf(_outcome == OperationOutcome.Applied ? Refusal.Unreadable : _refusal));
     }
 
     protected override void OnCancelled()
@@ -116,10 +113,17 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
 
     private void GiveUp()
     {
-        if (!Task.IsCompleted) Fail(ErrorOf(OperationOutcome.Unknown));
+        if (!Task.IsCompleted) Fail(ErrorOf(refusal: null));
     }
 
-    private Exception ErrorOf(OperationOutcome outcome) => service.Errors.Of(outcome, form.Machine, context.Fence, _isOfMemory, CancellationToken);
+    /// <param name="refusal">Null: the outcome is unknown.</param>
+    private Exception ErrorOf(Refusal? refusal)
+    {
+        if (refusal is null) return RequestErrors.UnknownOutcome(context.Fence, CancellationToken);
+        Exception error = service.Errors.Of(form.Machine is { } machine ? refusal with { Machine = machine } : refusal, context.Fence, CancellationToken);
+        if (!refusal.IsStated && error is DEngineException refused) refused.UnexplainedOutcome = _outcome;
+        return error;
+    }
 
     private async Call<bool> RepeatAsync(AccessVerdict verdict)
     {

@@ -1,7 +1,5 @@
 using DEngine.Core.EventLoop;
-using DEngine.Protocol.Client;
 using DEngine.Protocol.Messages;
-using DEngine.Protocol.Primitives;
 
 namespace DEngine.Network.Service;
 
@@ -32,36 +30,24 @@ internal sealed class RequestErrors(TimeSpan timeout, Func<string?> whyRefused, 
         _ => NotTaken("read"),
     };
 
-    /// <param name="outcome">Of a write that has no result.</param>
-    /// <param name="machine">The state machine that it was for; null: the store.</param>
+    /// <param name="refusal">Of a write.</param>
     /// <param name="fence">See <see cref="RequestContext.Fence"/>.</param>
-    /// <param name="isOfMemory">See <see cref="RefusalCause"/>.</param>
     /// <param name="cancellationToken">The caller's.</param>
-    public Exception Of(OperationOutcome outcome, string? machine, long fence, bool isOfMemory, CancellationToken cancellationToken)
+    public Exception Of(Refusal refusal, long fence, CancellationToken cancellationToken)
     {
-        string target = machine is null ? "the key-value store" : $"the state machine \"{machine}\"";
-        return outcome switch
-        {
-            OperationOutcome.Applied or OperationOutcome.Malformed =>
-                new InvalidRequestException($"The leader lacks {target}, or cannot read this command for it. Run the same version of the application on every node.")
-                { IsConfidential = true },
-            OperationOutcome.NoLeader when cancellationToken.IsCancellationRequested =>
-                new OperationCanceledException("The write was cancelled before a leader took it: it has not happened, and will not.", cancellationToken),
-            OperationOutcome.NoLeader when fence != 0 => new NoLeaderException(
-                $"Nothing was written: this leader service belongs to term {fence}, in which its node no longer leads or reaches no majority. Let the service end.", leader()),
-            OperationOutcome.NoLeader => NotTaken("write"),
-            OperationOutcome.Overloaded => new OverloadedException(
-                $"Too many writes are waiting in the cluster: more than raft.backpressure or the memory budget allows, or than {target} can apply in time. "
-                + "Nothing was written; try again."),
-            OperationOutcome.StorageFull => StorageFullException.Of(isOfMemory),
-            OperationOutcome.Unknown when cancellationToken.IsCancellationRequested => new UnknownOutcomeException(
-                "The caller stopped waiting: the write may have happened, or may still.", new OperationCanceledException(cancellationToken)),
-            OperationOutcome.Unknown when fence != 0 => new UnknownOutcomeException(
-                $"No answer came while this node led in term {fence}: the write may have happened, or may still, but not after a write of a later leader."),
-            OperationOutcome.Unknown => new UnknownOutcomeException("No answer came in time: the write may have happened, or may still."),
-            _ => throw new InvariantViolationException($"unknown outcome {outcome}"),
-        };
+        if (refusal.Status == CommandStatus.NoLeader && cancellationToken.IsCancellationRequested)
+            return new OperationCanceledException("The write was cancelled before a leader took it: it has not happened, and will not.", cancellationToken);
+        if (!refusal.IsOfNoLeader()) return refusal.ToException(leader());
+        return fence == 0 ? NotTaken("write") : new NoLeaderException(
+            $"Nothing was written: this leader service belongs to term {fence}, in which its node no longer leads or reaches no majority. Let the service end.", leader());
     }
+
+    /// <inheritdoc cref="Of(Protocol.Messages.Refusal, long, CancellationToken)" path="/param"/>
+    public static UnknownOutcomeException UnknownOutcome(long fence, CancellationToken cancellationToken) =>
+        cancellationToken.IsCancellationRequested
+            ? new("The caller stopped waiting: the write may have happened, or may still.", new OperationCanceledException(cancellationToken))
+        : fence != 0 ? new($"No answer came while this node led in term {fence}: the write may have happened, or may still, but not after a write of a later leader.")
+        : new("No answer came in time: the write may have happened, or may still.");
 
     private DEngineException NotTaken(string what)
     {
