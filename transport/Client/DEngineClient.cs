@@ -203,7 +203,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
         : address;
 
     /// <summary>Of a write that has no result.</summary>
-    private Exception ErrorOf(in WriteResult written) => written switch
+    private DEngineException ErrorOf(in WriteResult written) => written switch
     {
         { Outcome: OperationOutcome.NoLeader } when _isDisposed => Disposed(),
         { Cause: { } refusal } => refusal.IsOfNoLeader() ? NotServed() : refusal.ToException(),

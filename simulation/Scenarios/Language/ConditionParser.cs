@@ -73,7 +73,7 @@ internal sealed class ConditionParser(RunPlan plan)
     }
 
     /// <summary>What is said, of whichever node.</summary>
-    private static Func<int, Condition> ReadOfNode(Words words, int example)
+    private Func<int, Condition> ReadOfNode(Words words, int example)
     {
         string word = words.Next($"what is to be the case with n{example + 1}");
         switch (word)

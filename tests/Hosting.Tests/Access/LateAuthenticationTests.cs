@@ -1,3 +1,4 @@
+using DEngine.Engine;
 using DEngine.Hosting.Tests.Engine;
 using DEngine.Network.Access;
 using DEngine.Protocol.Messages;
@@ -16,8 +17,8 @@ public sealed class LateAuthenticationTests
         Administrator stranger = await AdmitAsync(engine, user: null);
         await SecuredCluster.SecureAsync(engine);
 
-        Assert.Equal(ErrorCodes.Unauthenticated, await SecuredCluster.OutcomeOfAsync(() => engine.WriteSnapshotAsync(stranger, backup, ReadConsistency.Linearizable, default)));
-        Assert.Equal(ErrorCodes.Unauthenticated, await SecuredCluster.OutcomeOfAsync(() => engine.OrderAsync(stranger, EmbeddedEngine.TransferOrder(1), default)));
+        Assert.Equal(ErrorCodes.Unauthenticated, await SecuredCluster.OutcomeOfAsync(() => engine.Parts.Backups.WriteSnapshotAsync(stranger, backup, ReadConsistency.Linearizable, default)));
+        Assert.Equal(ErrorCodes.Unauthenticated, await SecuredCluster.OutcomeOfAsync(() => engine.Parts.Members.OrderAsync(stranger, MemberOrders.TransferOrder(1), default)));
         Assert.Equal(0, backup.Length);
     }
 
@@ -60,7 +61,7 @@ public sealed class LateAuthenticationTests
 
         await cluster.StartNodeAsync(1);
         EmbeddedEngine late = await cluster.StartNodeAsync(5);
-        await EngineCluster.UntilAsync(() => late.Access.IsEnabled);
+        await EngineCluster.UntilAsync(() => late.Parts.Logins.Access.IsEnabled);
         await Assert.ThrowsAsync<UnauthenticatedException>(() => late.ClientWith(token: null).GetAsync("any", ReadConsistency.Eventual).AsTask());
     }
 
@@ -73,8 +74,8 @@ public sealed class LateAuthenticationTests
         foreach (EmbeddedEngine engine in cluster.Running)
         {
             Assert.Equal(ErrorCodes.Unauthenticated, await OutcomeAsync(engine, null));
-            Administrator root = await engine.Access.DemandRootAsync(Caller.From(SecuredCluster.Origin, certificateName: "root"), "/accept-loss", isJudgedAgain: false, default);
-            await engine.AcceptLossAsync(root, [1], default);
+            Administrator root = await engine.Parts.Logins.Access.DemandRootAsync(Caller.From(SecuredCluster.Origin, certificateName: "root"), "/accept-loss", isJudgedAgain: false, default);
+            await engine.Parts.Losses.OrderAsync(root, new LossOrder([1]), default);
         }
 
         await cluster.UntilLoggedAsync("turns them on again");
@@ -123,7 +124,7 @@ public sealed class LateAuthenticationTests
     }
 
     private static async Task<Administrator> AdmitAsync(EmbeddedEngine engine, string? user) =>
-        await engine.Access.DemandRootAsync(Caller.From(SecuredCluster.Origin, user is null ? null : await engine.TokenOfAsync(user)), "/snapshot", isJudgedAgain: false, default);
+        await engine.Parts.Logins.Access.DemandRootAsync(Caller.From(SecuredCluster.Origin, user is null ? null : await engine.TokenOfAsync(user)), "/snapshot", isJudgedAgain: false, default);
 
     private static Task<string> OutcomeAsync(EmbeddedEngine engine, string? user) => SecuredCluster.OutcomeOfAsync(() => AdmitAsync(engine, user));
 }

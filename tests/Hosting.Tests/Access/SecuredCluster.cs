@@ -44,10 +44,10 @@ internal static class SecuredCluster
     });
 
     public static Task<string> TokenOfAsync(this EmbeddedEngine engine, string user, string? password = null, string origin = Origin) =>
-        engine.IssueTokenAsync(user, password ?? PasswordOf(user), origin, CancellationToken.None);
+        engine.Parts.Logins.IssueTokenAsync(user, password ?? PasswordOf(user), origin, CancellationToken.None);
 
     /// <summary>As HTTP and gRPC get it.</summary>
-    public static IKeyValueClient ClientWith(this EmbeddedEngine engine, string? token) => engine.ClientFor(Caller.From(Origin, token));
+    public static IKeyValueClient ClientWith(this EmbeddedEngine engine, string? token) => engine.Parts.Store.ClientFor(Caller.From(Origin, token));
 
     /// <summary>"ok", or the error's code.</summary>
     public static async Task<string> OutcomeOfAsync(Func<Task> request)

@@ -167,7 +167,7 @@ public sealed class MistakeTests : IDisposable
             listen_address = "127.0.0.1:9081"
             initial_cluster = [{ id = 1, address = "127.0.0.1:9081" }]
             """));
-        ConfigurationResult loaded = EmbeddedEngine.Load(_place.In("node.toml"));
+        ConfigurationResult loaded = DEngine.Engine.NodeOpener.Load(_place.In("node.toml"));
         Assert.Empty(loaded.Mistakes);
         Assert.Empty(ConfigurationLoader.Check(loaded.Options!).Mistakes);
     }

@@ -9,7 +9,7 @@ internal static class FaultyMemory
     /// <summary>Changes a value where the node keeps it. A get would only give a copy.</summary>
     public static void FlipBit(EmbeddedEngine engine, string key)
     {
-        using StoreView view = engine.Service.Store!.Open();
+        using StoreView view = engine.Parts.Store.Service.Store!.Open();
         MemoryMarshal.AsMemory(view.Root.Values.Load(TreeReader.Find(view.Root.Tree, Encoding.UTF8.GetBytes(key))!.Value)).Span[0] ^= 1;
     }
 }

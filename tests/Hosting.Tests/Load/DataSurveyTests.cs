@@ -13,12 +13,12 @@ public sealed class DataSurveyTests
         await cluster[1].Client.PutAsync("deleted/1", new byte[1_000_000]);
         await cluster[1].Client.DeleteAsync("deleted/1");
 
-        DataSizes exact = await cluster[1].DataSurvey!.GetAsync();
+        DataSizes exact = await cluster[1].Parts.Store.DataSurvey!.GetAsync();
         Assert.Equal((12_000, 3_900_000, false), (exact.Keys, exact.Bytes, exact.IsEstimate));
         Assert.Equal(
             [("/registry/secrets/shop/", 3000.0, 3_000_000.0), ("users:", 9000.0, 900_000.0)], exact.Prefixes.Select(static row => (row.Prefix, row.Tally.Count, row.Tally.Bytes)));
 
-        DataSizes sampled = cluster[1].Service.Store!.Read(4000, DataSurvey.Of);
+        DataSizes sampled = cluster[1].Parts.Store.Service.Store!.Read(4000, DataSurvey.Of);
         Assert.True(sampled.IsEstimate);
         Assert.Equal(exact.Prefixes.Select(static row => row.Prefix), sampled.Prefixes.Select(static row => row.Prefix));
         Assert.All(exact.Prefixes.Zip(sampled.Prefixes), static rows => Assert.InRange(rows.Second.Tally.Bytes / rows.First.Tally.Bytes, 0.8, 1.2));

@@ -51,7 +51,7 @@ public sealed class LaggingNodeTests
         await lagging.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
         await using DEngineClient native = await ConnectToAsync(cluster, node: 2);
         await using KeyWatch moved = await native.OpenWatchAsync("key");
-        await using KeyWatch remote = await lagging.ClientFor(Caller.Trusted).OpenWatchAsync("key");
+        await using KeyWatch remote = await lagging.Parts.Store.ClientFor(Caller.Trusted).OpenWatchAsync("key");
         await using KeyWatch embedded = await lagging.Client.OpenWatchAsync("key");
         Task<WatchBatch> ending = OpenWatchTests.NextAsync(remote);
 

@@ -71,7 +71,7 @@ public sealed class RemoteStoreTests
         var frames = new FrameBuffer();
         for (ulong id = 1; id <= 3; id++) MessageEncoder.Write(frames, new ClientWatch(id), new(StoreCodec.Encode(new WatchRequest(KeyRange.Key("a"), new())).Span));
         await socket.SendAsync(frames.WrittenMemory);
-        await EngineCluster.UntilAsync(() => cluster.Any.WatchCount == 3);
+        await EngineCluster.UntilAsync(() => cluster.Any.Parts.Store.WatchCount == 3);
 
         Assert.Equal(ErrorCodes.Overloaded, await CodeOfAsync(cluster.Any.Client.OpenWatchAsync("b").AsTask()));
         await cluster.UntilLoggedAsync("All 3 watches are in use, and one connection from 127.0.0.1 has 3 of them");

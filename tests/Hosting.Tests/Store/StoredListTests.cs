@@ -26,7 +26,7 @@ public sealed class StoredListTests
         EmbeddedEngine restored = await cluster.StartNodeAsync(1);
 
         Assert.Throws<RevisionCompactedException>(
-            () => StoredPage.Of(restored.Service, new RangeQuery(KeyRange.All, new RangeOptions { Revision = asked }), new AnswerRoom(1 << 20)));
+            () => StoredPage.Of(restored.Parts.Store.Service, new RangeQuery(KeyRange.All, new RangeOptions { Revision = asked }), new AnswerRoom(1 << 20)));
     }
 
     /// <summary>A native frame is made again for each piece that a slow client takes, and has to be the same each time.</summary>
@@ -37,7 +37,7 @@ public sealed class StoredListTests
     public async Task A_native_answer_that_is_under_way_outlasts_a_compaction(StateMachineKind kind)
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => options.Storage.StateMachine = kind);
-        (IKeyValueClient store, StoreService service) = (cluster.Any.Client, cluster.Any.Service);
+        (IKeyValueClient store, StoreService service) = (cluster.Any.Client, cluster.Any.Parts.Store.Service);
         string[] values = [new('a', 100_000), new('b', 100_000), new('c', 100_000)];
         foreach (string value in values) await store.PutAsync(value[..1], value);
         var query = new StoreQuery.Ranges([new RangeQuery(KeyRange.All, RangeOptions.Default)]);

@@ -49,7 +49,7 @@ public sealed class WatchClusterTests
         await using EngineCluster cluster = await EngineCluster.StartAsync(2, SecondIsLearner);
         EmbeddedEngine learner = cluster.Engines[1]!;
         await using Watcher embedded = await Watcher.BeginAsync(learner.Client, "key");
-        await using Watcher remote = await Watcher.BeginAsync(learner.ClientFor(Caller.Trusted), "key");
+        await using Watcher remote = await Watcher.BeginAsync(learner.Parts.Store.ClientFor(Caller.Trusted), "key");
         Task<WatchBatch> next = embedded.NextChangeAsync();
 
         await cluster.StopNodeAsync(1);

@@ -56,7 +56,7 @@ public sealed class ServedNode : IAsyncLifetime, IDisposable
         Paths = [.. routes.Keys];
         _http = await HttpServer.StartAsync(_node, connections, routes, limits.TxnBodyBytesMax, NullLoggerFactory.Instance);
         _engine = await EmbeddedEngine.StartAsync(options, new EngineServices { HttpConnections = connections.Offer });
-        _node.Set(_engine);
+        _node.Set(_engine.Parts);
         _ = await _engine.WaitReadyAsync().WaitAsync(TimeSpan.FromSeconds(60));
         Client = new HttpClient { BaseAddress = new Uri($"http://{address}"), Timeout = TimeSpan.FromSeconds(60) };
     }

@@ -28,13 +28,13 @@ public static class MonitoringEndpointExtensions
             return Map(endpoints, new ClientMonitoring(ClientHealthCheck.For(endpoints.ServiceProvider), lifetime.ApplicationStopping).Handlers);
         if (engine is not null)
         {
-            node.Set(engine);
+            node.Set(engine.Parts);
         }
         else
         {
             EngineHost host = endpoints.ServiceProvider.GetService<EngineHost>()
                 ?? throw new InvalidOperationException("MapDEngineMonitoring needs an engine: call AddDEngine on the application's services, or pass one.");
-            _ = lifetime.ApplicationStarted.Register(() => node.Set(host.Engine));
+            _ = lifetime.ApplicationStarted.Register(() => node.Set(host.Engine.Parts));
         }
 
         _ = lifetime.ApplicationStopping.Register(node.SetStopping);

@@ -1,3 +1,4 @@
+using DEngine.Engine;
 using DEngine.Etcd.Rpc;
 using DEngine.Protocol.Messages;
 using DEngine.Store;
@@ -5,25 +6,35 @@ using DEngine.Store;
 namespace DEngine.Etcd;
 
 /// <summary>What one call works with.</summary>
-/// <param name="Engine">For members and maintenance. It checks nothing: <see cref="Serving.AccessBinder"/> does.</param>
+/// <param name="Parts">They check no right: <see cref="Serving.AccessBinder"/> does.</param>
 /// <param name="Client">The store, on behalf of the caller.</param>
 /// <param name="Node">Remembers what it has answered.</param>
-internal readonly record struct EtcdCall(EmbeddedEngine Engine, IKeyValueClient Client, EtcdNode Node)
+internal readonly record struct EtcdCall(NodeParts Parts, IKeyValueClient Client, EtcdNode Node)
 {
+    public ClusterView View => Parts.View;
+
+    public NodeStore Keys => Parts.Store;
+
+    public NodeLogins Logins => Parts.Logins;
+
+    public MemberOrders Members => Parts.Members;
+
+    public NodeBackups Backups => Parts.Backups;
+
     /// <summary>What is behind <see cref="Client"/>.</summary>
     public StoreCalls Store => StoreCalls.Of(Client);
 
     /// <summary>For a read that is not "serializable". Never eventual, whatever the node's default is: etcd's clients rely on it.</summary>
-    public ReadConsistency Linearizable => Engine.StrongConsistency;
+    public ReadConsistency Linearizable => Keys.StrongConsistency;
 
     /// <summary>A follower answers a write before it applies it. etcd does not, so its clients expect their own writes at the same node.</summary>
-    public bool LagsBehindAnswers => Engine.StoreRevision < Node.AnsweredRevision;
+    public bool LagsBehindAnswers => Keys.Revision < Node.AnsweredRevision;
 
     /// <summary>For a "serializable" read.</summary>
     public ReadConsistency Serializable => LagsBehindAnswers ? Linearizable : ReadConsistency.Eventual;
 
     /// <summary>The header of an answer, with the newest revision that this node knows of.</summary>
-    public ResponseHeader Header() => Header(Math.Max(Engine.StoreRevision, Node.AnsweredRevision));
+    public ResponseHeader Header() => Header(Math.Max(Keys.Revision, Node.AnsweredRevision));
 
     /// <summary>The header of the answer to a write.</summary>
     public ResponseHeader WriteHeader(long revision)
@@ -34,5 +45,5 @@ internal readonly record struct EtcdCall(EmbeddedEngine Engine, IKeyValueClient 
 
     /// <summary>A member's id is its node id. The cluster's id is drawn when the cluster is formed, and anew after a restore.</summary>
     public ResponseHeader Header(long revision) =>
-        new() { ClusterId = Engine.History.Root, MemberId = Engine.NodeId, Revision = revision, RaftTerm = (ulong)Engine.Metrics.Term };
+        new() { ClusterId = View.History.Root, MemberId = View.NodeId, Revision = revision, RaftTerm = (ulong)View.Metrics.Term };
 }

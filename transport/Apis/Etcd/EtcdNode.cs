@@ -1,3 +1,4 @@
+using DEngine.Engine;
 using DEngine.Etcd.Services;
 using DEngine.Server.Http;
 using Grpc.Core;
@@ -43,7 +44,7 @@ internal sealed class EtcdNode(NodeHandle handle, RequestLimits limits, ILoggerF
     /// <inheritdoc cref="Enter(HttpContext, bool, bool)"/>
     public EtcdCall Enter(ServerCallContext context, bool insistsOnConsistency = true, bool mayWatch = false) => Enter(context.GetHttpContext(), insistsOnConsistency, mayWatch);
 
-    /// <summary>Gives a call its engine and its store. Every call, by gRPC or as JSON, begins here.</summary>
+    /// <summary>Gives a call the node's parts and its store. Every call, by gRPC or as JSON, begins here.</summary>
     /// <remarks>A node that is stopping still serves what has reached it, for etcd's clients never repeat a write that was refused.</remarks>
     /// <param name="context">Of the call.</param>
     /// <param name="insistsOnConsistency">False for d-engine's service, whose reads obey raft.read_consistency.allow_client_override.</param>
@@ -51,8 +52,8 @@ internal sealed class EtcdNode(NodeHandle handle, RequestLimits limits, ILoggerF
     /// <exception cref="RpcException">The node is starting, or knows no leader and the client demands one.</exception>
     public EtcdCall Enter(HttpContext context, bool insistsOnConsistency = true, bool mayWatch = false)
     {
-        EmbeddedEngine engine = handle.Engine ?? throw EtcdErrors.Own(StatusCode.Unavailable, "this node is still starting; try again in a moment");
-        if (engine.Leader is null && RequiresLeader(context)) throw EtcdErrors.NoLeader();
-        return new EtcdCall(engine, engine.ClientFor(Callers.OfEtcd(context, engine), insistsOnConsistency, mayWatch ? context.Connection.Id : null), this);
+        NodeParts parts = handle.Parts ?? throw EtcdErrors.Own(StatusCode.Unavailable, "this node is still starting; try again in a moment");
+        if (parts.View.Leader is null && RequiresLeader(context)) throw EtcdErrors.NoLeader();
+        return new EtcdCall(parts, parts.Store.ClientFor(Callers.OfEtcd(context, parts.Logins), insistsOnConsistency, mayWatch ? context.Connection.Id : null), this);
     }
 }

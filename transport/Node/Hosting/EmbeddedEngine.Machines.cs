@@ -1,29 +1,44 @@
-using DEngine.Core.Nodes;
-using DEngine.Core.StateMachine.Control;
-using DEngine.Core.StateMachine.Json;
-using DEngine.Core.StateMachine.Replicas;
-using DEngine.Engine;
-using DEngine.Engine.Texts;
+using DEngine.Core.StateMachine;
 using DEngine.Network.Access;
-using DEngine.Network.Service;
-using DEngine.Protocol.Client;
-using DEngine.Protocol.Identity;
-using DEngine.Protocol.Primitives;
-using DEngine.StateMachines;
 
 namespace DEngine;
 
-/// <content>What an operator can see of the application's state machines, and do about them: see docs/guides/releases.md.</content>
+/// <content>The application's state machines: using them, looking into them, and an operator's orders.</content>
 public sealed partial class EmbeddedEngine
 {
-    private static readonly TimeSpan MachinePause = TimeSpan.FromMilliseconds(20);
+    /// <summary>One of <see cref="EngineServices.StateMachines"/>, through this node.</summary>
+    /// <param name="name">Null: the only one of that type.</param>
+    /// <exception cref="InvalidOperationException">There is no such state machine, or more than one.</exception>
+    public IReplicated<TMachine> StateMachine<TMachine>(string? name = null)
+        where TMachine : class, IStateMachine => Parts.Machines.Of<TMachine>(name, fence: 0);
 
     /// <summary>The application's state machines in order of name: their versions, and where they have halted. As far as this node has applied the log.</summary>
     /// <exception cref="NotReadyException">The node has stopped.</exception>
     public Task<IReadOnlyList<StateMachineStatus>> GetStateMachinesAsync(CancellationToken cancellationToken = default) =>
-        AskLoopAsync<IReadOnlyList<StateMachineStatus>>(
-            static (node, _) => new PrintableList<StateMachineStatus>(node.Machines!.Set.Replicas.ToArray().Select(replica => StatusOf(replica, node))),
-            cancellationToken);
+        Parts.MachineOrders.GetStateMachinesAsync(cancellationToken);
+
+    /// <summary>A state machine as this node holds it: the start of its state, its timers, its events and their handlers. It works while it is halted too.</summary>
+    /// <param name="name">Of the state machine.</param>
+    /// <param name="timersMax">So many timers are listed; all are counted.</param>
+    /// <param name="cancellationToken">Stops the waiting.</param>
+    /// <exception cref="InvalidRequestException">There is no state machine of that name.</exception>
+    public Task<StateMachineDetails> GetStateMachineAsync(string name, int timersMax = 10, CancellationToken cancellationToken = default) =>
+        Parts.Inspector.GetStateMachineAsync(Caller.Trusted, name, timersMax, cancellationToken);
+
+    /// <summary>The last 100 commands and timers that this node has given to a state machine since it started, oldest first.</summary>
+    /// <param name="name">Of the state machine.</param>
+    /// <param name="cancellationToken">Stops the waiting.</param>
+    /// <exception cref="InvalidRequestException">There is no state machine of that name.</exception>
+    public async Task<IReadOnlyList<StateMachineCommand>> GetRecentCommandsAsync(string name, CancellationToken cancellationToken = default) =>
+        (await Parts.Inspector.GetRecentLogAsync(Caller.Trusted, name, cancellationToken).ConfigureAwait(false)).Commands;
+
+    /// <summary>Writes the whole state of a service or a JSON state machine, as of one entry, as JSON. Commands go on meanwhile.</summary>
+    /// <param name="name">Of the state machine.</param>
+    /// <param name="destination">Stays open.</param>
+    /// <param name="cancellationToken">Stops the writing.</param>
+    /// <exception cref="InvalidRequestException">There is no state machine of that name, or this node cannot show its state.</exception>
+    public Task WriteStateAsync(string name, Stream destination, CancellationToken cancellationToken = default) =>
+        Parts.Inspector.WriteStateAsync(Caller.Trusted, name, destination, cancellationToken);
 
     /// <summary>
     /// Ends a release: raises a state machine's version in the log to the one that all members run. Until then every node can go back to the code before;
@@ -34,7 +49,7 @@ public sealed partial class EmbeddedEngine
     /// <returns>The cluster's version.</returns>
     /// <exception cref="InvalidRequestException">A member runs older code; the message names it. Nothing has happened.</exception>
     public Task<int> RaiseVersionAsync(string name, CancellationToken cancellationToken = default) =>
-        RaiseVersionAsync(by: null, name, cancellationToken);
+        Parts.MachineOrders.RaiseVersionAsync(by: null, name, cancellationToken);
 
     /// <summary>Has every node leave out the command on which a state machine has halted, and go on with those after it. At any node.</summary>
     /// <param name="name">Of the state machine.</param>
@@ -42,7 +57,7 @@ public sealed partial class EmbeddedEngine
     /// <param name="cancellationToken">Stops the waiting.</param>
     /// <exception cref="InvalidRequestException">It has not halted on that entry, or a majority has applied it. Nothing has happened.</exception>
     public Task SkipCommandAsync(string name, long index, CancellationToken cancellationToken = default) =>
-        SkipCommandAsync(by: null, name, index, cancellationToken);
+        Parts.MachineOrders.SkipCommandAsync(by: null, name, index, cancellationToken);
 
     /// <summary>
     /// Declares one member's state of a halted state machine the right one, whatever was agreed before. The others take it from there, and theirs is lost. At any
@@ -53,97 +68,29 @@ public sealed partial class EmbeddedEngine
     /// <param name="cancellationToken">Stops the waiting.</param>
     /// <exception cref="InvalidRequestException">It has not halted, or that member does not run it. Nothing has happened.</exception>
     public Task AdoptStateAsync(string name, uint nodeId, CancellationToken cancellationToken = default) =>
-        AdoptStateAsync(by: null, name, nodeId, cancellationToken);
+        Parts.MachineOrders.AdoptStateAsync(by: null, name, nodeId, cancellationToken);
 
-    internal Task<int> RaiseVersionAsync(Administrator? by, string name, CancellationToken cancellationToken) =>
-        OrderMachineAsync(by, new MachineControl.Raise(name), cancellationToken);
+    /// <summary>Has a handler give up the event at which it is stuck, and go on with the next. A call for that event is cancelled. At any node; may be repeated.</summary>
+    /// <param name="name">Of the state machine.</param>
+    /// <param name="handler">Such as <c>Mailer:Sold</c>. <c>Mailer</c> is enough if it handles one type of event.</param>
+    /// <param name="position">Of the event, as the error in the leader's log names it.</param>
+    /// <param name="cancellationToken">Stops the waiting.</param>
+    /// <returns>False: the handler was past that event already, and nothing has happened.</returns>
+    /// <exception cref="InvalidRequestException">There is no such handler, or that is not its next event. Nothing has happened.</exception>
+    /// <exception cref="StateMachineHaltedException">The state machine has halted. Nothing has happened.</exception>
+    public Task<bool> SkipEventAsync(string name, string handler, EventPosition position, CancellationToken cancellationToken = default) =>
+        Parts.HandlerOrders.SkipEventAsync(by: null, name, handler, position, cancellationToken);
 
-    internal Task SkipCommandAsync(Administrator? by, string name, long index, CancellationToken cancellationToken) =>
-        OrderMachineAsync(by, new MachineControl.Skip(name, index), cancellationToken);
-
-    internal Task AdoptStateAsync(Administrator? by, string name, uint nodeId, CancellationToken cancellationToken) =>
-        OrderMachineAsync(by, new MachineControl.Adopt(name, new NodeId(nodeId)), cancellationToken);
-
-    /// <summary>Reads the published state of a state machine, unless that has halted. The caller has confirmed the read.</summary>
-    /// <exception cref="StateMachineHaltedException">It has halted, and does not recover in time.</exception>
-    internal async ValueTask<TResult> ReadPublishedAsync<TResult>(HostedMachine machine, Func<TResult> read, CancellationToken cancellationToken)
-    {
-        while (true)
-        {
-            if (machine.HasEnded) throw new NotReadyException(NodeCondition.Stopped);
-            HostedMachine.Standing before = machine.Now;
-            if (before.Outage is null)
-            {
-                // A state machine that halts meanwhile may go back to its last good state.
-                TResult result = read();
-                if (ReferenceEquals(before, machine.Now)) return result;
-            }
-
-            await WaitOutOutageAsync(machine, cancellationToken).ConfigureAwait(false);
-        }
-    }
-
-    /// <summary>Waits until a state machine serves again, while that can happen without an operator and the request has time.</summary>
-    /// <exception cref="StateMachineHaltedException">It does not.</exception>
-    private async Task WaitOutOutageAsync(HostedMachine machine, CancellationToken cancellationToken)
-    {
-        for (TimeSpan began = _clock.Now; machine.Now.Outage is { } outage; await Task.Delay(MachinePause, cancellationToken).ConfigureAwait(false))
-        {
-            bool mayRecover = await AskLoopAsync(
-                (node, now) => node.Machines!.MayRecover(node.Machines.Set.Find(machine.Name)!, now), cancellationToken).ConfigureAwait(false);
-            bool isLate = _services.RequestTimeout != Timeout.InfiniteTimeSpan && _clock.Now - began > _services.RequestTimeout;
-            if (!mayRecover || isLate) throw new StateMachineHaltedException(outage);
-        }
-    }
-
-    private async Task<int> OrderMachineAsync(Administrator? by, MachineControl.OfMachine order, CancellationToken cancellationToken)
-    {
-        ArgumentNullException.ThrowIfNull(order.Name, "name");
-        _ = await Service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
-        (bool isIsolating, FeatureLevel level, string[] names) = await AskLoopAsync(
-            by, static (node, _) => (node.Machines!.Set.IsIsolating, node.Raft.Membership.Level, node.Machines.Set.Replicas.ToArray().Select(replica => replica.Name).ToArray()),
-            cancellationToken).ConfigureAwait(false);
-        if (!isIsolating)
-            throw new InvalidRequestException("This needs feature level 0.2. Update every node, then say `dengine upgrade` (UpgradeAsync).", ErrorCodes.UpgradeRequired);
-        if (!names.Contains(order.Name))
-            throw new InvalidRequestException($"This node has no state machine of that name. It has: [{string.Join(", ", names)}].") { IsConfidential = true };
-
-        // The entry would keep its level for good, so a hook that sets a timer could never run.
-        if (order is MachineControl.Raise && level < FeatureLevel.Fourth && _storage.Machines.TryFind(order.Name)?.Machine is IJsonStateMachine { HasOwnHook: true })
-            throw new InvalidRequestException("OnVersionRaised needs feature level 0.4. Say `dengine upgrade` (UpgradeAsync) first.", ErrorCodes.UpgradeRequired);
-        var form = new ReplyForm<byte[]>(static reply => reply.ToArray()) { Machine = order.Name };
-        ControlReply reply = ControlReply.Read(await Service.ExecuteAsync(RequestContext.Internal, CommandBuffer.Copy(order.ToBytes()), form, cancellationToken).ConfigureAwait(false));
-        if (reply.Refusal.Length > 0) throw new InvalidRequestException(reply.Refusal);
-
-        // So that the caller's next request at this node meets the effect.
-        await ((Task)Service.CatchUpAsync(cancellationToken).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return reply.Version;
-    }
-
-    private static StateMachineStatus StatusOf(Replica replica, Node node)
-    {
-        MachineRegistry registry = node.Machines!.Set.Registry;
-        MachineRecord record = replica.Record;
-        return new StateMachineStatus
-        {
-            Name = replica.Name,
-            Version = (record.IsUsed ? record.Code : registry.OldestOf(replica.Name)).Version,
-            Problem = replica.Outage,
-            ComparedIndex = record.Comparison.AgreedIndex,
-            Members = new PrintableList<StateMachineMember>(
-                node.Raft.Membership.Members.ToArray().Where(member => !member.IsWitness).Select(member => MemberOf(member.Id))),
-        };
-
-        StateMachineMember MemberOf(NodeId id)
-        {
-            MachineFault? fault = id == node.Id ? replica.Fault : record.Halts.GetValueOrDefault(id.Value)?.Fault;
-            return new StateMachineMember
-            {
-                NodeId = id.Value,
-                Version = id == node.Id ? replica.Code?.Version : registry.CodeOf(id, replica.Name)?.Version,
-                HaltedAt = fault?.Index,
-                Problem = fault?.Describe(replica.Name, id),
-            };
-        }
-    }
+    /// <summary>
+    /// Takes a handler out of the log, and gives up all events that are kept for it. If the leader's program still has the handler, it begins again with the next
+    /// event. At any node.
+    /// </summary>
+    /// <param name="name">Of the state machine.</param>
+    /// <param name="handler">Such as <c>Mailer:Sold</c>. <c>Mailer</c> is enough if it handles one type of event.</param>
+    /// <param name="cancellationToken">Stops the waiting.</param>
+    /// <returns>False: the log has no such handler, and nothing has happened.</returns>
+    /// <exception cref="InvalidRequestException">There is no such state machine, or the name fits several handlers. Nothing has happened.</exception>
+    /// <exception cref="StateMachineHaltedException">The state machine has halted. Nothing has happened.</exception>
+    public Task<bool> RemoveEventHandlerAsync(string name, string handler, CancellationToken cancellationToken = default) =>
+        Parts.HandlerOrders.RemoveEventHandlerAsync(by: null, name, handler, cancellationToken);
 }

@@ -1,36 +1,16 @@
-using DEngine.Archive;
-using DEngine.Core.Persistence;
-using DEngine.Core.Snapshots;
-using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Directories;
 using DEngine.Engine;
-using DEngine.Network.Access;
 using DEngine.Protocol.Messages;
-using DEngine.Runtime.EventLoop;
 using DEngine.Storage.Backups;
 using DEngine.Storage.Directories;
-using DEngine.Storage.Pages;
 using DEngine.Storage.Snapshots;
 
 namespace DEngine;
 
+/// <content>Backups.</content>
 public sealed partial class EmbeddedEngine
 {
-    /// <summary>Each holds on to every value that is overwritten while it lasts (S3).</summary>
-    private const int BackupsMax = 2;
-
-    private const string DamagedBackupAdvice =
-        $"The node's log names the key. If no other node has the data, put a sound copy of the file back; or {Core.Nodes.PageAdvice.ToGiveUpValue}; or restore the "
-        + "newest backup with 'dengine snapshot restore'.";
-
-    private static readonly TimeSpan BackupPatience = TimeSpan.FromSeconds(30);
-
-    private int _backups;
-
-    /// <summary>Null: the node has no <c>backup.to</c>.</summary>
-    internal NodeArchive? Archive { get; }
-
     /// <summary>
     /// Writes everything replicated, sessions included, as of one entry: a backup. It has every write that was acknowledged, at any node, before this was
     /// called, unless less is asked for. The node goes on meanwhile. The format is that of docs/internals/snapshot-format.md; <c>dengine snapshot restore</c> reads it.
@@ -46,70 +26,7 @@ public sealed partial class EmbeddedEngine
     /// <exception cref="IOException">A value turns out to be damaged on this node's disk. The message names the file.</exception>
     public Task<long> WriteSnapshotAsync(
         Stream destination, ReadConsistency consistency = ReadConsistency.Linearizable, CancellationToken cancellationToken = default) =>
-        WriteSnapshotAsync(by: null, destination, consistency, cancellationToken);
-
-    internal async Task<long> WriteSnapshotAsync(Administrator? by, Stream destination, ReadConsistency consistency, CancellationToken cancellationToken)
-    {
-        ArgumentNullException.ThrowIfNull(destination);
-        try
-        {
-            int backups = Interlocked.Increment(ref _backups);
-            if (backups > BackupsMax) throw new OverloadedException($"This node is writing {BackupsMax} backups already. Ask again later, or another node.");
-
-            // Under overwrites each backup comes to hold a state of its own.
-            bool isAnotherRunning = backups > 1 || Archive is { Archiver.HoldsCapture: true };
-            if (isAnotherRunning && 2 * _loop.Counters[NodeNumber.MemoryDataBytes] > _loop.Counters[NodeNumber.MemoryDataLimitBytes])
-                throw new OverloadedException("This node is writing a backup already, and its memory has no room for another. Ask again later, or another node.");
-            return await WriteCaptureAsync(by, destination, consistency, cancellationToken).ConfigureAwait(false);
-        }
-        finally
-        {
-            Interlocked.Decrement(ref _backups);
-        }
-    }
-
-    private async Task<long> WriteCaptureAsync(Administrator? by, Stream destination, ReadConsistency consistency, CancellationToken cancellationToken)
-    {
-        _ = await Service.ConfirmAsync(consistency, cancellationToken).ConfigureAwait(false);
-
-        // Once bytes have left, a failure has no status of its own over HTTP.
-        if (_loop.Counters[NodeNumber.PagesDamaged] != 0)
-            throw new NotReadyException("A value in this node's pages is damaged, so it can make no backup. Its log says more. Ask another node.");
-        using SnapshotCapture capture = await CaptureAsync(by, cancellationToken).ConfigureAwait(false);
-        if (capture.Last.Index == 0)
-        {
-            throw new NotReadyException(
-                "This node has applied nothing, so there is nothing to save: it is new, or does not know yet which entries of its log are committed. Ask another node, or "
-                + "stop this one and save its directory (dengine snapshot save FILE --data-dir DIR).");
-        }
-
-        var writer = new BackupWriter(capture);
-        try
-        {
-            while (NextOf(writer) is { IsEmpty: false } bytes) await destination.WriteAsync(bytes, cancellationToken).ConfigureAwait(false);
-        }
-        catch (CaptureFailedException)
-        {
-            // The node's own snapshot fails likewise, and halts that state machine. The next backup then does without its code.
-            _ = await AskLoopAsync(static (node, _) => node.SaveSnapshot(), CancellationToken.None).ConfigureAwait(false);
-            throw;
-        }
-
-        await destination.FlushAsync(cancellationToken).ConfigureAwait(false);
-        return capture.Last.Index;
-    }
-
-    private async Task<SnapshotCapture> CaptureAsync(Administrator? by, CancellationToken cancellationToken)
-    {
-        for (TimeSpan began = _clock.Now; _clock.Now - began < BackupPatience; await Task.Delay(MachinePause, cancellationToken).ConfigureAwait(false))
-        {
-            // Not cancelled: a capture that no caller takes would keep old values for good.
-            if (await AskLoopAsync(by, static (node, _) => node.CanCapture ? node.Capture() : null, CancellationToken.None).ConfigureAwait(false) is { } capture)
-                return capture;
-        }
-
-        throw new NotReadyException("A state machine has halted, and this node has not read its last good state from the disk yet. Ask again, or another node.");
-    }
+        Parts.Backups.WriteSnapshotAsync(by: null, destination, consistency, cancellationToken);
 
     /// <summary>Makes the data directory of one node of a new cluster from a backup. Do it for each node but witnesses, before they start.</summary>
     /// <param name="backup">Read to its end; stays the caller's. A copy is kept in the directory meanwhile.</param>
@@ -174,23 +91,4 @@ public sealed partial class EmbeddedEngine
     /// <exception cref="IOException">A node runs on it, it holds no data, or it cannot be read.</exception>
     public static Task<string> SaveDirectoryAsync(string directory, Stream destination, EngineServices? services = null) => Task.Run(() =>
         StoppedDirectory.Read(directory, OfflineDirectory.PlaceForCopyOf(directory), bytes => destination.Write(bytes.Span), services));
-
-    private ReadOnlyMemory<byte> NextOf(BackupWriter writer)
-    {
-        try
-        {
-            return writer.Next();
-        }
-        catch (StateDivergedException wrong)
-        {
-            // A state that is not what its own digest says is nothing to go on with.
-            OnFatal(wrong);
-            throw new NotReadyException("This node has to stop: its state is wrong.");
-        }
-        catch (StorageDamagedException damaged) when (_storage.Reader is PagedStore)
-        {
-            string advice = damaged.IsReadFailure ? "Nothing is lost: check the disk and the file's permissions, and try again or ask another node." : DamagedBackupAdvice;
-            throw new StorageDamagedException($"{damaged.Message.TrimEnd('.')}. The backup is not whole. {advice}");
-        }
-    }
 }

@@ -59,7 +59,7 @@ public sealed record EngineServices
     internal StartProgress? Progress { get; init; }
 
     /// <summary>Gets the node before its port takes the connections that have waited for the start.</summary>
-    internal Action<EmbeddedEngine>? OnOpened { get; init; }
+    internal Action<Engine.NodeParts>? OnOpened { get; init; }
 
     /// <summary>Set by the package DEngine.S3. It throws <see cref="ArgumentException"/> for an address that it cannot use.</summary>
     internal Func<string, IArchive>? OpenS3 { get; init; }

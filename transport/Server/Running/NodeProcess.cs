@@ -44,7 +44,7 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
                 terminal.Error.WriteLine(Describe(mistake));
 
             // A service manager does not restart a node after a wrong use.
-            return EmbeddedEngine.IsAddressMissing(e) ? ExitCode.Fatal : ExitCode.WrongUse;
+            return NodePorts.IsAddressMissing(e) ? ExitCode.Fatal : ExitCode.WrongUse;
         }
         catch (IOException e) when (e is WrongDirectoryException or UnusableDirectoryException)
         {
@@ -112,7 +112,7 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
         using CancellationTokenSource enough = new(StopTime);
         try
         {
-            await engine.StopAcceptingAsync().ConfigureAwait(false);
+            await engine.Parts.Lifetime.StopAcceptingAsync().ConfigureAwait(false);
             await http.DrainAsync().ConfigureAwait(false);
             await engine.StopAsync(enough.Token).WaitAsync(StopTime).ConfigureAwait(false);
             await engine.DisposeAsync().AsTask().WaitAsync(StopTime).ConfigureAwait(false);

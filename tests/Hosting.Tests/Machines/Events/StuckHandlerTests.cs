@@ -18,7 +18,7 @@ public sealed class StuckHandlerTests
         EmbeddedEngine leader = cluster.Nodes.Running.MaxBy(engine => Measure(engine, "dengine_handler_failures_total"))!;
         Assert.InRange(Measure(leader, "dengine_handler_failures_total"), 5, 12);
         Assert.Equal(3, Measure(leader, "dengine_handler_pending_events"));
-        Assert.Equal((stuck, "FormatException: No such address."), leader.LastFailureOf(Name, "Mailer:Sold") is { } last ? (last.Position, last.Error) : default);
+        Assert.Equal((stuck, "FormatException: No such address."), leader.Parts.Handlers.LastFailureOf(Name, "Mailer:Sold") is { } last ? (last.Position, last.Error) : default);
         Assert.Single(cluster.LinesWith($"dengine machine skip-event seats Mailer:Sold {stuck}"));
         Assert.Single(cluster.LinesWith($"[Node {leader.NodeId}] The event handler Mailer:Sold of \"seats\" has failed"));
         Assert.Contains(cluster.Calls, mail => mail.Context.Attempt == 5);
@@ -38,7 +38,7 @@ public sealed class StuckHandlerTests
         await cluster.UntilCalledAsync(4);
         await cluster.UntilRecordedAsync();
         Assert.All(cluster.Nodes.Running, engine => Assert.Equal(0, engine.Metrics.StuckEventHandlers));
-        Assert.Null(leader.LastFailureOf(Name, "Mailer:Sold"));
+        Assert.Null(leader.Parts.Handlers.LastFailureOf(Name, "Mailer:Sold"));
     }
 
     [Theory]
@@ -80,7 +80,7 @@ public sealed class StuckHandlerTests
         await first.TransferLeadershipAsync(first.NodeId);
         await cluster.BuyAsync(3);
         await cluster.UntilCalledAsync(3);
-        Assert.Null(first.LeaderServices.Hung);
+        Assert.Null(first.Parts.Tenures.Services.Hung);
     }
 
     [Fact]

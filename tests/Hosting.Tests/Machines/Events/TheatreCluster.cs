@@ -72,7 +72,7 @@ internal sealed class TheatreCluster : IAsyncDisposable
     public async Task<uint> CrashLeaderAsync()
     {
         EmbeddedEngine leader = await Nodes.WaitForLeaderAsync();
-        await Assert.ThrowsAsync<ObjectDisposedException>(() => leader.Service.Loop.CallAsync<bool>((_, _) => throw new CrashException()));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => leader.Parts.Store.Service.Loop.CallAsync<bool>((_, _) => throw new CrashException()));
         await leader.Completion.WaitAsync(Waiting.Limit);
         return leader.NodeId;
     }

@@ -20,11 +20,13 @@ namespace DEngine.Hosting.Tests.Services;
 public sealed partial class ServiceCallTests
 {
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_caller_at_a_follower_gets_replies_results_and_the_cause_of_each_failure(bool isRemote)
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    public async Task A_caller_at_a_follower_gets_replies_results_and_the_cause_of_each_failure(bool isRemote, bool isLeaderReleased)
     {
-        await using EngineCluster cluster = await StartAsync(3, options => options.Limits.MaxValueBytes = 4096);
+        await using EngineCluster cluster = await StartAsync(3, options => options.Limits.MaxValueBytes = 4096, isLeaderReleased ? FeatureLevel.Fourth : null);
         EmbeddedEngine follower = cluster.Running.First(engine => !engine.IsLeader);
         await using DEngineClient client = cluster.ClientAt((int)follower.NodeId);
         IServiceClient Named(string name) => isRemote ? client.Service(name) : follower.Service(name);
@@ -138,6 +140,26 @@ public sealed partial class ServiceCallTests
     }
 
     [Fact]
+    public async Task A_remote_caller_learns_nothing_of_a_stuck_handler_by_a_command_that_is_not_exposed()
+    {
+        StoredEventOptions events = new StoredEventOptions { BytesMax = 2000 }.AddHandler<Bought>("Mailer", (_, _, token) => Task.Delay(Timeout.Infinite, token));
+        var services = new EngineServices { StateMachines = { ["shop"] = () => new Shop() }, Events = { ["shop"] = events }, RequestTimeout = EngineCluster.Patience };
+        await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(1, services);
+        await using DEngineClient client = DEngineClient.Connect($"{cluster.Endpoints[0]},requestTimeout=60000");
+        await client.Service("shop").SendAsync(new Buy("tea", Paper: 3000));
+        await RefusedAsync(client.Service("shop").SendAsync(new Restock()), ErrorCodes.NotFound, "no such message");
+    }
+
+    [Fact]
+    public async Task A_client_with_wider_limits_than_its_node_is_told_the_limit_that_it_has_exceeded()
+    {
+        await using EngineCluster cluster = await StartAsync(1, options => options.Limits.MaxValueBytes = 4096);
+        await using DEngineClient client = cluster.ClientAt(1);
+        await RefusedAsync(client.PutAsync("key", new byte[5000]), ErrorCodes.InvalidRequest, "at most 4096 are allowed (raft.limits.max_value_bytes)");
+        await RefusedAsync(client.CommitAsync(Txn.Do(Txn.Put("key", new byte[5000]))), ErrorCodes.InvalidRequest, "at most 4096 are allowed");
+    }
+
+    [Fact]
     public async Task A_slow_handler_is_never_taken_for_a_full_disk()
     {
         StoredEventOptions events = new StoredEventOptions { BytesMax = 2000 }.AddHandler<Bought>("Mailer", (_, _, _) => Task.CompletedTask);
@@ -146,7 +168,7 @@ public sealed partial class ServiceCallTests
         for (int refusals = 0, sent = 0; refusals < 20 && sent < 2000; sent++)
         {
             if (await Record.ExceptionAsync(async () => await cluster[1].Service("shop").SendAsync(new Buy("tea", Paper: 1800))) is not { } refusal) continue;
-            Assert.Contains("bound of 2000 bytes", Assert.IsType<StorageFullException>(refusal).Message, StringComparison.Ordinal);
+            Assert.Contains("bound of 2000 bytes, because the handler Mailer:Bought", Assert.IsType<StorageFullException>(refusal).Message, StringComparison.Ordinal);
             refusals++;
         }
     }
@@ -171,7 +193,7 @@ public sealed partial class ServiceCallTests
     {
         await using EngineCluster cluster = await StartAsync(3);
         EmbeddedEngine leader = await cluster.LeaderAsync();
-        IServiceClient fenced = EmbeddedServiceChannel.ClientOf(leader, "shop", json: null, fence: leader.Leader!.Term);
+        IServiceClient fenced = EmbeddedServiceChannel.ClientOf(leader.Parts.Gateway, "shop", json: null, fence: leader.Leader!.Term);
         await fenced.SendAsync(new Buy("tea"));
         await leader.TransferLeadershipAsync();
         await RefusedAsync(fenced.SendAsync(new Buy("tea")), ErrorCodes.NoLeader, "leader service");

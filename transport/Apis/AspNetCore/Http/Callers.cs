@@ -1,6 +1,7 @@
 using System.Net;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography.X509Certificates;
+using DEngine.Engine;
 using DEngine.Network.Access;
 using DEngine.Network.Tls;
 using DEngine.Protocol.Access;
@@ -25,10 +26,10 @@ internal static class Callers
     public static Caller Of(HttpContext context) => context.Features.Get<Caller>() ?? From(context, uses: null);
 
     /// <summary>The caller of etcd's API, whose token stays valid while it is used. <see cref="Of"/> then gives the same one, so the token is verified once.</summary>
-    public static Caller OfEtcd(HttpContext context, EmbeddedEngine engine)
+    public static Caller OfEtcd(HttpContext context, NodeLogins logins)
     {
         if (context.Features.Get<Caller>() is { } known) return known;
-        Caller caller = From(context, engine.TokenUses);
+        Caller caller = From(context, logins.TokenUses);
         if (caller.HasToken) context.Features.Set(caller);
         return caller;
     }
@@ -53,27 +54,27 @@ internal static class Callers
 
     /// <summary>Admits the caller to administration; the handler finds it by <see cref="AdministratorOf"/>.</summary>
     /// <inheritdoc cref="AccessGate.DemandRootAsync"/>
-    public static async Task DemandRootAsync(HttpContext context, EmbeddedEngine engine, string operation, bool isJudgedAgain, CancellationToken cancellationToken) =>
-        context.Items[typeof(Administrator)] = await engine.Access.DemandRootAsync(Of(context), operation, isJudgedAgain, cancellationToken).ConfigureAwait(false);
+    public static async Task DemandRootAsync(HttpContext context, NodeLogins logins, string operation, bool isJudgedAgain, CancellationToken cancellationToken) =>
+        context.Items[typeof(Administrator)] = await logins.Access.DemandRootAsync(Of(context), operation, isJudgedAgain, cancellationToken).ConfigureAwait(false);
 
     /// <summary>
     /// The same for accepting a loss, when the users may be what is lost. So a member's certificate counts too while there is no leader, and a witness, which never
     /// knows users, goes by the certificate alone. In clear text anyone can pose as a member anyway.
     /// </summary>
-    public static Task DemandRescuerAsync(HttpContext context, EmbeddedEngine engine, string path)
+    public static Task DemandRescuerAsync(HttpContext context, NodeLogins logins, ClusterView view, string path)
     {
         string? name = CertificateNameOf(context);
         bool isMember = IsMember(context) && !context.Request.Headers.ContainsKey(RelayedHeader);
-        bool goesByCertificate = engine.Metrics.IsWitness && engine.Options.Tls is { EnableTls: true, AllowClearText: false };
-        if (goesByCertificate ? isMember || name == AccessFields.Root : isMember && engine.Leader is null)
+        bool goesByCertificate = view.Metrics.IsWitness && view.Options.Tls is { EnableTls: true, AllowClearText: false };
+        if (goesByCertificate ? isMember || name == AccessFields.Root : isMember && view.Leader is null)
         {
-            engine.Access.Audit.OnAdministration(OriginOf(context), name, path);
+            logins.Access.Audit.OnAdministration(OriginOf(context), name, path);
             context.Items[typeof(Administrator)] = new Administrator(Caller.Trusted, path, IsJudgedAgain: false, HasCaughtUp: false);
             return Task.CompletedTask;
         }
 
-        if (!goesByCertificate) return DemandRootAsync(context, engine, path, isJudgedAgain: false, context.RequestAborted);
-        engine.Access.Audit.OnRefusal(OriginOf(context), name, path, ErrorCodes.PermissionDenied);
+        if (!goesByCertificate) return DemandRootAsync(context, logins, path, isJudgedAgain: false, context.RequestAborted);
+        logins.Access.Audit.OnRefusal(OriginOf(context), name, path, ErrorCodes.PermissionDenied);
         throw new PermissionDeniedException($"Nothing was done: a witness knows no users, so {path} needs a member's certificate, or one for root. Give it with --cert and --key.");
     }
 

@@ -1,3 +1,5 @@
+using DEngine.Engine;
+
 namespace DEngine.Server.Http;
 
 /// <summary>Counts the requests that keep a connection for long, such as watches. A quarter of the connections stays for the requests that they wait for.</summary>
@@ -6,9 +8,9 @@ internal sealed class HeldConnections
     private int _count;
 
     /// <exception cref="OverloadedException">All places are taken.</exception>
-    public Place Take(HttpContext context, EmbeddedEngine engine)
+    public Place Take(HttpContext context, ClusterView view)
     {
-        int countMax = Math.Max(1, engine.Metrics.ClientConnectionsMax * 3 / 4);
+        int countMax = Math.Max(1, view.Metrics.ClientConnectionsMax * 3 / 4);
         if (Interlocked.Increment(ref _count) <= countMax) return new Place(this);
         _ = Interlocked.Decrement(ref _count);
         context.Response.Headers.Connection = "close";

@@ -27,7 +27,7 @@ internal sealed class HttpCounting(NodeHandle node, IEnumerable<string> routes)
 
     /// <summary>Kestrel has refused what is no well-formed request.</summary>
     public void OnMalformed(string origin, int status) =>
-        node.Engine?.Metrics.Requests.Record(Other, OutcomeOf(status), TimeSpan.Zero, bytes: 0, new KnownSubject(Caller.From(origin)), status);
+        node.Parts?.View.Metrics.Requests.Record(Other, OutcomeOf(status), TimeSpan.Zero, bytes: 0, new KnownSubject(Caller.From(origin)), status);
 
     /// <summary>The other faces answer a read of a missing key without an error.</summary>
     public static RequestOutcome OutcomeOf(ApiError error) => error == ApiError.KeyNotFound() ? RequestOutcome.Ok : RequestOutcomes.OfCode(error.Code);

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using DEngine.Connection;
+using DEngine.Engine;
 
 namespace DEngine.Server.Http;
 
@@ -9,7 +10,7 @@ internal static class LeaderView
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
 
     /// <summary>The leader's <c>members</c> as JSON; null: it does not answer in time, or leads no more.</summary>
-    public static async Task<string?> MembersAsync(HttpContext context, EmbeddedEngine engine, LeaderInfo leader, string path = "/cluster?view=own")
+    public static async Task<string?> MembersAsync(HttpContext context, ClusterView view, LeaderInfo leader, string path = "/cluster?view=own")
     {
         if (!NodeAddress.TryParse(leader.Address, out NodeAddress address)) return null;
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
@@ -18,7 +19,7 @@ internal static class LeaderView
         {
             using HttpRequestMessage request = new(HttpMethod.Get, TcpDialer.UrlOf(address, path));
             Callers.PassOn(context, request);
-            using HttpResponseMessage response = await NodeCalls.Of(engine).SendAsync(request, patience.Token).ConfigureAwait(false);
+            using HttpResponseMessage response = await NodeCalls.Of(view).SendAsync(request, patience.Token).ConfigureAwait(false);
             byte[] body = await response.EnsureSuccessStatusCode().Content.ReadAsByteArrayAsync(patience.Token).ConfigureAwait(false);
             using JsonDocument answer = JsonDocument.Parse(body);
             JsonElement root = answer.RootElement;

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using DEngine.Connection;
+using DEngine.Engine;
 
 namespace DEngine.Server.Http;
 
@@ -9,7 +10,7 @@ internal static class NodeCalls
     private static readonly ConditionalWeakTable<ConnectionOptions, HttpClient> Clients = [];
 
     /// <summary>It has no timeout, and closes idle connections by itself.</summary>
-    public static HttpClient Of(EmbeddedEngine engine) => Clients.GetValue(engine.Dialing, static dialing => new HttpClient(new SocketsHttpHandler
+    public static HttpClient Of(ClusterView view) => Clients.GetValue(view.Dialing, static dialing => new HttpClient(new SocketsHttpHandler
     {
         UseProxy = false,
         AllowAutoRedirect = false,

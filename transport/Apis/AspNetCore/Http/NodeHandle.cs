@@ -5,7 +5,7 @@ using DEngine.Server.Page;
 
 namespace DEngine.Server.Http;
 
-/// <summary>The engine as the handlers see it: not there yet, there, going away. Any thread.</summary>
+/// <summary>The node's parts as the handlers see them: not there yet, there, going away. Any thread.</summary>
 internal sealed class NodeHandle : IDisposable
 {
     public const string StandingHeader = "DEngine-Standing";
@@ -13,12 +13,12 @@ internal sealed class NodeHandle : IDisposable
     /// <summary>Not disposed of: an application may still say that it stops when the node has stopped.</summary>
     private readonly CancellationTokenSource _stopping = new();
 
-    private volatile EmbeddedEngine? _engine;
+    private volatile NodeParts? _parts;
     private volatile MetricsCollector? _metrics;
     private volatile Meter? _httpMeter;
 
     /// <summary>Null while it is starting.</summary>
-    public EmbeddedEngine? Engine => _engine;
+    public NodeParts? Parts => _parts;
 
     /// <summary>Null while it is starting.</summary>
     public MetricsCollector? Metrics => _metrics;
@@ -33,12 +33,12 @@ internal sealed class NodeHandle : IDisposable
     public CancellationToken Stopping => _stopping.Token;
 
     /// <summary>Once.</summary>
-    public void Set(EmbeddedEngine engine)
+    public void Set(NodeParts parts)
     {
-        Activity.Start(engine);
-        engine.Metrics.Requests.StartSampling(engine.UserOf);
-        _httpMeter = HttpMeter.Of(engine.Metrics);
-        (_metrics, _engine) = (new MetricsCollector(engine.Metrics), engine);
+        Activity.Start(parts.View);
+        parts.View.Metrics.Requests.StartSampling(parts.Logins.UserOf);
+        _httpMeter = HttpMeter.Of(parts.View.Metrics);
+        (_metrics, _parts) = (new MetricsCollector(parts.View.Metrics), parts);
     }
 
     public void Dispose()
@@ -54,13 +54,13 @@ internal sealed class NodeHandle : IDisposable
     /// <summary>A node that does not count still answers eventual reads, for what can be rescued from it, and says so.</summary>
     public void TellStanding(HttpContext context)
     {
-        if (Engine is { Standing: not EngineStatus.MemberStanding and var standing }) context.Response.Headers[StandingHeader] = standing;
+        if (Parts is { View.Standing: not EngineStatus.MemberStanding and var standing }) context.Response.Headers[StandingHeader] = standing;
     }
 
     /// <exception cref="ApiException">The node is still starting.</exception>
-    public EmbeddedEngine Require() => _engine ?? throw new ApiException(ApiError.NotReady(Progress.Reason));
+    public NodeParts Require() => _parts ?? throw new ApiException(ApiError.NotReady(Progress.Reason));
 
     /// <exception cref="ApiException">The node is starting or stopping.</exception>
-    public EmbeddedEngine RequireReady() =>
+    public NodeParts RequireReady() =>
         _stopping.IsCancellationRequested ? throw new ApiException(ApiError.NotReady("this node is stopping; ask another one")) : Require();
 }

@@ -66,7 +66,7 @@ internal sealed partial class NodeHttp : IHttpApi
 
     public bool Offer(Socket socket) => _connections.Offer(socket);
 
-    public void Attach(EmbeddedEngine engine) => _node.Set(engine);
+    public void Attach(NodeParts parts) => _node.Set(parts);
 
     /// <inheritdoc cref="NodeHandle.SetStopping"/>
     public void SetStopping() => _node.SetStopping();
@@ -100,13 +100,13 @@ internal sealed partial class NodeHttp : IHttpApi
     {
         try
         {
-            return await EmbeddedEngine.ListenAsync(options, options.Monitoring.PrometheusPort, CancellationToken.None).ConfigureAwait(false);
+            return await NodePorts.ListenAsync(options, options.Monitoring.PrometheusPort, CancellationToken.None).ConfigureAwait(false);
         }
-        catch (ConfigurationException first) when (!EmbeddedEngine.IsAddressMissing(first))
+        catch (ConfigurationException first) when (!NodePorts.IsAddressMissing(first))
         {
             try
             {
-                (await EmbeddedEngine.ListenAsync(options, monitoringPort: null, CancellationToken.None).ConfigureAwait(false)).Dispose();
+                (await NodePorts.ListenAsync(options, monitoringPort: null, CancellationToken.None).ConfigureAwait(false)).Dispose();
             }
             catch (ConfigurationException second)
             {

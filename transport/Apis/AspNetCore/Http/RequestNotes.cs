@@ -37,7 +37,7 @@ internal sealed class RequestNotes : IRequestSubject
     /// <summary>Counts the request, unless the node is still starting.</summary>
     public void End(NodeHandle node, RequestMethod method, RequestOutcome outcome, int status)
     {
-        node.Engine?.Metrics.Requests.Record(method, outcome, Stopwatch.GetElapsedTime(_startedAt), Bytes, this, status);
+        node.Parts?.View.Metrics.Requests.Record(method, outcome, Stopwatch.GetElapsedTime(_startedAt), Bytes, this, status);
         (_context, Key) = (null, default);
     }
 }

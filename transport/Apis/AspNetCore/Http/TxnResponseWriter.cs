@@ -58,7 +58,7 @@ internal sealed class TxnResponseWriter(TxnResult outcome, RequestLimits limits)
             if (response.Nested is { } nested)
                 Measure(nested, node);
             else if (response.IsUnread)
-                (_stored ??= [])[response] = StoredPage.Of(node.Require().Service, response.Query!, limits.Room);
+                (_stored ??= [])[response] = StoredPage.Of(node.Require().Store.Service, response.Query!, limits.Room);
         }
     }
 

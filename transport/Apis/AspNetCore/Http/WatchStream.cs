@@ -2,12 +2,14 @@ using System.Buffers;
 using System.Text;
 using System.Text.Json;
 using DEngine.Network.Answers;
+using DEngine.Network.Service;
 
 namespace DEngine.Server.Http;
 
 /// <summary>One watch as server-sent events, one for each revision. The status is sent with the first batch, so earlier errors are statuses.</summary>
 internal sealed class WatchStream(
-    HttpContext context, EmbeddedEngine engine, IKeyValueClient client, bool wantsBase64, RequestLimits limits, CancellationToken cancellationToken) : IDisposable
+    HttpContext context, StoreService service, EngineMetrics metrics, IKeyValueClient client, bool wantsBase64, RequestLimits limits,
+    CancellationToken cancellationToken) : IDisposable
 {
     public const string ContentType = "text/event-stream";
 
@@ -49,7 +51,7 @@ internal sealed class WatchStream(
                 return;
 
             // Progress must not name a revision that the node has not reached: a client would come back with it as one that it has seen.
-            if (batch.Revision < options.FromRevision && batch.Revision > engine.Metrics.AppliedIndex)
+            if (batch.Revision < options.FromRevision && batch.Revision > metrics.AppliedIndex)
                 _answer.WriteText(": waiting for the first revision\n\n"u8);
             else
                 await WriteAsync(batch).ConfigureAwait(false);
@@ -72,7 +74,7 @@ internal sealed class WatchStream(
     private async ValueTask WriteAsync(WatchBatch batch)
     {
         // First, so that a compaction is told as an error between two events.
-        StoredPage? stored = batch.Unread is { } unread ? StoredPage.Of(new EventList(engine.Service, batch.Revision, unread)) : null;
+        StoredPage? stored = batch.Unread is { } unread ? StoredPage.Of(new EventList(service, batch.Revision, unread)) : null;
         if (!_isInsideEvent)
         {
             bool hasTime = WithTimes && (stored is not null || batch.Events.Count > 0);

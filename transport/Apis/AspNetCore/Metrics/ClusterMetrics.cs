@@ -1,4 +1,5 @@
 using System.Reflection;
+using DEngine.Engine;
 
 namespace DEngine.Server.Metrics;
 
@@ -8,13 +9,13 @@ internal static class ClusterMetrics
     /// <summary>A loop that hangs costs these numbers, and not the page.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
 
-    public static async Task WriteToAsync(PrometheusText page, EmbeddedEngine engine, PeerRoundTrips roundTrips, CancellationToken cancellationToken)
+    public static async Task WriteToAsync(PrometheusText page, ClusterView view, NodeReadiness judge, PeerRoundTrips roundTrips, CancellationToken cancellationToken)
     {
         using CancellationTokenSource patience = new(Patience);
-        Task<EngineStatus> asked = engine.GetStatusAsync(patience.Token);
-        Readiness readiness = await engine.GetReadinessAsync(cancellationToken).ConfigureAwait(false);
-        KeyValuePair<string, object?> node = new("node_id", engine.NodeId);
-        string? version = typeof(EmbeddedEngine).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion;
+        Task<EngineStatus> asked = view.GetStatusAsync(patience.Token);
+        Readiness readiness = await judge.GetReadinessAsync(cancellationToken).ConfigureAwait(false);
+        KeyValuePair<string, object?> node = new("node_id", view.NodeId);
+        string? version = typeof(EngineMetrics).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion;
         page.WriteGauges("dengine_build_info", "The version, as a label", [(PrometheusText.Labels([node, new("version", version)]), 1)]);
         page.WriteGauges("dengine_is_ready", "1 while /readyz answers 200", [(PrometheusText.Labels([node]), readiness.IsReady ? 1 : 0)]);
         await ((Task)asked).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

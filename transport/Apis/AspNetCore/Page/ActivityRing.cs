@@ -1,3 +1,4 @@
+using DEngine.Engine;
 using DEngine.Protocol.Messages;
 
 namespace DEngine.Server.Page;
@@ -21,11 +22,11 @@ internal sealed class ActivityRing : IDisposable
 
     public long NowMs => Environment.TickCount64 - _startedAt;
 
-    public void Start(EmbeddedEngine engine)
+    public void Start(ClusterView view)
     {
         // The log that a start applies again is no new writes.
-        long replayed = engine.Metrics.LastIndex;
-        _timer = new Timer(_ => Add(SampleOf(engine, replayed)), null, TimeSpan.Zero, TimeSpan.FromSeconds(1));
+        long replayed = view.Metrics.LastIndex;
+        _timer = new Timer(_ => Add(SampleOf(view, replayed)), null, TimeSpan.Zero, TimeSpan.FromSeconds(1));
     }
 
     public void Add(ActivitySample sample)
@@ -44,10 +45,10 @@ internal sealed class ActivityRing : IDisposable
 
     public void Dispose() => _timer?.Dispose();
 
-    private ActivitySample SampleOf(EmbeddedEngine engine, long replayed)
+    private ActivitySample SampleOf(ClusterView view, long replayed)
     {
-        EngineMetrics numbers = engine.Metrics;
-        LeaderInfo? leader = engine.Leader;
+        EngineMetrics numbers = view.Metrics;
+        LeaderInfo? leader = view.Leader;
         (long commits, double commitSeconds) = numbers.TimedCommits;
         (long timedSyncs, double syncSeconds) = numbers.TimedSyncs;
         long reads = numbers.ReadsOf(ReadConsistency.Linearizable) + numbers.ReadsOf(ReadConsistency.Lease) + numbers.ReadsOf(ReadConsistency.Eventual);

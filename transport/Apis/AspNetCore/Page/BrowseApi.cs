@@ -8,7 +8,7 @@ namespace DEngine.Server.Page;
 /// <summary>The page's lists of keys, versions, leases and locks. In each, <c>from</c> names the first row.</summary>
 internal sealed class BrowseApi(NodeHandle node, RequestLimits limits)
 {
-    public Task ReadableAsync(HttpContext context) => WriteAsync(context, node.Require().Browsing.ReadableBy(Callers.Of(context)), PageJson.Default.KeyIntervalArray);
+    public Task ReadableAsync(HttpContext context) => WriteAsync(context, node.Require().Store.Browsing.ReadableBy(Callers.Of(context)), PageJson.Default.KeyIntervalArray);
 
     public Task KeysAsync(HttpContext context)
     {
@@ -42,7 +42,7 @@ internal sealed class BrowseApi(NodeHandle node, RequestLimits limits)
 
     private async Task ListAsync<T>(HttpContext context, Func<StoreBrowser, T> list, JsonTypeInfo<T> type, byte[]? key = null)
     {
-        T rows = await node.Require().Browsing.BrowseAsync(Callers.Of(context), key, list, context.RequestAborted).ConfigureAwait(false);
+        T rows = await node.Require().Store.Browsing.BrowseAsync(Callers.Of(context), key, list, context.RequestAborted).ConfigureAwait(false);
         await WriteAsync(context, rows, type).ConfigureAwait(false);
     }
 

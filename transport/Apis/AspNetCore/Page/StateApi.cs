@@ -1,4 +1,5 @@
 using System.Text.Json;
+using DEngine.Engine;
 using DEngine.Server.Http;
 
 namespace DEngine.Server.Page;
@@ -13,10 +14,10 @@ internal sealed class StateApi(NodeHandle node, bool isMonitoringPort)
     {
         QueryText query = new(context.Request.QueryString.Value, "run", "from");
         long from = query.FindNumber("from") is { } asked && query.FindText("run") == node.Activity.Run ? asked : 0;
-        EmbeddedEngine engine = node.Require();
-        EngineStatus status = await engine.GetStatusAsync(context.RequestAborted).ConfigureAwait(false);
+        NodeParts parts = node.Require();
+        EngineStatus status = await parts.View.GetStatusAsync(context.RequestAborted).ConfigureAwait(false);
         string? leadersMembers = status.Role != NodeRole.Leader && ClusterApi.LeaderOf(status) is { } leader
-            ? await LeaderView.MembersAsync(context, engine, leader, MembersPath).ConfigureAwait(false)
+            ? await LeaderView.MembersAsync(context, parts.View, leader, MembersPath).ConfigureAwait(false)
             : null;
         context.Response.Headers.CacheControl = "no-store";
         await ApiResponse.WriteAsync(context, node.Activity, (json, activity) =>
@@ -25,12 +26,12 @@ internal sealed class StateApi(NodeHandle node, bool isMonitoringPort)
             foreach ((string name, long number) in status.NamedNumbers) json.WriteNumber(name, number);
             json.WriteNumber("leader"u8, status.LeaderId ?? 0);
             json.WriteBoolean("seen_by_leader"u8, leadersMembers is not null || status.Role == NodeRole.Leader);
-            json.WriteString("problem"u8, engine.KnownProblem);
-            json.WriteBoolean("backup_late"u8, engine.Archive?.Problem is not null);
-            json.WriteString("scheme"u8, engine.UsesTls ? "https" : "http");
+            json.WriteString("problem"u8, parts.Readiness.KnownProblem);
+            json.WriteBoolean("backup_late"u8, parts.Backups.Archive?.Problem is not null);
+            json.WriteString("scheme"u8, parts.View.Options.Tls.EnableTls ? "https" : "http");
             json.WriteBoolean("monitoring_port"u8, isMonitoringPort);
-            json.WriteBoolean("shows_keys"u8, !isMonitoringPort && engine.HasKeys);
-            json.WriteString("user"u8, isMonitoringPort ? null : engine.UserOf(Callers.Of(context)));
+            json.WriteBoolean("shows_keys"u8, !isMonitoringPort && parts.Store.HasKeys);
+            json.WriteString("user"u8, isMonitoringPort ? null : parts.Logins.UserOf(Callers.Of(context)));
             json.WriteString("run"u8, activity.Run);
             json.WriteNumber("now_ms"u8, activity.NowMs);
             json.WritePropertyName("samples"u8);
@@ -40,7 +41,7 @@ internal sealed class StateApi(NodeHandle node, bool isMonitoringPort)
 
     public async Task MembersAsync(HttpContext context)
     {
-        EngineStatus status = await node.Require().GetStatusAsync(context.RequestAborted).ConfigureAwait(false);
+        EngineStatus status = await node.Require().View.GetStatusAsync(context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, status, static (json, status) => WriteMembers(json, status, leadersMembers: null)).ConfigureAwait(false);
     }
 

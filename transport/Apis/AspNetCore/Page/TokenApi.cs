@@ -1,3 +1,4 @@
+using DEngine.Engine;
 using DEngine.Server.Http;
 
 namespace DEngine.Server.Page;
@@ -7,11 +8,11 @@ internal sealed class TokenApi(NodeHandle node)
 {
     public Task RenewAsync(HttpContext context)
     {
-        EmbeddedEngine engine = node.Require();
+        NodeParts parts = node.Require();
 
         // Such a node would not hear of a withdrawal.
-        if (engine.Leader is null) throw new ApiException(ApiError.NotReady("this node knows no leader, and renews no token until it does"));
-        (string Token, TimeSpan Lifetime) renewed = (engine.Access.RenewToken(Callers.Of(context), engine.TokenLifetime), engine.TokenLifetime);
+        if (parts.View.Leader is null) throw new ApiException(ApiError.NotReady("this node knows no leader, and renews no token until it does"));
+        (string Token, TimeSpan Lifetime) renewed = (parts.Logins.Access.RenewToken(Callers.Of(context), parts.Logins.TokenLifetime), parts.Logins.TokenLifetime);
         context.Response.Headers.CacheControl = "no-store";
         return ApiResponse.WriteAsync(context, renewed, static (json, renewed) =>
         {

@@ -13,11 +13,11 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
         string? view = new QueryText(context.Request.QueryString.Value, "view").FindText("view");
         if (view is not (null or "own" or "leader"))
             throw new ApiException(ApiError.InvalidRequest($"view must be own or leader, not \"{view}\""));
-        EngineStatus status = await node.Require().GetStatusAsync(context.RequestAborted).ConfigureAwait(false);
+        EngineStatus status = await node.Require().View.GetStatusAsync(context.RequestAborted).ConfigureAwait(false);
         string? members = view != "own" && status.Role != NodeRole.Leader && LeaderOf(status) is { } leader
-            ? await LeaderView.MembersAsync(context, node.Require(), leader).ConfigureAwait(false)
+            ? await LeaderView.MembersAsync(context, node.Require().View, leader).ConfigureAwait(false)
             : null;
-        await ApiResponse.WriteAsync(context, (status, members, late: node.Engine?.Archive?.Problem), static (json, seen) =>
+        await ApiResponse.WriteAsync(context, (status, members, late: node.Parts?.Backups.Archive?.Problem), static (json, seen) =>
         {
             if (seen.late is not null) json.WriteString("backup_problem"u8, seen.late);
             Write(json, seen.status, seen.members);
@@ -29,27 +29,27 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
         RequestBody body = await RequestReader.ReadAsync(
             context, RequestFields.None, RequestFields.NodeId, limits, limits.BodyBytesMax).ConfigureAwait(false);
         uint? target = body.Has(RequestFields.NodeId) ? body.NodeId : null;
-        await OrderAsync(context, EmbeddedEngine.TransferOrder(target)).ConfigureAwait(false);
-        await ApiResponse.WriteAsync(context, node.Require().Leader, WriteLeader).ConfigureAwait(false);
+        await OrderAsync(context, MemberOrders.TransferOrder(target)).ConfigureAwait(false);
+        await ApiResponse.WriteAsync(context, node.Require().View.Leader, WriteLeader).ConfigureAwait(false);
     }
 
     public async Task JoinAsync(HttpContext context)
     {
         RequestBody body = await RequestReader.ReadAsync(
             context, RequestFields.NodeId, RequestFields.NodeId | RequestFields.Address, limits, limits.BodyBytesMax).ConfigureAwait(false);
-        await WriteChangedAsync(context, EmbeddedEngine.JoinOrder(body.NodeId, body.Address)).ConfigureAwait(false);
+        await WriteChangedAsync(context, MemberOrders.JoinOrder(body.NodeId, body.Address)).ConfigureAwait(false);
     }
 
     public async Task PromoteAsync(HttpContext context)
     {
         RequestBody body = await ReadNodesAsync(context, RequestFields.Remove).ConfigureAwait(false);
-        await WriteChangedAsync(context, EmbeddedEngine.ChangeOrder(body.NodeIds, body.Remove)).ConfigureAwait(false);
+        await WriteChangedAsync(context, MemberOrders.ChangeOrder(body.NodeIds, body.Remove)).ConfigureAwait(false);
     }
 
     public async Task RemoveAsync(HttpContext context)
     {
         RequestBody body = await ReadNodesAsync(context, RequestFields.None).ConfigureAwait(false);
-        await WriteChangedAsync(context, EmbeddedEngine.ChangeOrder([], body.NodeIds)).ConfigureAwait(false);
+        await WriteChangedAsync(context, MemberOrders.ChangeOrder([], body.NodeIds)).ConfigureAwait(false);
     }
 
     /// <summary>An operator's order: a voter whose directory was wiped is replaced by the node that is there now under its number.</summary>
@@ -57,9 +57,9 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
     {
         RequestBody body = await RequestReader.ReadAsync(
             context, RequestFields.NodeId, RequestFields.NodeId, limits, limits.BodyBytesMax).ConfigureAwait(false);
-        if (await LeaderRelay.TryAsync(context, node.Require(), $"{{\"node_id\":{body.NodeId}}}").ConfigureAwait(false)) return;
-        EmbeddedEngine engine = await RequireLeaderAsync(context, "replace a member").ConfigureAwait(false);
-        await engine.ReplaceMemberAsync(Callers.AdministratorOf(context), body.NodeId, context.RequestAborted).ConfigureAwait(false);
+        if (await LeaderRelay.TryAsync(context, node.Require().View, $"{{\"node_id\":{body.NodeId}}}").ConfigureAwait(false)) return;
+        NodeParts parts = await RequireLeaderAsync(context, "replace a member").ConfigureAwait(false);
+        await parts.Members.ReplaceMemberAsync(Callers.AdministratorOf(context), body.NodeId, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, body.NodeId, static (json, id) => json.WriteNumber("node_id"u8, id)).ConfigureAwait(false);
     }
 
@@ -67,9 +67,9 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
     public async Task UpgradeAsync(HttpContext context)
     {
         _ = await RequestReader.ReadAsync(context, RequestFields.None, RequestFields.None, limits, limits.BodyBytesMax).ConfigureAwait(false);
-        if (await LeaderRelay.TryAsync(context, node.Require(), "{}").ConfigureAwait(false)) return;
-        EmbeddedEngine engine = await RequireLeaderAsync(context, "raise the feature level").ConfigureAwait(false);
-        string level = await engine.UpgradeAsync(Callers.AdministratorOf(context), context.RequestAborted).ConfigureAwait(false);
+        if (await LeaderRelay.TryAsync(context, node.Require().View, "{}").ConfigureAwait(false)) return;
+        NodeParts parts = await RequireLeaderAsync(context, "raise the feature level").ConfigureAwait(false);
+        string level = await parts.Members.UpgradeAsync(Callers.AdministratorOf(context), context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, level, static (json, level) => json.WriteString("feature_level"u8, level)).ConfigureAwait(false);
     }
 
@@ -79,7 +79,7 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
         RequestBody body = await RequestReader.ReadAsync(
             context, RequestFields.None, RequestFields.GiveUp | RequestFields.EmptyStore | RequestFields.DryRun, limits, limits.BodyBytesMax).ConfigureAwait(false);
         var order = new LossOrder(body.GiveUp, body.Switches.HasFlag(RequestFields.EmptyStore), body.Switches.HasFlag(RequestFields.DryRun));
-        LossAcceptance accepted = await node.Require().OrderLossAsync(Callers.AdministratorOf(context), order, context.RequestAborted).ConfigureAwait(false);
+        LossAcceptance accepted = await node.Require().Losses.OrderAsync(Callers.AdministratorOf(context), order, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, accepted, static (json, accepted) =>
         {
             json.WriteNumber("node_id"u8, accepted.NodeId);
@@ -97,23 +97,23 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
     /// </summary>
     public async Task HealthAsync(HttpContext context)
     {
-        if (node.Engine is { Metrics.DoubtIndex: > 0 } engine)
-            await ThrowUnlessReadyAsync(engine, context).ConfigureAwait(false);
-        await ApiResponse.WriteAsync(context, node.Engine, static (json, engine) =>
+        if (node.Parts is { View.Metrics.DoubtIndex: > 0 } parts)
+            await ThrowUnlessReadyAsync(parts, context).ConfigureAwait(false);
+        await ApiResponse.WriteAsync(context, node.Parts, static (json, parts) =>
         {
             json.WriteString("status"u8, "alive"u8);
-            if (engine?.Metrics.BackupAge is not { } age) return;
+            if (parts?.View.Metrics.BackupAge is not { } age) return;
             json.WriteNumber("backup_age_seconds"u8, (long)age.TotalSeconds);
-            json.WriteBoolean("backup_late"u8, engine.Archive?.Problem is not null);
+            json.WriteBoolean("backup_late"u8, parts.Backups.Archive?.Problem is not null);
         }).ConfigureAwait(false);
     }
 
     /// <summary>Ready: requests are answered rather than refused or kept waiting.</summary>
     public async Task ReadyAsync(HttpContext context)
     {
-        EmbeddedEngine engine = node.RequireReady();
-        await ThrowUnlessReadyAsync(engine, context).ConfigureAwait(false);
-        await WriteRoleAsync(context, await engine.GetStatusAsync(context.RequestAborted).ConfigureAwait(false)).ConfigureAwait(false);
+        NodeParts parts = node.RequireReady();
+        await ThrowUnlessReadyAsync(parts, context).ConfigureAwait(false);
+        await WriteRoleAsync(context, await parts.View.GetStatusAsync(context.RequestAborted).ConfigureAwait(false)).ConfigureAwait(false);
     }
 
     public Task PrimaryAsync(HttpContext context) => RoleAsync(context, NodeRole.Leader);
@@ -125,9 +125,9 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
     /// <summary>Ready, and in this role.</summary>
     private async Task RoleAsync(HttpContext context, NodeRole role)
     {
-        EmbeddedEngine engine = node.RequireReady();
-        await ThrowUnlessReadyAsync(engine, context).ConfigureAwait(false);
-        EngineStatus status = await engine.GetStatusAsync(context.RequestAborted).ConfigureAwait(false);
+        NodeParts parts = node.RequireReady();
+        await ThrowUnlessReadyAsync(parts, context).ConfigureAwait(false);
+        EngineStatus status = await parts.View.GetStatusAsync(context.RequestAborted).ConfigureAwait(false);
         if (status.Role != role)
             throw new ApiException(ApiError.NotReady($"this node is a {NameOf(status.Role)}, not a {NameOf(role)}") with { Leader = LeaderOf(status) });
         await WriteRoleAsync(context, status).ConfigureAwait(false);
@@ -143,7 +143,7 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
         return body;
     }
 
-    private Task<bool> OrderAsync(HttpContext context, MemberOrder order) => node.Require().OrderAsync(Callers.AdministratorOf(context), order, context.RequestAborted);
+    private Task<bool> OrderAsync(HttpContext context, MemberOrder order) => node.Require().Members.OrderAsync(Callers.AdministratorOf(context), order, context.RequestAborted);
 
     private async Task WriteChangedAsync(HttpContext context, MemberOrder order)
     {
@@ -151,11 +151,11 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
         await ApiResponse.WriteAsync(context, changed, static (json, changed) => json.WriteBoolean("changed"u8, changed)).ConfigureAwait(false);
     }
 
-    private static async Task ThrowUnlessReadyAsync(EmbeddedEngine engine, HttpContext context)
+    private static async Task ThrowUnlessReadyAsync(NodeParts parts, HttpContext context)
     {
-        Readiness readiness = await engine.GetReadinessAsync(context.RequestAborted).ConfigureAwait(false);
+        Readiness readiness = await parts.Readiness.GetReadinessAsync(context.RequestAborted).ConfigureAwait(false);
         if (!readiness.IsReady)
-            throw new ApiException(ApiError.NotReady(readiness.Reason) with { Leader = engine.Leader });
+            throw new ApiException(ApiError.NotReady(readiness.Reason) with { Leader = parts.View.Leader });
     }
 
     private static Task WriteRoleAsync(HttpContext context, EngineStatus status) =>
@@ -234,12 +234,12 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
     /// The engine of this node, which leads: only a leader can do <paramref name="what"/>. While there is none, nothing is wrong with the request: it is worth
     /// repeating.
     /// </summary>
-    private async Task<EmbeddedEngine> RequireLeaderAsync(HttpContext context, string what)
+    private async Task<NodeParts> RequireLeaderAsync(HttpContext context, string what)
     {
-        EmbeddedEngine engine = node.Require();
-        EngineStatus status = await engine.GetStatusAsync(context.RequestAborted).ConfigureAwait(false);
+        NodeParts parts = node.Require();
+        EngineStatus status = await parts.View.GetStatusAsync(context.RequestAborted).ConfigureAwait(false);
         if (status.Role == NodeRole.Leader)
-            return engine;
+            return parts;
         throw new ApiException(LeaderOf(status) is { } leader
             ? ApiError.Conflict($"only the leader can {what}, and this node is not it; ask the leader", leader)
             : ApiError.NoLeader($"only the leader can {what}, and there is none at the moment; try again"));

@@ -4,6 +4,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
 using DEngine.Connection;
+using DEngine.Engine;
 using DEngine.StateMachines;
 
 namespace DEngine.Server.Http;
@@ -27,14 +28,14 @@ internal sealed class InspectionApi(NodeHandle node)
     public async Task ShowAsync(HttpContext context)
     {
         QueryText query = new(context.Request.QueryString.Value, "name", "timers");
-        (EmbeddedEngine engine, string name) = (node.Require(), NameIn(query));
+        (NodeParts parts, string name) = (node.Require(), NameIn(query));
         int timers = (int)(query.FindNumber("timers", 0, TimersMax) ?? TimersDefault);
-        StateMachineDetails details = await engine.GetStateMachineAsync(Callers.Of(context), name, timers, context.RequestAborted).ConfigureAwait(false);
-        byte[]? leadersHandlers = details.Handlers.Count == 0 ? null : await AskLeaderForHandlersAsync(context, engine, name).ConfigureAwait(false);
+        StateMachineDetails details = await parts.Inspector.GetStateMachineAsync(Callers.Of(context), name, timers, context.RequestAborted).ConfigureAwait(false);
+        byte[]? leadersHandlers = details.Handlers.Count == 0 ? null : await AskLeaderForHandlersAsync(context, parts.View, name).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, details, (json, details) =>
         {
             MachinesApi.WriteFields(json, details.Status);
-            json.WriteNumber("node_id"u8, engine.NodeId);
+            json.WriteNumber("node_id"u8, parts.View.NodeId);
             json.WriteNumber("applied_index"u8, details.AppliedIndex);
             json.WriteBoolean("is_current"u8, details.IsCurrent);
             ExcerptJson.Write(json, "state", details.State);
@@ -42,7 +43,7 @@ internal sealed class InspectionApi(NodeHandle node)
             if (details.Events is not { } events) return;
             WriteTimers(json, details);
             WriteEvents(json, events);
-            json.WriteBoolean("handlers_are_from_leader"u8, leadersHandlers is not null || engine.IsLeader);
+            json.WriteBoolean("handlers_are_from_leader"u8, leadersHandlers is not null || parts.View.IsLeader);
             json.WritePropertyName("handlers"u8);
             if (leadersHandlers is null) WriteHandlers(json, details.Handlers);
             else json.WriteRawValue(leadersHandlers, skipInputValidation: true);
@@ -52,7 +53,7 @@ internal sealed class InspectionApi(NodeHandle node)
     public async Task HandlersAsync(HttpContext context)
     {
         string name = NameIn(new QueryText(context.Request.QueryString.Value, "name"));
-        StateMachineDetails details = await node.Require().GetStateMachineAsync(Callers.Of(context), name, timersMax: 0, context.RequestAborted).ConfigureAwait(false);
+        StateMachineDetails details = await node.Require().Inspector.GetStateMachineAsync(Callers.Of(context), name, timersMax: 0, context.RequestAborted).ConfigureAwait(false);
         if (details.Events is null) throw new ApiException(ApiError.Conflict(details.StateProblem!));
         await ApiResponse.WriteAsync(context, details.Handlers, static (json, handlers) =>
         {
@@ -63,14 +64,14 @@ internal sealed class InspectionApi(NodeHandle node)
 
     public async Task StateAsync(HttpContext context)
     {
-        (EmbeddedEngine engine, string name) = (node.Require(), NameIn(new QueryText(context.Request.QueryString.Value, "name")));
+        (MachineInspector inspector, string name) = (node.Require().Inspector, NameIn(new QueryText(context.Request.QueryString.Value, "name")));
         if (!await _downloads.WaitAsync(TimeSpan.Zero, context.RequestAborted).ConfigureAwait(false))
             throw new OverloadedException($"This node is sending {DownloadsMax} states already. Ask again, or ask another node.");
         try
         {
             context.Response.ContentType = ApiResponse.Json;
             Stream body = HttpMethods.IsHead(context.Request.Method) ? Stream.Null : context.Response.BodyWriter.AsStream();
-            await engine.WriteStateAsync(Callers.Of(context), name, body, context.RequestAborted).ConfigureAwait(false);
+            await inspector.WriteStateAsync(Callers.Of(context), name, body, context.RequestAborted).ConfigureAwait(false);
             await body.WriteAsync("\n"u8.ToArray(), context.RequestAborted).ConfigureAwait(false);
         }
         finally
@@ -82,11 +83,11 @@ internal sealed class InspectionApi(NodeHandle node)
     public async Task LogAsync(HttpContext context)
     {
         QueryText query = new(context.Request.QueryString.Value, "name", "limit");
-        (EmbeddedEngine engine, int limit) = (node.Require(), (int)(query.FindNumber("limit", 1, int.MaxValue) ?? int.MaxValue));
-        RecentLog log = await engine.GetRecentLogAsync(Callers.Of(context), NameIn(query), context.RequestAborted).ConfigureAwait(false);
+        (NodeParts parts, int limit) = (node.Require(), (int)(query.FindNumber("limit", 1, int.MaxValue) ?? int.MaxValue));
+        RecentLog log = await parts.Inspector.GetRecentLogAsync(Callers.Of(context), NameIn(query), context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, log, (json, log) =>
         {
-            json.WriteNumber("node_id"u8, engine.NodeId);
+            json.WriteNumber("node_id"u8, parts.View.NodeId);
             json.WriteString("problem"u8, log.Problem);
             json.WriteStartArray("commands"u8);
             foreach (StateMachineCommand command in log.Commands.TakeLast(limit))
@@ -98,16 +99,16 @@ internal sealed class InspectionApi(NodeHandle node)
     private static string NameIn(QueryText query) => Encoding.UTF8.GetString(query.Require("name"));
 
     /// <summary>Handlers run on the leader, so only the leader knows their failures. Null: this node leads, or the leader has not answered.</summary>
-    private static async Task<byte[]?> AskLeaderForHandlersAsync(HttpContext context, EmbeddedEngine engine, string name)
+    private static async Task<byte[]?> AskLeaderForHandlersAsync(HttpContext context, ClusterView view, string name)
     {
-        if (engine.Leader is not { } leader || leader.NodeId == engine.NodeId || !NodeAddress.TryParse(leader.Address, out NodeAddress address)) return null;
+        if (view.Leader is not { } leader || leader.NodeId == view.NodeId || !NodeAddress.TryParse(leader.Address, out NodeAddress address)) return null;
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
         patience.CancelAfter(LeaderPatience);
         try
         {
             using HttpRequestMessage request = new(HttpMethod.Get, TcpDialer.UrlOf(address, $"/machines/handlers?name={Uri.EscapeDataString(name)}"));
             Callers.PassOn(context, request);
-            using HttpResponseMessage answer = await NodeCalls.Of(engine).SendAsync(request, patience.Token).ConfigureAwait(false);
+            using HttpResponseMessage answer = await NodeCalls.Of(view).SendAsync(request, patience.Token).ConfigureAwait(false);
             if (answer.StatusCode != HttpStatusCode.OK) return null;
             byte[] body = await answer.Content.ReadAsByteArrayAsync(patience.Token).ConfigureAwait(false);
             using var document = JsonDocument.Parse(body, new JsonDocumentOptions { MaxDepth = ExcerptJson.AnswerDepthMax });

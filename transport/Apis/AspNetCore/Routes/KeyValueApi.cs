@@ -16,7 +16,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
 
     private static readonly string[] ScanNames = ["prefix", "start", "end", "after", "consistency", "encoding", .. NamedFields.RangeOptionNames];
 
-    private StoreService Service => node.Require().Service;
+    private StoreService Service => node.Require().Store.Service;
 
     public async Task PutAsync(HttpContext context, IKeyValueClient client)
     {
@@ -83,7 +83,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
     }
 
     public async Task DefragmentAsync(HttpContext context) =>
-        await WriteCompactedAsync(context, await Defragmentation.RunAsync(node.Require(), context.RequestAborted).ConfigureAwait(false)).ConfigureAwait(false);
+        await WriteCompactedAsync(context, await Defragmentation.RunAsync(Service, node.Require().View, context.RequestAborted).ConfigureAwait(false)).ConfigureAwait(false);
 
     private static async Task WriteCompactedAsync(HttpContext context, long oldest) =>
         await ApiResponse.WriteAsync(context, oldest, static (json, oldest) => json.WriteNumber("compact_revision"u8, oldest)).ConfigureAwait(false);
@@ -204,7 +204,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
     {
         if (ConsistencyNames.Find(query) is not { } consistency)
             return null;
-        if (!node.Require().Grants(consistency))
+        if (!node.Require().Store.Grants(consistency))
             throw Invalid($"this node reads with {reads.DefaultPolicy} only (raft.read_consistency.allow_client_override); leave consistency out");
         return consistency;
     }

@@ -9,7 +9,7 @@ internal sealed class MachinesApi(NodeHandle node, RequestLimits limits)
 
     public async Task ListAsync(HttpContext context)
     {
-        IReadOnlyList<StateMachineStatus> machines = await node.Require().GetStateMachinesAsync(context.RequestAborted).ConfigureAwait(false);
+        IReadOnlyList<StateMachineStatus> machines = await node.Require().MachineOrders.GetStateMachinesAsync(context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, machines, static (json, machines) =>
         {
             json.WriteStartArray("machines"u8);
@@ -26,21 +26,21 @@ internal sealed class MachinesApi(NodeHandle node, RequestLimits limits)
     public async Task RaiseAsync(HttpContext context)
     {
         RequestBody body = await ReadAsync(context, RequestFields.Name).ConfigureAwait(false);
-        int version = await node.Require().RaiseVersionAsync(Callers.AdministratorOf(context), body.Name, context.RequestAborted).ConfigureAwait(false);
+        int version = await node.Require().MachineOrders.RaiseVersionAsync(Callers.AdministratorOf(context), body.Name, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, version, static (json, version) => json.WriteNumber("version"u8, version)).ConfigureAwait(false);
     }
 
     public async Task SkipAsync(HttpContext context)
     {
         RequestBody body = await ReadAsync(context, RequestFields.Name | RequestFields.Index).ConfigureAwait(false);
-        await node.Require().SkipCommandAsync(Callers.AdministratorOf(context), body.Name, body.Index, context.RequestAborted).ConfigureAwait(false);
+        await node.Require().MachineOrders.SkipCommandAsync(Callers.AdministratorOf(context), body.Name, body.Index, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, body.Index, static (json, index) => json.WriteNumber("index"u8, index)).ConfigureAwait(false);
     }
 
     public async Task AdoptAsync(HttpContext context)
     {
         RequestBody body = await ReadAsync(context, RequestFields.Name | RequestFields.NodeId).ConfigureAwait(false);
-        await node.Require().AdoptStateAsync(Callers.AdministratorOf(context), body.Name, body.NodeId, context.RequestAborted).ConfigureAwait(false);
+        await node.Require().MachineOrders.AdoptStateAsync(Callers.AdministratorOf(context), body.Name, body.NodeId, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, body.NodeId, static (json, id) => json.WriteNumber("node_id"u8, id)).ConfigureAwait(false);
     }
 
@@ -49,14 +49,14 @@ internal sealed class MachinesApi(NodeHandle node, RequestLimits limits)
         string[] fields = await ReadTextsAsync(context, ["name", "handler", "position"]).ConfigureAwait(false);
         if (!EventPosition.TryParse(fields[2], out EventPosition position))
             throw new ApiException(ApiError.InvalidRequest("position must be as `dengine machine show` prints it, such as 12-9f3a6c01d2e47b58, or its number alone"));
-        bool isSkipped = await node.Require().SkipEventAsync(Callers.AdministratorOf(context), fields[0], fields[1], position, context.RequestAborted).ConfigureAwait(false);
+        bool isSkipped = await node.Require().HandlerOrders.SkipEventAsync(Callers.AdministratorOf(context), fields[0], fields[1], position, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, isSkipped, static (json, isSkipped) => json.WriteBoolean("changed"u8, isSkipped)).ConfigureAwait(false);
     }
 
     public async Task RemoveHandlerAsync(HttpContext context)
     {
         string[] fields = await ReadTextsAsync(context, ["name", "handler"]).ConfigureAwait(false);
-        bool isRemoved = await node.Require().RemoveEventHandlerAsync(Callers.AdministratorOf(context), fields[0], fields[1], context.RequestAborted).ConfigureAwait(false);
+        bool isRemoved = await node.Require().HandlerOrders.RemoveEventHandlerAsync(Callers.AdministratorOf(context), fields[0], fields[1], context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, isRemoved, static (json, isRemoved) => json.WriteBoolean("changed"u8, isRemoved)).ConfigureAwait(false);
     }
 

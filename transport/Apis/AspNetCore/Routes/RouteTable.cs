@@ -1,4 +1,5 @@
 using DEngine.Network.Access;
+using DEngine.Store;
 
 namespace DEngine.Server.Http;
 
@@ -12,33 +13,34 @@ internal sealed class RouteTable(NodeHandle node)
     public void ForAnyone(string path, HttpRoute route) => _routes.Add(path, route);
 
     public void ForUsers(string path, HttpRoute route) =>
-        Add(path, route, context => node.Require().Access.DemandLoginAsync(Callers.Of(context), path, context.RequestAborted));
+        Add(path, route, context => node.Require().Logins.Access.DemandLoginAsync(Callers.Of(context), path, context.RequestAborted));
 
     /// <param name="path">Of the route.</param>
     /// <param name="route">Passes <see cref="Callers.AdministratorOf"/> on to the engine.</param>
     /// <param name="isJudgedAgain">See <see cref="Administrator"/>.</param>
     public void ForRoot(string path, HttpRoute route, bool isJudgedAgain = true) =>
-        Add(path, route, context => Callers.DemandRootAsync(context, node.Require(), path, isJudgedAgain, context.RequestAborted));
+        Add(path, route, context => Callers.DemandRootAsync(context, node.Require().Logins, path, isJudgedAgain, context.RequestAborted));
 
     /// <inheritdoc cref="Callers.DemandRescuerAsync"/>
-    public void ForRescuer(string path, HttpRoute route) => Add(path, route, context => Callers.DemandRescuerAsync(context, node.Require(), path));
+    public void ForRescuer(string path, HttpRoute route) =>
+        Add(path, route, context => Callers.DemandRescuerAsync(context, node.Require().Logins, node.Require().View, path));
 
     /// <summary>The handler gets the store as the caller, which checks each call against the caller's permissions.</summary>
     public void ForStore(string path, string method, Func<HttpContext, IKeyValueClient, Task> handler, bool mayWatch = false)
     {
         _routes.Add(path, new HttpRoute(method, context =>
         {
-            (EmbeddedEngine engine, Caller caller) = (node.Require(), Callers.Of(context));
-            return engine.Access.IsEnabled ? CheckedAsync(context, engine, caller) : handler(context, ClientOf(context, engine, caller));
+            (NodeStore store, Caller caller) = (node.Require().Store, Callers.Of(context));
+            return store.Service.Access.IsEnabled ? CheckedAsync(context, store, caller) : handler(context, ClientOf(context, store, caller));
         }));
 
-        async Task CheckedAsync(HttpContext context, EmbeddedEngine engine, Caller caller)
+        async Task CheckedAsync(HttpContext context, NodeStore store, Caller caller)
         {
-            await engine.Access.DemandLoginAsync(caller, path, context.RequestAborted).ConfigureAwait(false);
-            await handler(context, ClientOf(context, engine, caller)).ConfigureAwait(false);
+            await store.Service.Access.DemandLoginAsync(caller, path, context.RequestAborted).ConfigureAwait(false);
+            await handler(context, ClientOf(context, store, caller)).ConfigureAwait(false);
         }
 
-        IKeyValueClient ClientOf(HttpContext context, EmbeddedEngine engine, Caller caller) => engine.ClientFor(caller, connection: mayWatch ? context.Connection.Id : null);
+        IKeyValueClient ClientOf(HttpContext context, NodeStore store, Caller caller) => store.ClientFor(caller, connection: mayWatch ? context.Connection.Id : null);
     }
 
     private void Add(string path, HttpRoute route, Func<HttpContext, Task> check) => _routes.Add(path, new HttpRoute(route.Method, async context =>

@@ -17,7 +17,7 @@ internal static class Routes
         MachinesApi machines = new(node, limits);
         InspectionApi inspection = new(node);
         ServiceApi services = new(node, limits);
-        bool IsCrowded() => node.Engine?.Metrics is { } numbers && numbers.ClientConnections >= numbers.ClientConnectionsMax / 2;
+        bool IsCrowded() => node.Parts?.View.Metrics is { } numbers && numbers.ClientConnections >= numbers.ClientConnectionsMax / 2;
         RouteTable routes = new(node);
         foreach ((string path, HttpRoute check) in Monitoring(node, cluster, IsCrowded))
             routes.ForAnyone(path, check);
@@ -135,11 +135,11 @@ internal static class Routes
     private static async Task MetricsAsync(HttpContext context, NodeHandle node)
     {
         PrometheusText page = new();
-        if (node.Engine is { } engine)
+        if (node.Parts is { } parts)
         {
-            await ClusterMetrics.WriteToAsync(page, engine, node.RoundTrips, context.RequestAborted).ConfigureAwait(false);
-            RequestMetrics.WriteTo(page, engine.Metrics);
-            EtcdMetrics.WriteTo(page, engine.Metrics, node.RoundTrips);
+            await ClusterMetrics.WriteToAsync(page, parts.View, parts.Readiness, node.RoundTrips, context.RequestAborted).ConfigureAwait(false);
+            RequestMetrics.WriteTo(page, parts.View.Metrics);
+            EtcdMetrics.WriteTo(page, parts.View.Metrics, node.RoundTrips);
         }
 
         node.Metrics?.WriteTo(page);

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text.Json;
+using DEngine.Engine;
 using DEngine.Network.Service;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Services;
@@ -22,24 +23,24 @@ internal sealed class ServiceApi(NodeHandle node, RequestLimits limits)
         : message == "events" && !HttpMethods.IsPost(request.Method) ? EventsRoute
         : MessageRoute;
 
-    public Task CallAsync(HttpContext context) => WithErrorsAsync(context, async (engine, request, service, message) =>
+    public Task CallAsync(HttpContext context) => WithErrorsAsync(context, async (parts, request, service, message) =>
     {
         ReadConsistency? consistency = ConsistencyNames.Find(new QueryText(context.Request.QueryString.Value, "consistency"));
-        if (consistency is { } asked && !engine.Grants(asked))
-            throw Invalid($"this node reads with {engine.Options.ReadConsistency.DefaultPolicy} only (raft.read_consistency.allow_client_override); leave consistency out");
+        if (consistency is { } asked && !parts.Store.Grants(asked))
+            throw Invalid($"this node reads with {parts.View.Options.ReadConsistency.DefaultPolicy} only (raft.read_consistency.allow_client_override); leave consistency out");
         string key = KeyOf(context.Request);
-        PlainMessage admitted = await engine.Gateway.AdmitAsync(request, service, message, context.RequestAborted).ConfigureAwait(false);
+        PlainMessage admitted = await parts.Gateway.AdmitAsync(request, service, message, context.RequestAborted).ConfigureAwait(false);
         byte[] json = await RequestReader.ReadAsync(context, limits, limits.ValueBytesMax, 0, static (body, _, _) => BodyOf(body)).ConfigureAwait(false);
         node.TellStanding(context);
         if (admitted.IsQuery) await WriteReadAsync(context, await admitted.QueryAsync(json, consistency, context.RequestAborted).ConfigureAwait(false)).ConfigureAwait(false);
         else await WriteAsync(context, await admitted.SendAsync(json, key, context.RequestAborted).ConfigureAwait(false)).ConfigureAwait(false);
     });
 
-    public Task ReadEventsAsync(HttpContext context) => WithErrorsAsync(context, async (engine, request, service, _) =>
+    public Task ReadEventsAsync(HttpContext context) => WithErrorsAsync(context, async (parts, request, service, _) =>
     {
         QueryText query = new(context.Request.QueryString.Value, "after", "wait_secs");
         TimeSpan wait = TimeSpan.FromSeconds(query.FindNumber("wait_secs", 0, ServiceRead.WaitMsMax / 1000) ?? 0);
-        using HeldConnections.Place? place = wait > TimeSpan.Zero ? limits.Held.Take(context, engine) : null;
+        using HeldConnections.Place? place = wait > TimeSpan.Zero ? limits.Held.Take(context, parts.View) : null;
         using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, node.Stopping);
         EventPosition after = query.FindText("after") switch
         {
@@ -49,10 +50,10 @@ internal sealed class ServiceApi(NodeHandle node, RequestLimits limits)
         };
         EventPage page = await ReadPageAsync(new ServiceRead.Events(service, after, wait)).ConfigureAwait(false);
         if (page.Status != EventPageStatus.Ok) throw ServiceErrors.EventsLost(service, after, page);
-        await WriteReadAsync(context, JsonOf(page, service, engine.Gateway)).ConfigureAwait(false);
+        await WriteReadAsync(context, JsonOf(page, service, parts.Gateway)).ConfigureAwait(false);
 
         async Task<EventPage> ReadPageAsync(ServiceRead read) =>
-            ((ServiceAnswer.Events)await engine.Gateway.ReadAsync(request, read, consistency: null, ending.Token).ConfigureAwait(false)).Page;
+            ((ServiceAnswer.Events)await parts.Gateway.ReadAsync(request, read, consistency: null, ending.Token).ConfigureAwait(false)).Page;
     });
 
     private static (string Service, string Message)? NamesIn(HttpRequest request) =>
@@ -115,7 +116,7 @@ internal sealed class ServiceApi(NodeHandle node, RequestLimits limits)
     }
 
     /// <summary>Runs a handler with the names in its path, and gives the errors that only services have their answers.</summary>
-    private async Task WithErrorsAsync(HttpContext context, Func<EmbeddedEngine, RequestContext, string, string, Task> handler)
+    private async Task WithErrorsAsync(HttpContext context, Func<NodeParts, RequestContext, string, string, Task> handler)
     {
         (string service, string message) = NamesIn(context.Request)!.Value;
         try

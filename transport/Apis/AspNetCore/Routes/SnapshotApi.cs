@@ -1,4 +1,5 @@
 using DEngine.Core.Persistence;
+using DEngine.Engine;
 using DEngine.Protocol.Messages;
 
 namespace DEngine.Server.Http;
@@ -10,7 +11,7 @@ internal sealed class SnapshotApi(NodeHandle node)
     {
         QueryText query = new(context.Request.QueryString.Value, "consistency");
         ReadConsistency consistency = ConsistencyNames.Find(query) ?? ReadConsistency.Linearizable;
-        EmbeddedEngine engine = node.RequireReady();
+        NodeBackups backups = node.RequireReady().Backups;
         HttpResponse response = context.Response;
         response.ContentType = "application/octet-stream";
         response.Headers.ContentDisposition = "attachment; filename=\"dengine.snap\"";
@@ -20,7 +21,7 @@ internal sealed class SnapshotApi(NodeHandle node)
             return;
         try
         {
-            await engine.WriteSnapshotAsync(Callers.AdministratorOf(context), response.BodyWriter.AsStream(), consistency, context.RequestAborted).ConfigureAwait(false);
+            await backups.WriteSnapshotAsync(Callers.AdministratorOf(context), response.BodyWriter.AsStream(), consistency, context.RequestAborted).ConfigureAwait(false);
         }
         catch (Exception e) when (e is StorageDamagedException or DEngineException && response.HasStarted && LateError.IsAskedFor(context.Request))
         {

@@ -1,7 +1,9 @@
 using System.Net;
 using System.Text.Json;
 using DEngine.Connection;
+using DEngine.Engine;
 using DEngine.Load;
+using DEngine.Store;
 
 namespace DEngine.Server.Http;
 
@@ -16,33 +18,33 @@ internal sealed class TopApi(NodeHandle node)
     public async Task TopAsync(HttpContext context)
     {
         QueryText query = new(context.Request.QueryString.Value, "own", "data");
-        EmbeddedEngine engine = node.Require();
+        (ClusterView view, NodeStore store) = (node.Require().View, node.Require().Store);
         byte[] json = query.Flag("own")
-            ? JsonSerializer.SerializeToUtf8Bytes(await OwnLoadAsync(engine, query.Flag("data")).ConfigureAwait(false), TopJson.Default.NodeLoad)
-            : JsonSerializer.SerializeToUtf8Bytes(await CollectAsync(context, engine).ConfigureAwait(false), TopJson.Default.TopAnswer);
+            ? JsonSerializer.SerializeToUtf8Bytes(await OwnLoadAsync(view.Metrics, store, query.Flag("data")).ConfigureAwait(false), TopJson.Default.NodeLoad)
+            : JsonSerializer.SerializeToUtf8Bytes(await CollectAsync(context, view, store).ConfigureAwait(false), TopJson.Default.TopAnswer);
         context.Response.Headers.CacheControl = "no-store";
         await ApiResponse.WriteTextAsync(context, ApiResponse.Json, (byte[])[.. json, (byte)'\n']).ConfigureAwait(false);
     }
 
-    private static async Task<TopAnswer> CollectAsync(HttpContext context, EmbeddedEngine engine)
+    private static async Task<TopAnswer> CollectAsync(HttpContext context, ClusterView view, NodeStore store)
     {
-        EngineStatus status = await engine.GetStatusAsync(context.RequestAborted).ConfigureAwait(false);
+        EngineStatus status = await view.GetStatusAsync(context.RequestAborted).ConfigureAwait(false);
 
         // Every replica has all keys, so one is enough for their sizes. A witness has none, and no clients either.
-        return TopAnswer.Of(await Task.WhenAll(status.Members.Where(member => member.Role != NodeRole.Witness).Select(async member => member.Id == engine.NodeId
-            ? (member, await OwnLoadAsync(engine, withData: true).ConfigureAwait(false), null)
-            : await AskAsync(context, engine, member, withData: !engine.HasKeys).ConfigureAwait(false))).ConfigureAwait(false));
+        return TopAnswer.Of(await Task.WhenAll(status.Members.Where(member => member.Role != NodeRole.Witness).Select(async member => member.Id == view.NodeId
+            ? (member, await OwnLoadAsync(view.Metrics, store, withData: true).ConfigureAwait(false), null)
+            : await AskAsync(context, view, member, withData: !store.HasKeys).ConfigureAwait(false))).ConfigureAwait(false));
     }
 
     /// <summary>A witness knows no users, so it cannot tell an administrator, and shows nothing of its own.</summary>
-    private static async Task<NodeLoad> OwnLoadAsync(EmbeddedEngine engine, bool withData)
+    private static async Task<NodeLoad> OwnLoadAsync(EngineMetrics metrics, NodeStore store, bool withData)
     {
-        if (engine.Metrics.IsWitness || engine.Metrics.Requests.Sampler is not { } sampler) return new NodeLoad(Seconds: 0, IsEstimate: false, [], new PrefixTree());
-        DataSizes? data = withData && engine.DataSurvey is { } survey ? await survey.GetAsync().ConfigureAwait(false) : null;
+        if (metrics.IsWitness || metrics.Requests.Sampler is not { } sampler) return new NodeLoad(Seconds: 0, IsEstimate: false, [], new PrefixTree());
+        DataSizes? data = withData && store.DataSurvey is { } survey ? await survey.GetAsync().ConfigureAwait(false) : null;
         return NodeLoad.Of(sampler.Read()) with { Data = data };
     }
 
-    private static async Task<(EngineMember, NodeLoad?, string?)> AskAsync(HttpContext context, EmbeddedEngine engine, EngineMember member, bool withData)
+    private static async Task<(EngineMember, NodeLoad?, string?)> AskAsync(HttpContext context, ClusterView view, EngineMember member, bool withData)
     {
         if (!NodeAddress.TryParse(member.Address, out NodeAddress address)) return (member, null, "has no known address");
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
@@ -51,7 +53,7 @@ internal sealed class TopApi(NodeHandle node)
         {
             using HttpRequestMessage request = new(HttpMethod.Get, TcpDialer.UrlOf(address, $"{Path}?own=true&data={withData}"));
             Callers.PassOn(context, request);
-            using HttpResponseMessage response = await NodeCalls.Of(engine).SendAsync(request, patience.Token).ConfigureAwait(false);
+            using HttpResponseMessage response = await NodeCalls.Of(view).SendAsync(request, patience.Token).ConfigureAwait(false);
             if (!response.IsSuccessStatusCode) return (member, null, ProblemOf(response.StatusCode));
             byte[] body = await response.Content.ReadAsByteArrayAsync(patience.Token).ConfigureAwait(false);
             return JsonSerializer.Deserialize(body, TopJson.Default.NodeLoad) is { Callers: not null, Keys: not null } load ? (member, load, null) : throw new JsonException();

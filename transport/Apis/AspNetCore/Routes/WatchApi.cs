@@ -1,4 +1,5 @@
 using System.Globalization;
+using DEngine.Engine;
 using DEngine.Protocol.Identity;
 using DEngine.Store;
 
@@ -31,14 +32,14 @@ internal sealed class WatchApi(NodeHandle node, RequestLimits limits)
             SkipDeletes = query.Flag("skip_deletes"),
             WithProgress = true,
         };
-        EmbeddedEngine engine = node.RequireReady();
-        NameHistory(context, engine.History);
+        NodeParts parts = node.RequireReady();
+        NameHistory(context, parts.View.History);
 
-        using HeldConnections.Place place = limits.Held.Take(context, engine);
+        using HeldConnections.Place place = limits.Held.Take(context, parts.View);
         using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, node.Stopping);
-        if (lastSeen is { } seen && seen > engine.Metrics.AppliedIndex)
+        if (lastSeen is { } seen && seen > parts.View.Metrics.AppliedIndex)
             await ConfirmHistoryAsync(client, keys, seen, ending.Token).ConfigureAwait(false);
-        using WatchStream stream = new(context, engine, client, wantsBase64, limits, ending.Token) { WithTimes = withTimes };
+        using WatchStream stream = new(context, parts.Store.Service, parts.View.Metrics, client, wantsBase64, limits, ending.Token) { WithTimes = withTimes };
         await stream.RunAsync(keys, options).ConfigureAwait(false);
     }
 

@@ -44,10 +44,10 @@ internal static class GatewayHealth
     /// <returns>Null: it is healthy.</returns>
     private static async Task<string?> WhyNotAsync(EtcdNode node, bool needsLeader, CancellationToken cancellationToken)
     {
-        if (node.Handle.Engine is not { } engine) return needsLeader ? "This node is still starting." : null;
+        if (node.Handle.Parts is not { } parts) return needsLeader ? "This node is still starting." : null;
         if (needsLeader && node.Stopping.IsCancellationRequested) return "This node is stopping.";
 
         // As for /healthz, a node whose state another one contradicts is not alive.
-        return needsLeader || engine.Metrics.DoubtIndex > 0 ? (await engine.GetReadinessAsync(cancellationToken).ConfigureAwait(false)).Reason : null;
+        return needsLeader || parts.View.Metrics.DoubtIndex > 0 ? (await parts.Readiness.GetReadinessAsync(cancellationToken).ConfigureAwait(false)).Reason : null;
     }
 }

@@ -142,6 +142,6 @@ internal sealed class JsonGateway
         }
 
         private HeldConnections.Place? TakePlace(HttpContext context, IMethod method) =>
-            GatewayPaths.Waits(method) && node.Handle.Engine is { } engine ? node.Limits.Held.Take(context, engine) : null;
+            GatewayPaths.Waits(method) && node.Handle.Parts is { } parts ? node.Limits.Held.Take(context, parts.View) : null;
     }
 }

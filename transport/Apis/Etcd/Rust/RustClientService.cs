@@ -1,3 +1,4 @@
+using DEngine.Engine;
 using DEngine.Etcd.Rpc.Rust;
 using DEngine.Etcd.Serving;
 using DEngine.Network.Answers;
@@ -46,7 +47,7 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
                 if (revision is null)
                     await context.WriteResponseHeadersAsync([]).ConfigureAwait(false);
                 else if (batch.Unread is { } unread)
-                    await LongProto.WriteEachAsync(new EventList(call.Engine.Service, batch.Revision, unread), ItemMessage.RustEvent, node.Limits.Room, context.GetHttpContext(), ending.Token)
+                    await LongProto.WriteEachAsync(new EventList(call.Keys.Service, batch.Revision, unread), ItemMessage.RustEvent, node.Limits.Room, context.GetHttpContext(), ending.Token)
                         .ConfigureAwait(false);
                 else if (batch.Events.Count == 0)
                     await responseStream.WriteAsync(new() { EventType = EventKind.Progress, Revision = (ulong)batch.Revision }, ending.Token).ConfigureAwait(false);
@@ -63,12 +64,12 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
 
     public override async Task WatchMembership(WatchMembershipRequest request, IServerStreamWriter<MembershipSnapshot> responseStream, ServerCallContext context)
     {
-        EmbeddedEngine engine = node.Enter(context).Engine;
+        ClusterView view = node.Enter(context).View;
         using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, node.Stopping);
         long told = -1;
-        await foreach (IReadOnlyList<MemberDescription> _ in engine.MembershipChanges.WithCancellation(ending.Token).ConfigureAwait(false))
+        await foreach (IReadOnlyList<MemberDescription> _ in view.MembershipChanges.WithCancellation(ending.Token).ConfigureAwait(false))
         {
-            (IReadOnlyList<EngineMember> members, long index) = await engine.GetCommittedMembersAsync(ending.Token).ConfigureAwait(false);
+            (IReadOnlyList<EngineMember> members, long index) = await view.GetCommittedMembersAsync(ending.Token).ConfigureAwait(false);
             if (index <= told) continue;
             MembershipSnapshot snapshot = new() { CommittedIndex = (ulong)(told = index) };
             foreach (EngineMember member in members) (member.IsVoter ? snapshot.Members : snapshot.Learners).Add(member.Id);
@@ -84,7 +85,7 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
         IKeyValueClient client = call.Client;
         switch (command)
         {
-            case { CompareAndSwap: { HasExpectedValue: true } swap } when call.Engine.Service.HasHistory:
+            case { CompareAndSwap: { HasExpectedValue: true } swap } when call.Keys.Service.HasHistory:
                 // In d-engine a swap leaves the key's time to live as it is.
                 Txn replace = Txn.If(Txn.Value(KeyRange.Key(swap.Key.Memory)).Is(swap.ExpectedValue.Memory))
                     .Then(Txn.Put(swap.Key.Memory, swap.NewValue.Memory, new PutOptions { KeepLease = true }));
@@ -159,7 +160,7 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
 
         if (!isLong) return response;
         response.ReadData.Results.Clear();
-        SendFromStore(response.ReadData, ClientResponse.Types.Read.ResultsFieldNumber, new KeyList(call.Engine.Service, options.Revision, request.KeysFrom), context);
+        SendFromStore(response.ReadData, ClientResponse.Types.Read.ResultsFieldNumber, new KeyList(call.Keys.Service, options.Revision, request.KeysFrom), context);
         return response;
     }
 
@@ -171,7 +172,7 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
         RangeResult page = await call.Store.GetRangeAsync(keys, options, leavesLongUnread: true, context.CancellationToken).ConfigureAwait(false);
         AnswerMemory.Hold(node, context, page.Entries);
         ScanResponse response = new() { Revision = (ulong)page.Revision };
-        if (page.More) SendFromStore(response, ScanResponse.EntriesFieldNumber, new RangeList(call.Engine.Service, new(keys, options with { Revision = page.Revision })), context);
+        if (page.More) SendFromStore(response, ScanResponse.EntriesFieldNumber, new RangeList(call.Keys.Service, new(keys, options with { Revision = page.Revision })), context);
         else response.Entries.AddRange(page.Entries.Select(ItemMessage.PairOf));
         return response;
     }

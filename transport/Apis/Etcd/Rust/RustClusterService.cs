@@ -1,3 +1,4 @@
+using DEngine.Engine;
 using DEngine.Etcd.Rpc.Rust;
 using Grpc.Core;
 using static DEngine.Etcd.Rpc.Rust.NodeMeta.Types;
@@ -10,10 +11,10 @@ internal sealed class RustClusterService(EtcdNode node) : ClusterManagementServi
     /// <summary>Clients read from every node that is listed, so witnesses are left out.</summary>
     public override async Task<ClusterMembership> GetClusterMetadata(MetadataRequest request, ServerCallContext context)
     {
-        EmbeddedEngine engine = node.Enter(context).Engine;
-        (IReadOnlyList<EngineMember> members, long index) = await engine.GetCommittedMembersAsync(context.CancellationToken).ConfigureAwait(false);
-        Dictionary<uint, string> addresses = await node.ClientAddresses.FindAsync(engine, members, context.GetHttpContext()).ConfigureAwait(false);
-        uint? leader = engine.Leader?.NodeId;
+        ClusterView view = node.Enter(context).View;
+        (IReadOnlyList<EngineMember> members, long index) = await view.GetCommittedMembersAsync(context.CancellationToken).ConfigureAwait(false);
+        Dictionary<uint, string> addresses = await node.ClientAddresses.FindAsync(view, members, context.GetHttpContext()).ConfigureAwait(false);
+        uint? leader = view.Leader?.NodeId;
         ClusterMembership response = new() { Version = (ulong)index };
         if (leader is { } known) response.CurrentLeaderId = known;
         response.Nodes.AddRange(members.Where(member => addresses.ContainsKey(member.Id)).Select(member => new NodeMeta
@@ -28,8 +29,8 @@ internal sealed class RustClusterService(EtcdNode node) : ClusterManagementServi
 
     public override Task<LeaderDiscoveryResponse> DiscoverLeader(LeaderDiscoveryRequest request, ServerCallContext context)
     {
-        EmbeddedEngine engine = node.Enter(context).Engine;
-        LeaderInfo? leader = engine.Leader;
-        return Task.FromResult(new LeaderDiscoveryResponse { LeaderId = leader?.NodeId ?? 0, LeaderAddress = leader?.Address ?? "", Term = (ulong)engine.Metrics.Term });
+        ClusterView view = node.Enter(context).View;
+        LeaderInfo? leader = view.Leader;
+        return Task.FromResult(new LeaderDiscoveryResponse { LeaderId = leader?.NodeId ?? 0, LeaderAddress = leader?.Address ?? "", Term = (ulong)view.Metrics.Term });
     }
 }

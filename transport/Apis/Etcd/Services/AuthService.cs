@@ -22,7 +22,7 @@ internal sealed class AuthService(EtcdNode node) : Auth.AuthBase
         try
         {
             string origin = Callers.OriginOf(context.GetHttpContext());
-            string token = await call.Engine.IssueTokenAsync(request.Name, request.Password, origin, context.CancellationToken).ConfigureAwait(false);
+            string token = await call.Logins.IssueTokenAsync(request.Name, request.Password, origin, context.CancellationToken).ConfigureAwait(false);
             return new AuthenticateResponse { Header = call.Header(), Token = token };
         }
         catch (UnauthenticatedException)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using DEngine.Connection;
+using DEngine.Engine;
 using DEngine.Server.Http;
 
 namespace DEngine.Etcd.Services;
@@ -24,28 +25,28 @@ internal sealed class ClientAddresses
     /// <summary>
     /// HOST:PORT by the id of each member that serves clients. A member that does not answer has the address that it last gave, or else that for its peers.
     /// </summary>
-    public async Task<Dictionary<uint, string>> FindAsync(EmbeddedEngine engine, IEnumerable<EngineMember> members, HttpContext context)
+    public async Task<Dictionary<uint, string>> FindAsync(ClusterView view, IEnumerable<EngineMember> members, HttpContext context)
     {
-        EngineMember[] serving = [.. members.Where(member => engine.ServesClients(member.Id))];
+        EngineMember[] serving = [.. members.Where(member => view.ServesClients(member.Id))];
         Dictionary<uint, string> found = serving.ToDictionary(
-            member => member.Id, member => (member.Id == engine.NodeId ? engine.Options.Cluster.AdvertiseAddress : null) ?? member.Address);
+            member => member.Id, member => (member.Id == view.NodeId ? view.Options.Cluster.AdvertiseAddress : null) ?? member.Address);
         if (context.Request.Headers.ContainsKey(AskedByNodeHeader)) return found;
-        foreach (((uint id, _), Question question) in Ask(engine, serving.Where(member => member.Id != engine.NodeId)))
+        foreach (((uint id, _), Question question) in Ask(view, serving.Where(member => member.Id != view.NodeId)))
             found[id] = question.WasSilent ? question.Known : await question.Answer.ConfigureAwait(false) ?? question.Known;
         return found;
     }
 
     /// <returns>Null: the member has not answered.</returns>
-    private static async Task<string?> AskAsync(EmbeddedEngine engine, EngineMember member)
+    private static async Task<string?> AskAsync(ClusterView view, EngineMember member)
     {
         if (!NodeAddress.TryParse(member.Address, out NodeAddress address)) return null;
         using CancellationTokenSource patience = new(Patience);
         try
         {
             using HttpRequestMessage request = new(HttpMethod.Post, TcpDialer.UrlOf(address, "/v3/cluster/member/list")) { Headers = { { AskedByNodeHeader, "true" } } };
-            using HttpResponseMessage response = await NodeCalls.Of(engine).SendAsync(request, patience.Token).ConfigureAwait(false);
+            using HttpResponseMessage response = await NodeCalls.Of(view).SendAsync(request, patience.Token).ConfigureAwait(false);
             using JsonDocument list = JsonDocument.Parse(await response.Content.ReadAsByteArrayAsync(patience.Token).ConfigureAwait(false));
-            return OwnAddressIn(list.RootElement, engine.History.Root, member.Id);
+            return OwnAddressIn(list.RootElement, view.History.Root, member.Id);
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException or JsonException or KeyNotFoundException or InvalidOperationException)
         {
@@ -66,15 +67,15 @@ internal sealed class ClientAddresses
         static bool Is(JsonElement text, ulong number) => text.ValueEquals(number.ToString(CultureInfo.InvariantCulture));
     }
 
-    private Dictionary<(uint Id, string Address), Question> Ask(EmbeddedEngine engine, IEnumerable<EngineMember> others)
+    private Dictionary<(uint Id, string Address), Question> Ask(ClusterView view, IEnumerable<EngineMember> others)
     {
         lock (_gate)
         {
             return _questions = others.ToDictionary(member => (member.Id, member.Address), member => _questions.GetValueOrDefault((member.Id, member.Address)) switch
             {
                 { Answer.IsCompleted: false } underWay => underWay,
-                { Answer.IsCompletedSuccessfully: true } last => new Question(AskAsync(engine, member), last.Answer.Result ?? last.Known, WasSilent: last.Answer.Result is null),
-                _ => new Question(AskAsync(engine, member), member.Address, WasSilent: false),
+                { Answer.IsCompletedSuccessfully: true } last => new Question(AskAsync(view, member), last.Answer.Result ?? last.Known, WasSilent: last.Answer.Result is null),
+                _ => new Question(AskAsync(view, member), member.Address, WasSilent: false),
             });
         }
     }

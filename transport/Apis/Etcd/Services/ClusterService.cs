@@ -17,8 +17,8 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
     {
         EtcdCall call = node.Enter(context);
         IReadOnlyList<EngineMember> members = request.Linearizable
-            ? await call.Engine.GetCurrentMembersAsync(context.CancellationToken).ConfigureAwait(false)
-            : (await call.Engine.GetStatusAsync(context.CancellationToken).ConfigureAwait(false)).Members;
+            ? await call.View.GetCurrentMembersAsync(context.CancellationToken).ConfigureAwait(false)
+            : (await call.View.GetStatusAsync(context.CancellationToken).ConfigureAwait(false)).Members;
         return new MemberListResponse { Header = call.Header(), Members = { await DescribeAsync(call, members, context).ConfigureAwait(false) } };
     }
 
@@ -30,20 +30,20 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
     {
         EtcdCall call = node.Enter(context);
         NodeAddress address = AddressOf(request.PeerURLs);
-        IReadOnlyList<EngineMember> members = await call.Engine.GetCurrentMembersAsync(context.CancellationToken).ConfigureAwait(false);
+        IReadOnlyList<EngineMember> members = await call.View.GetCurrentMembersAsync(context.CancellationToken).ConfigureAwait(false);
         EngineMember? added = members.FirstOrDefault(member => member.Address == address.ToString());
         if (added is { IsVoter: true }) throw UrlTaken();
         uint id = added?.Id ?? await FindNewNodeAsync(call, address, members, context.CancellationToken).ConfigureAwait(false);
         _ = await OrderAsync(call, MemberOrder.Join(new NodeId(id), address.ToString()), context).ConfigureAwait(false);
         if (!request.IsLearner)
         {
-            _ = await call.Engine.OrderAsync(
+            _ = await call.Members.OrderAsync(
                 Callers.AdministratorOf(context.GetHttpContext()), MemberOrder.Change([new NodeId(id)], []), OrderPatience,
                 (_, reason) => Refused($"node {id} has joined as a learner, but its promotion is refused; try 'member promote {id:x}' later. {reason}"),
                 context.CancellationToken).ConfigureAwait(false);
         }
 
-        members = await call.Engine.GetCurrentMembersAsync(context.CancellationToken).ConfigureAwait(false);
+        members = await call.View.GetCurrentMembersAsync(context.CancellationToken).ConfigureAwait(false);
         Member[] all = await DescribeAsync(call, members, context).ConfigureAwait(false);
         Member joined = Array.Find(all, member => member.ID == id) ?? Describe(call, id, address.ToString(), forClients: null, request.IsLearner);
         return new MemberAddResponse { Header = call.Header(), Member = joined, Members = { all } };
@@ -79,7 +79,7 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
 
     /// <summary>Gives an order. A refusal has etcd's text where etcd has one for its cause.</summary>
     public static Task<bool> OrderAsync(EtcdCall call, MemberOrder order, ServerCallContext context) =>
-        call.Engine.OrderAsync(Callers.AdministratorOf(context.GetHttpContext()), order, OrderPatience, (status, reason) => (order.Kind, status) switch
+        call.Members.OrderAsync(Callers.AdministratorOf(context.GetHttpContext()), order, OrderPatience, (status, reason) => (order.Kind, status) switch
         {
             (OrderKind.Transfer, OrderStatus.NotMember or OrderStatus.NotVoter or OrderStatus.Witness) => BadTransferee(),
             (OrderKind.Change, OrderStatus.NotCaughtUp or OrderStatus.NotHeard) when !order.Promoted.IsEmpty =>
@@ -100,13 +100,13 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
 
     private static async Task<(EngineMember Found, IEnumerable<EngineMember> Others)> FindAsync(EtcdCall call, ulong id, ServerCallContext context)
     {
-        IReadOnlyList<EngineMember> members = await call.Engine.GetCurrentMembersAsync(context.CancellationToken).ConfigureAwait(false);
+        IReadOnlyList<EngineMember> members = await call.View.GetCurrentMembersAsync(context.CancellationToken).ConfigureAwait(false);
         return (members.FirstOrDefault(member => member.Id == id) ?? throw NotFound(), members.Where(member => member.Id != id));
     }
 
     private static async Task<uint> FindNewNodeAsync(EtcdCall call, NodeAddress address, IReadOnlyList<EngineMember> members, CancellationToken cancellationToken)
     {
-        uint id = await NodeProbe.IdAtAsync(call.Engine, address, cancellationToken).ConfigureAwait(false) ?? throw Refused(
+        uint id = await NodeProbe.IdAtAsync(call.View, address, cancellationToken).ConfigureAwait(false) ?? throw Refused(
             $"no node answers at {address}, and nothing was changed. Unlike in etcd, a node runs before it is added: start it with a free node_id, and with the "
             + "members and itself (role = \"learner\") in its initial_cluster");
 
@@ -126,13 +126,13 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
     private static async Task<Member[]> DescribeAsync(EtcdCall call, IEnumerable<EngineMember> members, ServerCallContext context)
     {
         EngineMember[] ordered = [.. members.OrderBy(member => member.Id)];
-        Dictionary<uint, string> forClients = await call.Node.ClientAddresses.FindAsync(call.Engine, ordered, context.GetHttpContext()).ConfigureAwait(false);
+        Dictionary<uint, string> forClients = await call.Node.ClientAddresses.FindAsync(call.View, ordered, context.GetHttpContext()).ConfigureAwait(false);
         return [.. ordered.Select(member => Describe(call, member.Id, member.Address, forClients.GetValueOrDefault(member.Id), !member.IsVoter))];
     }
 
     private static Member Describe(EtcdCall call, uint id, string forPeers, string? forClients, bool isLearner)
     {
-        string scheme = call.Engine.Options.Tls.EnableTls ? "https://" : "http://";
+        string scheme = call.View.Options.Tls.EnableTls ? "https://" : "http://";
         Member member = new() { ID = id, Name = $"node{id}", PeerURLs = { scheme + forPeers }, IsLearner = isLearner };
         if (forClients is not null) member.ClientURLs.Add(scheme + forClients);
         return member;

@@ -10,7 +10,7 @@ internal sealed class HealthService(EtcdNode node) : Health.HealthBase
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(250);
 
     private ServingStatus Current =>
-        node.Handle.Engine is { Completion.IsCompleted: false } && !node.Stopping.IsCancellationRequested ? ServingStatus.Serving : ServingStatus.NotServing;
+        node.Handle.Parts is { View.HasStopped: false } && !node.Stopping.IsCancellationRequested ? ServingStatus.Serving : ServingStatus.NotServing;
 
     public override Task<HealthCheckResponse> Check(HealthCheckRequest request, ServerCallContext context) => request.Service.Length == 0
         ? Task.FromResult(new HealthCheckResponse { Status = Current })

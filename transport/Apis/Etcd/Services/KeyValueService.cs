@@ -41,7 +41,7 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
             return;
         }
 
-        RangeList list = RangeList.Of(call.Engine.Service, query with { Options = query.Options with { Revision = page.Revision } }, node.Limits.Room, context.CancellationToken);
+        RangeList list = RangeList.Of(call.Keys.Service, query with { Options = query.Options with { Revision = page.Revision } }, node.Limits.Room, context.CancellationToken);
         ListPart whole = list.Measure(static _ => 0, Requests.LimitOf(request));
         for (long left = whole.Count; ;)
         {
@@ -84,7 +84,7 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
     {
         EtcdCall call = node.Enter(context);
         RangeRequest[] ranges = [.. Requests.RangesIn(request)];
-        if (Array.Exists(ranges, range => range.Revision > 0 && range.Revision > call.Engine.StoreRevision))
+        if (Array.Exists(ranges, range => range.Revision > 0 && range.Revision > call.Keys.Revision))
         {
             // The store is to refuse such a read if its branch is taken, and to write nothing.
             long revision = await call.Store.GetRevisionAsync(call.Linearizable, context.CancellationToken).ConfigureAwait(false);
@@ -104,7 +104,7 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
     {
         EtcdCall call = node.Enter(context);
         if (request.Revision < 1) throw EtcdErrors.Compacted();
-        if (request.Revision > call.Engine.StoreRevision) await ThrowIfFutureAsync(call, request.Revision, context).ConfigureAwait(false);
+        if (request.Revision > call.Keys.Revision) await ThrowIfFutureAsync(call, request.Revision, context).ConfigureAwait(false);
         StoreReply reply = await call.Store.ReplyToAsync(new StoreCommand.Compact(request.Revision), context.CancellationToken).ConfigureAwait(false);
         return reply.Succeeded ? new CompactionResponse { Header = call.WriteHeader(reply.StoreRevision) } : throw EtcdErrors.Compacted();
     }

@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using DEngine.Engine;
 using DEngine.Etcd.Rpc;
 using DEngine.Etcd.Serving;
 using DEngine.Protocol.KeyValue;
@@ -40,7 +41,7 @@ internal sealed class LeaseService(EtcdNode node) : Lease.LeaseBase
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, node.Stopping);
         var renewals = Channel.CreateBounded<Renewal>(StoreLimits.RenewalsMax);
         Task reading = ReadRenewalsAsync(call, requestStream, renewals.Writer, ending.Token);
-        Task guarding = EtcdNode.RequiresLeader(context.GetHttpContext()) ? EndWithoutLeaderAsync(call.Engine, ending) : Task.CompletedTask;
+        Task guarding = EtcdNode.RequiresLeader(context.GetHttpContext()) ? EndWithoutLeaderAsync(call.View, ending) : Task.CompletedTask;
         try
         {
             await foreach (Renewal renewal in renewals.Reader.ReadAllAsync(CancellationToken.None).ConfigureAwait(false))
@@ -99,10 +100,10 @@ internal sealed class LeaseService(EtcdNode node) : Lease.LeaseBase
     private static long SecondsOf(TimeSpan timeToLive) => Math.Max(1, timeToLive.Ticks / TimeSpan.TicksPerSecond);
 
     /// <summary>Ends a stream, idle or not, when the node has known no leader for longer than an election takes. Its client then tries another node.</summary>
-    private static async Task EndWithoutLeaderAsync(EmbeddedEngine engine, CancellationTokenSource ending)
+    private static async Task EndWithoutLeaderAsync(ClusterView view, CancellationTokenSource ending)
     {
-        await foreach (LeaderChange change in engine.LeaderChanges.WithCancellation(ending.Token).ConfigureAwait(false))
-            ending.CancelAfter(change.Leader is null ? engine.WatchPatience : Timeout.InfiniteTimeSpan);
+        await foreach (LeaderChange change in view.LeaderChanges.WithCancellation(ending.Token).ConfigureAwait(false))
+            ending.CancelAfter(change.Leader is null ? view.WatchPatience : Timeout.InfiniteTimeSpan);
     }
 
     private static async Task ReadRenewalsAsync(

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.IO.Hashing;
+using DEngine.Engine;
 using DEngine.Etcd.Rpc;
 using DEngine.Network.Access;
 using DEngine.Protocol.Members;
@@ -16,7 +17,7 @@ internal sealed partial class MaintenanceService(EtcdNode node) : Maintenance.Ma
     public override async Task<StatusResponse> Status(StatusRequest request, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context);
-        EngineStatus status = await call.Engine.GetStatusAsync(context.CancellationToken).ConfigureAwait(false);
+        EngineStatus status = await call.View.GetStatusAsync(context.CancellationToken).ConfigureAwait(false);
         KeyValueStoreStatus store = status.Store;
         StatusResponse response = new()
         {
@@ -30,7 +31,7 @@ internal sealed partial class MaintenanceService(EtcdNode node) : Maintenance.Ma
             RaftTerm = (ulong)status.Term,
             RaftAppliedIndex = (ulong)status.AppliedIndex,
             IsLearner = status.Members.Any(member => member.Id == status.NodeId && !member.IsVoter),
-            Errors = { AlarmsOf(call.Engine).Select(alarm => $"memberID:{alarm.MemberID} alarm:{alarm.Alarm.ToString().ToUpperInvariant()}") },
+            Errors = { AlarmsOf(call.View).Select(alarm => $"memberID:{alarm.MemberID} alarm:{alarm.Alarm.ToString().ToUpperInvariant()}") },
         };
         if (status.LeaderId is null) response.Errors.Add(EtcdErrors.NoLeader().Status.Detail);
         return response;
@@ -40,7 +41,7 @@ internal sealed partial class MaintenanceService(EtcdNode node) : Maintenance.Ma
     public override Task<AlarmResponse> Alarm(AlarmRequest request, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context);
-        AlarmMember[] alarms = [.. AlarmsOf(call.Engine).Where(alarm => request.Alarm == AlarmType.None || request.Alarm == alarm.Alarm)];
+        AlarmMember[] alarms = [.. AlarmsOf(call.View).Where(alarm => request.Alarm == AlarmType.None || request.Alarm == alarm.Alarm)];
         return request.Action switch
         {
             AlarmRequest.Types.AlarmAction.Get => Task.FromResult(new AlarmResponse { Header = call.Header(), Alarms = { alarms } }),
@@ -55,7 +56,7 @@ internal sealed partial class MaintenanceService(EtcdNode node) : Maintenance.Ma
     public override async Task<DefragmentResponse> Defragment(DefragmentRequest request, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context);
-        if (call.Engine.Leader is not null && !call.Engine.Metrics.IsWitness) _ = await Store.Defragmentation.RunAsync(call.Engine, context.CancellationToken).ConfigureAwait(false);
+        if (call.View.Leader is not null && !call.View.Metrics.IsWitness) _ = await Store.Defragmentation.RunAsync(call.Keys.Service, call.View, context.CancellationToken).ConfigureAwait(false);
         return new DefragmentResponse { Header = call.Header() };
     }
 
@@ -69,7 +70,7 @@ internal sealed partial class MaintenanceService(EtcdNode node) : Maintenance.Ma
     public override async Task<HashKVResponse> HashKV(HashKVRequest request, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context);
-        KeyValueStoreStatus store = (await call.Engine.GetStatusAsync(context.CancellationToken).ConfigureAwait(false)).Store;
+        KeyValueStoreStatus store = (await call.View.GetStatusAsync(context.CancellationToken).ConfigureAwait(false)).Store;
         if (request.Revision > store.Revision) throw EtcdErrors.FutureRevision();
         long revision = request.Revision > 0 ? request.Revision : store.Revision;
         Crc32 hash = new();
@@ -95,12 +96,12 @@ internal sealed partial class MaintenanceService(EtcdNode node) : Maintenance.Ma
         Administrator? by = Callers.AdministratorOf(context.GetHttpContext());
         try
         {
-            _ = await call.Engine.WriteSnapshotAsync(by, blobs, Consistency.Linearizable, ending.Token).ConfigureAwait(false);
+            _ = await call.Backups.WriteSnapshotAsync(by, blobs, Consistency.Linearizable, ending.Token).ConfigureAwait(false);
         }
-        catch (DEngineException refusal) when (refusal is NoLeaderException or NotReadyException && call.Engine.Leader is null && blobs.Length == 0)
+        catch (DEngineException refusal) when (refusal is NoLeaderException or NotReadyException && call.View.Leader is null && blobs.Length == 0)
         {
-            long index = await call.Engine.WriteSnapshotAsync(by, blobs, Consistency.Eventual, ending.Token).ConfigureAwait(false);
-            LogSnapshotWithoutLeader(node.Log, call.Engine.NodeId, index);
+            long index = await call.Backups.WriteSnapshotAsync(by, blobs, Consistency.Eventual, ending.Token).ConfigureAwait(false);
+            LogSnapshotWithoutLeader(node.Log, call.View.NodeId, index);
         }
 
         await blobs.WriteTrailerAsync(ending.Token).ConfigureAwait(false);
@@ -109,7 +110,7 @@ internal sealed partial class MaintenanceService(EtcdNode node) : Maintenance.Ma
     public override async Task<MoveLeaderResponse> MoveLeader(MoveLeaderRequest request, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context);
-        if (!call.Engine.IsLeader) throw EtcdErrors.Of(StatusCode.FailedPrecondition, "not leader");
+        if (!call.View.IsLeader) throw EtcdErrors.Of(StatusCode.FailedPrecondition, "not leader");
         if (request.TargetID is 0 or > uint.MaxValue) throw ClusterService.BadTransferee();
         _ = await ClusterService.OrderAsync(call, MemberOrder.Transfer(new NodeId((uint)request.TargetID)), context).ConfigureAwait(false);
         return new MoveLeaderResponse { Header = call.Header() };
@@ -121,10 +122,10 @@ internal sealed partial class MaintenanceService(EtcdNode node) : Maintenance.Ma
         throw EtcdErrors.Own(StatusCode.Unimplemented, "there is no downgrade: an earlier release can be put back until 'dengine upgrade' is given");
     }
 
-    private static IEnumerable<AlarmMember> AlarmsOf(EmbeddedEngine engine)
+    private static IEnumerable<AlarmMember> AlarmsOf(ClusterView view)
     {
-        if (engine.Metrics.RefusesGrowth) yield return new AlarmMember { MemberID = engine.NodeId, Alarm = AlarmType.Nospace };
-        if (engine.Metrics.DoubtIndex > 0) yield return new AlarmMember { MemberID = engine.NodeId, Alarm = AlarmType.Corrupt };
+        if (view.Metrics.RefusesGrowth) yield return new AlarmMember { MemberID = view.NodeId, Alarm = AlarmType.Nospace };
+        if (view.Metrics.DoubtIndex > 0) yield return new AlarmMember { MemberID = view.NodeId, Alarm = AlarmType.Corrupt };
     }
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "node {Node} has no leader, so etcd's snapshot call got its own state, up to entry {Index}. "

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using DEngine.Connection;
+using DEngine.Engine;
 using DEngine.Server.Http;
 
 namespace DEngine.Etcd.Services;
@@ -10,13 +11,13 @@ internal static class NodeProbe
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
     /// <returns>Null: no node with the HTTP API answers there.</returns>
-    public static async Task<uint?> IdAtAsync(EmbeddedEngine engine, NodeAddress address, CancellationToken cancellationToken)
+    public static async Task<uint?> IdAtAsync(ClusterView view, NodeAddress address, CancellationToken cancellationToken)
     {
         using CancellationTokenSource patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         patience.CancelAfter(Patience);
         try
         {
-            byte[] body = await NodeCalls.Of(engine).GetByteArrayAsync(TcpDialer.UrlOf(address, "/cluster?view=own"), patience.Token).ConfigureAwait(false);
+            byte[] body = await NodeCalls.Of(view).GetByteArrayAsync(TcpDialer.UrlOf(address, "/cluster?view=own"), patience.Token).ConfigureAwait(false);
             using JsonDocument answer = JsonDocument.Parse(body);
             return answer.RootElement.GetProperty("node_id").GetUInt32();
         }

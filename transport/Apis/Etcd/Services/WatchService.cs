@@ -1,3 +1,4 @@
+using DEngine.Engine;
 using DEngine.Etcd.Rpc;
 using DEngine.Etcd.Services.Watches;
 using Grpc.Core;
@@ -9,8 +10,8 @@ internal sealed class WatchService(EtcdNode node) : Watch.WatchBase
 {
     public override async Task Watch(IAsyncStreamReader<WatchRequest> requestStream, IServerStreamWriter<WatchResponse> responseStream, ServerCallContext context)
     {
-        if (node.Handle.Engine is { Leader: null } engine && EtcdNode.RequiresLeader(context.GetHttpContext()))
-            await OutlastElectionAsync(engine, context.CancellationToken).ConfigureAwait(false);
+        if (node.Handle.Parts is { View.Leader: null } parts && EtcdNode.RequiresLeader(context.GetHttpContext()))
+            await OutlastElectionAsync(parts.Readiness, parts.View.WatchPatience, context.CancellationToken).ConfigureAwait(false);
         EtcdCall call = node.Enter(context, mayWatch: true);
         try
         {
@@ -20,7 +21,7 @@ internal sealed class WatchService(EtcdNode node) : Watch.WatchBase
         catch (DEngineException error) when (error is NoLeaderException or NotReadyException or OverloadedException && !node.Stopping.IsCancellationRequested)
         {
             // etcd's clients give their watches up at "no leader", which they must ask for, and resume them after any other text of this code.
-            bool hasNoLeader = error is NoLeaderException || (error is NotReadyException && call.Engine.Leader is null);
+            bool hasNoLeader = error is NoLeaderException || (error is NotReadyException && call.View.Leader is null);
             throw hasNoLeader && EtcdNode.RequiresLeader(context.GetHttpContext())
                 ? EtcdErrors.NoLeader()
                 : EtcdErrors.Own(StatusCode.Unavailable, error.Message);
@@ -31,13 +32,13 @@ internal sealed class WatchService(EtcdNode node) : Watch.WatchBase
     /// Gives a new stream the time that an open one has. The streams of a leader that stops reach the other nodes just while they elect, and "no leader"
     /// would make their clients give the watches up: Kubernetes then lists all objects of a kind again.
     /// </summary>
-    private async Task OutlastElectionAsync(EmbeddedEngine engine, CancellationToken cancellationToken)
+    private async Task OutlastElectionAsync(NodeReadiness readiness, TimeSpan patience, CancellationToken cancellationToken)
     {
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, node.Stopping);
-        waiting.CancelAfter(engine.WatchPatience);
+        waiting.CancelAfter(patience);
         try
         {
-            await engine.WaitReadyAsync(waiting.Token).ConfigureAwait(false);
+            await readiness.WaitReadyAsync(waiting.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && !node.Stopping.IsCancellationRequested)
         {

@@ -1,3 +1,4 @@
+using DEngine.Engine;
 using DEngine.Etcd.Rpc;
 using DEngine.Server.Http;
 using Grpc.Core;
@@ -14,11 +15,11 @@ internal sealed class AccessBinder(ServiceBinderBase inner, EtcdNode node) : Ser
     /// <exception cref="RpcException">The call is refused.</exception>
     public static async Task DemandLoginAsync(EtcdNode node, IMethod method, HttpContext context)
     {
-        if (node.Handle.Engine is not { Access.IsEnabled: true } || IsOpen(method) || method.ServiceName == "etcdserverpb.Watch") return;
+        if (node.Handle.Parts is not { Logins.Access.IsEnabled: true } || IsOpen(method) || method.ServiceName == "etcdserverpb.Watch") return;
         try
         {
-            EmbeddedEngine engine = node.Enter(context).Engine;
-            await engine.Access.DemandLoginAsync(Callers.Of(context), method.FullName, context.RequestAborted).ConfigureAwait(false);
+            NodeLogins logins = node.Enter(context).Logins;
+            await logins.Access.DemandLoginAsync(Callers.Of(context), method.FullName, context.RequestAborted).ConfigureAwait(false);
         }
         catch (Exception error) when (error is not RpcException)
         {
@@ -69,9 +70,9 @@ internal sealed class AccessBinder(ServiceBinderBase inner, EtcdNode node) : Ser
 
     private Task CheckAsync(IMethod method, object? request, ServerCallContext context)
     {
-        (EmbeddedEngine engine, HttpContext http) = (node.Enter(context).Engine, context.GetHttpContext());
+        (NodeLogins logins, HttpContext http) = (node.Enter(context).Logins, context.GetHttpContext());
         return request is StatusRequest or AlarmRequest { Action: AlarmRequest.Types.AlarmAction.Get }
-            ? engine.Access.DemandLoginAsync(Callers.Of(http), method.FullName, context.CancellationToken)
-            : Callers.DemandRootAsync(http, engine, method.FullName, isJudgedAgain: true, context.CancellationToken);
+            ? logins.Access.DemandLoginAsync(Callers.Of(http), method.FullName, context.CancellationToken)
+            : Callers.DemandRootAsync(http, logins, method.FullName, isJudgedAgain: true, context.CancellationToken);
     }
 }

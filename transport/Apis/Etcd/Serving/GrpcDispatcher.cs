@@ -33,7 +33,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
     private long _callsMax;
 
     /// <summary>A node that is starting refuses calls at once.</summary>
-    private long CallsMax => _callsMax > 0 ? _callsMax : node.Handle.Engine?.Options is { } options ? _callsMax = MemoryPlan.CallsOf(options) : long.MaxValue;
+    private long CallsMax => _callsMax > 0 ? _callsMax : node.Handle.Parts?.View.Options is { } options ? _callsMax = MemoryPlan.CallsOf(options) : long.MaxValue;
 
     public Slot CreateContext(IFeatureCollection contextFeatures)
     {
@@ -57,7 +57,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         http.Features.Set(context.Notes);
         context.Notes.Begin(http);
         (context.Method, context.Refusal) = (method?.Counted ?? (IsGrpc(http) ? UnknownMethod : UnroutedHttp), TooManyRequests);
-        if (context.Method.GrpcType is not (null or "unary")) node.Handle.Engine?.Metrics.Requests.OnStreamOpened(context.Method);
+        if (context.Method.GrpcType is not (null or "unary")) node.Handle.Parts?.View.Metrics.Requests.OnStreamOpened(context.Method);
         context.Weight = CallRoom.WeightOf(http);
         long excess = Interlocked.Add(ref _calls, context.Weight) - CallsMax;
         context.IsStranger = IsStranger(context, isGrpc: method is not null);
@@ -92,7 +92,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
     private bool IsStranger(Slot call, bool isGrpc)
     {
         if (!call.Connection.IsStranger) return false;
-        _ = isGrpc && node.Handle.Engine is { } engine ? Callers.OfEtcd(call.Http, engine) : Callers.Of(call.Http);
+        _ = isGrpc && node.Handle.Parts is { } parts ? Callers.OfEtcd(call.Http, parts.Logins) : Callers.Of(call.Http);
         return call.Connection.IsStranger;
     }
 

@@ -1,5 +1,6 @@
 using DEngine.Configuration;
 using DEngine.Configuration.Loading;
+using DEngine.Engine;
 using Microsoft.Extensions.Options;
 
 namespace DEngine.DependencyInjection;
@@ -13,7 +14,7 @@ internal sealed class ConfigurationFileSource(string path) : IConfigureOptions<D
     /// <exception cref="ConfigurationException">Anything is wrong with it; all of it is listed, with its lines.</exception>
     public void Configure(DEngineOptions options)
     {
-        ConfigurationResult file = EmbeddedEngine.Load(path);
+        ConfigurationResult file = NodeOpener.Load(path);
         options.Take(file.Options ?? throw new ConfigurationException(file.Mistakes));
         Notices = file.Notices;
     }

@@ -20,9 +20,9 @@ internal sealed class EngineHealthCheck(EngineHost host) : IHealthCheck
             ["commit_index"] = engine.Metrics.CommitIndex,
             ["applied_index"] = engine.Metrics.AppliedIndex,
         };
-        if (engine.LeaderServices.Hung is { } hung) return new HealthCheckResult(context.Registration.FailureStatus, LeaderRuns.ProblemOfHung(hung), null, data);
+        if (engine.Parts.Tenures.Services.Hung is { } hung) return new HealthCheckResult(context.Registration.FailureStatus, LeaderRuns.ProblemOfHung(hung), null, data);
         if (engine.Metrics.BackupAge is { } age) data["backup_age_seconds"] = (long)age.TotalSeconds;
-        string[] stuck = [.. engine.Handlers.Problems.Append(engine.Archive?.Problem).OfType<string>()];
+        string[] stuck = [.. engine.Parts.Handlers.Problems.Append(engine.Parts.Backups.Archive?.Problem).OfType<string>()];
         if (readiness.IsReady && (engine.Metrics.HaltedStateMachines > 0 || stuck.Length > 0))
         {
             // Not unhealthy: the store goes on, and an orchestrator would restart every node in vain.

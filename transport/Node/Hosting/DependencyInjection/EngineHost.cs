@@ -34,7 +34,7 @@ internal sealed class EngineHost(IServiceProvider provider) : IHostedLifecycleSe
     public IHealthCheck CreateHealthCheck() => new EngineHealthCheck(this);
 
     public Task SuperviseAsync(LeaderRuns service, CancellationToken stoppingToken) =>
-        new LeaderService(Engine, service.Type.Name, (term, tenure) => service.RunAsync(new Fence(term), tenure), StopTimeout).RunAsync(stoppingToken);
+        new LeaderService(Engine.Parts.Tenures, service.Type.Name, (term, tenure) => service.RunAsync(new Fence(term), tenure), StopTimeout).RunAsync(stoppingToken);
 
     public Task StartingAsync(CancellationToken cancellationToken)
     {
@@ -79,8 +79,8 @@ internal sealed class EngineHost(IServiceProvider provider) : IHostedLifecycleSe
     /// <summary>If no node takes over in time, the engine's stop tries again.</summary>
     private async Task HandOverAsync()
     {
-        await Engine.LeaderServices.CloseAsync().ConfigureAwait(false);
-        await Engine.StepDownAsync(CancellationToken.None).ConfigureAwait(false);
+        await Engine.Parts.Tenures.Services.CloseAsync().ConfigureAwait(false);
+        await Engine.Parts.Tenures.StepDownAsync(CancellationToken.None).ConfigureAwait(false);
     }
 
     private Task<EmbeddedEngine> StartOnceAsync(CancellationToken cancellationToken)

@@ -12,7 +12,7 @@ internal sealed class HostedClient(EngineHost host, long fence = 0) : IKeyValueC
 {
     public StoreCalls Calls => Started.Calls;
 
-    private EngineClient Started => field ??= host.Engine.ClientFencedBy(fence);
+    private EngineClient Started => field ??= host.Engine.Parts.Store.ClientFencedBy(fence);
 
     /// <summary>The client for whatever <paramref name="provider"/> is constructing. Register it as transient, for the fence depends on the scope.</summary>
     public static IKeyValueClient For(IServiceProvider provider) =>

@@ -10,7 +10,7 @@ internal sealed class HostedReplicated<TMachine>(EngineHost host, string? name, 
 {
     public TMachine Local => Started.Local;
 
-    private IReplicated<TMachine> Started => field ??= host.Engine.StateMachineFencedBy<TMachine>(name, fence);
+    private IReplicated<TMachine> Started => field ??= host.Engine.Parts.Machines.Of<TMachine>(name, fence);
 
     /// <summary>As <see cref="HostedClient.For"/>.</summary>
     public static IReplicated<TMachine> For(IServiceProvider provider, string? name)

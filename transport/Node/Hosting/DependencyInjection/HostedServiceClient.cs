@@ -9,7 +9,7 @@ internal sealed class HostedServiceClient(EngineHost host, string name, long fen
 {
     public string Name => name;
 
-    private IServiceClient Started => field ??= EmbeddedServiceChannel.ClientOf(host.Engine, name, json: null, fence);
+    private IServiceClient Started => field ??= EmbeddedServiceChannel.ClientOf(host.Engine.Parts.Gateway, name, json: null, fence);
 
     /// <summary>As <see cref="HostedClient.For"/>.</summary>
     public static IServiceClient For(IServiceProvider provider, string name) =>

@@ -1,3 +1,4 @@
+using DEngine.Engine;
 using DEngine.Threads;
 
 namespace DEngine.DependencyInjection;
@@ -6,25 +7,25 @@ namespace DEngine.DependencyInjection;
 /// Runs a service while this node has a tenure (E5). A timer cancels it at the tenure's end, so a loop that hangs cannot keep it running. Neither that nor the
 /// renewals need the pool.
 /// </summary>
-/// <param name="engine">The node.</param>
+/// <param name="tenures">Of the node.</param>
 /// <param name="name">Of the service, for the log and the health check.</param>
 /// <param name="run">Runs the service in a term, until its token is cancelled.</param>
 /// <param name="stopTimeout">See <see cref="LeaderServiceOptions.StopTimeout"/>.</param>
-internal sealed class LeaderService(EmbeddedEngine engine, string name, Func<long, CancellationToken, Task> run, TimeSpan stopTimeout)
+internal sealed class LeaderService(LeaderTenures tenures, string name, Func<long, CancellationToken, Task> run, TimeSpan stopTimeout)
 {
     /// <summary>If the service hangs on every node, leadership goes round no faster than this in the end.</summary>
     private static readonly TimeSpan GiveAwayPauseMax = TimeSpan.FromMinutes(1);
 
     private readonly MonotonicClock _clock = new();
 
-    private TimeSpan Pause => TimeSpan.FromMilliseconds(Math.Max(1, engine.Options.Replication.HeartbeatIntervalMs / 4));
+    private TimeSpan Pause => TimeSpan.FromMilliseconds(Math.Max(1, tenures.Context.Options.Replication.HeartbeatIntervalMs / 4));
 
     public async Task RunAsync(CancellationToken stoppingToken)
     {
-        engine.LeaderServices.StopTimeout = stopTimeout;
+        tenures.Services.StopTimeout = stopTimeout;
         try
         {
-            await foreach (LeaderChange _ in engine.LeaderChanges.WithCancellation(stoppingToken).ConfigureAwait(false))
+            await foreach (LeaderChange _ in tenures.View.LeaderChanges.WithCancellation(stoppingToken).ConfigureAwait(false))
                 await RunWhileLeaderAsync(stoppingToken).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
@@ -35,15 +36,15 @@ internal sealed class LeaderService(EmbeddedEngine engine, string name, Func<lon
 
     private async Task RunWhileLeaderAsync(CancellationToken stoppingToken)
     {
-        while (engine.IsLeader && !IsOver(stoppingToken))
+        while (tenures.View.IsLeader && !IsOver(stoppingToken))
         {
-            if (engine.LeaderServices.IsClosed) await engine.StepDownAsync(stoppingToken).ConfigureAwait(false);
+            if (tenures.Services.IsClosed) await tenures.StepDownAsync(stoppingToken).ConfigureAwait(false);
             else if (await LeadAsync(stoppingToken).ConfigureAwait(false) is { } hung) await OutlastAsync(hung, stoppingToken).ConfigureAwait(false);
             await Task.Delay(Pause, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    private bool IsOver(CancellationToken stoppingToken) => stoppingToken.IsCancellationRequested || engine.Completion.IsCompleted;
+    private bool IsOver(CancellationToken stoppingToken) => stoppingToken.IsCancellationRequested || tenures.View.HasStopped;
 
     /// <summary>Runs the service for one tenure, if there is one.</summary>
     /// <returns>The run, if it has not ended in time.</returns>
@@ -54,19 +55,19 @@ internal sealed class LeaderService(EmbeddedEngine engine, string name, Func<lon
         using CancellationTokenRegistration stopping = stoppingToken.Register(tenure.Cancel);
         try
         {
-            if (await RenewAsync(tenure, term: null).ConfigureAwait(false) is not { } term || !engine.LeaderServices.TryAdd(over.Task)) return null;
+            if (await RenewAsync(tenure, term: null).ConfigureAwait(false) is not { } term || !tenures.Services.TryAdd(over.Task)) return null;
             Task kept = KeepAsync(tenure, term).AsTask();
             Task ended = LeaderRuns.RunUntilAsync(kept, ending => run(term, ending)).AsTask();
             await kept.ConfigureAwait(false);
             await ended.WaitAsync(stopTimeout, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (ended.IsCompleted) return null;
-            engine.LeaderServices.AddHung(name);
-            LeaderServiceLog.Hangs(engine.Log, engine.NodeId, name, stopTimeout.TotalSeconds);
+            tenures.Services.AddHung(name);
+            LeaderServiceLog.Hangs(tenures.Context.Log, tenures.Context.NodeId, name, stopTimeout.TotalSeconds);
             return ended;
         }
         finally
         {
-            engine.OnServiceEnded(this);
+            tenures.OnServiceEnded(this);
             over.SetResult();
         }
     }
@@ -85,7 +86,7 @@ internal sealed class LeaderService(EmbeddedEngine engine, string name, Func<lon
     /// <returns>The term; null: there is no tenure, or it is of another term than the one that is named.</returns>
     private async Call<long?> RenewAsync(CancellationTokenSource tenure, long? term)
     {
-        if (await engine.RenewServiceAsync(this, tenure.Token) is not { } held || held.Term != (term ?? held.Term)) return null;
+        if (await tenures.RenewServiceAsync(this, tenure.Token) is not { } held || held.Term != (term ?? held.Term)) return null;
         tenure.CancelAfter(held.Left);
         return held.Term;
     }
@@ -97,10 +98,10 @@ internal sealed class LeaderService(EmbeddedEngine engine, string name, Func<lon
         TimeSpan nextAt = TimeSpan.Zero;
         while (!hung.IsCompleted && !IsOver(stoppingToken))
         {
-            if (engine.IsLeader && _clock.Now >= nextAt && await IsDueAsync(stoppingToken).ConfigureAwait(false))
+            if (tenures.View.IsLeader && _clock.Now >= nextAt && await IsDueAsync(stoppingToken).ConfigureAwait(false))
             {
-                LeaderServiceLog.GivesAway(engine.Log, engine.NodeId, name);
-                await engine.StepDownAsync(stoppingToken).ConfigureAwait(false);
+                LeaderServiceLog.GivesAway(tenures.Context.Log, tenures.Context.NodeId, name);
+                await tenures.StepDownAsync(stoppingToken).ConfigureAwait(false);
                 nextAt = _clock.Now + pause;
                 pause = pause * 2 < GiveAwayPauseMax ? pause * 2 : GiveAwayPauseMax;
             }
@@ -110,14 +111,14 @@ internal sealed class LeaderService(EmbeddedEngine engine, string name, Func<lon
 
         // A host that stops waits for it as for any hosted service, within its shutdown timeout.
         await hung.ConfigureAwait(false);
-        engine.LeaderServices.RemoveHung(name);
-        LeaderServiceLog.EndedLate(engine.Log, engine.NodeId, name);
+        tenures.Services.RemoveHung(name);
+        LeaderServiceLog.EndedLate(tenures.Context.Log, tenures.Context.NodeId, name);
     }
 
     private async Task<bool> IsDueAsync(CancellationToken stoppingToken)
     {
-        bool isDue = await engine.RenewServiceAsync(this, stoppingToken).ConfigureAwait(false) is not null;
-        engine.OnServiceEnded(this);
+        bool isDue = await tenures.RenewServiceAsync(this, stoppingToken).ConfigureAwait(false) is not null;
+        tenures.OnServiceEnded(this);
         return isDue;
     }
 }

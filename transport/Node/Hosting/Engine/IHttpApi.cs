@@ -21,7 +21,7 @@ internal interface IHttpApi : IAsyncDisposable
     bool Offer(TlsConnection connection);
 
     /// <summary>Gives it the node. Until then it answers that the node is starting.</summary>
-    void Attach(EmbeddedEngine engine);
+    void Attach(NodeParts parts);
 
     /// <summary>Takes no more requests, and gives those under way a little time.</summary>
     Task DrainAsync();

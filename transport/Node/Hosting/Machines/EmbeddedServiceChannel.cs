@@ -17,15 +17,15 @@ internal sealed class EmbeddedServiceChannel(ServiceGateway gateway, string name
     /// <summary>A reader is woken by its events. It looks up in between only to notice that its node has left the cluster.</summary>
     public TimeSpan EventWait => TimeSpan.FromSeconds(5);
 
-    /// <param name="engine">The node.</param>
+    /// <param name="gateway">Of the node.</param>
     /// <param name="name">Of the service.</param>
     /// <param name="json">Null: the service's own options.</param>
     /// <param name="fence">See <see cref="RequestContext.Fence"/>.</param>
-    public static IServiceClient ClientOf(EmbeddedEngine engine, string name, JsonSerializerOptions? json, long fence)
+    public static IServiceClient ClientOf(ServiceGateway gateway, string name, JsonSerializerOptions? json, long fence)
     {
         _ = NamePrefix.Of(name);
-        var channel = new EmbeddedServiceChannel(engine.Gateway, name, RequestContext.Embedded with { Fence = fence });
-        return new ServiceClient(channel, json ?? engine.Gateway.TryFind(name)?.Json);
+        var channel = new EmbeddedServiceChannel(gateway, name, RequestContext.Embedded with { Fence = fence });
+        return new ServiceClient(channel, json ?? gateway.TryFind(name)?.Json);
     }
 
     public byte[] Write(string name, object message, JsonSerializerOptions json) =>

@@ -17,6 +17,6 @@ public static class EmbeddedServiceExtensions
     public static IServiceClient Service(this EmbeddedEngine engine, string name, JsonSerializerOptions? json = null)
     {
         ArgumentNullException.ThrowIfNull(engine);
-        return EmbeddedServiceChannel.ClientOf(engine, name, json, fence: 0);
+        return EmbeddedServiceChannel.ClientOf(engine.Parts.Gateway, name, json, fence: 0);
     }
 }

@@ -1,12 +1,13 @@
 using System.Diagnostics;
 using DEngine.Core.StateMachine.Services;
+using DEngine.Network.Service;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Services;
 
 namespace DEngine.StateMachines;
 
 /// <summary>Reads pages of a node's stored events, and waits for the next event. A waiting reader holds a position and no events. Any thread.</summary>
-internal sealed class EventPages(EmbeddedEngine engine)
+internal sealed class EventPages(StoreService service, MachineReader reader)
 {
     /// <summary>Remote requests that wait for an event at one node.</summary>
     public const int WaitersMax = 10_000;
@@ -34,7 +35,7 @@ internal sealed class EventPages(EmbeddedEngine engine)
             {
                 // The reader may come from a node that is ahead of this one.
                 if (hasCaughtUp) return page with { Status = EventPageStatus.OtherHistory, Next = log.Dropped };
-                hasCaughtUp = await engine.Service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+                hasCaughtUp = await service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
                 continue;
             }
 
@@ -48,9 +49,9 @@ internal sealed class EventPages(EmbeddedEngine engine)
     /// <summary>The events as they are now, unless this node must not show its state.</summary>
     public async Task<EventLog> PublishedAsync(HostedMachine machine, CancellationToken cancellationToken)
     {
-        if (engine.Service.Errors.Refusal() is { } refusal) throw refusal;
-        if (!engine.Service.Loop.Admits(ReadConsistency.Eventual)) _ = await engine.Service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
-        return await engine.ReadPublishedAsync(machine, () => machine.Service!.Published.Events, cancellationToken).ConfigureAwait(false);
+        if (service.Errors.Refusal() is { } refusal) throw refusal;
+        if (!service.Loop.Admits(ReadConsistency.Eventual)) _ = await service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+        return await reader.ReadPublishedAsync(machine, () => machine.Service!.Published.Events, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>False: the time is over.</summary>

@@ -1,4 +1,6 @@
 using DEngine.Core.DiskSpace;
+using DEngine.Engine;
+using DEngine.Network.Service;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Messages;
 using DEngine.Runtime.EventLoop;
@@ -9,7 +11,7 @@ namespace DEngine.StateMachines;
 /// Finds the cause of a refusal afterwards, by judging the command again on this node. Only releases before 0.5 need that: their leaders name no cause, and
 /// their clients ask for it.
 /// </summary>
-internal sealed class ReleasedRefusals(EmbeddedEngine engine)
+internal sealed class ReleasedRefusals(StoreService service, LoopCalls loop)
 {
     /// <summary>Null: the state machine is not the cause, as far as this node can see.</summary>
     public async Task<DEngineException?> FindCauseAsync(HostedMachine machine, byte[] command, OperationOutcome outcome, CancellationToken cancellationToken)
@@ -18,8 +20,8 @@ internal sealed class ReleasedRefusals(EmbeddedEngine engine)
         try
         {
             // The leader may have applied more than this node.
-            if (outcome is OperationOutcome.Malformed or OperationOutcome.StorageFull) _ = await engine.Service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
-            obstacle = await engine.AskLoopAsync((node, now) => node.Machines!.RefusalOf(command, now)?.At(node.Id), cancellationToken).ConfigureAwait(false);
+            if (outcome is OperationOutcome.Malformed or OperationOutcome.StorageFull) _ = await service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+            obstacle = await loop.AskAsync((node, now) => node.Machines!.RefusalOf(command, now)?.At(node.Id), cancellationToken).ConfigureAwait(false);
         }
         catch (DEngineException)
         {
@@ -39,7 +41,7 @@ internal sealed class ReleasedRefusals(EmbeddedEngine engine)
 
     /// <summary>A full disk and a full heap last, and this node sees them. Only the bound of events can have passed since the refusal.</summary>
     private StorageFullException? OfPassedBound(HostedMachine machine) =>
-        engine.Service.Loop.Counters[NodeNumber.DiskPressure] == (long)DiskPressure.None
+        service.Loop.Counters[NodeNumber.DiskPressure] == (long)DiskPressure.None
         && machine.Service?.Published.Events is { Handlers.IsEmpty: false, Dropped.Number: > 0 } events
             ? new($"Nothing was written: the events of \"{machine.Name}\" had reached their bound of {events.BytesMax} bytes, and a handler has made room since. Try again.")
             : null;

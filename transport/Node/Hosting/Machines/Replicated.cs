@@ -8,7 +8,8 @@ using DEngine.Threads;
 
 namespace DEngine.StateMachines;
 
-internal sealed class Replicated<TMachine>(EmbeddedEngine engine, HostedMachine hosted, RequestContext context, int commandBytesMax) : IReplicated<TMachine>
+internal sealed class Replicated<TMachine>(
+    StoreService service, MachineReader reader, ReleasedRefusals released, HostedMachine hosted, RequestContext context, int commandBytesMax) : IReplicated<TMachine>
     where TMachine : class, IStateMachine
 {
     private readonly ReplyForm<byte[]> _reply = new(static reply => reply.ToArray()) { Machine = hosted.Name };
@@ -28,11 +29,11 @@ internal sealed class Replicated<TMachine>(EmbeddedEngine engine, HostedMachine 
         byte[] kept;
         try
         {
-            kept = await engine.Service.ExecuteAsync(context, buffer, _reply, cancellationToken).ConfigureAwait(false);
+            kept = await service.ExecuteAsync(context, buffer, _reply, cancellationToken).ConfigureAwait(false);
         }
         catch (DEngineException refused) when (refused.UnexplainedOutcome is { } outcome and not OperationOutcome.Overloaded)
         {
-            if (await new ReleasedRefusals(engine).FindCauseAsync(hosted, buffer.Span.ToArray(), outcome, cancellationToken).ConfigureAwait(false) is { } cause) throw cause;
+            if (await released.FindCauseAsync(hosted, buffer.Span.ToArray(), outcome, cancellationToken).ConfigureAwait(false) is { } cause) throw cause;
             throw;
         }
 
@@ -44,11 +45,11 @@ internal sealed class Replicated<TMachine>(EmbeddedEngine engine, HostedMachine 
         ReadConsistency? consistency, Func<TMachine, TResult> query, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(query);
-        (TimeSpan startedAt, Exception? failure) = (engine.Service.Now, null);
+        (TimeSpan startedAt, Exception? failure) = (service.Now, null);
         try
         {
-            _ = await engine.Service.ConfirmAsync(engine.Service.Reads.Of(consistency), cancellationToken).ConfigureAwait(false);
-            return await engine.ReadPublishedAsync(hosted, () => query(Local), cancellationToken).ConfigureAwait(false);
+            _ = await service.ConfirmAsync(service.Reads.Of(consistency), cancellationToken).ConfigureAwait(false);
+            return await reader.ReadPublishedAsync(hosted, () => query(Local), cancellationToken).ConfigureAwait(false);
         }
         catch (Exception error) when (error is DEngineException or OperationCanceledException)
         {
@@ -57,7 +58,7 @@ internal sealed class Replicated<TMachine>(EmbeddedEngine engine, HostedMachine 
         }
         finally
         {
-            engine.Service.Count(context, StoreMethods.Embedded.MachineQuery, failure, startedAt);
+            service.Count(context, StoreMethods.Embedded.MachineQuery, failure, startedAt);
         }
     }
 

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using DEngine.Core.Service;
 using DEngine.Core.StateMachine.Services;
+using DEngine.Engine;
 using DEngine.Network.Access;
 using DEngine.Network.Requests;
 using DEngine.Network.Service;
@@ -19,13 +20,14 @@ namespace DEngine.StateMachines;
 /// service before its right has been checked. No code of the application runs on the loop from here. Any thread.
 /// </summary>
 [SuppressMessage("Design", "CA1031", Justification = "The application's handlers, constructors and converters may throw anything, and that harms only their caller.")]
-internal sealed class ServiceGateway(EmbeddedEngine engine, HostedMachines machines)
+internal sealed class ServiceGateway(
+    NodeContext node, StoreService store, HostedMachines machines, MachineReader reader, MachineOrders orders, ReleasedRefusals released)
 {
     private const int ThrownLengthMax = 1000;
 
-    private readonly EventPages _events = new(engine);
+    private readonly EventPages _events = new(store, reader);
 
-    private AccessGate Access => engine.Access;
+    private AccessGate Access => store.Access;
 
     /// <summary>Null: this node has no service of that name.</summary>
     public ServiceCore? TryFind(string service) => machines.TryFind(service)?.Service;
@@ -63,12 +65,12 @@ internal sealed class ServiceGateway(EmbeddedEngine engine, HostedMachines machi
     public async Call<ReadOnlyMemory<byte>> SendAsync(RequestContext context, string service, ServiceCommand.Call call, CancellationToken cancellationToken)
     {
         HostedMachine machine = Find(service, context);
-        ServiceErrors.CheckLength(call.Message, call.Json.Length, engine.Options.Limits.MaxValueBytes);
+        ServiceErrors.CheckLength(call.Message, call.Json.Length, node.Options.Limits.MaxValueBytes);
         var form = new ReplyForm<byte[]>(static reply => reply.ToArray()) { Machine = service, IsRemoteCall = call.IsRemote };
         byte[] answer;
         try
         {
-            answer = await engine.Service.ExecuteAsync(context, call.Encode(machine.Prefix), form, cancellationToken);
+            answer = await store.ExecuteAsync(context, call.Encode(machine.Prefix), form, cancellationToken);
         }
         catch (DEngineException refused) when (refused.UnexplainedOutcome is { } outcome)
         {
@@ -84,14 +86,14 @@ internal sealed class ServiceGateway(EmbeddedEngine engine, HostedMachines machi
     /// <summary>Confirms a read and answers it.</summary>
     public async Task<ServiceAnswer> ReadAsync(RequestContext context, ServiceRead read, ReadConsistency? consistency, CancellationToken cancellationToken)
     {
-        (TimeSpan startedAt, Exception? failure) = (engine.Service.Now, null);
+        (TimeSpan startedAt, Exception? failure) = (store.Now, null);
         try
         {
             _ = await Access.DemandAsync(context.Caller, RequestOf(read), cancellationToken).ConfigureAwait(false);
 
             // The embedding application cannot go to another node, so its readers wait here also while there is no leader.
             if (read is not ServiceRead.Events || context.IsRemote)
-                _ = await engine.Service.ConfirmAsync(read.Confirmation ?? engine.Service.Reads.Of(consistency), cancellationToken).ConfigureAwait(false);
+                _ = await store.ConfirmAsync(read.Confirmation ?? store.Reads.Of(consistency), cancellationToken).ConfigureAwait(false);
             return await AnswerAsync(context, read, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception error)
@@ -101,7 +103,7 @@ internal sealed class ServiceGateway(EmbeddedEngine engine, HostedMachines machi
         }
         finally
         {
-            engine.Service.Count(context, StoreMethods.Embedded.Of(read), failure, startedAt);
+            store.Count(context, StoreMethods.Embedded.Of(read), failure, startedAt);
         }
     }
 
@@ -120,9 +122,9 @@ internal sealed class ServiceGateway(EmbeddedEngine engine, HostedMachines machi
         }
         catch (StateMachineHaltedException halted) when (read is not ServiceRead.Refusal)
         {
-            IReadOnlyList<StateMachineStatus> all = await engine.GetStateMachinesAsync(cancellationToken).ConfigureAwait(false);
+            IReadOnlyList<StateMachineStatus> all = await orders.GetStateMachinesAsync(cancellationToken).ConfigureAwait(false);
             IReadOnlyList<StateMachineMember> members = all.First(status => status.Name == read.Service).Members;
-            bool isOfThisNode = members.Any(member => member.NodeId == engine.NodeId && member.HaltedAt is not null)
+            bool isOfThisNode = members.Any(member => member.NodeId == node.NodeId && member.HaltedAt is not null)
                 && members.Any(static member => member is { HaltedAt: null, Version: not null });
             return new ServiceAnswer.Failure(halted.Code, halted.Message, isOfThisNode);
         }
@@ -184,9 +186,9 @@ internal sealed class ServiceGateway(EmbeddedEngine engine, HostedMachines machi
     private HostedMachine Find(string service, in RequestContext context)
     {
         // A witness has no state, whichever program it runs.
-        if (engine.Metrics.IsWitness && engine.Service.Errors.Refusal() is { } refusal) throw refusal;
+        if (node.Metrics.IsWitness && store.Errors.Refusal() is { } refusal) throw refusal;
         if (machines.TryFind(service) is { Service: { } core } machine && (!context.IsRemote || core.Messages.IsAnyExposed)) return machine;
-        if (context.IsRemote) throw Refusal.UnknownService(service).At(new(engine.NodeId)).ToException();
+        if (context.IsRemote) throw Refusal.UnknownService(service).At(new(node.NodeId)).ToException();
         string message = $"This node has no service \"{service}\". It has: [{string.Join(", ", machines.All.Where(static known => known.Service is not null).Select(static known => known.Name))}].";
         throw new InvalidRequestException(message, ErrorCodes.NotFound) { IsConfidential = true };
     }
@@ -218,9 +220,9 @@ internal sealed class ServiceGateway(EmbeddedEngine engine, HostedMachines machi
     {
         HostedMachine machine = Find(read.Service, context);
         if (machine.Service!.Messages.Find(read.Message) is not QueryType type || (context.IsRemote && !type.IsExposed)) throw Unknown(machine.Service, read.Message, context);
-        ServiceErrors.CheckLength(type.Name, read.Json.Length, engine.Options.Limits.MaxValueBytes);
+        ServiceErrors.CheckLength(type.Name, read.Json.Length, node.Options.Limits.MaxValueBytes);
         object query = ReadPlain(type, read.Json.Span);
-        return new ServiceAnswer.Result(await engine.ReadPublishedAsync(machine, () => Run(type, query), cancellationToken).ConfigureAwait(false));
+        return new ServiceAnswer.Result(await reader.ReadPublishedAsync(machine, () => Run(type, query), cancellationToken).ConfigureAwait(false));
     }
 
     private async Task<EventPage> ReadEventsAsync(RequestContext context, ServiceRead read, CancellationToken cancellationToken)
@@ -240,22 +242,22 @@ internal sealed class ServiceGateway(EmbeddedEngine engine, HostedMachines machi
     /// <returns>An empty result: this node knows no cause.</returns>
     private async Task<ServiceAnswer> ThrowCauseAsync(RequestContext context, ServiceRead.Refusal refused, CancellationToken cancellationToken)
     {
-        if (refused.Outcome == OperationOutcome.Malformed && engine.Service.Loop.Counters.Members.Level < FeatureLevel.Fourth)
+        if (refused.Outcome == OperationOutcome.Malformed && store.Loop.Counters.Members.Level < FeatureLevel.Fourth)
         {
             // A node that lags may not have heard of the upgrade.
             _ = await Access.CatchUpAsync(cancellationToken).ConfigureAwait(false);
-            if (engine.Service.Loop.Counters.Members.Level < FeatureLevel.Fourth) throw ServiceErrors.UpgradeRequired();
+            if (store.Loop.Counters.Members.Level < FeatureLevel.Fourth) throw ServiceErrors.UpgradeRequired();
         }
 
         HostedMachine machine = Find(refused.Service, context);
         var call = new ServiceCommand.Call(refused.Message, refused.HasKey ? "any" : "", refused.Json, context.IsRemote);
         if (refused.Outcome == OperationOutcome.Malformed)
         {
-            ServiceErrors.CheckLength(call.Message, call.Json.Length, engine.Options.Limits.MaxValueBytes);
+            ServiceErrors.CheckLength(call.Message, call.Json.Length, node.Options.Limits.MaxValueBytes);
             if ((machine.Service!.RefusalOfName(call) ?? machine.Service.RefusalOfJson(call)) is { } mistake) throw mistake.ToException();
         }
 
-        DEngineException? cause = await new ReleasedRefusals(engine)
+        DEngineException? cause = await released
             .FindCauseAsync(machine, call.Encode(machine.Prefix).Span.ToArray(), refused.Outcome, cancellationToken).ConfigureAwait(false);
         return cause is null ? new ServiceAnswer.Result(default) : throw cause;
     }

@@ -12,14 +12,14 @@ namespace DEngine.Store;
 internal static class Defragmentation
 {
     /// <returns>The oldest revision that can be read afterwards.</returns>
-    public static async Task<long> RunAsync(EmbeddedEngine engine, CancellationToken cancellationToken)
+    public static async Task<long> RunAsync(StoreService service, ClusterView view, CancellationToken cancellationToken)
     {
         // A follower may have answered the compaction before it has applied it.
-        _ = await engine.Service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
-        EngineStatus status = await engine.GetStatusAsync(cancellationToken).ConfigureAwait(false);
+        _ = await service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+        EngineStatus status = await view.GetStatusAsync(cancellationToken).ConfigureAwait(false);
         long compacted = status.Store.CompactRevision, oldestChange = status.Numbers[NodeNumber.StoreOldestChange.Position];
         if (oldestChange == 0 || oldestChange > compacted) return compacted;
-        IKeyValueClient client = new EngineClient(engine.Service, RequestContext.Internal);
+        IKeyValueClient client = new EngineClient(service, RequestContext.Internal);
         try
         {
             if (status.Store.Revision == compacted) await WriteRevisionAsync(client, cancellationToken).ConfigureAwait(false);

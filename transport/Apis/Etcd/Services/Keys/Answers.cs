@@ -53,7 +53,7 @@ internal sealed class Answers(EtcdCall call, ServerCallContext context)
     {
         // The reply does not name the store's revision before the transaction. The one just below its own shows the same state.
         _revision = Changes(result) ? result.StoreRevision - 1 : result.StoreRevision;
-        if (!call.Engine.Service.HasHistory) AnswerMemory.Hold(call.Node, context, [.. EntriesIn(result)]);
+        if (!call.Keys.Service.HasHistory) AnswerMemory.Hold(call.Node, context, [.. EntriesIn(result)]);
         Rpc.TxnResponse answer = Branch(request, result);
         _long?.BelongTo(context, isWrite);
         return answer;
@@ -66,7 +66,7 @@ internal sealed class Answers(EtcdCall call, ServerCallContext context)
         result.Responses.Any(static response => response.Kind == TxnResponseKind.Put || response.Deleted > 0 || (response.Nested is { } nested && Changes(nested)));
 
     private ListPart AddEntries(IMessage owner, int field, RangeQuery query, long countMax = long.MaxValue) =>
-        Long.Add(owner, field, ItemMessage.KeyValue, RangeList.Of(call.Engine.Service, query, call.Node.Limits.Room, context.CancellationToken), countMax);
+        Long.Add(owner, field, ItemMessage.KeyValue, RangeList.Of(call.Keys.Service, query, call.Node.Limits.Room, context.CancellationToken), countMax);
 
     private RangeResponse Whole(RangeRequest request, RangeQuery query, long? count)
     {

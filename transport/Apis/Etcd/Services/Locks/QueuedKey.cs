@@ -69,7 +69,7 @@ internal sealed record QueuedKey(byte[] Key, long CreateRevision, long Lease)
             return false;
         }
         catch (DEngineException error) when (error is NoLeaderException or NotReadyException or OverloadedException or RevisionCompactedException
-            && call.Engine.Standing == EngineStatus.MemberStanding && !call.Engine.Completion.IsCompleted)
+            && call.View.Standing == EngineStatus.MemberStanding && !call.View.HasStopped)
         {
             // The key keeps its place through a change of leader.
         }

@@ -60,7 +60,7 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
         long position = _batches.Current.Revision;
 
         // A watch from now delivers what follows the revision of this header.
-        long revision = request.StartRevision == 0 ? Math.Min(position, call.Engine.StoreRevision) : call.Engine.StoreRevision;
+        long revision = request.StartRevision == 0 ? Math.Min(position, call.Keys.Revision) : call.Keys.Revision;
         await output.SendAsync(new WatchResponse { Header = call.Header(revision), WatchId = id, Created = true }).ConfigureAwait(false);
         progress.Add(this, position);
     }
@@ -147,7 +147,7 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
     {
         (long revision, UnreadEvents events) = (batches.Current.Revision, batches.Current.Unread!);
         while (batches.Current.More && await batches.MoveNextAsync().ConfigureAwait(false)) events = events with { Count = events.Count + (batches.Current.Unread?.Count ?? 0) };
-        EventList list = new(call.Engine.Service, revision, events);
+        EventList list = new(call.Keys.Service, revision, events);
 
         // The view stays open for all of them, not only for the first fragment.
         if (request.Fragment) _ = list.Measure(static _ => 0);
@@ -168,7 +168,7 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
     /// <summary>The watch's position is an index of the log, and may lie above the store's last change.</summary>
     private async Task SendProgressAsync(long position)
     {
-        long revision = Math.Min(position, call.Engine.StoreRevision);
+        long revision = Math.Min(position, call.Keys.Revision);
         if (BeginsAfter(revision)) return;
         await progress.PassAsync(this, revision).ConfigureAwait(false);
         await output.SendAsync(new WatchResponse { Header = call.Header(revision), WatchId = id }).ConfigureAwait(false);

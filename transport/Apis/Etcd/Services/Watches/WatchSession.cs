@@ -60,7 +60,7 @@ internal sealed class WatchSession : IDisposable
         WatchRequest.RequestUnionOneofCase.CreateRequest => CreateAsync(request.CreateRequest),
         WatchRequest.RequestUnionOneofCase.CancelRequest => CancelAsync(request.CancelRequest.WatchId),
         WatchRequest.RequestUnionOneofCase.ProgressRequest => _progress.AnswerAsync(
-            () => _call.Engine.StoreRevision, revision => _output.SendAsync(new WatchResponse { Header = _call.Header(revision), WatchId = NoWatch }), _ending.Token),
+            () => _call.Keys.Revision, revision => _output.SendAsync(new WatchResponse { Header = _call.Header(revision), WatchId = NoWatch }), _ending.Token),
 
         // etcd passes over a request that it does not know.
         _ => Task.CompletedTask,
@@ -133,7 +133,7 @@ internal sealed class WatchSession : IDisposable
         null => new WatchResponse { Header = _call.Header(), WatchId = id, Canceled = true },
         RevisionCompactedException compacted => new WatchResponse { Header = _call.Header(0), WatchId = id, Canceled = true, CompactRevision = compacted.CompactRevision },
         { Code: ErrorCodes.HistoryChanged } =>
-            new WatchResponse { Header = _call.Header(0), WatchId = id, Canceled = true, CompactRevision = _call.Engine.StoreRevision, CancelReason = end.Message },
+            new WatchResponse { Header = _call.Header(0), WatchId = id, Canceled = true, CompactRevision = _call.Keys.Revision, CancelReason = end.Message },
         _ => new WatchResponse { Header = _call.Header(), WatchId = id, Canceled = true, CancelReason = ReasonOf(end) },
     });
 

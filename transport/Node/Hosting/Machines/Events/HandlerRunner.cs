@@ -1,5 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using DEngine.Core.StateMachine.Services;
+using DEngine.Engine;
+using DEngine.Network.Service;
 using DEngine.Protocol.Services;
 using DEngine.StateMachines;
 using DEngine.Threads;
@@ -19,18 +21,19 @@ internal sealed class HandlerRunner
     private readonly Lock _gate = new();
     private readonly MonotonicClock _clock = new();
     private readonly AsyncSignal<RealThreads> _progressed = new();
-    private readonly EmbeddedEngine _engine;
+    private readonly LeaderServices _leaderServices;
     private readonly HostedMachine _machine;
     private readonly HandlerCursor _cursor;
     private readonly HandlerCall<StoredEvent> _call;
     private readonly TimeSpan _stuckAfter;
 
-    public HandlerRunner(EmbeddedEngine engine, HostedMachine machine, ServiceCore service, HandlerRegistration handler, TimeSpan stuckAfter)
+    public HandlerRunner(NodeContext context, LeaderServices leaderServices, HostedMachine machine, HandlerRegistration handler, TimeSpan stuckAfter)
     {
-        (_engine, _machine, _stuckAfter, Id) = (engine, machine, stuckAfter, handler.Id);
+        ServiceCore service = machine.Service!;
+        (_leaderServices, _machine, _stuckAfter, Id) = (leaderServices, machine, stuckAfter, handler.Id);
         _cursor = new HandlerCursor(service, Id);
         _call = handler.Bind(service);
-        Monitor = new HandlerMonitor(machine.Name, Id, engine.NodeId, engine.Log);
+        Monitor = new HandlerMonitor(machine.Name, Id, context.NodeId, context.Log);
     }
 
     public HandlerId Id { get; }
@@ -39,14 +42,14 @@ internal sealed class HandlerRunner
 
     private bool IsHalted => _machine.Now.Outage is not null;
 
-    private TimeSpan StopTimeout => _engine.LeaderServices.StopTimeout;
+    private TimeSpan StopTimeout => _leaderServices.StopTimeout;
 
     /// <summary>Completes when the tenure is over, the last call has ended, and its progress is in the log or cannot get there.</summary>
-    public async Task RunAsync(long term, CancellationToken tenure)
+    public async Task RunAsync(StoreService service, long term, CancellationToken tenure)
     {
         using var giveUp = new CancellationTokenSource();
         Task handling = HandleAllAsync(term, tenure);
-        Task recording = RecordAsync(handling, term, giveUp.Token);
+        Task recording = RecordAsync(service, handling, term, giveUp.Token);
         await handling.ConfigureAwait(Quietly);
         _progressed.Set();
 
@@ -140,7 +143,7 @@ internal sealed class HandlerRunner
     }
 
     /// <summary>Has one entry on its way at a time. It covers all events that were handled when it left, so a fast handler needs far fewer entries than events.</summary>
-    private async Task RecordAsync(Task handling, long term, CancellationToken giveUp)
+    private async Task RecordAsync(StoreService service, Task handling, long term, CancellationToken giveUp)
     {
         for (bool isLast = false; !isLast;)
         {
@@ -151,18 +154,18 @@ internal sealed class HandlerRunner
             {
                 if (!isLast) await _progressed.WaitAsync().ConfigureAwait(false);
             }
-            else if (!await TryWriteAsync(progress, term, giveUp).ConfigureAwait(false))
+            else if (!await TryWriteAsync(service, progress, term, giveUp).ConfigureAwait(false))
             {
                 await handling.WaitAsync(PauseAfterFailedWrite, CancellationToken.None).ConfigureAwait(Quietly);
             }
         }
     }
 
-    private async Task<bool> TryWriteAsync(ServiceCommand.Handled progress, long term, CancellationToken giveUp)
+    private async Task<bool> TryWriteAsync(StoreService service, ServiceCommand.Handled progress, long term, CancellationToken giveUp)
     {
         try
         {
-            await _engine.WriteForHandlerAsync(_machine.Name, progress, term, giveUp).ConfigureAwait(false);
+            await HandlerEntries.WriteAsync(service, _machine.Name, progress, term, giveUp).ConfigureAwait(false);
             return true;
         }
         catch (Exception failure) when (failure is DEngineException or OperationCanceledException)

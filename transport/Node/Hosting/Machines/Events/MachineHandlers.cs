@@ -1,4 +1,5 @@
 using DEngine.Core.StateMachine.Services;
+using DEngine.Engine;
 using DEngine.Protocol.Services;
 using DEngine.StateMachines;
 
@@ -8,10 +9,10 @@ namespace DEngine.Events;
 internal sealed class MachineHandlers
 {
     /// <summary>Tells the state machine which handlers this node enters into the log when it leads. The node has not started yet.</summary>
-    public MachineHandlers(EmbeddedEngine engine, HostedMachine machine, StoredEventOptions options)
+    public MachineHandlers(NodeContext context, LeaderServices leaderServices, HostedMachine machine, StoredEventOptions options)
     {
         (Name, Service) = (machine.Name, machine.Service!);
-        Runners = [.. options.Handlers.Select(handler => new HandlerRunner(engine, machine, Service, handler, options.StuckAfter))];
+        Runners = [.. options.Handlers.Select(handler => new HandlerRunner(context, leaderServices, machine, handler, options.StuckAfter))];
         Service.Setup = new ServiceCommand.Configure(options.BytesMax, [.. Runners.Select(runner => runner.Id)]);
     }
 

@@ -1,5 +1,7 @@
 using DEngine.Core.StateMachine.Services;
 using DEngine.DependencyInjection;
+using DEngine.Engine;
+using DEngine.Network.Service;
 using DEngine.StateMachines;
 using DEngine.Threads;
 using Microsoft.Extensions.Logging;
@@ -9,16 +11,18 @@ namespace DEngine.Events;
 /// <summary>All event handlers of one node. Together they are one leader service, so they start, end and hold up a hand-over as those do. Any thread.</summary>
 internal sealed partial class NodeHandlers
 {
-    private readonly EmbeddedEngine _engine;
+    private readonly NodeContext _context;
+    private readonly ClusterBoard _board;
 
     /// <exception cref="InvalidOperationException">The options name a state machine that is missing, or stores no events.</exception>
-    public NodeHandlers(EmbeddedEngine engine, EngineServices services, HostedMachines machines)
+    public NodeHandlers(NodeContext context, ClusterBoard board, HostedMachines machines, LeaderServices leaderServices)
     {
-        _engine = engine;
+        (_context, _board) = (context, board);
+        EngineServices services = context.Services;
         Machines =
         [
             .. machines.All.Where(hosted => hosted.Service is not null)
-                .Select(hosted => new MachineHandlers(engine, hosted, services.Events.TryGetValue(hosted.Name, out StoredEventOptions? given) ? given : new())),
+                .Select(hosted => new MachineHandlers(context, leaderServices, hosted, services.Events.TryGetValue(hosted.Name, out StoredEventOptions? given) ? given : new())),
         ];
         if (services.Events.Keys.FirstOrDefault(name => Find(name) is null) is { } unknown)
         {
@@ -30,36 +34,48 @@ internal sealed partial class NodeHandlers
     /// <summary>The state machines that can have timers and stored events.</summary>
     public IReadOnlyList<MachineHandlers> Machines { get; }
 
+    /// <summary>Handlers run only on the leader.</summary>
+    public bool IsLeading => _board.Current.Leader?.NodeId == _context.NodeId;
+
     /// <summary>One text for each handler that is stuck. Only the leader has any.</summary>
-    public IEnumerable<string> Problems => _engine.IsLeader ? Machines.SelectMany(machine => machine.Recorded.Select(machine.ProblemOf)).OfType<string>() : [];
+    public IEnumerable<string> Problems => IsLeading ? Machines.SelectMany(machine => machine.Recorded.Select(machine.ProblemOf)).OfType<string>() : [];
 
     public MachineHandlers? Find(string name) => Machines.FirstOrDefault(machine => machine.Name == name);
 
+    /// <summary>This node's last failure of a handler, such as <c>Mailer:Sold</c>; null: there is none, or the handler is past that event.</summary>
+    public HandlerFailure? LastFailureOf(string name, string handler) =>
+        Find(name) is { } machine && machine.Service.Published.Events.Find(handler) is { } known ? machine.MonitorOf(known.Id)?.LastFailureAt(known) : null;
+
+    /// <summary>Why a handler is stuck, and what to do; null: it is not, or this node does not lead.</summary>
+    public string? ProblemOf(string name, string handler) =>
+        IsLeading && Find(name) is { } machine && machine.Service.Published.Events.Find(handler) is { } known ? machine.ProblemOf(known) : null;
+
     /// <summary>Everything that this starts ends when the node stops.</summary>
-    /// <param name="stopTimeout">See <see cref="LeaderServiceOptions.StopTimeout"/>.</param>
+    /// <param name="service">Writes the handlers' progress.</param>
+    /// <param name="tenures">Say when the handlers may run.</param>
     /// <param name="onFatal">Gets a fault of the engine's own code.</param>
-    public void Start(TimeSpan stopTimeout, Action<Exception> onFatal)
+    public void Start(StoreService service, LeaderTenures tenures, Action<Exception> onFatal)
     {
-        if (Machines.Count > 0) _ = VitalTask.RunAsync(LogMissingAsync, onFatal);
+        if (Machines.Count > 0) _ = VitalTask.RunAsync(() => LogMissingAsync(service), onFatal);
         HandlerRunner[] runners = [.. Machines.SelectMany(machine => machine.Runners)];
         if (runners.Length == 0) return;
-        var service = new LeaderService(_engine, "EventHandlers", RunAsync, stopTimeout);
-        _ = VitalTask.RunAsync(() => service.RunAsync(CancellationToken.None), onFatal);
+        var leading = new LeaderService(tenures, "EventHandlers", RunAsync, _context.Services.HandlerStopTimeout);
+        _ = VitalTask.RunAsync(() => leading.RunAsync(CancellationToken.None), onFatal);
 
-        Task RunAsync(long term, CancellationToken tenure) => Task.WhenAll(runners.Select(runner => VitalTask.RunAsync(() => runner.RunAsync(term, tenure), onFatal)));
+        Task RunAsync(long term, CancellationToken tenure) => Task.WhenAll(runners.Select(runner => VitalTask.RunAsync(() => runner.RunAsync(service, term, tenure), onFatal)));
     }
 
     /// <summary>Only a leader adds handlers to the log, so one look at the start of each term finds all that its program lacks.</summary>
-    private async Task LogMissingAsync()
+    private async Task LogMissingAsync(StoreService service)
     {
-        await foreach (LeaderChange change in _engine.LeaderChanges.ConfigureAwait(false))
+        await foreach (LeaderChange change in _board.Leaders.ConfigureAwait(false))
         {
-            if (change.Leader?.NodeId != _engine.NodeId) continue;
-            await ((Task)_engine.Service.CatchUpAsync(CancellationToken.None).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (change.Leader?.NodeId != _context.NodeId) continue;
+            await ((Task)service.CatchUpAsync(CancellationToken.None).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             foreach (MachineHandlers machine in Machines)
             {
                 foreach (HandlerPosition handler in machine.Recorded.Where(handler => machine.MonitorOf(handler.Id) is null))
-                    Missing(_engine.Log, _engine.NodeId, machine.ProblemOf(handler));
+                    Missing(_context.Log, _context.NodeId, machine.ProblemOf(handler));
             }
         }
     }

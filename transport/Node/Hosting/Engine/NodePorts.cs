@@ -6,17 +6,17 @@ using DEngine.Connection;
 using DEngine.Network;
 using DEngine.Protocol.Primitives;
 
-namespace DEngine;
+namespace DEngine.Engine;
 
-/// <content>Opens the node's ports.</content>
-public sealed partial class EmbeddedEngine
+/// <summary>Opens the node's ports.</summary>
+internal static class NodePorts
 {
     /// <summary>Listens on every address of this machine that <c>listen_address</c> names.</summary>
     /// <param name="options">Checked.</param>
     /// <param name="monitoringPort">Null: the node's own port.</param>
     /// <param name="cancellationToken">Ends the wait for the look-up of a name.</param>
     /// <exception cref="ConfigurationException">See also <see cref="IsAddressMissing"/>.</exception>
-    internal static async Task<Listeners> ListenAsync(DEngineOptions options, int? monitoringPort, CancellationToken cancellationToken)
+    public static async Task<Listeners> ListenAsync(DEngineOptions options, int? monitoringPort, CancellationToken cancellationToken)
     {
         string text = options.Cluster.ListenAddress;
         bool isAddress = NodeAddress.TryParse(text, out NodeAddress address);
@@ -44,7 +44,7 @@ public sealed partial class EmbeddedEngine
     }
 
     /// <summary>Whether a start failed for an address or a name that may still come, as that of a VPN does at boot: a later start may succeed.</summary>
-    internal static bool IsAddressMissing(ConfigurationException error) => error.InnerException is SocketException cause && IsMissing(cause);
+    public static bool IsAddressMissing(ConfigurationException error) => error.InnerException is SocketException cause && IsMissing(cause);
 
     private static bool IsMissing(SocketException error) => error.SocketErrorCode == SocketError.AddressNotAvailable || TcpSockets.IsUnresolved(error);
 }

@@ -1,0 +1,54 @@
+using DEngine.Network.Access;
+using DEngine.Protocol.Access;
+using DEngine.Runtime.EventLoop;
+using DEngine.Threads;
+using Microsoft.Extensions.Logging;
+
+namespace DEngine.Engine;
+
+/// <summary>Logins, tokens and the audit log of the node's remote callers. The application's own calls are never checked. Any thread.</summary>
+internal sealed partial class NodeLogins(NodeContext context, NodeLoop loop, AccessGate access)
+{
+    private Task _auditing = Task.CompletedTask;
+
+    /// <summary>The check that every face of the node uses.</summary>
+    public AccessGate Access => access;
+
+    public TimeSpan TokenLifetime => TimeSpan.FromSeconds(context.Options.Auth.TokenTtlSecs);
+
+    /// <summary>For the callers of etcd's API.</summary>
+    public TokenUses TokenUses => field ??= new TokenUses(loop, TokenLifetime);
+
+    /// <inheritdoc cref="AccessGate.IssueTokenAsync"/>
+    public Task<string> IssueTokenAsync(string name, string password, string origin, CancellationToken cancellationToken) =>
+        access.IssueTokenAsync(name, password, origin, TokenLifetime, cancellationToken);
+
+    /// <summary>Null: logins are off, or the caller has none.</summary>
+    public string? UserOf(Caller caller) => access.IsEnabled ? caller.UserIn(access.State)?.Name : null;
+
+    /// <summary>Before the loop starts.</summary>
+    public void StartAudit(Action<Exception> onFatal)
+    {
+        loop.Access.OnChange = change =>
+        {
+            access.Audit.OnChange(change);
+            if (change is { Command.Action: AccessAction.Enable, Status: AccessStatus.Ok }) WarnOfClearText();
+        };
+        if (access.IsEnabled) WarnOfClearText();
+        _auditing = VitalTask.RunAsync(() => AuditWriter.RunAsync(access.Audit.Lines, context.Options.Auth.AuditLogPath, context.Services.LoggerFactory, context.NodeId), onFatal);
+    }
+
+    public Task CloseAuditAsync()
+    {
+        access.Audit.Close();
+        return _auditing;
+    }
+
+    private void WarnOfClearText()
+    {
+        if (context.Options.Tls is not { EnableTls: true, AllowClearText: false }) LoginsInClearText(context.Log, context.NodeId);
+    }
+
+    [LoggerMessage(462, LogLevel.Warning, "Node {Node} requires logins but accepts clear text: passwords can be read on the network, and any process can pose as a member. See docs/operating/security.md for [tls].")]
+    private static partial void LoginsInClearText(ILogger logger, uint node);
+}

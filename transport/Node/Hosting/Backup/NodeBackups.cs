@@ -1,0 +1,112 @@
+using DEngine.Archive;
+using DEngine.Core.Persistence;
+using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine;
+using DEngine.Network.Access;
+using DEngine.Network.Service;
+using DEngine.Protocol.Messages;
+using DEngine.Runtime.EventLoop;
+using DEngine.Storage.Backups;
+using DEngine.Storage.Pages;
+
+namespace DEngine.Engine;
+
+/// <summary>Writes backups of a running node. Any thread.</summary>
+internal sealed class NodeBackups(NodeContext context, StoreService service, LoopCalls loop, EngineStorage storage, FatalErrors fatal)
+{
+    /// <summary>Each holds on to every value that is overwritten while it lasts (S3).</summary>
+    private const int BackupsMax = 2;
+
+    private const string DamagedBackupAdvice =
+        $"The node's log names the key. If no other node has the data, put a sound copy of the file back; or {Core.Nodes.PageAdvice.ToGiveUpValue}; or restore the "
+        + "newest backup with 'dengine snapshot restore'.";
+
+    private static readonly TimeSpan BackupPatience = TimeSpan.FromSeconds(30);
+
+    private int _backups;
+
+    /// <summary>Null: the node has no <c>backup.to</c>.</summary>
+    public NodeArchive? Archive { get; init; }
+
+    public async Task<long> WriteSnapshotAsync(Administrator? by, Stream destination, ReadConsistency consistency, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(destination);
+        try
+        {
+            int backups = Interlocked.Increment(ref _backups);
+            if (backups > BackupsMax) throw new OverloadedException($"This node is writing {BackupsMax} backups already. Ask again later, or another node.");
+
+            // Under overwrites each backup comes to hold a state of its own.
+            bool isAnotherRunning = backups > 1 || Archive is { Archiver.HoldsCapture: true };
+            if (isAnotherRunning && 2 * service.Loop.Counters[NodeNumber.MemoryDataBytes] > service.Loop.Counters[NodeNumber.MemoryDataLimitBytes])
+                throw new OverloadedException("This node is writing a backup already, and its memory has no room for another. Ask again later, or another node.");
+            return await WriteCaptureAsync(by, destination, consistency, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _backups);
+        }
+    }
+
+    private async Task<long> WriteCaptureAsync(Administrator? by, Stream destination, ReadConsistency consistency, CancellationToken cancellationToken)
+    {
+        _ = await service.ConfirmAsync(consistency, cancellationToken).ConfigureAwait(false);
+
+        // Once bytes have left, a failure has no status of its own over HTTP.
+        if (service.Loop.Counters[NodeNumber.PagesDamaged] != 0)
+            throw new NotReadyException("A value in this node's pages is damaged, so it can make no backup. Its log says more. Ask another node.");
+        using SnapshotCapture capture = await CaptureAsync(by, cancellationToken).ConfigureAwait(false);
+        if (capture.Last.Index == 0)
+        {
+            throw new NotReadyException(
+                "This node has applied nothing, so there is nothing to save: it is new, or does not know yet which entries of its log are committed. Ask another node, or "
+                + "stop this one and save its directory (dengine snapshot save FILE --data-dir DIR).");
+        }
+
+        var writer = new BackupWriter(capture);
+        try
+        {
+            while (NextOf(writer) is { IsEmpty: false } bytes) await destination.WriteAsync(bytes, cancellationToken).ConfigureAwait(false);
+        }
+        catch (CaptureFailedException)
+        {
+            // The node's own snapshot fails likewise, and halts that state machine. The next backup then does without its code.
+            _ = await loop.AskAsync(static (node, _) => node.SaveSnapshot(), CancellationToken.None).ConfigureAwait(false);
+            throw;
+        }
+
+        await destination.FlushAsync(cancellationToken).ConfigureAwait(false);
+        return capture.Last.Index;
+    }
+
+    private async Task<SnapshotCapture> CaptureAsync(Administrator? by, CancellationToken cancellationToken)
+    {
+        for (TimeSpan began = context.Clock.Now; context.Clock.Now - began < BackupPatience; await Task.Delay(LoopCalls.Pause, cancellationToken).ConfigureAwait(false))
+        {
+            // Not cancelled: a capture that no caller takes would keep old values for good.
+            if (await loop.AskAsync(by, static (node, _) => node.CanCapture ? node.Capture() : null, CancellationToken.None).ConfigureAwait(false) is { } capture)
+                return capture;
+        }
+
+        throw new NotReadyException("A state machine has halted, and this node has not read its last good state from the disk yet. Ask again, or another node.");
+    }
+
+    private ReadOnlyMemory<byte> NextOf(BackupWriter writer)
+    {
+        try
+        {
+            return writer.Next();
+        }
+        catch (StateDivergedException wrong)
+        {
+            // A state that is not what its own digest says is nothing to go on with.
+            fatal.Report(wrong);
+            throw new NotReadyException("This node has to stop: its state is wrong.");
+        }
+        catch (StorageDamagedException damaged) when (storage.Reader is PagedStore)
+        {
+            string advice = damaged.IsReadFailure ? "Nothing is lost: check the disk and the file's permissions, and try again or ask another node." : DamagedBackupAdvice;
+            throw new StorageDamagedException($"{damaged.Message.TrimEnd('.')}. The backup is not whole. {advice}");
+        }
+    }
+}

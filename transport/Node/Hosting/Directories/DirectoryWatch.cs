@@ -1,0 +1,114 @@
+using System.Diagnostics.CodeAnalysis;
+using DEngine.Core.Nodes;
+using DEngine.Runtime.EventLoop;
+using DEngine.Threads;
+
+namespace DEngine.Engine;
+
+/// <summary>Watches the data directory of a running node, and keeps its file of identity current.</summary>
+/// <param name="context">Of the node.</param>
+/// <param name="storage">Looks at the files.</param>
+/// <param name="loop">Saves the state when a file is lost.</param>
+/// <param name="fatal">Is told of a loss.</param>
+/// <param name="due">Set by a timer, and when the node has learnt something that belongs into its identity.</param>
+[SuppressMessage("Design", "CA1001", Justification = "StopAsync disposes of the source of the token.")]
+internal sealed class DirectoryWatch(NodeContext context, EngineStorage storage, NodeLoop loop, FatalErrors fatal, AsyncSignal<RealThreads> due)
+{
+    /// <summary>How long the node tries to save its state after a file was lost.</summary>
+    public static readonly TimeSpan RescuePatience = TimeSpan.FromSeconds(20);
+
+    private static readonly TimeSpan DirectoryCheckInterval = TimeSpan.FromSeconds(1);
+
+    private readonly CancellationTokenSource _stopsWatching = new();
+    private Task _watching = Task.CompletedTask;
+
+    public void Start() => _watching = VitalTask.RunAsync(WatchDirectoryAsync, fatal.Report);
+
+    public async Task StopAsync()
+    {
+        await _stopsWatching.CancelAsync().ConfigureAwait(false);
+        await _watching.ConfigureAwait(false);
+        _stopsWatching.Dispose();
+    }
+
+    /// <summary>
+    /// A file stays writable when its directory has been removed or another one mounted over it, so no write would ever say so: what is acknowledged from
+    /// then on is gone with the process (Z9).
+    /// </summary>
+    private async Task WatchDirectoryAsync()
+    {
+        using var timer = new Timer(_ => due.Set(), null, DirectoryCheckInterval, DirectoryCheckInterval);
+        using CancellationTokenRegistration stop = _stopsWatching.Token.Register(due.Set);
+        var quota = new QuotaLog(context.Log, context.NodeId, loop.Counters[NodeNumber.LastIndex]);
+        try
+        {
+            while (true)
+            {
+                await due.WaitAsync().ConfigureAwait(false);
+                _stopsWatching.Token.ThrowIfCancellationRequested();
+                if (storage.FindFault() is not { } fault)
+                {
+                    if (await EndsForLostFileAsync().ConfigureAwait(false)) return;
+                    UpdateIdentity();
+                    quota.Check(loop.Counters, context.Clock.Now);
+                    continue;
+                }
+
+                fatal.Report(fatal.DirectoryFault(fault));
+                return;
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            // The node stops, and must not take a loss of the last second for a clean end.
+            if (storage.FindFault() is null && !await EndsForLostFileAsync().ConfigureAwait(false)) UpdateIdentity();
+        }
+    }
+
+    /// <summary>The same program may have done it on every node, so that memory has the last copy: it goes into a snapshot before the node ends.</summary>
+    private async Task<bool> EndsForLostFileAsync()
+    {
+        if (storage.FindLostFile() is not { } file) return false;
+        string unnoted = storage.TryNoteLostFile() ? "" : " Do not start the node on this directory again.";
+        try
+        {
+            long applied = await loop.CallAsync(static (node, now) =>
+            {
+                node.BeginStopping(now);
+                return node.AppliedIndex;
+            }).ConfigureAwait(false);
+            TimeSpan deadline = context.Clock.Now + RescuePatience;
+            while (context.Clock.Now < deadline && await loop.CallAsync((node, _) => IsSaving(node, applied)).ConfigureAwait(false))
+                await Task.Delay(LoopCalls.Pause).ConfigureAwait(false);
+        }
+        catch (ObjectDisposedException)
+        {
+            // The loop has ended already.
+        }
+
+        fatal.Report(new IOException(
+            $"Another program has deleted, renamed or replaced {file} in {context.DataDirectory}: what this node has written since is not in that directory. Its newest snapshot ends at entry "
+            + $"{loop.Counters[NodeNumber.SnapshotIndex]}.{unnoted} {LostLogNote.WhatToDo}"));
+        return true;
+    }
+
+    private static bool IsSaving(Node node, long index)
+    {
+        if (node.Raft.Snapshot.Last.Index >= index) return false;
+        node.SaveSnapshot();
+        return true;
+    }
+
+    private void UpdateIdentity()
+    {
+        try
+        {
+            storage.RememberLogins();
+            storage.RememberPromises();
+        }
+        catch (IOException)
+        {
+            // The disk may be full. The next check tries again, and a longer promise does no harm meanwhile.
+        }
+    }
+}

@@ -1,0 +1,14 @@
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Engine;
+
+/// <summary>A part that is made after one that calls it, because the two call each other. No call comes before both exist.</summary>
+internal sealed class Late<T>
+    where T : class
+{
+    private T? _value;
+
+    public T Value => _value ?? throw new InvariantViolationException($"broken: the {typeof(T).Name} is called before it is made");
+
+    public T Set(T value) => _value = value;
+}

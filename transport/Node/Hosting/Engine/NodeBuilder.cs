@@ -1,0 +1,253 @@
+using System.Diagnostics.CodeAnalysis;
+using DEngine.Archive;
+using DEngine.Configuration;
+using DEngine.Core.Members;
+using DEngine.Core.Nodes;
+using DEngine.Core.Service;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Events;
+using DEngine.Load;
+using DEngine.Network;
+using DEngine.Network.Access;
+using DEngine.Network.Clients;
+using DEngine.Network.Limits;
+using DEngine.Network.Peers;
+using DEngine.Network.Service;
+using DEngine.Platform;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Wire.Greeting;
+using DEngine.Runtime.EventLoop;
+using DEngine.StateMachines;
+using DEngine.Store;
+using DEngine.Threads;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace DEngine.Engine;
+
+/// <summary>Makes the parts of a node over its opened storage, and connects them. It starts nothing, and is used once.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "The loggers are the application's, and outlive the builder.")]
+internal sealed class NodeBuilder
+{
+    // The loop calls the network and the port, and both call the loop.
+    private readonly Late<NodeLoop> _loop = new();
+    private readonly Late<PeerNetwork> _network = new();
+    private readonly Late<TcpPort> _port = new();
+
+    private readonly StopState _stop = new();
+    private readonly LeaderServices _leaderServices = new();
+    private readonly AsyncSignal<RealThreads> _directoryDue = new();
+    private readonly EngineStorage _storage;
+    private readonly ForgivingLoggers _loggers;
+    private readonly NodeContext _context;
+    private readonly MemberAddresses _addresses;
+    private readonly ClusterBoard _board;
+    private readonly FatalErrors _fatal;
+    private readonly SlowDiskLog _slowDisk;
+
+    public NodeBuilder(DEngineOptions options, EngineServices services, EngineStorage storage)
+    {
+        _storage = storage;
+        _loggers = new ForgivingLoggers(services.LoggerFactory ?? NullLoggerFactory.Instance);
+        _context = new NodeContext(options, services, _loggers.CreateLogger(EngineLog.EngineCategory));
+        _addresses = new MemberAddresses(_context, _network, _loop);
+        _board = new ClusterBoard(_addresses.AddressOf);
+        _fatal = new FatalErrors(_context, storage, _board, _stop);
+        _slowDisk = new SlowDiskLog(_context.Log, _context.NodeId);
+    }
+
+    private DEngineOptions Options => _context.Options;
+
+    private EngineServices Services => _context.Services;
+
+    private EngineMetrics Metrics => _context.Metrics;
+
+    public NodeParts Build(Listeners listener, IHttpApi? http)
+    {
+        try
+        {
+            return BuildParts(listener, http);
+        }
+        catch
+        {
+            // Its meter would go on reporting a node that never ran.
+            Metrics.Dispose();
+            throw;
+        }
+    }
+
+    private NodeParts BuildParts(Listeners listener, IHttpApi? http)
+    {
+        // These three may refuse what the application has given, so they come before anything that has a thread or a socket.
+        NodeArchive? archive = NodeArchive.Open(Options, Services, _context.Log, _fatal.Report);
+        var handlers = new NodeHandlers(_context, _board, _storage.Machines, _leaderServices);
+        NodeTls? tls = Options.Tls.EnableTls ? new NodeTls(Options, _loggers.CreateLogger(EngineLog.TlsCategory), _addresses.HostsOf) : null;
+
+        _storage.WaitForDescriptors(new DescriptorWait(_context.Log, _context.NodeId));
+        TransportOptions transport = EngineSettings.ToTransport(Options) with { Tls = tls?.Dialing };
+        HandshakeIdentity identity = EngineSettings.ToIdentity(Options, transport);
+        Membership listed = EngineSettings.ToInitialMembers(Options);
+        var membersLog = new MembersLog(identity.Node, _storage.Life.Directory, listed, _storage.Recovery.Members, _loggers)
+        {
+            IsMemFirst = Options.Persistence.Strategy == PersistenceStrategy.MemFirst,
+        };
+        var observer = new EngineObserver(_context.NodeId, _loggers, _board, Metrics, membersLog, _context.DataDirectory);
+        PeerNetwork network = _network.Set(BuildNetwork(identity, transport, observer));
+        NodeLoop loop = _loop.Set(BuildLoop(identity.Node, listed, observer, archive));
+        NodeCondition condition = BuildCondition(observer, membersLog);
+        WatchHub? watches = BuildWatches(condition);
+        StoreService service = BuildService(condition, watches, observer);
+
+        var calls = new LoopCalls(loop, service.Access);
+        var view = new ClusterView(_context, _board, new StatusReport(_context, network, _addresses), service, calls, _stop) { Dialing = transport };
+        var store = new NodeStore(service, watches, Metrics);
+        var logins = new NodeLogins(_context, loop, service.Access);
+        var members = new MemberOrders(_context, calls, service, view, observer, _leaderServices);
+        var tenures = new LeaderTenures(_context, loop, view, members, _leaderServices);
+        var reader = new MachineReader(_context, calls);
+        var released = new ReleasedRefusals(service, calls);
+        var machineOrders = new MachineOrders(service, calls, _storage.Machines);
+        var gateway = new ServiceGateway(_context, service, _storage.Machines, reader, machineOrders, released);
+
+        new RequestLog(_context.Log, _context.NodeId, Options.Monitoring, logins.UserOf).ListenTo(Metrics.Requests);
+        logins.StartAudit(_fatal.Report);
+        TcpPort port = _port.Set(new TcpPort(listener, PortServices(identity, service, gateway, observer, tls), transport));
+        SetDirectory(loop.Directory);
+        ObserveMetrics(store, handlers, transport);
+        return new NodeParts
+        {
+            View = view,
+            Readiness = new NodeReadiness(_context, view, service, condition, _slowDisk, _stop),
+            Store = store,
+            Logins = logins,
+            Members = members,
+            Losses = new LossOrders(_context, calls, condition),
+            Gateway = gateway,
+            Machines = new MachineClients(service, _storage.Machines, reader, released, Options.Limits.MaxValueBytes),
+            MachineOrders = machineOrders,
+            Inspector = new MachineInspector(calls, logins, handlers),
+            Handlers = handlers,
+            HandlerOrders = new HandlerOrders(_context, service, calls, handlers),
+            Tenures = tenures,
+            Backups = new NodeBackups(_context, service, calls, _storage, _fatal) { Archive = archive },
+            Stop = _stop,
+            Lifetime = new NodeLifetime(_context, _stop, _fatal, _board, _storage)
+            {
+                Service = service,
+                Network = network,
+                Port = port,
+                Directory = new DirectoryWatch(_context, _storage, loop, _fatal, _directoryDue),
+                Logins = logins,
+                Handlers = handlers,
+                Tenures = tenures,
+                MembersLog = membersLog,
+                Watches = watches,
+                Archive = archive,
+                Tls = tls,
+                Http = http,
+            },
+        };
+    }
+
+    private PeerNetwork BuildNetwork(HandshakeIdentity identity, TransportOptions transport, EngineObserver observer) =>
+        new(identity, transport, observer, _fatal.Report, (peer, said) => _loop.Value.PostGreeting(peer, said))
+        {
+            Adopt = stream => _loop.Value.Adopt(stream, isPeer: true),
+        };
+
+    private NodeLoop BuildLoop(NodeId id, Membership listed, EngineObserver observer, NodeArchive? archive)
+    {
+        var memory = new MemoryPlan(Options, Services.OwnsProcess);
+        NodeOptions node = EngineSettings.ToNode(Options, memory.Budget);
+        node = node with { Raft = node.Raft with { KnownLevel = Services.KnownLevel } };
+        NodeStart start = _storage.Recovery.Begin(id, listed, node, _storage.StateMachine, _storage.Life.Stamp) with { OnApplying = Services.Progress!.OnApplying };
+        var disk = new DiskReports(_context, _slowDisk);
+        var ports = new NodeLoopPorts(
+            _network.Value, _storage.Log, _storage.Snapshots, observer, _context.Clock, _fatal.Report, disk.OnSyncTimed, disk.OnScrubbed, SetDirectory);
+        NodeLoopOptions options = EngineSettings.ToLoop(Options) with { HandOverTimeout = Services.HandOverTimeout, SharesHeap = memory.SharesHeap };
+        var loop = new NodeLoop(start, ports with { Archive = archive?.Archiver }, options, SystemRandom.Next())
+        {
+            OnStall = new StallLog(_context.Log, _context.NodeId, Services.StateMachines.Keys).OnStall,
+        };
+        loop.OnSynced += Metrics.CountSync;
+        return loop;
+    }
+
+    private NodeCondition BuildCondition(EngineObserver observer, MembersLog membersLog)
+    {
+        return new(_context.NodeId, _loop.Value.Counters, Metrics, () => _board.Current.Leader, RefusalByPeer, () => observer.MissingMembers, _network.Value.IsConnected)
+        {
+            Advise = _context.Advise,
+            WhyStalled = () => membersLog.Leading.WhyStalled,
+        };
+
+        // A peer that refuses this node may be the reason that it knows no leader.
+        string? RefusalByPeer() => Options.Cluster.InitialCluster
+            .Select(member => observer.RefusalOf(member.Id) is { } refusal ? $"Node {member.Id} refuses this node: {refusal}." : null)
+            .FirstOrDefault(static text => text is not null) ?? membersLog.WhyNotJoined;
+    }
+
+    /// <summary>Null: the node has no store.</summary>
+    private WatchHub? BuildWatches(NodeCondition condition)
+    {
+        if (IStoreHolder.StoreIn(_storage.StateMachine) is not { } store) return null;
+        var guard = new WatchGuard(_loop.Value, condition, _context.Clock, TimeSpan.FromMilliseconds(Options.Election.ElectionTimeoutMaxMs));
+        return new WatchHub(store, Options.Watch, guard, new WatchLimitLog(_context.Log, _context.NodeId), _fatal.Report);
+    }
+
+    private StoreService BuildService(NodeCondition condition, WatchHub? watches, EngineObserver observer)
+    {
+        var errors = new RequestErrors(Services.RequestTimeout, () => condition.WhyRefused, () => condition.WhyNotReady, () => _board.Current.Leader);
+        return new StoreService(_loop.Value, _storage.Reader, _context.Clock, errors, new AuditLog(_context.NodeId))
+        {
+            Node = _context.NodeId,
+            Store = IStoreHolder.StoreIn(_storage.StateMachine),
+            Limits = new KeyValueRequests(Options.Limits.MaxKeyBytes, Options.Limits.MaxValueBytes),
+            Reads = new ReadRule(EngineSettings.ToConsistency(Options.ReadConsistency.DefaultPolicy), Options.ReadConsistency.AllowClientOverride),
+            Requests = Metrics.Requests,
+            ReadCounts = Metrics.ReadCounts,
+            OnAnswerOvertaken = observer.OnAnswerOvertaken,
+            Watches = new WatchReader(watches, new ByteBudget(MemoryPlan.PendingWriteBytesOf(Options))).WatchAsync,
+        };
+    }
+
+    private TcpPortServices PortServices(HandshakeIdentity identity, StoreService service, ServiceGateway gateway, EngineObserver observer, NodeTls? tls) => new()
+    {
+        Identity = identity with { ConnectedAs = _network.Value.ConnectedAs },
+        Clients = new ClientServices(service.Loop, _storage.Reader, service.Encoded.MayPropose, asked => service.Reads.Of(asked))
+        {
+            Members = _board.ForClients,
+            HasStore = service.Store is not null,
+            KeyBytesMax = Options.Limits.MaxKeyBytes,
+            OnUnreadable = observer.OnUnreadable,
+            StoreService = service,
+            AnswerServiceRead = gateway.AnswerNativeAsync,
+        },
+        IsMember = (peer, directory) => service.Loop.Counters.Members.Find(peer) is { Identity: var known } && (known.IsNone || known == directory),
+        Observer = observer,
+        OnFatal = _fatal.Report,
+        OnPeerSeen = _network.Value.OnPeerSeen,
+        OnPeerHeard = _network.Value.OnPeerHeard,
+        HttpConnections = Services.HttpConnections,
+        HttpsConnections = Services.HttpsConnections,
+        ServesHttp2 = Services.ServesHttp2,
+        AdmitsPeers = Services.ClientListeners is null,
+        Tls = tls?.Acceptor,
+    };
+
+    private void ObserveMetrics(NodeStore store, NodeHandlers handlers, TransportOptions transport)
+    {
+        Metrics.ObserveWatches(() => store.WatchCount);
+        Metrics.ObserveHandlers(handlers);
+        if (_storage.Machines.Named.Count > 0) Metrics.ObserveMachines(_storage.Machines.Named);
+        Metrics.Attach(_loop.Value, () => _network.Value.DroppedFrames, _port.Value, transport.ConnectionsMax);
+    }
+
+    /// <summary>At the start, and then on the loop thread.</summary>
+    private void SetDirectory(DirectoryStamp stamp)
+    {
+        _network.Value.SetDirectory(stamp);
+        _port.Value.SetDirectory(stamp);
+        if (_storage.OnLogins(stamp.Logins)) _directoryDue.Set();
+    }
+}

@@ -1,0 +1,167 @@
+using DEngine.Archive;
+using DEngine.Core.Recovery;
+using DEngine.Events;
+using DEngine.Network;
+using DEngine.Network.Peers;
+using DEngine.Network.Service;
+using DEngine.Protocol.Primitives;
+using DEngine.Runtime.EventLoop;
+using DEngine.Store;
+using DEngine.Threads;
+
+namespace DEngine.Engine;
+
+/// <summary>Starts the threads and tasks of a node, and stops them in the order that loses nothing.</summary>
+internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErrors fatal, ClusterBoard board, EngineStorage storage)
+{
+    /// <summary>For each part of the node that has nothing to wait for but itself.</summary>
+    private static readonly TimeSpan PartPatience = TimeSpan.FromSeconds(5);
+
+    /// <summary>For the loop, beside the time in which it hands leadership over. Its own limits are below that: only a loop that hangs exceeds it.</summary>
+    private static readonly TimeSpan LoopPatience = TimeSpan.FromSeconds(15);
+
+    private Task _dispatching = Task.CompletedTask;
+
+    public required StoreService Service { get; init; }
+
+    public required PeerNetwork Network { get; init; }
+
+    public required TcpPort Port { get; init; }
+
+    public required DirectoryWatch Directory { get; init; }
+
+    public required NodeLogins Logins { get; init; }
+
+    public required NodeHandlers Handlers { get; init; }
+
+    public required LeaderTenures Tenures { get; init; }
+
+    public required MembersLog MembersLog { get; init; }
+
+    public required WatchHub? Watches { get; init; }
+
+    public required NodeArchive? Archive { get; init; }
+
+    public required NodeTls? Tls { get; init; }
+
+    public required IHttpApi? Http { get; init; }
+
+    private NodeLoop Loop => Service.Loop;
+
+    /// <param name="notices">Of the configuration, for the log.</param>
+    /// <param name="onLeaderChanged">The application's code.</param>
+    public void Start(IReadOnlyList<string> notices, Action<LeaderChange> onLeaderChanged)
+    {
+        LogStart(notices);
+        _dispatching = VitalTask.RunAsync(() => DispatchLeaderChangesAsync(onLeaderChanged), fatal.Report);
+        Directory.Start();
+        Tls?.Start(context.Metrics.Meter, stop.Completion, fatal.Report);
+        Network.Start();
+        Archive?.Start(Loop);
+        Loop.Start();
+        Port.Start();
+        Handlers.Start(Service, Tenures, fatal.Report);
+        _ = StopWhenAskedAsync();
+    }
+
+    /// <summary>Comes before HTTP is drained: a client that is refused a connection knows that it has sent nothing, and one that is hung up on does not.</summary>
+    public Task StopAcceptingAsync() => EndAsync(Port.StopAcceptingAsync, PartPatience);
+
+    private void LogStart(IReadOnlyList<string> notices)
+    {
+        EngineLog.Starting(context.Log, context.NodeId, context.Options.Cluster.ClusterId ?? EngineSettings.DefaultClusterId, context.Options.Cluster.ListenAddress, storage.Description);
+        foreach (string notice in notices) EngineLog.Notice(context.Log, context.NodeId, notice);
+        if (context.Metrics.ClientConnectionsMax < context.Options.Limits.MaxConnections) EngineLog.FewerConnections(context.Log, context.NodeId, context.Metrics.ClientConnectionsMax);
+        NodeRecovery recovery = storage.Recovery;
+        storage.ReleaseRecovery();
+        LogPosition last = recovery.Log.Last;
+        if (recovery.Storage.Repairs > 0) EngineLog.Repaired(context.Log, context.NodeId, recovery.Storage.Repairs);
+        if (recovery.Storage.Damage.Length > 0) EngineLog.Damaged(context.Log, context.NodeId, recovery.Storage.Damage);
+        context.Metrics.OnOpened(recovery.Storage);
+        if (recovery.Storage.IsNew && recovery.Snapshot.IsNone) EngineLog.NewNode(context.Log, context.NodeId);
+        else EngineLog.Recovered(context.Log, context.NodeId, recovery.HardState.Term, last.Term, last.Index, recovery.Snapshot.Last.Index, recovery.Storage.TornBytes);
+        if (recovery.Members is { } members) MembersLog.CompareWithFile(members);
+    }
+
+    private async Task DispatchLeaderChangesAsync(Action<LeaderChange> onLeaderChanged)
+    {
+        await foreach (LeaderChange change in board.Leaders.ConfigureAwait(false))
+        {
+            try
+            {
+                onLeaderChanged(change);
+            }
+#pragma warning disable CA1031 // Whatever an application's handler throws is its own affair and must not end the node.
+            catch (Exception error)
+#pragma warning restore CA1031
+            {
+                EngineLog.HandlerFailed(context.Log, error, context.NodeId);
+            }
+        }
+    }
+
+    private async Task StopWhenAskedAsync()
+    {
+        // The stop runs on the pool also if it was asked for during the start.
+        await stop.Requested.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        await EndAsync(StopOnceAsync, Timeout.InfiniteTimeSpan).ConfigureAwait(false);
+        stop.OnStopped();
+    }
+
+    private async Task StopOnceAsync()
+    {
+        EngineLog.Stopping(context.Log, context.NodeId);
+        Task servicesEnded = Tenures.Services.CloseAsync();
+        if (!stop.HasFailed) await EndAsync(() => servicesEnded, Tenures.Services.StopTimeout + PartPatience).ConfigureAwait(false);
+
+        // Before HTTP is drained, which would wait for its streams.
+        Watches?.Dispose();
+        if (Http is not null) await StopAcceptingAsync().ConfigureAwait(false);
+        await EndAsync(DrainHttpAsync, PartPatience).ConfigureAwait(false);
+        board.Close();
+        await Task.WhenAny(_dispatching, Task.Delay(context.Services.HandOverTimeout)).ConfigureAwait(false);
+        await EndAsync(Directory.StopAsync, PartPatience + DirectoryWatch.RescuePatience).ConfigureAwait(false);
+        await StopAcceptingAsync().ConfigureAwait(false);
+        if (Archive is not null) await EndAsync(Archive.FlushAsync, PartPatience).ConfigureAwait(false);
+        await EndAsync(Loop.StopAsync, context.Services.HandOverTimeout + LoopPatience).ConfigureAwait(false);
+        storage.Machines.EndEvents();
+        await EndAsync(CloseHttpAsync, PartPatience).ConfigureAwait(false);
+        await EndAsync(() => Port.DisposeAsync().AsTask(), PartPatience).ConfigureAwait(false);
+        await EndAsync(() => Network.DisposeAsync().AsTask(), PartPatience).ConfigureAwait(false);
+        await EndAsync(Logins.CloseAuditAsync, PartPatience).ConfigureAwait(false);
+        Task closing = EndAsync(CloseStorageAsync, Timeout.InfiniteTimeSpan);
+        if (await Task.WhenAny(closing, Task.Delay(Loop.StorageReleased.IsCompleted ? PartPatience : TimeSpan.Zero)).ConfigureAwait(false) != closing)
+            EngineLog.DiskHangs(context.Log, context.NodeId, context.DataDirectory);
+        EngineLog.Stopped(context.Log, context.NodeId, context.Metrics.LastIndex, context.Metrics.DurableIndex);
+        await EndAsync(() => Task.Run(context.Metrics.Dispose), PartPatience).ConfigureAwait(false);
+        ForgivingLoggers.Flush(context.Services.LoggerFactory);
+    }
+
+    /// <summary>First step of a stop: requests under way are answered while the node still runs.</summary>
+    private Task DrainHttpAsync() => Http is null || stop.HasFailed ? Task.CompletedTask : Http.DrainAsync();
+
+    private Task CloseHttpAsync() => Http?.DisposeAsync().AsTask() ?? Task.CompletedTask;
+
+    /// <summary>Goes on when the stop has given up waiting: a disk that answers again unlocks the directory.</summary>
+    private async Task CloseStorageAsync()
+    {
+        await Loop.StorageReleased.ConfigureAwait(false);
+        if (Archive is not null) await Task.Run(Archive.Dispose).ConfigureAwait(false);
+        await Task.Run(storage.Dispose).ConfigureAwait(false);
+    }
+
+    /// <summary>A part that does not end as it should must not keep the others open, and with them the directory's lock.</summary>
+    private async Task EndAsync(Func<Task> end, TimeSpan patience)
+    {
+        try
+        {
+            await end().WaitAsync(patience).ConfigureAwait(false);
+        }
+#pragma warning disable CA1031 // Whatever it was: the stop goes on.
+        catch (Exception error)
+#pragma warning restore CA1031
+        {
+            EngineLog.StopFailed(context.Log, error, context.NodeId, error.Message);
+        }
+    }
+}

@@ -1,0 +1,88 @@
+using System.Collections;
+using DEngine.Configuration;
+using DEngine.Configuration.Loading;
+using DEngine.Engine.Texts;
+using DEngine.Network;
+using DEngine.Network.Limits;
+using DEngine.Platform;
+using DEngine.Threads;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace DEngine.Engine;
+
+/// <summary>The steps of a start that take time or may be refused: the checks, the HTTP server, the port, and reading the data directory.</summary>
+internal static class NodeOpener
+{
+    /// <returns>The parts of a node that has not started yet.</returns>
+    public static async Task<NodeParts> OpenAsync(ConfigurationResult configuration, EngineServices? services, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(configuration);
+        if (configuration.Options is not { } options) throw new ConfigurationException(configuration.Mistakes);
+        services ??= new EngineServices();
+        services = services with { RequestTimeout = Timeouts.Finite(services.RequestTimeout) };
+        if (DescriptorLimit.Read() is < DescriptorLimit.Least and var files)
+            throw new ConfigurationException([new ConfigurationMistake("start", null, "ulimit -n", $"{files} open files", $"{DescriptorLimit.Least} or more")]);
+        if (services is { HttpApi: not null, HttpConnections: not null })
+            throw new ArgumentException("HttpConnections and the HTTP API both take the HTTP of the node's port. Set one of them.", nameof(services));
+        cancellationToken.ThrowIfCancellationRequested();
+        using PortReservation? reserved = PortReservation.ResolveListenAddress(options.Cluster);
+        IHttpApi? http = services.HttpApi is { } startHttp ? await startHttp(options, services.LoggerFactory ?? NullLoggerFactory.Instance).ConfigureAwait(false) : null;
+        if (http is not null)
+            services = services with { HttpConnections = http.Offer, HttpsConnections = http.Offer, ServesHttp2 = http.ServesHttp2, Progress = http.Progress, OnOpened = http.Attach };
+        if (services is { HttpConnections: null, LoggerFactory: { } loggers }) services = services with { LoggerFactory = CommandAdvice.AddTo(loggers) };
+        NodeParts parts;
+        try
+        {
+            parts = await OpenStorageAsync(options, services, http, cancellationToken).ConfigureAwait(false);
+        }
+        catch when (http is not null)
+        {
+            await http.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+        finally
+        {
+            PortReservation.ResolveMemberAddress(options.Cluster);
+        }
+
+        services.OnOpened?.Invoke(parts);
+        return parts;
+    }
+
+    public static ConfigurationResult Load(string configPath) => ConfigurationLoader.Load(configPath, EnvironmentVariables(), [], ReadingPurpose.Embedded);
+
+    private static async Task<NodeParts> OpenStorageAsync(DEngineOptions options, EngineServices services, IHttpApi? http, CancellationToken cancellationToken)
+    {
+        Listeners listener = services.ClientListeners ?? await NodePorts.ListenAsync(options, monitoringPort: null, cancellationToken).ConfigureAwait(false);
+        EngineStorage? storage = null;
+        try
+        {
+            StartProgress progress = services.Progress ?? new StartProgress();
+            using IDisposable logging = progress.LogTo(services.LoggerFactory ?? NullLoggerFactory.Instance, options.Cluster.NodeId);
+            await using StartingPort? checks =
+                services.Progress is null || options.Tls is { EnableTls: true, AllowClearText: false } ? null : new StartingPort(listener, () => progress.Reason);
+            services = services with { Progress = progress };
+            LostLogNote.ThrowIfIn(EngineStorage.DirectoryOf(options));
+
+            // Recovery reads the whole log: not on the caller's thread, which may be one that draws windows.
+            storage = await Task.Run(() => EngineStorage.Open(options, services), cancellationToken).ConfigureAwait(false);
+            if (storage.Life.Logins.IsRequired && OpenSsl.IsMissing)
+                throw new ConfigurationException([new ConfigurationMistake("start", null, "logins", $"that {OpenSsl.Needed("checking a login")}", "logins only with OpenSSL")]);
+            storage.BeginPromises(EngineSettings.ToNode(options).Raft.ElectionTimeoutMin);
+            return new NodeBuilder(options, services, storage).Build(listener, http);
+        }
+        catch
+        {
+            storage?.Dispose();
+            listener.Dispose();
+            throw;
+        }
+    }
+
+    private static Dictionary<string, string> EnvironmentVariables()
+    {
+        var variables = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (DictionaryEntry entry in Environment.GetEnvironmentVariables()) variables[(string)entry.Key] = (string?)entry.Value ?? "";
+        return variables;
+    }
+}

@@ -1,0 +1,41 @@
+using DEngine.Events;
+using DEngine.StateMachines;
+using DEngine.Store;
+
+namespace DEngine.Engine;
+
+/// <summary>The parts of a running node, each with one job. <see cref="EmbeddedEngine"/> and the faces take the part that a request needs from here.</summary>
+internal sealed class NodeParts
+{
+    public required ClusterView View { get; init; }
+
+    public required NodeReadiness Readiness { get; init; }
+
+    public required NodeStore Store { get; init; }
+
+    public required NodeLogins Logins { get; init; }
+
+    public required MemberOrders Members { get; init; }
+
+    public required LossOrders Losses { get; init; }
+
+    public required ServiceGateway Gateway { get; init; }
+
+    public required MachineClients Machines { get; init; }
+
+    public required MachineOrders MachineOrders { get; init; }
+
+    public required MachineInspector Inspector { get; init; }
+
+    public required NodeHandlers Handlers { get; init; }
+
+    public required HandlerOrders HandlerOrders { get; init; }
+
+    public required LeaderTenures Tenures { get; init; }
+
+    public required NodeBackups Backups { get; init; }
+
+    public required NodeLifetime Lifetime { get; init; }
+
+    public required StopState Stop { get; init; }
+}

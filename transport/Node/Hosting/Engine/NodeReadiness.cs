@@ -1,0 +1,86 @@
+using DEngine.Network.Service;
+
+namespace DEngine.Engine;
+
+/// <summary>Judges whether the node serves, and says why not. Any thread.</summary>
+internal sealed class NodeReadiness(NodeContext context, ClusterView view, StoreService service, NodeCondition condition, SlowDiskLog slowDisk, StopState stop)
+{
+    /// <summary>Probes give up after a second, as a rule.</summary>
+    private static readonly TimeSpan ProbePatience = TimeSpan.FromMilliseconds(600);
+
+    private static readonly TimeSpan StatusPatience = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan CatchUpPatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ReadinessPause = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>Probes share it while it is unanswered, so that they do not pile up before a loop that hangs.</summary>
+    private volatile Task<EngineStatus>? _probedStatus;
+
+    /// <summary>Why this node is not ready, as far as it knows without asking another.</summary>
+    public string? KnownProblem => condition.WhyNotReady;
+
+    /// <inheritdoc cref="EmbeddedEngine.GetReadinessAsync"/>
+    public async Task<Readiness> GetReadinessAsync(CancellationToken cancellationToken)
+    {
+        Readiness readiness = await JudgeReadinessAsync(ProbePatience, cancellationToken).ConfigureAwait(false);
+        if (readiness.IsReady || stop.IsStopping || view.Standing != EngineStatus.MemberStanding) return readiness;
+        readiness = new Readiness(null, readiness.Reason + slowDisk.Describe(context.Clock.Now));
+        try
+        {
+            if (_probedStatus is not { IsCompleted: false } asked) _probedStatus = asked = view.GetStatusAsync(CancellationToken.None);
+            EngineStatus status = await asked.WaitAsync(StatusPatience, cancellationToken).ConfigureAwait(false);
+            return new Readiness(null, readiness.Reason + condition.DescribeVoters(status, ProbePatience));
+        }
+        catch (Exception unanswered) when (unanswered is TimeoutException or NotReadyException)
+        {
+            return readiness;
+        }
+    }
+
+    /// <inheritdoc cref="EmbeddedEngine.WaitReadyAsync"/>
+    public async Task<LeaderInfo> WaitReadyAsync(CancellationToken cancellationToken)
+    {
+        string? reason = null;
+        try
+        {
+            while (true)
+            {
+                Readiness readiness = await JudgeReadinessAsync(CatchUpPatience, cancellationToken).ConfigureAwait(false);
+                if (readiness.IsReady) return readiness.Leader;
+                if (stop.IsStopping) throw new NotReadyException(NodeCondition.Stopped);
+                reason = readiness.Reason;
+                await Task.Delay(ReadinessPause, cancellationToken).ConfigureAwait(false);
+            }
+        }
+        catch (OperationCanceledException cancelled) when (cancellationToken.IsCancellationRequested)
+        {
+            throw new OperationCanceledException($"Node {context.NodeId} was not ready in time. {condition.WhyNotReady ?? reason ?? Behind()}", cancelled, cancellationToken);
+        }
+    }
+
+    private async Task<Readiness> JudgeReadinessAsync(TimeSpan patience, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        if (stop.IsStopping) return new Readiness(null, NodeCondition.Stopped);
+        if (condition.WhyNotReady is { } known) return new Readiness(null, known);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(patience);
+        try
+        {
+            if (!context.Metrics.IsWitness) _ = await service.CatchUpAsync(limit.Token).ConfigureAwait(false);
+            return view.Leader is { } leader ? new Readiness(leader, null) : new Readiness(null, condition.WhyNotReady ?? Behind());
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            return new Readiness(null, condition.WhyNotReady ?? Behind());
+        }
+        catch (DEngineException refused)
+        {
+            return new Readiness(null, refused.Message);
+        }
+    }
+
+    private string Behind() => view.IsLeader
+        ? "This node leads, and no majority has confirmed that in time, or it has not applied what is committed."
+        : $"This node has applied the log up to entry {context.Metrics.AppliedIndex}, and has not caught up with what its leader has committed. "
+            + (condition.WhyBehind ?? "That passes by itself, unless it is cut off from the leader.");
+}

@@ -1,0 +1,82 @@
+using DEngine.Core.StateMachine.Replicas;
+using DEngine.Core.StateMachine.Services;
+using DEngine.Engine;
+using DEngine.Network.Access;
+using DEngine.Network.Service;
+using DEngine.Protocol.Services;
+
+namespace DEngine.Events;
+
+/// <summary>An operator's orders about an event handler that is stuck: see docs/guides/services.md. Any thread.</summary>
+internal sealed class HandlerOrders(NodeContext context, StoreService service, LoopCalls loop, NodeHandlers handlers)
+{
+    /// <summary>How long a skip waits for the log to record the events that were handled just before the stuck one.</summary>
+    private static readonly TimeSpan ProgressPatience = TimeSpan.FromSeconds(1);
+
+    public async Task<bool> SkipEventAsync(Administrator? by, string name, string handler, EventPosition position, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(handler);
+        for (TimeSpan until = context.Clock.Now + ProgressPatience; ; await Task.Delay(LoopCalls.Pause, cancellationToken).ConfigureAwait(false))
+        {
+            EventLog events = await ReadEventLogAsync(by, name, cancellationToken).ConfigureAwait(false);
+            HandlerPosition known = FindHandler(events, name, handler) ?? throw new InvalidRequestException(
+                $"The log has no such event handler of \"{name}\". It has: [{string.Join(", ", events.Handlers.Select(other => other.Id))}].")
+            { IsConfidential = true };
+            StoredEvent? named = position.Number > events.Dropped.Number ? events.After(position.Number - 1).FirstOrDefault() : null;
+            if (position.Number <= 0 || position.Number > events.Newest.Number || (named is not null && position.History != 0 && named.Position != position))
+                throw new InvalidRequestException($"\"{name}\" has no event {position}. Nothing was skipped. `dengine machine show {name}` says where each handler is.");
+            if (named is not null && named.Name != known.Id.Event)
+                throw new InvalidRequestException($"Event {position} of \"{name}\" is a {named.Name}, which the handler {known.Id} does not get. Nothing was skipped.");
+            if (named is null || !known.Needs(named)) return false;
+
+            StoredEvent next = events.After(known.Handled).First(known.Needs);
+            if (next.Position == named.Position)
+            {
+                await OrderForHandlerAsync(name, new ServiceCommand.Handled(known.Id.ToString(), position.Number), cancellationToken).ConfigureAwait(false);
+                return true;
+            }
+
+            if (context.Clock.Now > until)
+                throw new InvalidRequestException($"The handler {known.Id} is at event {next.Position}, and only that one can be skipped. Nothing was skipped.");
+        }
+    }
+
+    public async Task<bool> RemoveEventHandlerAsync(Administrator? by, string name, string handler, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(handler);
+        if (FindHandler(await ReadEventLogAsync(by, name, cancellationToken).ConfigureAwait(false), name, handler) is not { } known) return false;
+        await OrderForHandlerAsync(name, new ServiceCommand.RemoveHandler(known.Id.ToString()), cancellationToken).ConfigureAwait(false);
+        return true;
+    }
+
+    private static HandlerPosition? FindHandler(EventLog events, string name, string handler) =>
+        events.Find(handler) ?? events.Handlers.Where(known => known.Id.Name == handler).ToArray() switch
+        {
+            [] => null,
+            [var only] => only,
+            var several => throw new InvalidRequestException(
+                $"\"{name}\" has several handlers of that name. Name one of: [{string.Join(", ", several.Select(known => known.Id))}].")
+            { IsConfidential = true },
+        };
+
+    private async Task OrderForHandlerAsync(string name, ServiceCommand order, CancellationToken cancellationToken)
+    {
+        await HandlerEntries.WriteAsync(service, name, order, term: 0, cancellationToken).ConfigureAwait(false);
+
+        // So that the caller's next request at this node meets the effect.
+        await ((Task)service.CatchUpAsync(cancellationToken).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>With all that was committed when this was called.</summary>
+    private async Task<EventLog> ReadEventLogAsync(Administrator? by, string name, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        _ = await service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+        (EventLog? events, string? outage) = await loop.AskAsync(by, (node, _) => Read(node.Machines!.Set.Find(name)), cancellationToken).ConfigureAwait(false);
+        if (events is not null) return outage is null ? events : throw new StateMachineHaltedException(outage);
+        string names = string.Join(", ", handlers.Machines.Select(machine => machine.Name));
+        throw new InvalidRequestException($"This node has no state machine of that name with stored events. It has: [{names}].") { IsConfidential = true };
+
+        static (EventLog?, string?) Read(Replica? replica) => (replica?.Code?.Service?.Applied.Events, replica?.Outage);
+    }
+}

@@ -1,0 +1,69 @@
+using DEngine.Core.Nodes;
+using DEngine.Core.Service;
+using DEngine.Core.StateMachine.Replicas;
+using DEngine.Engine;
+using DEngine.Events;
+using DEngine.Network.Access;
+using DEngine.Protocol.Services;
+
+namespace DEngine.StateMachines;
+
+/// <summary>Looks into one state machine: see docs/reference/command-line.md. Each call first waits two seconds at most for the node to catch up. Any thread.</summary>
+internal sealed class MachineInspector(LoopCalls loop, NodeLogins logins, NodeHandlers handlers)
+{
+    private AccessGate Access => logins.Access;
+
+    public async Task<StateMachineDetails> GetStateMachineAsync(Caller caller, string name, int timersMax, CancellationToken cancellationToken)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(timersMax);
+        (MachineView view, bool isCurrent) = await InspectAsync(caller, name, "machine show", ViewOf, cancellationToken).ConfigureAwait(false);
+        return view.Describe(isCurrent, timersMax, handler => (handlers.IsLeading ? handlers.LastFailureOf(name, handler) : null, handlers.ProblemOf(name, handler) is not null));
+    }
+
+    public async Task<RecentLog> GetRecentLogAsync(Caller caller, string name, CancellationToken cancellationToken) =>
+        (await InspectAsync(caller, name, "machine log", static (replica, _, _) => RecentLog.Of(replica), cancellationToken).ConfigureAwait(false)).Found;
+
+    public async Task WriteStateAsync(Caller caller, string name, Stream destination, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(destination);
+        (MachineView view, _) = await InspectAsync(caller, name, "machine state", ViewOf, cancellationToken).ConfigureAwait(false);
+        await view.WriteStateAsync(destination, cancellationToken).ConfigureAwait(false);
+    }
+
+    private static MachineView ViewOf(Replica replica, Node node, TimeSpan now) =>
+        new(replica, MachineOrders.StatusOf(replica, node), node.AppliedIndex, node.Raft.ClusterTimeAt(now));
+
+    /// <summary>Admits a caller, and looks at a replica on the loop. Without the right to inspect, only a caller who may take a backup gets in.</summary>
+    private async Task<(T Found, bool IsCurrent)> InspectAsync<T>(
+        Caller caller, string name, string operation, Func<Replica, Node, TimeSpan, T> look, CancellationToken cancellationToken)
+        where T : class
+    {
+        ArgumentNullException.ThrowIfNull(name);
+
+        // A refusal and its line in the audit log quote the name.
+        if (!NamePrefix.IsValid(name)) throw new InvalidRequestException($"The name of a state machine is 1 to {NamePrefix.NameLengthMax} letters, digits, '_', '-' and '.'.");
+        bool isCurrent = await Access.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+        bool isRemote = caller != Caller.Trusted;
+
+        // A node that lags may have missed that logins were turned on.
+        if (isRemote && !isCurrent && !Access.IsEnabled)
+            _ = await Access.DemandRootAsync(caller, operation, isJudgedAgain: false, cancellationToken).ConfigureAwait(false);
+
+        (T? found, string[] names) = await loop.AskAsync(
+            (node, now) => node.Machines!.Set.Find(name) is { } replica
+                ? (look(replica, node, now), [])
+                : ((T?)null, node.Machines.Set.Replicas.ToArray().Select(static other => other.Name).ToArray()),
+            cancellationToken).ConfigureAwait(false);
+
+        // The rights are taken after the state, so that they are never the older of the two.
+        if (isRemote && Access.IsEnabled)
+        {
+            _ = Access.Demand(caller, StoreRequest.OfService(name, ServiceAccess.Inspect, message: ""));
+            Access.Audit.OnAdministration(caller.Origin, logins.UserOf(caller), operation);
+        }
+
+        if (found is not null) return (found, isCurrent);
+        string others = isRemote && Access.IsEnabled ? "`dengine machine list` shows them" : $"It has: [{string.Join(", ", names)}]";
+        throw new InvalidRequestException($"This node has no state machine of that name. {others}.") { IsConfidential = true };
+    }
+}

@@ -1,0 +1,84 @@
+using DEngine.Core.Nodes;
+using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Json;
+using DEngine.Core.StateMachine.Replicas;
+using DEngine.Engine;
+using DEngine.Engine.Texts;
+using DEngine.Network.Access;
+using DEngine.Network.Service;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.StateMachines;
+
+/// <summary>The versions and halts of the application's state machines, and an operator's orders about them: see docs/guides/releases.md. Any thread.</summary>
+internal sealed class MachineOrders(StoreService service, LoopCalls loop, HostedMachines machines)
+{
+    /// <inheritdoc cref="EmbeddedEngine.GetStateMachinesAsync"/>
+    public Task<IReadOnlyList<StateMachineStatus>> GetStateMachinesAsync(CancellationToken cancellationToken) =>
+        loop.AskAsync<IReadOnlyList<StateMachineStatus>>(
+            static (node, _) => new PrintableList<StateMachineStatus>(node.Machines!.Set.Replicas.ToArray().Select(replica => StatusOf(replica, node))),
+            cancellationToken);
+
+    public Task<int> RaiseVersionAsync(Administrator? by, string name, CancellationToken cancellationToken) =>
+        OrderMachineAsync(by, new MachineControl.Raise(name), cancellationToken);
+
+    public Task SkipCommandAsync(Administrator? by, string name, long index, CancellationToken cancellationToken) =>
+        OrderMachineAsync(by, new MachineControl.Skip(name, index), cancellationToken);
+
+    public Task AdoptStateAsync(Administrator? by, string name, uint nodeId, CancellationToken cancellationToken) =>
+        OrderMachineAsync(by, new MachineControl.Adopt(name, new NodeId(nodeId)), cancellationToken);
+
+    /// <summary>On the loop.</summary>
+    public static StateMachineStatus StatusOf(Replica replica, Node node)
+    {
+        MachineRegistry registry = node.Machines!.Set.Registry;
+        MachineRecord record = replica.Record;
+        return new StateMachineStatus
+        {
+            Name = replica.Name,
+            Version = (record.IsUsed ? record.Code : registry.OldestOf(replica.Name)).Version,
+            Problem = replica.Outage,
+            ComparedIndex = record.Comparison.AgreedIndex,
+            Members = new PrintableList<StateMachineMember>(
+                node.Raft.Membership.Members.ToArray().Where(member => !member.IsWitness).Select(member => MemberOf(member.Id))),
+        };
+
+        StateMachineMember MemberOf(NodeId id)
+        {
+            MachineFault? fault = id == node.Id ? replica.Fault : record.Halts.GetValueOrDefault(id.Value)?.Fault;
+            return new StateMachineMember
+            {
+                NodeId = id.Value,
+                Version = id == node.Id ? replica.Code?.Version : registry.CodeOf(id, replica.Name)?.Version,
+                HaltedAt = fault?.Index,
+                Problem = fault?.Describe(replica.Name, id),
+            };
+        }
+    }
+
+    private async Task<int> OrderMachineAsync(Administrator? by, MachineControl.OfMachine order, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(order.Name, "name");
+        _ = await service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+        (bool isIsolating, FeatureLevel level, string[] names) = await loop.AskAsync(
+            by, static (node, _) => (node.Machines!.Set.IsIsolating, node.Raft.Membership.Level, node.Machines.Set.Replicas.ToArray().Select(replica => replica.Name).ToArray()),
+            cancellationToken).ConfigureAwait(false);
+        if (!isIsolating)
+            throw new InvalidRequestException("This needs feature level 0.2. Update every node, then say `dengine upgrade` (UpgradeAsync).", ErrorCodes.UpgradeRequired);
+        if (!names.Contains(order.Name))
+            throw new InvalidRequestException($"This node has no state machine of that name. It has: [{string.Join(", ", names)}].") { IsConfidential = true };
+
+        // The entry would keep its level for good, so a hook that sets a timer could never run.
+        if (order is MachineControl.Raise && level < FeatureLevel.Fourth && machines.TryFind(order.Name)?.Machine is IJsonStateMachine { HasOwnHook: true })
+            throw new InvalidRequestException("OnVersionRaised needs feature level 0.4. Say `dengine upgrade` (UpgradeAsync) first.", ErrorCodes.UpgradeRequired);
+        var form = new ReplyForm<byte[]>(static reply => reply.ToArray()) { Machine = order.Name };
+        ControlReply reply = ControlReply.Read(await service.ExecuteAsync(RequestContext.Internal, CommandBuffer.Copy(order.ToBytes()), form, cancellationToken).ConfigureAwait(false));
+        if (reply.Refusal.Length > 0) throw new InvalidRequestException(reply.Refusal);
+
+        // So that the caller's next request at this node meets the effect.
+        await ((Task)service.CatchUpAsync(cancellationToken).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return reply.Version;
+    }
+}

@@ -1,0 +1,39 @@
+using DEngine.Engine;
+
+namespace DEngine.StateMachines;
+
+/// <summary>Reads the published state of the application's state machines on the caller's thread.</summary>
+internal sealed class MachineReader(NodeContext context, LoopCalls loop)
+{
+    /// <summary>Reads the published state of a state machine, unless that has halted. The caller has confirmed the read.</summary>
+    /// <exception cref="StateMachineHaltedException">It has halted, and does not recover in time.</exception>
+    public async ValueTask<TResult> ReadPublishedAsync<TResult>(HostedMachine machine, Func<TResult> read, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            if (machine.HasEnded) throw new NotReadyException(NodeCondition.Stopped);
+            HostedMachine.Standing before = machine.Now;
+            if (before.Outage is null)
+            {
+                // A state machine that halts meanwhile may go back to its last good state.
+                TResult result = read();
+                if (ReferenceEquals(before, machine.Now)) return result;
+            }
+
+            await WaitOutOutageAsync(machine, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Waits until a state machine serves again, while that can happen without an operator and the request has time.</summary>
+    /// <exception cref="StateMachineHaltedException">It does not.</exception>
+    private async Task WaitOutOutageAsync(HostedMachine machine, CancellationToken cancellationToken)
+    {
+        for (TimeSpan began = context.Clock.Now; machine.Now.Outage is { } outage; await Task.Delay(LoopCalls.Pause, cancellationToken).ConfigureAwait(false))
+        {
+            bool mayRecover = await loop.AskAsync(
+                (node, now) => node.Machines!.MayRecover(node.Machines.Set.Find(machine.Name)!, now), cancellationToken).ConfigureAwait(false);
+            bool isLate = context.Services.RequestTimeout != Timeout.InfiniteTimeSpan && context.Clock.Now - began > context.Services.RequestTimeout;
+            if (!mayRecover || isLate) throw new StateMachineHaltedException(outage);
+        }
+    }
+}

@@ -1,0 +1,43 @@
+using DEngine.Core.Nodes;
+using DEngine.Core.Recovery;
+using DEngine.Network.Access;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Engine;
+
+/// <summary>An operator's order to go on although acknowledged writes may be lost. This node carries it out by itself. Any thread.</summary>
+internal sealed class LossOrders(NodeContext context, LoopCalls loop, NodeCondition condition)
+{
+    public async Task<LossAcceptance> OrderAsync(Administrator? by, LossOrder order, CancellationToken cancellationToken) =>
+        await TryOrderAsync(by, order, cancellationToken).ConfigureAwait(false) ?? throw new InvalidRequestException(condition.WhyNoLossToAccept);
+
+    /// <returns>Null: there is no loss to accept at this node.</returns>
+    public async Task<LossAcceptance?> TryOrderAsync(Administrator? by, LossOrder order, CancellationToken cancellationToken)
+    {
+        NodeId[] givenUp = [.. (order.GiveUp ?? []).Select(node => new NodeId(node))];
+        (LossAnswer answer, LossCost cost) = await loop.AskAsync(by, Order, cancellationToken).ConfigureAwait(false);
+        return answer.Outcome switch
+        {
+            LossOutcome.Accepted when !order.Allows(cost) && !order.IsDryRun => throw new InvalidRequestException(LossAcceptance.WhyNotEmptied(context.NodeId)),
+            LossOutcome.Accepted => new LossAcceptance
+            {
+                NodeId = context.NodeId,
+                LastIndex = cost.LastIndex,
+                LongestNodeId = answer.Longest.Value,
+                LongestIndex = answer.Last.Index,
+                ReadableIndex = cost.ReadableIndex,
+                EmptiesStore = cost.EmptiesStore,
+                IsDryRun = order.IsDryRun,
+            },
+            LossOutcome.NothingToAccept => null,
+            LossOutcome.WouldGiveUpMore => throw new InvalidRequestException(NodeCondition.WhyNotGivenUp(answer.Longest.Value, answer.Last.Index)),
+            _ => throw new InvariantViolationException($"unknown outcome {answer.Outcome}"),
+        };
+
+        (LossAnswer, LossCost) Order(Node node, TimeSpan now)
+        {
+            (LossAnswer expected, LossCost price) = node.PreviewLoss(givenUp);
+            return (order.Allows(price) ? node.AcceptLoss(now, givenUp) : expected, price);
+        }
+    }
+}

@@ -1,0 +1,139 @@
+using System.Globalization;
+using DEngine.Core.Members;
+using DEngine.Core.Orders;
+using DEngine.Core.Service;
+using DEngine.Engine.Texts;
+using DEngine.Network.Access;
+using DEngine.Network.Service;
+using DEngine.Protocol.Access;
+using DEngine.Protocol.Members;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Engine;
+
+/// <summary>An operator's orders that the leader carries out: changes of members, a hand-over, a replacement and the upgrade. Any thread.</summary>
+internal sealed class MemberOrders(
+    NodeContext context, LoopCalls loop, StoreService service, ClusterView view, EngineObserver observer, LeaderServices leaderServices)
+{
+    public static MemberOrder JoinOrder(uint node, string? address) =>
+        MemberOrder.Join(new NodeId(node), address is null ? null : EngineSettings.ToAddress(address) ?? throw new InvalidRequestException("An address is HOST:PORT."));
+
+    public static MemberOrder ChangeOrder(IEnumerable<uint> promote, IEnumerable<uint> remove) =>
+        MemberOrder.Change(promote.Select(node => new NodeId(node)), remove.Select(node => new NodeId(node)));
+
+    public static MemberOrder TransferOrder(uint? target) => target is { } node ? MemberOrder.Transfer(new NodeId(node)) : MemberOrder.StepDown(default);
+
+    public Task<bool> OrderAsync(Administrator? by, MemberOrder order, CancellationToken cancellationToken) =>
+        OrderAsync(by, order, context.Services.RequestTimeout, errorOf: null, cancellationToken);
+
+    /// <param name="by">Null: the application.</param>
+    /// <param name="order">What the members are to become.</param>
+    /// <param name="patience">How long it may wait for its turn.</param>
+    /// <param name="errorOf">Makes another API's error of a refusal, which has changed nothing, and of our words for it.</param>
+    /// <param name="cancellationToken">Stops the waiting, not the order.</param>
+    public async Task<bool> OrderAsync(
+        Administrator? by, MemberOrder order, TimeSpan patience, Func<OrderStatus, string, Exception>? errorOf, CancellationToken cancellationToken)
+    {
+        if (!order.IsWellFormed) throw new InvalidRequestException($"Name 1 to {MemberOrder.NodesMax} nodes, each once, by numbers from 1 on.");
+        cancellationToken.ThrowIfCancellationRequested();
+        (OrderAnswer answer, bool mayHaveActed) = await SubmitAsync(by, order, patience, cancellationToken).ConfigureAwait(false);
+
+        // The leader may be waiting for its services. It runs the same application, so this node knows for how long.
+        if (answer.Status == OrderStatus.Busy && !mayHaveActed && leaderServices.StopTimeout is { Ticks: > 0 } longer)
+            (answer, mayHaveActed) = await SubmitAsync(by, order, longer, cancellationToken).ConfigureAwait(false);
+        if (answer.Status == OrderStatus.Done) return mayHaveActed;
+        string reason = context.Advise(OrderText.Of(order, answer));
+        if (mayHaveActed) throw new UnknownOutcomeException($"The order may have been carried out, or may still be: give it again. The last answer was: {reason}");
+        if (by is not null && answer.Status is OrderStatus.Unauthenticated or OrderStatus.Denied)
+            throw service.Access.Refuse(by.Caller, answer.Status == OrderStatus.Denied ? AccessVerdict.Denied : AccessVerdict.Unauthenticated, StoreRequest.OfRoot(by.Operation));
+        throw answer.Status is OrderStatus.NoLeader or OrderStatus.Confirming
+            ? new NoLeaderException($"{reason} Nothing was changed.", null)
+            : errorOf?.Invoke(answer.Status, $"{reason} Nothing was changed.") ?? new InvalidRequestException($"{reason} Nothing was changed.");
+    }
+
+    public async Task ReplaceMemberAsync(Administrator? by, uint node, CancellationToken cancellationToken)
+    {
+        Replacement replacement = await loop.AskAsync((running, _) => Replacement.Of(new NodeId(node), running.Raft), cancellationToken)
+            .ConfigureAwait(false);
+        TimeSpan deadline = context.Clock.Now + context.Services.RequestTimeout;
+        int voters = 0;
+        ReplacementStep step = default;
+        try
+        {
+            for (bool isFirst = true; step.Stage != ReplacementStage.Done; isFirst = false)
+            {
+                if (!isFirst) await Task.Delay(LoopCalls.Pause, cancellationToken).ConfigureAwait(false);
+                (step, voters) = await loop.AskAsync(
+                    by, (running, now) => (running.Advance(replacement, now), running.Raft.Membership.Voters.Length), cancellationToken)
+                    .ConfigureAwait(false);
+                if (step.Reason == ReplacementReason.NotLeader && !isFirst) throw new NoLeaderException(ReplacementText.NotLeaderAnyMore(context.NodeId, node), view.Leader);
+                if (step.Stage == ReplacementStage.Refused) throw new InvalidRequestException(context.Advise(ReplacementText.Of(step, context.NodeId, node)));
+                if (step.Stage == ReplacementStage.Waits && context.Clock.Now >= deadline) throw GiveUp(replacement, step, node, voters);
+            }
+        }
+        finally
+        {
+            if (replacement.HasBegun && step.Stage != ReplacementStage.Done)
+                EngineLog.ReplacementLeft(context.Log, context.NodeId, node, ReplacementText.WaitOf(step.Reason), voters);
+        }
+    }
+
+    public async Task<string> UpgradeAsync(Administrator? by, CancellationToken cancellationToken)
+    {
+        TimeSpan deadline = context.Clock.Now + context.Services.RequestTimeout;
+        while (true)
+        {
+            (MembershipStatus status, Membership members) = await RaiseFeatureLevelAsync(by, cancellationToken).ConfigureAwait(false);
+            if (status == MembershipStatus.Unchanged)
+            {
+                LevelLog.NameOlderMembers(context.Log, context.NodeId, members);
+                return members.Level.ToString();
+            }
+
+            if (status == MembershipStatus.NotLeader)
+                throw new InvalidRequestException(string.Create(CultureInfo.InvariantCulture, $"Node {context.NodeId} does not lead the cluster. Ask the leader."));
+            if (status == MembershipStatus.NotCaughtUp)
+                throw new InvalidRequestException("A member is silent, so the version that it will run is not known. Start it with the new version, and ask again.");
+            if (context.Clock.Now >= deadline) throw new UnknownOutcomeException("The new feature level is not committed in time. Ask again.");
+            await Task.Delay(LoopCalls.Pause, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private Task<(MembershipStatus Status, Membership Members)> RaiseFeatureLevelAsync(Administrator? by, CancellationToken cancellationToken) =>
+        loop.AskAsync(by, static (node, now) => (node.Raft.RaiseFeatureLevel(now, out _), node.Raft.Membership), cancellationToken);
+
+    private async Task<OrderResult> SubmitAsync(Administrator? by, MemberOrder order, TimeSpan patience, CancellationToken cancellationToken)
+    {
+        PendingOrder pending = await loop.AskAsync(
+            by,
+            (running, now) => by is null ? running.SubmitOrder(order, now + patience)
+                : running.SubmitOrder(order, now + patience, AccessGate.MarkOf(by, running), by.HasCaughtUp),
+            cancellationToken).ConfigureAwait(false);
+        try
+        {
+            while (true)
+            {
+                await Task.Delay(LoopCalls.Pause, cancellationToken).ConfigureAwait(false);
+                if (await service.Loop.CallAsync((_, _) => pending.Result, cancellationToken).ConfigureAwait(false) is { } result) return result;
+            }
+        }
+        catch (ObjectDisposedException)
+        {
+            throw new UnknownOutcomeException("This node has stopped. The order may have been carried out: give it again at another node.");
+        }
+    }
+
+    private DEngineException GiveUp(Replacement replacement, in ReplacementStep step, uint node, int voters)
+    {
+        if (!replacement.HasBegun && step.Reason == ReplacementReason.NotHeard)
+        {
+            return observer.RefusalOf(node) is { } refusal
+                ? new InvalidRequestException($"Node {node} refuses this node: {refusal}.")
+                : new NotReadyException($"Node {node} has not answered: start it on its new directory, then ask again.");
+        }
+
+        string wait = step.Reason == ReplacementReason.NotCaughtUp && replacement.HasProgressed ? ReplacementText.MakesProgress : ReplacementText.WaitOf(step.Reason);
+        return new UnknownOutcomeException(
+            $"Node {node} does not vote on a new directory yet: {wait}. The cluster has {voters} voters until it does; ask again to go on.");
+    }
+}

@@ -1,0 +1,111 @@
+using DEngine.Core.Identity;
+using DEngine.Core.Members;
+using DEngine.Core.Nodes;
+using DEngine.Core.Raft;
+using DEngine.Core.Replication;
+using DEngine.Engine.Texts;
+using DEngine.Network.Peers;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Runtime.EventLoop;
+
+namespace DEngine.Engine;
+
+/// <summary>Describes the node and its members as the loop sees them. On the loop.</summary>
+internal sealed class StatusReport(NodeContext context, PeerNetwork network, MemberAddresses addresses)
+{
+    public static string NameOf(DirectoryStanding standing) => standing switch
+    {
+        DirectoryStanding.Member => EngineStatus.MemberStanding,
+        DirectoryStanding.Replaced => "replaced",
+        DirectoryStanding.OlderImage => "older_image",
+        DirectoryStanding.Abandoned => "abandoned",
+        DirectoryStanding.Removed => "removed",
+        DirectoryStanding.OtherCluster => "other_cluster",
+        _ => throw new InvariantViolationException($"unknown standing {standing}"),
+    };
+
+    public EngineStatus Of(Node node, TimeSpan now)
+    {
+        RaftNode raft = node.Raft;
+        return new EngineStatus
+        {
+            NodeId = context.NodeId,
+            Role = raft.Role switch
+            {
+                Role.Leader => NodeRole.Leader,
+                Role.Candidate or Role.PreCandidate => NodeRole.Candidate,
+                Role.Follower => raft.IsWitness ? NodeRole.Witness : NodeRole.Follower,
+                _ => throw new InvariantViolationException($"unknown role {raft.Role}"),
+            },
+            Numbers = [.. NodeNumber.All.ToArray().Select(number => number.Of(node))],
+            LeaderId = raft.Leader.IsNone ? null : raft.Leader.Value,
+            FeatureLevel = raft.Membership.Level.ToString(),
+            Digest = node.Digest,
+            Standing = NameOf(raft.Standing),
+            Recovering = raft.Recovery switch
+            {
+                RecoveryReason.None or RecoveryReason.Superseded => null,
+                RecoveryReason.UnsyncedLost => "unsynced_lost",
+                RecoveryReason.Damaged => "damaged",
+                _ => throw new InvariantViolationException($"unknown reason {raft.Recovery}"),
+            },
+            MissingMembers = new PrintableList<uint>(raft.MissingMembers.Select(member => member.Value)),
+            Members = new PrintableList<EngineMember>(raft.Membership.Members.ToArray().Select(member => CreateMember(member, node, now))),
+        };
+    }
+
+    private EngineMember CreateMember(Member member, Node node, TimeSpan now)
+    {
+        RaftNode raft = node.Raft;
+        NodeId id = member.Id;
+        bool isSelf = id == raft.Id;
+        PeerProgress? progress = null;
+        if (raft.IsLeader)
+        {
+            foreach (PeerProgress peer in raft.Peers)
+            {
+                if (peer.Id == id) progress = peer;
+            }
+        }
+
+        bool isSilent = now - progress?.LastContact >= TimeSpan.FromMilliseconds(context.Options.Election.ElectionTimeoutMaxMs) || raft.IsSilent(id, now);
+        bool isHeard = isSelf || (network.IsConnected(id) && !isSilent);
+        bool hasDigest = (node.TryGetReportedDigest(id, out long digestIndex, out ulong digest) && progress is not { IsReplaced: true }) || isSelf;
+        if (isSelf) (digestIndex, digest) = (node.AppliedIndex, node.Digest);
+        long? match = isSelf ? raft.DurableIndex : progress?.Match;
+        return new EngineMember
+        {
+            Id = id.Value,
+            Address = member.Address ?? addresses.AddressOf(id),
+            Role = id == raft.Leader ? NodeRole.Leader : !isHeard ? NodeRole.Unknown : member.IsWitness ? NodeRole.Witness
+                : isSelf && raft.Role != Role.Follower ? NodeRole.Candidate
+                : member.Role == MembershipRole.Learner ? NodeRole.Learner : NodeRole.Follower,
+            Status = progress is { IsReplaced: true } ? "replaced" : raft.Membership.IsInitial && !member.IsVoter ? "not_joined" : StatusOf(member),
+            IsVoter = member.IsVoter,
+            Problem = progress switch
+            {
+                { IsReplaced: true } => EngineMember.Replaced,
+                _ when !isHeard => EngineMember.Unreachable,
+                _ when raft.IsWiped(id) => EngineMember.Replaced,
+                { IsAbandoned: true } => "abandoned",
+                { Recovery: not null } => "recovering",
+                { State: ReplicationState.Snapshot } => "needs_snapshot",
+                _ when raft.CommitIndex - progress?.Match > context.Options.Promotion.LearnerCatchupThreshold => "lagging",
+                _ => isSelf && node.IsStorageFull ? "storage_full" : null,
+            },
+            LastHeard = now - progress?.HeardAt,
+            RoundTrip = isHeard ? progress?.RoundTrip : null,
+            MatchIndex = match,
+            Lag = raft.IsLeader && match is { } known ? raft.Log.LastIndex - known : null,
+            Digest = hasDigest ? digest : null,
+            DigestIndex = hasDigest ? digestIndex : null,
+        };
+    }
+
+    private static string StatusOf(in Member member) =>
+        member.Role != MembershipRole.Learner ? "active"
+        : member.Attributes.HasFlag(MemberAttributes.ReadOnly) ? "read_only"
+        : member.Attributes.HasFlag(MemberAttributes.Promotable) ? "promotable"
+        : "no_vote";
+}
