@@ -1,5 +1,4 @@
 using DEngine.Core.Log;
-using DEngine.Core.StateMachine.Named;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
@@ -55,5 +54,5 @@ internal interface IStoreHolder : ICapturesForPurpose
 {
     IStore? Store { get; }
 
-    static IStore? StoreIn(IStateMachine? machine) => (machine as IStoreHolder ?? (machine as IMachineSetHolder)?.Set)?.Store;
+    static IStore? StoreIn(IStateMachine? machine) => (machine as IStoreHolder)?.Store;
 }

@@ -14,9 +14,11 @@ using DEngine.Protocol.Services;
 namespace DEngine.Core.StateMachine.Named;
 
 /// <summary>A state machine that is a <see cref="StateMachineSet"/>, or wraps one.</summary>
-internal interface IMachineSetHolder : ICapturesForPurpose
+internal interface IMachineSetHolder : IStoreHolder
 {
     StateMachineSet Set { get; }
+
+    IStore? IStoreHolder.Store => ((IStoreHolder)Set).Store;
 
     /// <summary>What the set gets of a command.</summary>
     ReadOnlySpan<byte> PartOf(ReadOnlySpan<byte> command) => command;

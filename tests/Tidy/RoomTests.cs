@@ -1,0 +1,98 @@
+using System.Text.RegularExpressions;
+using DEngine.Tidy.Source;
+
+namespace DEngine.Tidy;
+
+/// <summary>
+/// The rooms of docs/internals/architecture.md. Between projects, <see cref="AssemblyReferenceTests"/> holds the direction. The rooms of core share one
+/// assembly, so here the sources are read.
+/// </summary>
+public sealed partial class RoomTests
+{
+    private static readonly Dictionary<string, string[]> Rooms = new()
+    {
+        ["core"] = ["Protocol", "Consensus", "Node", "Store", "Machines", "Durability"],
+        ["storage"] = ["Disk", "Log", "Pages", "Snapshots", "Backup", "Migration", "Raw", "Faster", "Testing"],
+        ["transport"] = ["Client", "Node", "Apis", "Integrations", "Server"],
+    };
+
+    /// <summary>The other rooms whose types a room of core may name. A snapshot has a section of each kind of state, so Durability names them all.</summary>
+    private static readonly Dictionary<string, string[]> MayName = new()
+    {
+        ["Consensus"] = ["Durability"],
+        ["Store"] = ["Consensus", "Durability"],
+        ["Machines"] = ["Consensus", "Durability", "Store"],
+        ["Durability"] = ["Consensus", "Store", "Machines"],
+        ["Node"] = ["Consensus", "Durability", "Store", "Machines"],
+    };
+
+    [Fact]
+    public void Every_source_of_the_product_is_in_a_room()
+    {
+        Findings.MustBeExcepted(
+            from file in Repository.Sources
+            let folders = file.Path.Split('/')
+            where Rooms.TryGetValue(folders[0], out string[]? rooms) && !rooms.Contains(folders[1])
+            select new Finding(file.Path, $"is in none of: {string.Join(", ", Rooms[folders[0]])}"),
+            "The tree shows the architecture.");
+    }
+
+    [Fact]
+    public void The_rooms_of_core_name_each_other_in_one_direction()
+    {
+        CoreFile[] files = [.. Repository.Sources.Where(file => file.Path.Split('/') is ["core", var room, ..] && MayName.ContainsKey(room)).Select(file => new CoreFile(file))];
+        ILookup<string, CoreFile> homes = files.SelectMany(file => file.Types, (file, type) => (file, type)).ToLookup(pair => pair.type, pair => pair.file);
+        Findings.MustBeExcepted(
+            from file in files
+            from word in file.Words
+            from home in homes[word]
+            where home.Room != file.Room && !MayName[file.Room].Contains(home.Room) && file.Sees(home.Namespace, word)
+            select new Finding(file.Path, $"names {word} of {home.Room}; {file.Room} may name: {string.Join(", ", MayName[file.Room])}"),
+            "Consensus knows no state, the store knows no application, and only Node puts the rooms together.");
+    }
+
+    [Fact]
+    public void No_face_and_no_part_takes_the_whole_engine()
+    {
+        Findings.MustBeExcepted(
+            from file in Repository.Sources
+            where file.Path.StartsWith("transport/Apis/", StringComparison.Ordinal) || PartOfNode().IsMatch(file.Path)
+            where !file.Path.EndsWith("Extensions.cs", StringComparison.Ordinal) && WholeEngine().IsMatch(file.Only(Part.Code))
+            select new Finding(file.Path, "takes EmbeddedEngine; take the part of NodeParts that it uses"),
+            "EmbeddedEngine is the application's facade.");
+    }
+
+    [GeneratedRegex(@"^transport/Node/Hosting/(?!DependencyInjection/|Obsolete/)\w+/")]
+    private static partial Regex PartOfNode();
+
+    [GeneratedRegex(@"(?<!nameof\()\bEmbeddedEngine\b")]
+    private static partial Regex WholeEngine();
+
+    [GeneratedRegex(@"^(?:public|internal)[\w ]*? (?:class|struct|interface|enum|record|delegate \S+) (?:struct )?(\w+)", RegexOptions.Multiline)]
+    private static partial Regex DeclaredType();
+
+    [GeneratedRegex(@"^namespace ([\w.]+);", RegexOptions.Multiline)]
+    private static partial Regex DeclaredNamespace();
+
+    [GeneratedRegex(@"\w+")]
+    private static partial Regex Word();
+
+    private sealed class CoreFile(SourceFile source)
+    {
+        private readonly string _code = source.Only(Part.Code);
+
+        public string Path => source.Path;
+
+        public string Room => Path.Split('/')[1];
+
+        public string Namespace => DeclaredNamespace().Match(_code).Groups[1].Value;
+
+        public IEnumerable<string> Types => DeclaredType().Matches(_code).Select(match => match.Groups[1].Value);
+
+        public IEnumerable<string> Words => Word().Matches(_code).Select(match => match.Value).Distinct();
+
+        /// <summary>Whether a word can mean the type of that name in a namespace, and not only a member that is called alike.</summary>
+        public bool Sees(string space, string type) => $"{Namespace}.".StartsWith($"{space}.", StringComparison.Ordinal)
+            || _code.Contains($"using {space};", StringComparison.Ordinal) || _code.Contains($"{space.Split('.')[^1]}.{type}", StringComparison.Ordinal);
+    }
+}
