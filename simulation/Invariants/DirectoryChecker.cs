@@ -66,7 +66,7 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
         string? reason = FindReason(node, heard, new NodeId((uint)speaker + 1), frame.Sender.Stamp, life, kind);
         if (reason is not null || TellsLoss(kind, frame.Bytes)) _told[listener, speaker] = Math.Max(_told[listener, speaker], life.Losses);
 
-        // What a node says that does not count is not listened to, be it true (seed 5195).
+        // What a node says that does not count is not listened to, be it true.
         if (reason is null && kind == MessageKind.IdentityNotice && IsToldOff(node, (IdentityNotice)Read(frame.Bytes)))
             _toldOff[listener] = checker.MembershipCount;
         return reason;

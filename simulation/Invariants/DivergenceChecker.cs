@@ -52,7 +52,7 @@ internal sealed class DivergenceChecker(SimulatedWorld cluster, int nodeCount)
     }
 
     /// <summary>
-    /// All nodes have long applied everything, and the comparison has been due several times. A removed node is not compared any more (seed 1674).
+    /// All nodes have long applied everything, and the comparison has been due several times. A removed node is not compared any more.
     /// </summary>
     public void JudgeEnd(SimulatedWorld world)
     {

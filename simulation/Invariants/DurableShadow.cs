@@ -198,7 +198,7 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
     /// </summary>
     /// <param name="last">Where it ends.</param>
     /// <param name="isOwn">
-    /// The node has written it, perhaps of more than its log has on disk: others have that, and it has not acknowledged it (seed 7419).
+    /// The node has written it, perhaps of more than its log has on disk: others have that, and it has not acknowledged it.
     /// </param>
     public void OnSnapshot(LogPosition last, bool isOwn)
     {

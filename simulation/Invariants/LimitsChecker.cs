@@ -88,7 +88,7 @@ internal sealed class LimitsChecker(RunPlan plan)
     /// <summary>A leader sends part of a snapshot.</summary>
     public void OnChunk(Node node, int bytes) => Hold(node, "bytes of a snapshot are in one message", bytes, plan.Node.Snapshots.ChunkBytes);
 
-    /// <summary>A leader asks its disk for part of a snapshot. The pace is judged here, because a disk that has hung gives many parts at once (seed 2178).</summary>
+    /// <summary>A leader asks its disk for part of a snapshot. The pace is judged here, because a disk that has hung gives many parts at once.</summary>
     public void OnChunkAsked(Node node, int position, int bytes, TimeSpan now)
     {
         long rate = plan.Node.Snapshots.BytesPerSecondMax;

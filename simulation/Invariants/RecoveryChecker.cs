@@ -87,22 +87,22 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExcuseBook excuses,
 
     private void JudgeLoss(int position, NodeId node, RaftLog log, RecoveryEvent happened)
     {
-        // Others have accepted the same loss in the lifetime of this node, and may be whole again by now (seed 84).
+        // Others have accepted the same loss in the lifetime of this node, and may be whole again by now.
         bool isKnown = _accepted++ > _acceptedBefore[position];
 
-        // What others have answered was true when they did, in this life of the node: some may be whole again by now (seed 751 of an earlier swarm).
+        // What others have answered was true when they did, in this life of the node: some may be whole again by now.
         bool wasDue = isKnown || _hasLostMajority[position];
         if (!wasDue && happened.Stage == RecoveryStage.LossAccepted && IsMajorityWhole(log))
             throw new ViolationException($"REC {node} accepts a loss although a majority of the voters has lost nothing");
 
         // The node with the longest log is to lead; if it holds everything that was committed, nothing is lost after all. One that has been given it again by
-        // late messages since it answered the others does not help them (seed 7148).
+        // late messages since it answered the others does not help them.
         if (checker.CommittedCount == 0) return;
         LogPosition last = checker.CommittedAt(checker.CommittedCount);
         int holder = Enumerable.Range(0, nodeCount).FirstOrDefault(i => IsKeptBy(checker.DiskOf(i), last), defaultValue: -1);
         if (holder < 0) return;
 
-        // What has been committed without this node since the others answered is none of its loss (seed 21854).
+        // What has been committed without this node since the others answered is none of its loss.
         if (happened.Stage == RecoveryStage.LossAccepted && LastLost(position) is var lost && lost > happened.Required)
             throw new ViolationException($"REC {node} accepts the loss of what is behind {happened.Required}, and had {lost}, and n{holder + 1} holds everything");
     }

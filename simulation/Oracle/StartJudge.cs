@@ -69,14 +69,14 @@ internal sealed class StartJudge(NodeId node, DiskTruth before, PastHarm past)
         bool isOvertaken = owed.Any(entry => entry.Index == found.Snapshot.Last.Index && entry != found.Snapshot.Last);
         foreach (LogPosition entry in isOvertaken ? [] : Readable(owed))
         {
-            // A record that may be torn is neither believed nor dropped: the node says that it has lost it (flipped bits, seed 4414).
+            // A record that may be torn is neither believed nor dropped: the node says that it has lost it.
             bool isAskedBack = before.EndsInDoubt && found.Storage.Recovery == RecoveryReason.Damaged
                 && before.Log.Exists(place => place.Position == entry && before.IsInDoubt(place));
             if (entry.Index > found.Snapshot.Last.Index && !found.Log.Contains(entry) && !given.Contains(entry) && !isAskedBack)
                 throw Wrong($"does not give back entry {entry}, whose record can be read; its log ends at {found.Log.Last}");
         }
 
-        // The other way round, so that a mistake of the oracle's own parser does not go unnoticed. A write torn at its last bit is repaired (seed 506).
+        // The other way round, so that a mistake of the oracle's own parser does not go unnoticed. A write torn at its last bit is repaired.
         bool isAsWritten = found.Storage.Repairs == 0 && found.Log.LastIndex > found.Log.Base.Index;
         bool hasRecord = before.Log.Exists(place => place.HoldsEntry && place.Position == found.Log.Last);
         if (isAsWritten && !hasRecord && !(past != PastHarm.None && before.HasRecordOf(found.Log.Last)))

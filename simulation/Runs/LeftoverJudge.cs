@@ -78,7 +78,7 @@ internal static class LeftoverJudge
     {
         if (plan.Disk.Flush is not { } limits || node.DiskWorker.UnsyncedSince is not { } since) return "";
 
-        // A step may be under way when the sync falls due, and two more begin and end the sync. Each of them may stall (seed 4023).
+        // A step may be under way when the sync falls due, and two more begin and end the sync. Each of them may stall.
         TimeSpan slowestDisk = plan.Disk.LatencyMax * ((3 * (plan.Disk.Stall > 0 ? SimulatedDiskWorker.StallFactor : 1)) + SimulatedDiskWorker.SyncFactorMax);
         TimeSpan overdue = now - since - limits.Interval - slowestDisk;
         return overdue > plan.Node.Raft.ElectionTimeoutMax * 2 ? $"has not synced for {overdue.TotalSeconds:F3} s longer than it may" : "";

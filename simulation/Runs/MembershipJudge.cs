@@ -48,7 +48,7 @@ internal static class MembershipJudge
         int leader = world.LeaderOr(-1);
         if (leader < 0 || world.Members.IsJoint) return null;
 
-        // A leader whose disk hangs leads until it has something to write (seed 2035).
+        // A leader whose disk hangs leads until it has something to write.
         if (!world.TakesPart(world.Nodes[leader])) return null;
         Membership members = world.Members;
         foreach (SimulatedNode node in world.Nodes)

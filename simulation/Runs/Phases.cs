@@ -75,8 +75,8 @@ internal static class Phases
             return $"LIVE no progress within {bound.TotalSeconds:F3} s after healing: {Describe(world)}";
         world.EmptyAbandoned();
 
-        // A snapshot that is on its way may be overtaken by the log before it is there; then another one has to follow (seed 4375). Where leaders take their
-        // disks for hanging, each election begins a transfer anew, and brings an entry that may call for the next snapshot (seed 1444).
+        // A snapshot that is on its way may be overtaken by the log before it is there; then another one has to follow. Where leaders take their
+        // disks for hanging, each election begins a transfer anew, and brings an entry that may call for the next snapshot.
         TimeSpan quiet = ((plan.Node.Raft.ElectionTimeoutMax * 20) + BacklogTime(world, plan) + TransferTime(world, plan))
             * (ExcuseBook.DisksMayHang(plan) ? 4 : 1);
 
@@ -88,8 +88,8 @@ internal static class Phases
         if (!world.RunUntil(world.Queue.Now + quiet, () => AtRest(world)))
             return $"LIVE not at rest within {quiet.TotalSeconds:F3} s of quiet: {Describe(world)}";
 
-        // A leader whose disk hangs for good may have been given its last write just now: it gives up leading in its own time (seed 1308).
-        // So may a message that is very late, and says that its receiver is to lead (seed 7436).
+        // A leader whose disk hangs for good may have been given its last write just now: it gives up leading in its own time.
+        // So may a message that is very late, and says that its receiver is to lead.
         TimeSpan late = plan.Network.LateMax > plan.Node.Raft.ElectionTimeoutMax * 3 ? plan.Network.LateMax : plan.Node.Raft.ElectionTimeoutMax * 3;
         world.RunUntil(world.Queue.Now + late);
         if (!world.RunUntil(world.Queue.Now + quiet, () => AtRest(world)))
@@ -109,7 +109,7 @@ internal static class Phases
         if (withoutLease.Length > 0) return withoutLease;
         if (JudgeOfArchive(world, plan)?.FindLag(quiet) is { Length: > 0 } lag) return lag;
 
-        // An election at the very end may have called for another snapshot, which a slow disk takes its time for (seed 6003767).
+        // An election at the very end may have called for another snapshot, which a slow disk takes its time for.
         world.RunUntil(world.Queue.Now + quiet, () => AtRest(world) && !LeftoverJudge.IsSnapshotDue(world, plan));
         string leftover = LeftoverJudge.FindLeftovers(world, plan);
         if (leftover.Length > 0) return leftover;
@@ -150,10 +150,9 @@ internal static class Phases
     /// <summary>In a cluster at peace an operator moves leadership, and no client writes: the new leader must take over at once and answer reads.</summary>
     private static string HandOver(SimulatedWorld world, RunPlan plan, TimeSpan bound)
     {
-        // Where disks are slower than elections, most transfers fail for want of time; not all of them (seed 2415: each takes two writes of up to an election
-        // timeout, and none of three nodes may be missing). Nor does the next election succeed at once there (seed 2382: two of three nodes are left, and each
-        // promise takes a disk as long as an election timeout; seed 1444: two of five have been wiped, the other three are all needed, and disks stall: 57
-        // terms in 15 s); and the node that wins it may be one that cannot reach the first target (seed 1723).
+        // Where disks are slower than elections, most transfers fail for want of time, though not all: each takes two writes of up to an election timeout.
+        // Nor does the next election succeed at once there, if it needs every node that is left and each vote waits for such a write. And the node that
+        // wins it may be one that cannot reach the first target.
         TimeSpan elections = plan.Node.Raft.ElectionTimeoutMax * (ExcuseBook.DisksMayHang(plan) ? 240 : 60);
         string failed = "";
         SimulatedNode? target = null;
@@ -198,7 +197,7 @@ internal static class Phases
 
     /// <summary>
     /// How long the slowest node may take for what it has not applied, at the slowest pace that the plan allows: one message at a time, there and
-    /// back, through a disk that stalls (seed 778 had 155 entries to go at 80 ms each).
+    /// back, through a disk that stalls: for example, 155 entries at 80 ms each.
     /// </summary>
     private static TimeSpan BacklogTime(SimulatedWorld world, RunPlan plan)
     {

@@ -28,7 +28,7 @@ internal static class ReplacementJudge
             bool hasVote = world.Members.IsVoter(node.Id) && world.TakesPart(node);
             if (!hasVote && !node.WasWiped && node.HasOwnDirectory) continue;
 
-            // The witnesses would be a majority in between, or with it: an operator has to change the other members first (seeds 2997, 11914).
+            // The witnesses would be a majority in between, or with it: an operator has to change the other members first.
             NodeId[] others = [.. world.Members.Voters.ToArray().Where(voter => voter != node.Id)];
             int witnesses = others.Count(world.Members.IsWitness);
             if (2 * witnesses > others.Length || (node.IsWitness && 2 * (witnesses + 1) > others.Length + 1)) continue;
@@ -36,7 +36,7 @@ internal static class ReplacementJudge
             Membership before = world.Members;
             ReplacementStep outcome = Ask(world, node, patience);
 
-            // A wrong effect has waited for its first command, and the node has stopped for it, as it should (seed 1849).
+            // A wrong effect has waited for its first command, and the node has stopped for it, as it should.
             if (node.Aftermath == Aftermath.Down) continue;
 
             // Replaced by a leader that had to go before it could say so, and has been elected since: the next answer is that there is nothing to replace.
@@ -44,7 +44,7 @@ internal static class ReplacementJudge
             bool isRight = outcome.Stage == ReplacementStage.Done || (isThere && outcome.Reason is ReplacementReason.NotReplaced or ReplacementReason.IsLeader);
             if (!isRight) return $"LIVE {node.Id} is to be replaced, and is not, at peace ({outcome}): {Phases.Describe(world)}";
 
-            // The leader may enter another node's new life meanwhile (seed 922).
+            // The leader may enter another node's new life meanwhile.
             if (hasVote && world.Members.Find(node.Id) != before.Find(node.Id))
                 return $"LIVE {node.Id} has nothing to be replaced, and the members were {before}: {Phases.Describe(world)}";
             if (!hasVote && FindSilence(world, node, patience) is { Length: > 0 } silence) return silence;
@@ -65,7 +65,7 @@ internal static class ReplacementJudge
             outcome = world.Operator.OutcomeOf(node.Position);
             world.Operator.GiveUp();
 
-            // The leader goes by what it has last heard of the node, which may be an old program (seed 1187).
+            // The leader goes by what it has last heard of the node, which may be an old program.
             if (outcome.Reason is not (ReplacementReason.WrongDirectory or ReplacementReason.Outdated)) break;
             world.RunUntil(world.Queue.Now + (patience / Attempts));
         }

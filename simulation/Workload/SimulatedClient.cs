@@ -81,7 +81,7 @@ internal sealed class SimulatedClient : ISessionPort
 
     /// <summary>
     /// How long it waits for an operation. For what is owed to it, longer each time it has waited in vain: a slow cluster with a backlog would be kept busy for
-    /// ever by clients that give up and ask for something else (seed 435).
+    /// ever by clients that give up and ask for something else.
     /// </summary>
     private TimeSpan Patience => _goal is null ? _haste : _patience * (1 << Math.Min(_owedInVain, 4));
 
@@ -270,7 +270,7 @@ internal sealed class SimulatedClient : ISessionPort
             SimulatedNode node = _world.Nodes[(int)((start + i) % _plan.NodeCount)];
             bool isWanted = (!wantsLeader || node.IsLeader) && !(wantsFollower && node.IsLeader) && !(_world.IsSettled && node.LacksData);
 
-            // A leader with one link left may have it to a witness, which forwards nothing (seed 3699).
+            // A leader with one link left may have it to a witness, which forwards nothing.
             bool isOnlyWay = _plan.Witnesses > 0 && node is { IsLeader: true, Aftermath: Aftermath.OneLink };
             if ((!isWanted && i < _plan.NodeCount) || (_world.IsSettled ? !_world.TakesPart(node) && !isOnlyWay : node.Aftermath != Aftermath.Whole))
                 continue;

@@ -25,7 +25,7 @@ internal sealed partial class SimulatedWorld
     /// <summary>
     /// Whether a directory may be put back to its image. It counts for as much as a wiped one then, provided that every other node can know it: each has a
     /// committed configuration on disk that names a later life than the image's. Not to an image from when the node was alone: it could lead before it hears of
-    /// the others (seed 80795).
+    /// the others.
     /// </summary>
     public bool MayRollBack(int position)
     {

@@ -21,7 +21,7 @@ internal sealed partial class SimulatedWorld
         bool Counts(Member member) => _nodes[member.Id.Value - 1] is { IsIncomplete: false, IsGivenUp: false, Aftermath: not Aftermath.Down } node
             && node.Identity == member.Identity && node.Node?.Raft.Recovery != RecoveryReason.Superseded;
 
-        // So too where a server says that a witness is ahead of it: the one that has the entries may be recovering (seed 36729).
+        // So too where a server says that a witness is ahead of it: the one that has the entries may be recovering.
         bool isWitnessAhead = _nodes.Any(node => node.SaysWitnessIsAhead);
         if (!isWitnessAhead && Checker.PossibleMemberships.All(members => Majorities.Agree(members, Counts))) return;
         foreach (SimulatedNode node in _nodes)

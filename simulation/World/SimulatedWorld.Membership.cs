@@ -44,7 +44,7 @@ internal sealed partial class SimulatedWorld
     /// <summary>Whether a node is one that has to get on with the others: not broken for good, a member, on the directory that the members know.</summary>
     public bool TakesPart(SimulatedNode node) => TakesPart(node, Members);
 
-    /// <summary>Witnesses have no digests: without a quorum of servers no state is confirmed, and no doubt ends (seed 34787).</summary>
+    /// <summary>Witnesses have no digests: without a quorum of servers no state is confirmed, and no doubt ends.</summary>
     public bool CanCompareDigests => !_nodes.Any(node => node.LacksData)
         || Members.IsQuorum(voter => _nodes[(int)voter.Value - 1] is { LacksData: false } server && TakesPart(server));
 
@@ -54,7 +54,7 @@ internal sealed partial class SimulatedWorld
     /// <summary>
     /// Whether disks may be wiped: without them, and all that have been wiped before, there is a quorum in whatever configuration may yet be in effect. As long
     /// as there is none at all, most nodes still have the first disk. And one of the nodes that formed the cluster always has it: if all of them were wiped and
-    /// told the same again, they would form another one (docs/operating/recovery.md; seed 13554).
+    /// told the same again, they would form another one (docs/operating/recovery.md).
     /// </summary>
     public bool MayWipe(params ReadOnlySpan<int> positions)
     {

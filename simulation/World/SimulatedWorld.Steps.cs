@@ -173,7 +173,7 @@ internal sealed partial class SimulatedWorld
         }
         catch (SimulatedCrashException)
         {
-            // A request that is refused at once has its answer as an effect, and the process may be due to end there (seed 2786).
+            // A request that is refused at once has its answer as an effect, and the process may be due to end there.
             EndProcess(node, Unsynced.Stays, node.DownTime());
             return true;
         }

@@ -392,7 +392,7 @@ internal sealed partial class SimulatedWorld
 
     private void Happen(in SimulationEvent happened)
     {
-        // A scrub of a long log in pieces of one record has any number of steps, and goes in no circle as long as time passes (seed 19919).
+        // A scrub of a long log in pieces of one record has any number of steps, and goes in no circle as long as time passes.
         if (happened.Kind is EventKind.LogScrub or EventKind.SnapshotScrub && Queue.Now > _lastEventAt) _pacedEvents++;
         _lastEventAt = Queue.Now;
         if (++_events - _pacedEvents > EventsMax) throw new ViolationException($"LIVE {EventsMax} events and no end: {Runs.Phases.Describe(this)}");

@@ -146,7 +146,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
         Written = hardState;
         try
         {
-            // Both places, also where they read as they should: an earlier process may have written them and not synced them, or failed to (seed 706820).
+            // Write both slots even if they read as they should: an earlier process may have written them without a successful sync.
             WriteBoth(Reach);
         }
         catch (DiskFullException) when (isNew)
@@ -238,7 +238,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
         _isRefused = true;
         _file!.Write((version & 1) * SlotBytes, bytes);
 
-        // What a full disk has refused may have left half of it there: the next one goes to the same place, or neither could be believed (seed 53).
+        // A write that a full disk refuses may tear its slot. The next write then goes to the same slot, so that the other one stays whole.
         _version = version;
         _isRefused = false;
         _isDirty = true;

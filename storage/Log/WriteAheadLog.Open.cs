@@ -62,7 +62,7 @@ public sealed partial class WriteAheadLog
             || replay.Lost.Count + replay.LostHeaders.Count > 0;
         long firstSegment = replay.Segments[0].Sequence > replay.FirstNeeded ? replay.Segments[0].Sequence : 0;
 
-        // What is behind the damage counts for nothing any more. That has to be written down, for the damaged segment may go first (seed 584).
+        // The records behind the damage no longer count. The log has to record that, because the damaged segment may be deleted before them.
         bool isCut = isMissed && !IsFillable(standing);
         if (isNews || isVoteNews || firstSegment > 0)
             Begin(life, isVoteNews ? hardState : null, replay.CoveredBefore, Math.Max(firstSegment, replay.CoveredBefore > 0 ? replay.FirstNeeded : 0), isCut);

@@ -47,7 +47,7 @@ public sealed partial class RaftNode
     {
         HistoryId history = Membership.History with { Branch = 1 + (_random.NextUInt64() >> 1) };
 
-        // A voter may have accepted it in the leader's own term, of which there is nothing to lose yet (seed 611).
+        // A voter may have accepted the loss in the leader's own term, which has no entry to lose yet (second-loss.scenario).
         long term = Math.Min(givenUpTerm, Term - 1);
         return Membership.With(history, term > 0 ? Membership.Losses.With(new AcceptedLoss(term, Log.Last)) : Membership.Losses);
     }

@@ -33,8 +33,8 @@ public sealed partial class RaftNode
 
     /// <summary>
     /// Voters campaign. So does a node that is no voter any more, if it was one by the last configuration that is known to be committed, or by a later one: the
-    /// other voters may lack the newest configurations, and then no node that has these votes for them (thesis §4.2.2; seeds 5126, 4646). After a restart a
-    /// node knows least of what is committed.
+    /// other voters may lack the newest configurations, and then no node that has these votes for them (thesis §4.2.2; removed-voter-is-needed.scenario).
+    /// After a restart a node knows least of what is committed.
     /// </summary>
     private bool MayCampaign => !IsWitness && !IsExcluded && !IsOfOtherCluster && _memberships.IsAnyFrom(CommitIndex, IsVoterOf);
 

@@ -216,7 +216,8 @@ public sealed partial class RaftNode
     private bool HasReachedTarget() => _recovery.HasReachedTarget(Term, Math.Min(AgreedIndex, Math.Min(CommitIndex, DurableIndex)));
 
     /// <summary>
-    /// What is left has a leader, and it is committed: all of it, and not only what a late message of the leader before the loss says (seed 3425).
+    /// A leader has committed all that is left of the log. A late message from the leader before the loss does not prove that
+    /// (late-news-after-accepted-loss.scenario).
     /// </summary>
     private bool HasSeenRestCommitted() =>
         HasSeenCommitInTerm() && DurableIndex >= CommitIndex && new LogPosition(Term, CommitIndex) >= RequiredLast;
@@ -308,7 +309,7 @@ public sealed partial class RaftNode
 
     private void TellRecovery(RecoveryStage stage)
     {
-        // Its own log too, though it may say that this node is no voter any more (seed 5346).
+        // This node's own log counts too, even if that log says that the node is no voter any more.
         LogPosition required = RequiredLast;
         if (_recovery.IsLossAccepted && Log.Last > required) required = Log.Last;
         Effects.Events.Add(new RecoveryEvent(stage, Recovery, Log.Last, required));

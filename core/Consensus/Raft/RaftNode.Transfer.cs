@@ -38,7 +38,7 @@ public sealed partial class RaftNode
         StartElection(leadershipTransfer: true);
     }
 
-    /// <summary>A voter, and not one that a change under way takes the vote from: that may be over before the target is caught up (seed 2064).</summary>
+    /// <summary>A voter that keeps its vote in a change under way, because that change may end before the target has caught up.</summary>
     private bool MayTakeOver(PeerProgress peer) => peer.Counts && Membership.Find(peer.Id) is { IsVoter: true, IsWitness: false };
 
     /// <summary>The voter that may take over and is furthest along; none: there is none, or this node does not lead.</summary>

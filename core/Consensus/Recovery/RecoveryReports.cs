@@ -23,8 +23,8 @@ internal sealed class RecoveryReports
     public long Question { get; private set; }
 
     /// <summary>
-    /// Where the longest log of a voter ends that has been reported: one of them is to lead. One that would not is left out, though it may be a voter by this
-    /// node's log: that may lack the newest members (seeds 4003490, 4005672).
+    /// Where the longest log of a voter ends that has been reported: one of them is to lead. A node that would not lead is left out, even if it is a
+    /// voter by this node's log, because that log may lack the newest members.
     /// </summary>
     public LogPosition LongestOfVoters(Membership membership) => FindLongestOfVoters(membership).Last;
 
@@ -103,7 +103,7 @@ internal sealed class RecoveryReports
 
     /// <summary>
     /// A member has answered a question. What was said before it was asked, in whatever life, says nothing about now; but what it held before its disk was
-    /// damaged is not given up by the nodes themselves (seed 90328).
+    /// damaged is not given up by the nodes themselves (Y3).
     /// </summary>
     public void Add(NodeId node, long question, in RecoveryNotice said)
     {

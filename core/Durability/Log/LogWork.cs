@@ -87,7 +87,7 @@ public sealed class LogWork
             if (IsSyncDone) return TimeSpan.MinValue;
             TimeSpan? write = _waiting.Count > 0 && !_isRefused ? TimeSpan.MinValue : IsFull ? _retryAt : null;
 
-            // Others make room on a device, and take it; and a node that refuses commands for want of it writes nothing (seed 21470).
+            // Look at the free space by a timer: other programs change it, and a node that refuses commands has no write that would notice.
             if (write is null && FreeBytes != long.MaxValue) write = _lookAt;
             return write is null || _flush.Deadline < write ? _flush.Deadline : write;
         }
@@ -308,7 +308,7 @@ public sealed class LogWork
             dropped = Math.Max(dropped, batch.DropBefore ?? 0);
             lowest = Math.Min(lowest, LowestIndex(batch));
 
-            // The end of a recovery is written with its own batch, and not passed over (seed 94393).
+            // The end of a recovery is written with its own batch, and not passed over (Y2).
             if (batch.Recovery is not null) break;
         }
 

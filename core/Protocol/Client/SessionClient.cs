@@ -129,8 +129,8 @@ public sealed partial class SessionClient
     }
 
     /// <summary>
-    /// A leader is known (again): what waits for its next attempt need not wait any longer. Of what has ended unknown before, copies may wait in that leader's
-    /// queue: it comes back in its time, or connections that are lost again and again would fill a slow log (seed 5694).
+    /// A leader is known (again): what waits for its next attempt need not wait any longer. A command whose outcome was unknown keeps its pause,
+    /// because copies of it may wait in that leader's queue. Otherwise connections that are lost again and again would fill a slow log.
     /// </summary>
     public void OnLeaderKnown(TimeSpan now)
     {
@@ -468,7 +468,7 @@ public sealed partial class SessionClient
 
     /// <summary>
     /// Doubles from attempt to attempt: repeats must not be what keeps a slow cluster from catching up. An attempt whose fate is unknown may wait in the
-    /// leader's queue, where each repeat joins it: these go on doubling, as far as those that are not answered at all (seed 155).
+    /// leader's queue, where each repeat joins it: these go on doubling, as far as those that are not answered at all.
     /// </summary>
     private TimeSpan Backoff(int attempts, int unknowns)
     {
@@ -478,7 +478,7 @@ public sealed partial class SessionClient
 
     /// <summary>
     /// Doubles with each attempt. An attempt that is not answered in time is usually still in the leader's queue. A client that repeats it at a steady pace can
-    /// fill a slow log faster than its entries are committed, for ever (seed 162).
+    /// fill a slow log faster than its entries are committed, for ever.
     /// </summary>
     private static TimeSpan Longer(TimeSpan first, int attempts) => first * (1 << Math.Clamp(attempts - 1, 0, BackoffDoublingsMax));
 

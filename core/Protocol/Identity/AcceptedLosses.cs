@@ -7,7 +7,7 @@ namespace DEngine.Protocol.Identity;
 /// <param name="Term">They are of this term or of earlier ones.</param>
 /// <param name="Kept">
 /// The last entry that the next leader had. If it is of a later term, nothing was given up: its leader was elected without the nodes that had lost something,
-/// and had all that was committed (seed 303140).
+/// and had all that was committed.
 /// </param>
 public readonly record struct AcceptedLoss(long Term, LogPosition Kept);
 

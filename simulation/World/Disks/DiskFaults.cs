@@ -76,7 +76,7 @@ internal sealed class DiskFaults : IDiskFaults
         return fired;
     }
 
-    /// <summary>The device error that the process has met; null: none. It may end by something else just after it (seed 709455).</summary>
+    /// <summary>The device error that the process has met; null: none. It may end by something else just after it.</summary>
     public DiskFaultStep? TakeFailure()
     {
         DiskFaultStep? failure = _failure;

@@ -129,7 +129,7 @@ internal sealed partial class SimulatedNode
     /// <summary>Tries on a copy what a start would find.</summary>
     public void LookAtDisk()
     {
-        // A torn write may have been taken for damage (seed 7332).
+        // A torn write may have been taken for damage.
         Finding = IsBroken || _truth.Owner != Position ? DiskFinding.Unusable : DiskFinding.Whole;
         if ((IsRotten || Durable.SaysRecovering) && Finding == DiskFinding.Whole) Finding = TryStart().Finding;
     }
@@ -143,7 +143,7 @@ internal sealed partial class SimulatedNode
         SimulatedDisk copy = Disk.Copy();
         copy.ProcessCrash();
 
-        // A full disk may put the start off, and says nothing of what there is on it (seed 103863).
+        // A full disk may put the start off, and says nothing of what there is on it.
         copy.CapacityBytes = long.MaxValue;
         StartJudge judge = JudgeOfStart();
         try

@@ -157,7 +157,7 @@ internal sealed partial class SimulatedNode
     /// <exception cref="WrongDirectoryException">It is another node's, as it should be.</exception>
     private DirectoryLife BeginOwnLife()
     {
-        // A loss of power may have taken back the first names that its owner had made there: it is no node's then (seed 909735).
+        // A loss of power may have taken back the first names that its owner had made there: it is no node's then.
         if (IsOwnerless(_truth.Owner, Disk)) BecomeEmpty();
         if (_truth.Owner == Position) return BeginLife(Disk);
         using SimulatedDisk before = Disk.Copy();

@@ -26,7 +26,7 @@ internal sealed partial class SimulatedNode : IStopView
     public bool HasLeftLoop { get; private set; }
 
     /// <summary>
-    /// The process has stopped in order, and nothing has been written to the log since. A start that failed may have written to it (seed 110180).
+    /// The process has stopped in order, and nothing has been written to the log since. A start that failed may have written to it.
     /// </summary>
     private bool IsAsStopped => _logBytesAtStop is { } bytes && CountLogBytes() <= bytes;
 

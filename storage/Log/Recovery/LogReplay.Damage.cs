@@ -183,7 +183,7 @@ internal sealed partial class LogReplay
 
     /// <summary>
     /// A record at the end that is whole if one flipped bit is put right, and was never acknowledged if it is torn. It is neither believed nor dropped: it
-    /// counts as lost, and a peer that has it gives it back (found by flipped bits, seed 1711).
+    /// counts as lost, and a peer that has it gives it back.
     /// </summary>
     private void PassOverDoubtful(ref LogAddress address)
     {
@@ -326,7 +326,7 @@ internal sealed partial class LogReplay
         }
         else if (IsDamaged && at.Packed >= _damagedAt)
         {
-            // From here on the log was what had been given to the node: what precedes the first gap (seed 886 of an earlier swarm).
+            // From here on the log was what had been given to the node: what precedes the first gap (damage-before-everything.scenario).
             _entries.ForgetBehindGap(_extent.First);
             _entries.BeginLife(_extent.First);
             TakeSound();

@@ -151,7 +151,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
         // Only the header could say that what stands behind the end is of the file's former life, and no vote.
         if (IsReachInDoubt && found is null && !IsTailLost && TailScan.Run(reader, address, isRecycled: false).TornEnd > address.Offset) LoseTail(address);
 
-        // A segment that is not full has room behind its last record. Without that room the file was cut, and a vote may be gone (seed 1248).
+        // A segment that is not full has room behind its last record. Without that room the file was cut, and a vote may be gone.
         long nextEnd = address.Offset + RecordHeader.Bytes;
         if (IsReachInDoubt && !IsTailLost && reader.Length < nextEnd && nextEnd + OpenSegment.NoteBytes <= options.SegmentBytes) LoseTail(address);
 

@@ -306,7 +306,7 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
     {
         if (!_directory.Shown.TryGetValue(name, out SimulatedInode? inode) || !_open.Contains(inode)) return;
 
-        // A loss of power in the middle of a rename may have left the file with both names (seed 27953).
+        // A loss of power in the middle of a rename may have left the file with both names.
         if (_directory.Shown.Values.Count(named => named == inode) == 1) _unlinked.Add(inode);
     }
 

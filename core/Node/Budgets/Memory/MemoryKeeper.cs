@@ -230,7 +230,8 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
         if (isBursting) return Refusal.MemoryInUse;
         if (FirstWithoutRoom(engine, _admitted).IsNone) return null;
 
-        // Those entries may delete a key that this one seems only to replace, and fill its room (seed 619). The client asks again.
+        // Those entries may delete a key that this one seems only to replace, and use the memory that it frees. The client asks again
+        // (new-leader-judges-room-by-an-old-state.scenario).
         if (_inherited.Growth != default) return Refusal.LeaderCatchingUp;
         if (FirstWithoutRoom(engine, StoreGrowth.Net(command, engine)) is not { IsNone: false } full) return null;
         (Refusals, FullNode) = (Refusals + 1, full);
