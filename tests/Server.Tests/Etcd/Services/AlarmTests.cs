@@ -1,3 +1,4 @@
+using System.Text;
 using DEngine.Etcd.Rpc;
 using Google.Protobuf;
 using Grpc.Core;
@@ -6,6 +7,8 @@ namespace DEngine.Server.Tests.Etcd.Services;
 
 public sealed class AlarmTests : IAsyncLifetime
 {
+    private const string Cause = "The memory budget of node";
+
     private readonly GrpcNode _node = new() { Configure = static options => options.Memory.MaxBytes = 16 << 20 };
 
     public Task InitializeAsync() => _node.InitializeAsync();
@@ -13,7 +16,7 @@ public sealed class AlarmTests : IAsyncLifetime
     public Task DisposeAsync() => _node.DisposeAsync();
 
     [Fact]
-    public async Task A_full_memory_budget_raises_NOSPACE_until_keys_are_deleted()
+    public async Task A_full_memory_budget_is_named_to_callers_and_raises_NOSPACE_until_keys_are_deleted()
     {
         Assert.Empty(await AlarmsAsync());
 
@@ -25,9 +28,16 @@ public sealed class AlarmTests : IAsyncLifetime
             }
             catch (RpcException refusal) when (refusal.StatusCode == StatusCode.ResourceExhausted)
             {
-                if (refusal.Status.Detail.EndsWith("database space exceeded", StringComparison.Ordinal)) break;
+                if (!refusal.Status.Detail.EndsWith("database space exceeded", StringComparison.Ordinal)) continue;
+                Assert.StartsWith(Cause, Encoding.UTF8.GetString(refusal.Trailers.GetValueBytes("dengine-detail-bin")!), StringComparison.Ordinal);
+                break;
             }
         }
+
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        using var put = new StringContent($$"""{"key":"{{Convert.ToBase64String(new byte[4000])}}"}""");
+        using HttpResponseMessage answer = await http.PostAsync(new Uri($"http://{_node.Engine.Options.Cluster.ListenAddress}/v3/kv/put"), put);
+        Assert.StartsWith(Cause, Assert.Single(answer.Headers.GetValues("DEngine-Detail")), StringComparison.Ordinal);
 
         await Processes.RealCluster.UntilAsync(async () => await AlarmsAsync() is [AlarmType.Nospace]);
         await _node.Engine.Client.DeleteAllAsync(KeyRange.Prefix("k"));

@@ -14,18 +14,25 @@ internal static class GatewayAnswers
     /// <summary>A longer answer leaves in parts, for its JSON is charged to no budget.</summary>
     private const int PartBytes = 32 << 10;
 
+    private const string DetailHeader = "DEngine-Detail";
+    private const int DetailLengthMax = 1000;
+
     public static Task WriteAsync(HttpContext context, IMessage answer) =>
         context.Features.Get<LongAnswer>() is { } lists ? LongJson.AnswerAsync(lists, answer, context)
         : answer.CalculateSize() > PartBytes ? SendInPartsAsync(context, answer)
         : SendAsync(context, StatusCodes.Status200OK, json => ProtoJsonWriter.WriteFields(json, answer));
 
-    public static Task WriteErrorAsync(HttpContext context, Status error, int? httpStatus = null) =>
-        SendAsync(context, httpStatus ?? HttpStatusOf(error.StatusCode), json =>
+    /// <summary>The body is etcd's, whose clients compare its text. So DEngine's own words for the cause go into a header, in printable ASCII.</summary>
+    public static Task WriteErrorAsync(HttpContext context, Status error, int? httpStatus = null, DEngineException? cause = null)
+    {
+        if (cause is not null) context.Response.Headers[DetailHeader] = string.Concat(cause.Message.Take(DetailLengthMax).Select(static c => c is >= ' ' and <= '~' ? c : '?'));
+        return SendAsync(context, httpStatus ?? HttpStatusOf(error.StatusCode), json =>
         {
             json.WriteString("error"u8, error.Detail);
             json.WriteNumber("code"u8, (int)error.StatusCode);
             json.WriteString("message"u8, error.Detail);
         });
+    }
 
     /// <summary>The last line of a stream.</summary>
     public static Task WriteStreamErrorAsync(HttpContext context, Status error)

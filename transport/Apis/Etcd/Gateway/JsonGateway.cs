@@ -36,7 +36,7 @@ internal sealed class JsonGateway
         {
             Status status = Translate(error, _node, context);
             if (context.Response.HasStarted) context.Abort();
-            else await GatewayAnswers.WriteErrorAsync(context, status).ConfigureAwait(false);
+            else await GatewayAnswers.WriteErrorAsync(context, status, cause: error as DEngineException).ConfigureAwait(false);
         }
     }
 
