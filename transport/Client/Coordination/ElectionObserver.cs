@@ -10,7 +10,7 @@ namespace DEngine;
 /// <summary>Reads and follows the owner of a <see cref="LockQueue"/>.</summary>
 internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
 {
-    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(250), RefusedWatchPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RefusedWatchPause = TimeSpan.FromSeconds(1);
 
     /// <summary>An observer that can read nothing for so long throws, for its leader may have changed.</summary>
     public TimeSpan OutageMax { get; init; } = TimeSpan.FromSeconds(30);
@@ -70,7 +70,7 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
         {
             // The next watch begins at the present.
         }
-        catch (DEngineException error) when (error is NoLeaderException or OverloadedException or NotReadyException)
+        catch (DEngineException error) when (PassingErrors.OfRead(error))
         {
             // The read throws if this is more than a lack of watches.
             await Task.Delay(RefusedWatchPause, cancellationToken).ConfigureAwait(false);
@@ -131,7 +131,7 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
         }
     }
 
-    /// <summary>Outlasts a failover, as the watch does.</summary>
+    /// <summary>Outlasts a failover, as the watch does. A node that is not ready may have stopped for good, so the caller is told at once.</summary>
     private async Task<Sighting> ReadPatientlyAsync(long revision, CancellationToken cancellationToken)
     {
         for (long start = Stopwatch.GetTimestamp(); ;)
@@ -140,9 +140,9 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
             {
                 return await ReadAsync(revision, cancellationToken).ConfigureAwait(false);
             }
-            catch (DEngineException error) when (error is NoLeaderException or OverloadedException && Stopwatch.GetElapsedTime(start) < OutageMax)
+            catch (DEngineException error) when (PassingErrors.OfRead(error) && error is not NotReadyException && Stopwatch.GetElapsedTime(start) < OutageMax)
             {
-                await Task.Delay(RetryPause, cancellationToken).ConfigureAwait(false);
+                await Task.Delay(PassingErrors.Pause, cancellationToken).ConfigureAwait(false);
             }
         }
     }

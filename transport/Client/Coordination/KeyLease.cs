@@ -207,8 +207,10 @@ public sealed class KeyLease : IAsyncDisposable
         }
         catch (Exception error)
         {
+            // The revocation also outlasts its own timeout and a full disk, because others wait for the lease's keys.
+            bool mayPass = PassingErrors.OfRepeatableWrite(error) || error is OperationCanceledException or StorageFullException;
+
             // A node that has stopped does not come back, and the timer of a repetition would keep it in memory.
-            bool mayPass = LockContender.MayPass(error) || error is OperationCanceledException or StorageFullException;
             if (mayPass && !HasNodeStopped) Step(_keeper.OnRevocationFailed);
         }
 

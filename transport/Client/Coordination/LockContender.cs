@@ -101,9 +101,7 @@ internal sealed class LockContender : IAsyncDisposable
         return new ValueTask(_leaving.Value);
     }
 
-    public static bool MayPass(Exception error) => error is NoLeaderException or NotReadyException or OverloadedException or UnknownOutcomeException;
-
-    private bool IsWorthRepeating(DEngineException error) => MayPass(error) && !_lease.HasNodeStopped;
+    private bool IsWorthRepeating(DEngineException error) => PassingErrors.OfRepeatableWrite(error) && !_lease.HasNodeStopped;
 
     private async Call<bool> ContendAsync(byte[] value, TimeSpan patience, CancellationToken cancellationToken)
     {

@@ -110,8 +110,9 @@ internal sealed class ServiceClient(IServiceChannel channel, JsonSerializerOptio
             {
                 return await ReadPageAsync(new ServiceRead.Events(Name, after, channel.EventWait), cancellationToken).ConfigureAwait(false);
             }
-            catch (DEngineException passing) when (passing is NoLeaderException or OverloadedException)
+            catch (DEngineException passing) when (PassingErrors.OfRead(passing) && passing is not NotReadyException)
             {
+                // A node that is not ready may have stopped for good, and this loop has no other end.
                 await Task.Delay(ReaderPause, cancellationToken).ConfigureAwait(false);
             }
         }

@@ -80,9 +80,9 @@ internal sealed class Demonstration(TextWriter output) : IAsyncDisposable
                     return next;
                 }
             }
-            catch (DEngineException e) when (e is NoLeaderException or UnknownOutcomeException or OverloadedException)
+            catch (DEngineException e) when (PassingErrors.OfRepeatableWrite(e) && e is not NotReadyException)
             {
-                // Between two leaders; the same value may be written again.
+                // Between two leaders; the same value may be written again. A running node that is not ready has stopped for good.
             }
             await Task.Delay(TimeSpan.FromMilliseconds(1), ct).ConfigureAwait(false);
         }

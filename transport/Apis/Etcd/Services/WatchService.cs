@@ -18,7 +18,7 @@ internal sealed class WatchService(EtcdNode node) : Watch.WatchBase
             using WatchSession session = new(node, call, responseStream, context);
             await session.RunAsync(requestStream).ConfigureAwait(false);
         }
-        catch (DEngineException error) when (error is NoLeaderException or NotReadyException or OverloadedException && !node.Stopping.IsCancellationRequested)
+        catch (DEngineException error) when (PassingErrors.OfRead(error) && !node.Stopping.IsCancellationRequested)
         {
             // etcd's clients give their watches up at "no leader", which they must ask for, and resume them after any other text of this code.
             bool hasNoLeader = error is NoLeaderException || (error is NotReadyException && call.View.Leader is null);

@@ -46,7 +46,7 @@ internal sealed class RevertWriter(IKeyValueClient client, IEnumerable<RevertCha
             {
                 return await CommitAsync(cancellationToken).ConfigureAwait(false);
             }
-            catch (DEngineException error) when (attempt < AttemptsMax && error is UnknownOutcomeException or NoLeaderException or NotReadyException or OverloadedException)
+            catch (DEngineException error) when (attempt < AttemptsMax && PassingErrors.OfRepeatableWrite(error))
             {
                 // A repeat writes only keys that are still as the plan has shown them. One that the first attempt has written has another revision.
                 await Task.Delay(Pause * attempt, cancellationToken).ConfigureAwait(false);

@@ -53,7 +53,7 @@ internal sealed class SettingsFollower(IKeyValueClient store, string folder, DEn
                 bool isRefused = !OnFailure(error);
                 if (isRefused) _firstRead.TrySetCanceled(CancellationToken.None);
                 if (error is ObjectDisposedException) return;
-                await Task.Delay(isRefused ? PauseAfterRefusal : ReadRetry.Pause, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(isRefused ? PauseAfterRefusal : PassingErrors.Pause, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
@@ -63,7 +63,7 @@ internal sealed class SettingsFollower(IKeyValueClient store, string folder, DEn
     {
         if (error is not RevisionCompactedException && error.GetType() != _outage?.GetType()) Report(error);
         _outage = error;
-        return ReadRetry.MayHelp(error);
+        return PassingErrors.OfReadFromPresent(error);
     }
 
     private async Task FollowAsync(CancellationToken stoppingToken)

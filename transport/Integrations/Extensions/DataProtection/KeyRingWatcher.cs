@@ -41,10 +41,10 @@ internal sealed class KeyRingWatcher(KeyRingRepository repository, IKeyManager k
         for (bool isFirst = true; await Task.Run(() => TryExpire(manager), stoppingToken).ConfigureAwait(false) is { } failure; isFirst = false)
         {
             if (isFirst) log.LogWarning("The key ring in DEngine cannot be read, and is tried again: {Reason}", failure.Message);
-            await Task.Delay(ReadRetry.Pause, stoppingToken).ConfigureAwait(false);
+            await Task.Delay(PassingErrors.Pause, stoppingToken).ConfigureAwait(false);
         }
 
-        for (; manager.AwaitsLoad; await Task.Delay(ReadRetry.Pause, stoppingToken).ConfigureAwait(false))
+        for (; manager.AwaitsLoad; await Task.Delay(PassingErrors.Pause, stoppingToken).ConfigureAwait(false))
             await Task.Run(() => protection.CreateProtector(nameof(KeyRingWatcher)).Protect([]), stoppingToken).ConfigureAwait(false);
     }
 
@@ -57,7 +57,7 @@ internal sealed class KeyRingWatcher(KeyRingRepository repository, IKeyManager k
             else manager.Expire();
             return null;
         }
-        catch (DEngineException error) when (ReadRetry.MayHelp(error))
+        catch (DEngineException error) when (PassingErrors.OfReadFromPresent(error))
         {
             return error;
         }

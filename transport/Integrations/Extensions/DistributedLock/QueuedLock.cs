@@ -74,9 +74,9 @@ internal sealed class QueuedLock(IKeyValueClient store, KeyLockOptions lease, st
                 // There is no room until one of those just ahead leaves, so a release makes only the next in line read again.
                 await place.UntilOneLeavesAsync(older.Entries, revision, waiting.Token);
             }
-            catch (DEngineException error) when (ReadRetry.MayHelp(error) && !timeout.IsCancellationRequested)
+            catch (DEngineException error) when (PassingErrors.OfReadFromPresent(error) && !timeout.IsCancellationRequested)
             {
-                await Call.PauseAsync(ReadRetry.Pause, TimerThread.Shared, aborted);
+                await Call.PauseAsync(PassingErrors.Pause, TimerThread.Shared, aborted);
             }
         }
     }

@@ -42,7 +42,7 @@ internal sealed partial class Elections(IServiceProvider root)
             catch (Exception error) when (error is DEngineException || stoppingToken.IsCancellationRequested)
             {
                 if (stoppingToken.IsCancellationRequested) return;
-                bool mayPass = LockContender.MayPass(error) || error is KeyLockLostException;
+                bool mayPass = PassingErrors.OfRepeatableWrite(error) || error is KeyLockLostException;
                 string reason = error is KeyLockLostException ? "its place in the queue has expired" : error.Message;
                 if (error.GetType() != last?.GetType()) LogNotCampaigning(service.Log, mayPass ? LogLevel.Warning : LogLevel.Error, service.Type.Name, election, reason);
                 last = error;

@@ -32,14 +32,14 @@ internal sealed partial class MembershipTable(
     /// <summary>A table without keys has version 0, so nothing is written. The first silo of embedded nodes has to wait for a majority.</summary>
     public async Task InitializeMembershipTableAsync(bool tryInitTableVersion, CancellationToken cancellationToken)
     {
-        for (long start = Stopwatch.GetTimestamp(); ; await Task.Delay(ReadRetry.Pause, cancellationToken).ConfigureAwait(false))
+        for (long start = Stopwatch.GetTimestamp(); ; await Task.Delay(PassingErrors.Pause, cancellationToken).ConfigureAwait(false))
         {
             try
             {
                 await ReadAllAsync(cancellationToken).ConfigureAwait(false);
                 return;
             }
-            catch (DEngineException error) when (ReadRetry.MayHelp(error) && Stopwatch.GetElapsedTime(start) < membership.Value.MaxJoinAttemptTime)
+            catch (DEngineException error) when (PassingErrors.OfReadFromPresent(error) && Stopwatch.GetElapsedTime(start) < membership.Value.MaxJoinAttemptTime)
             {
                 log.LogWarning("The silo waits for its membership table in DEngine: {Reason}", error.Message);
             }

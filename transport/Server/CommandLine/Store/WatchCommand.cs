@@ -91,7 +91,7 @@ internal sealed class WatchCommand(Terminal terminal) : ClusterCommand(terminal)
         }
 
         ClusterReply? error = events.Error is { } json ? new ClusterReply(HttpStatusCode.Gone, json) : null;
-        return error is { } last && ClusterClient.ReadError(last).Error is not (ErrorCodes.NotReady or ErrorCodes.NoLeader or ErrorCodes.Overloaded) ? last : null;
+        return error is { } last && !PassingErrors.OfRead(ClusterClient.ReadError(last).Error) ? last : null;
     }
 
     /// <returns>The revision up to which everything is printed.</returns>

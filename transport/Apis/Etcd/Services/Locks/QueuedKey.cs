@@ -68,7 +68,7 @@ internal sealed record QueuedKey(byte[] Key, long CreateRevision, long Lease)
                 .FirstAsync(static batch => batch.Events.Count > 0, cancellationToken).ConfigureAwait(false);
             return false;
         }
-        catch (DEngineException error) when (error is NoLeaderException or NotReadyException or OverloadedException or RevisionCompactedException
+        catch (DEngineException error) when (PassingErrors.OfReadFromPresent(error)
             && call.View.Standing == EngineStatus.MemberStanding && !call.View.HasStopped)
         {
             // The key keeps its place through a change of leader.

@@ -30,7 +30,7 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
     {
         // Any overload but the limit on watches passes, and a client never resumes a cancelled watch.
         OverloadedException => error.Message.Contains("raft.watch.max_watcher_count", StringComparison.Ordinal),
-        _ => error is not (NoLeaderException or NotReadyException),
+        _ => !PassingErrors.OfRead(error),
     };
 
     public bool BeginsAfter(long revision) => request.StartRevision - 1 > revision;
