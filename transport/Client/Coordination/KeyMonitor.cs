@@ -88,7 +88,7 @@ internal sealed class KeyMonitor
             using CancellationTokenRegistration leaving = cancellationToken.UnsafeRegister((_, token) => outcome.Fail(new OperationCanceledException(token)), null);
 
             // A watch needs the pool.
-            using IDisposable? blocked = isWatched ? PoolCheck.WhenBlocked(() => Array.ForEach(followed, ReadSoon)) : null;
+            using IDisposable? blocked = isWatched ? PoolProbe.WhileBlocked(() => Array.ForEach(followed, ReadSoon)) : null;
             return await outcome.Call;
         }
         finally

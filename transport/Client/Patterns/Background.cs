@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using DEngine.Store;
+using DEngine.Threads;
 
 namespace DEngine;
 
@@ -13,8 +14,10 @@ internal sealed class Background
 
     private readonly CancellationTokenSource _stopping = new();
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly PoolPulse _pool = PoolPulse.Shared;
     private volatile Task _running = Task.CompletedTask;
+
+    /// <summary>The work needs the pool, so without the pool it could not even record an error. Null: the work has not begun.</summary>
+    private volatile PoolProbe? _pool;
 
     /// <summary>Work that has been held up for so long counts as failed.</summary>
     public static TimeSpan StallMax { get; } = TimeSpan.FromSeconds(8);
@@ -22,7 +25,7 @@ internal sealed class Background
     /// <summary>Why the work does not go on, where it cannot say so itself; null: nothing is known to hold it up.</summary>
     public Exception? Stall =>
         _stopping.IsCancellationRequested ? new ObjectDisposedException(null, "This view or registration has been disposed of, and no longer follows the store.")
-        : _pool.IsLateBy(StallMax) ? new NotReadyException(
+        : _pool is { IsStalled: true } ? new NotReadyException(
             "The application's thread pool has left work waiting for several seconds, so the store is not followed. Find the code that blocks its threads.")
         : null;
 
@@ -35,6 +38,7 @@ internal sealed class Background
     public async Task StartAsync(IKeyValueClient client, Func<CancellationToken, Task> attempt, Action<Exception> onFailed, bool isPatient, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
+        _pool = PoolProbe.ForStalls(StallMax);
         _running = Task.Run(() => RunAsync(client, attempt, onFailed, isPatient), CancellationToken.None);
         try
         {
@@ -106,6 +110,7 @@ internal sealed class Background
             await Task.Delay(pause, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
+        _pool!.Dispose();
         _started.TrySetCanceled(_stopping.Token);
         await _stopping.CancelAsync().ConfigureAwait(false);
     }

@@ -12,7 +12,7 @@ internal static class OwnThread
     {
         var outcome = new CallSource<T>();
         int takers = 0;
-        using IDisposable blocked = PoolCheck.WhenBlocked(() => _ = Take() ? RunAsync(Run) : null);
+        using IDisposable blocked = PoolProbe.WhileBlocked(() => _ = Take() ? RunAsync(Run) : null);
         ThreadPool.QueueUserWorkItem(_ =>
         {
             if (Take()) Run();

@@ -32,6 +32,9 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
 {
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
 
+    /// <summary>The loop goes on without the thread pool, so nothing else would name a blocked pool as the cause of late watches and connections.</summary>
+    private static readonly TimeSpan PoolPatience = TimeSpan.FromSeconds(3);
+
     private readonly NodeLoopOptions _options;
     private readonly MonotonicClock _clock;
     private readonly Poller? _poller;
@@ -201,9 +204,8 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
         Poller.IsOnLoop = true;
         try
         {
-            var pool = new PoolWatcher(stall => OnStall?.Invoke(stall));
             using ITimer lookingAtCalls = TimerThread.Shared.CreateTimer(_ => _stalls.Look(_clock.Now), null, LookInterval, LookInterval);
-            using ITimer lookingAtPool = TimerThread.Shared.CreateTimer(_ => pool.Look(_clock.Now), null, LookInterval, LookInterval);
+            using PoolProbe pool = PoolProbe.ForStalls(PoolPatience, waited => OnStall?.Invoke(new LoopStall(StallCause.BlockedPool, waited)));
             using SharedHeap? heap = _options.SharesHeap && _node.Memory.Configured is { } budget ? new SharedHeap(_node.Memory, budget) : null;
             HeapWatch? watch = _node.Machines is { Set.Program.Count: > 0 } machines ? new HeapWatch(machines) : null;
             _stalls.Reset();

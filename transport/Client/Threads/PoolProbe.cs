@@ -1,0 +1,77 @@
+namespace DEngine.Threads;
+
+/// <summary>
+/// Tells a caller that the thread pool leaves work waiting, until the caller disposes of it. One timer and one work item serve all callers, and both rest
+/// while there is no caller. Callbacks run on the timers' thread. Any thread.
+/// </summary>
+internal sealed class PoolProbe : IDisposable
+{
+    private static readonly TimeSpan IntervalMin = TimeSpan.FromMilliseconds(250), IntervalMax = TimeSpan.FromSeconds(1);
+    private static readonly MonotonicClock Clock = new();
+    private static readonly HashSet<PoolProbe> Probes = [];
+    private static readonly ITimer Timer = TimerThread.Shared.CreateTimer(static _ => Look(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    private static Task _item = Task.CompletedTask;
+    private static TimeSpan _waited, _lookedAt, _interval = TimeSpan.MaxValue;
+
+    private readonly TimeSpan _patience;
+    private readonly bool _repeats;
+    private readonly Action<TimeSpan>? _onLate;
+
+    /// <summary>The last work item that has waited beyond this probe's patience.</summary>
+    private volatile Task? _lateItem;
+
+    private PoolProbe(TimeSpan patience, bool repeats, Action<TimeSpan>? onLate)
+    {
+        (_patience, _repeats, _onLate) = (patience, repeats, onLate);
+        lock (Probes)
+        {
+            Probes.Add(this);
+            LookWithin(patience);
+        }
+    }
+
+    /// <summary>A work item has waited beyond the patience, and still waits.</summary>
+    public bool IsStalled => _lateItem is { IsCompleted: false };
+
+    /// <summary>For a caller that can do without the pool. It is called four times a second while the pool is blocked.</summary>
+    public static PoolProbe WhileBlocked(Action onBlocked) => new(IntervalMin, repeats: true, _ => onBlocked());
+
+    /// <summary>For a caller that reports a stall. It is called once for each stall, with the time that work has waited.</summary>
+    public static PoolProbe ForStalls(TimeSpan patience, Action<TimeSpan>? onStall = null) => new(patience, repeats: false, onStall);
+
+    public void Dispose()
+    {
+        lock (Probes) Probes.Remove(this);
+    }
+
+    private static void LookWithin(TimeSpan patience)
+    {
+        TimeSpan interval = AtMostOneInterval(patience);
+        if (interval < _interval) Timer.Change(_interval = interval, Timeout.InfiniteTimeSpan);
+    }
+
+    private static TimeSpan AtMostOneInterval(TimeSpan time) => time < IntervalMax ? time : IntervalMax;
+
+    private static void Look()
+    {
+        PoolProbe[] told;
+        lock (Probes)
+        {
+            _interval = TimeSpan.MaxValue;
+            if (Probes.Count == 0) return;
+
+            // A late look counts as one interval, so that a pause of the whole process is not held against the pool.
+            TimeSpan now = Clock.Now;
+            (_item, _waited) = _item.IsCompleted ? (Task.Run(static () => { }), TimeSpan.Zero) : (_item, _waited + AtMostOneInterval(now - _lookedAt));
+            _lookedAt = now;
+            told = [.. Probes.Where(static probe => _waited >= probe._patience && (probe._repeats || probe._lateItem != _item))];
+            LookWithin(Probes.Min(static probe => probe._patience));
+        }
+
+        foreach (PoolProbe probe in told)
+        {
+            probe._lateItem = _item;
+            probe._onLate?.Invoke(_waited);
+        }
+    }
+}
