@@ -1,0 +1,81 @@
+using DEngine.Core.Log;
+using DEngine.Core.Persistence;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.Recovery;
+
+/// <summary>What a node starts with, whether it has lost data with a snapshot, and what it has to write down first.</summary>
+internal sealed record StartVerdict
+{
+    public required HardState HardState { get; init; }
+
+    /// <summary>The entries that join the snapshot.</summary>
+    public required RaftLog Log { get; init; }
+
+    /// <summary>What the log's storage says, with what the snapshots add to it.</summary>
+    public required LogRecovery Storage { get; init; }
+
+    /// <summary>Why snapshots are of no use, for people; empty: nothing is wrong with them.</summary>
+    public required string SnapshotDamage { get; init; }
+
+    /// <summary>A snapshot is missing or damaged, and the log does not make up for it (D10).</summary>
+    public required bool IsSnapshotLost { get; init; }
+
+    /// <summary>The stored entries do not join the snapshot that the node starts with.</summary>
+    public required bool DiscardsEntries { get; init; }
+
+    /// <summary>The stored log begins anew behind this index; null: it stays.</summary>
+    public required long? RestartsBehind { get; init; }
+
+    /// <summary>Decides from the facts alone. It reads and changes nothing.</summary>
+    /// <exception cref="StorageDamagedException">Entries are missing between the snapshot and the log, and no known damage explains that.</exception>
+    public static StartVerdict Of(StartFacts facts)
+    {
+        LogRecovery found = facts.Log;
+        RaftLog log = Join(facts, out bool discardsEntries);
+
+        // A damaged snapshot is no loss if the log leads to its end, from an older snapshot or from the first entry.
+        bool isLost = facts.IsSnapshotMissing || (facts.DamagedSnapshots is [var newest, ..] && log.LastIndex < newest.Last.Index);
+
+        // An empty log is cut too: that record lets a later start see that the snapshot is all that the node lacks.
+        bool lacksOnlySnapshot = isLost && facts.Entries.Count == 0 && found.Recovery == RecoveryReason.None && facts.RestsOn > facts.Snapshot.Last.Index;
+        string damage = SnapshotDamageOf(facts);
+        return new StartVerdict
+        {
+            HardState = HardStateOf(found.HardState, facts.Snapshot.Last),
+            Log = log,
+            SnapshotDamage = damage,
+            IsSnapshotLost = isLost,
+            DiscardsEntries = discardsEntries,
+            RestartsBehind = discardsEntries ? facts.Snapshot.Last.Index : lacksOnlySnapshot ? facts.RestsOn : null,
+            Storage = found with
+            {
+                Repairs = found.Repairs + facts.SnapshotRepairs,
+                Damage = damage.Length == 0 || found.Damage.Length == 0 ? damage + found.Damage : $"{damage}; {found.Damage}",
+                Recovery = isLost && found.Recovery != RecoveryReason.Superseded ? RecoveryReason.Damaged : found.Recovery,
+
+                // Discarded entries stay readable, because other nodes may have lost them.
+                Pieces = discardsEntries ? [facts.Entries, .. found.Pieces ?? []] : found.Pieces,
+                MayBeFilled = !isLost && !discardsEntries && found.Behind is { } behind && behind[0].Index > log.FirstIndex,
+                Committed = isLost ? 0 : Math.Min(found.Committed, log.LastIndex),
+            },
+        };
+    }
+
+    private static RaftLog Join(StartFacts facts, out bool discardsEntries)
+    {
+        bool isIncomplete = facts.Log.Recovery == RecoveryReason.Damaged || facts.DamagedSnapshots.Count > 0 || facts.IsSnapshotMissing;
+        var assembly = new LogAssembly(facts.Snapshot.Last, isIncomplete);
+        foreach (Entry entry in facts.Entries) assembly.Add(entry);
+        return assembly.Complete(out discardsEntries);
+    }
+
+    private static string SnapshotDamageOf(StartFacts facts) => facts.IsSnapshotMissing && facts.SnapshotProblems.Count == 0
+        ? $"The snapshot of entries up to {facts.RestsOn}, on which the log rests, is missing"
+        : string.Join("; ", facts.SnapshotProblems);
+
+    /// <summary>A snapshot's term may reach the disk before the node's record of that term. The node cannot have voted in a term that it never wrote down.</summary>
+    private static HardState HardStateOf(HardState stored, LogPosition snapshot) => stored.Term >= snapshot.Term ? stored : new HardState(snapshot.Term, NodeId.None);
+}

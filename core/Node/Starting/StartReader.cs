@@ -1,0 +1,102 @@
+using DEngine.Core.Persistence;
+using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Sessions;
+using DEngine.Protocol.Log;
+
+namespace DEngine.Core.Recovery;
+
+/// <summary>
+/// Reads a node's snapshots and log at a start, once, and builds the state of the snapshot that the node starts with. It gives nothing up. Its only write
+/// puts back entries that an earlier start has cut.
+/// </summary>
+internal sealed class StartReader(ILogStorage log, ISnapshotStorage snapshots, IStateMachine stateMachine, SessionOptions sessions)
+{
+    private readonly List<SnapshotId> _damaged = [];
+    private readonly List<string> _problems = [];
+    private SnapshotId _snapshot;
+
+    /// <summary>What the facts' snapshot holds; null without one. The caller owns it.</summary>
+    public SnapshotRestore? Restore { get; private set; }
+
+    public StartFacts Read()
+    {
+        LoadNewestSound();
+        var entries = new List<Entry>();
+        LogRecovery found = log.Open(entries.Add, _snapshot.Last);
+        long restsOn = StartFacts.SnapshotIndexNeededBy(found, entries);
+        bool isSetAside = snapshots is ISetAsideSnapshots aside
+            && TryLoadSetAside(aside, [.. aside.ListSetAside().Where(other => ReturnedSnapshot.IsWanted(other.Last, _snapshot.Last, restsOn, entries, found))]);
+
+        // This write cannot wait for the verdict, because the verdict depends on how many entries the disk has room for.
+        if (isSetAside || found.WholeBeforeCut > 0) found = ReturnedSnapshot.Rejoin(log, _snapshot.Last, entries, found, isSetAside);
+        var facts = new StartFacts
+        {
+            Snapshot = _snapshot,
+            IsSnapshotSetAside = isSetAside,
+            DamagedSnapshots = _damaged,
+            SnapshotProblems = _problems,
+            SnapshotRepairs = snapshots.Repairs,
+            Entries = entries,
+            Log = found,
+            RestsOn = restsOn,
+        };
+        if (!facts.IsCutInterrupted) return facts;
+
+        SnapshotId older = snapshots.OlderThan(_snapshot);
+        if (facts.PrefersOlder(older.Last) && TryLoadOlder(older)) facts = facts with { Snapshot = _snapshot, Contradicted = facts.Snapshot };
+        return facts with { SnapshotRepairs = snapshots.Repairs };
+    }
+
+    private void LoadNewestSound()
+    {
+        for (SnapshotId next = snapshots.Open(); !next.IsNone; next = snapshots.OlderThan(next))
+        {
+            if (TryLoad(next, snapshots.Load, _problems)) return;
+            _damaged.Add(next);
+        }
+    }
+
+    /// <summary>Loads the first of the wanted snapshots that can be read again, in place of the loaded one.</summary>
+    private bool TryLoadSetAside(ISetAsideSnapshots aside, SnapshotId[] wanted)
+    {
+        if (wanted.Length == 0) return false;
+
+        // Memory may not hold two states, so the older one is loaded again if it is needed after all.
+        Restore?.Dispose();
+        List<string> problems = [];
+        if (wanted.Any(other => TryLoad(other, aside.LoadSetAside, problems))) return true;
+        _problems.AddRange(problems);
+        if (!_snapshot.IsNone) _snapshot = snapshots.Load(_snapshot, Restore = BeginRestore());
+        return false;
+    }
+
+    /// <summary>Loads an older snapshot, or none, in place of the loaded one. If the older one is damaged, the loaded one stays, and nothing is lost.</summary>
+    private bool TryLoadOlder(SnapshotId older)
+    {
+        SnapshotRestore? newer = Restore;
+        if (older.IsNone) (_snapshot, Restore) = (older, null);
+        else if (!TryLoad(older, snapshots.Load, problems: null)) return false;
+        newer?.Dispose();
+        return true;
+    }
+
+    /// <summary>Makes a snapshot the loaded one, unless it is damaged. A read that the system refuses is no damage, and ends the start.</summary>
+    private bool TryLoad(SnapshotId snapshot, Func<SnapshotId, SnapshotRestore, SnapshotId> load, List<string>? problems)
+    {
+        SnapshotRestore restore = BeginRestore();
+        try
+        {
+            (_snapshot, Restore) = (load(snapshot, restore), restore);
+            return true;
+        }
+        catch (StorageDamagedException damage) when (!damage.IsReadFailure)
+        {
+            restore.Dispose();
+            problems?.Add(damage.Message);
+            return false;
+        }
+    }
+
+    private SnapshotRestore BeginRestore() => new(new SessionTable(sessions), stateMachine.BeginRestore());
+}
