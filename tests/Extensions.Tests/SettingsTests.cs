@@ -42,6 +42,33 @@ public sealed class SettingsTests(SharedNode node) : StoreTest(node)
         Assert.Null(settings["gone"]);
     }
 
+    [Fact]
+    public async Task Settings_arrive_and_stay_current_at_a_node_without_a_free_watch()
+    {
+        await Embedded.PutAsync(Prefix + "a", "1");
+        var reported = new ConcurrentQueue<Exception>();
+        IKeyValueClient store = Intercepted.Before(Remote, nameof(Remote.WatchAsync), _ => throw new OverloadedException("No watch is free."), int.MaxValue);
+        using ConfigurationRoot settings = Settings(store, new() { OnError = reported.Enqueue });
+        Assert.Equal("1", settings["a"]);
+        await UntilAsync(() => !reported.IsEmpty);
+        await Embedded.PutAsync(Prefix + "a", "2");
+        await UntilAsync(() => settings["a"] == "2");
+        Assert.IsType<OverloadedException>(Assert.Single(reported));
+    }
+
+    [Fact]
+    public async Task Optional_settings_arrive_after_a_refused_start()
+    {
+        await Embedded.PutAsync(Prefix + "a", "allowed");
+        bool isDenied = true;
+        IKeyValueClient store = Intercepted.Before(
+            Remote, nameof(Remote.GetRangeAsync), _ => Volatile.Read(ref isDenied) ? throw new PermissionDeniedException("denied") : Task.CompletedTask, int.MaxValue);
+        using ConfigurationRoot settings = Settings(store, new() { Optional = true, StartTimeout = Timeout.InfiniteTimeSpan });
+        Assert.Equal("default", settings["a"]);
+        Volatile.Write(ref isDenied, false);
+        await UntilAsync(() => settings["a"] == "allowed");
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(20)]

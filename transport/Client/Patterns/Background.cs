@@ -22,6 +22,9 @@ internal sealed class Background
     /// <summary>Work that has been held up for so long counts as failed.</summary>
     public static TimeSpan StallMax { get; } = TimeSpan.FromSeconds(8);
 
+    /// <summary>The longest pause after an error that may pass.</summary>
+    public TimeSpan PauseInOutageMax { get; init; } = PauseMax;
+
     /// <summary>Why the work does not go on, where it cannot say so itself; null: nothing is known to hold it up.</summary>
     public Exception? Stall =>
         _stopping.IsCancellationRequested ? new ObjectDisposedException(null, "This view or registration has been disposed of, and no longer follows the store.")
@@ -49,6 +52,13 @@ internal sealed class Background
             await StopAsync().ConfigureAwait(false);
             throw;
         }
+    }
+
+    /// <summary>Begins work that has no start to fail, so it outlasts refusals too.</summary>
+    public void Begin(IKeyValueClient client, Func<CancellationToken, Task> attempt, Action<Exception> onFailed)
+    {
+        OnStarted();
+        _ = StartAsync(client, attempt, onFailed, isPatient: true, CancellationToken.None);
     }
 
     public void OnStarted() => _started.TrySetResult();
@@ -104,6 +114,7 @@ internal sealed class Background
                 bool isOver = error is ObjectDisposedException || HasStopped(client);
                 if (isOver || !(IsOvertaken(error) || (isPatient && PassingErrors.OfRepeatableWrite(error)))) isOver |= _started.TrySetException(error);
                 if (isOver) break;
+                if (PassingErrors.OfReadFromPresent(error) && pause > PauseInOutageMax) pause = PauseInOutageMax;
             }
 
             if (Stopwatch.GetElapsedTime(start) > 2 * pause) pause = PauseMin;

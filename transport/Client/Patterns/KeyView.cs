@@ -4,7 +4,6 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using DEngine.Protocol.KeyValue;
-using DEngine.Protocol.Messages;
 using DEngine.Store;
 using static DEngine.JsonTypes;
 
@@ -154,23 +153,14 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
     {
         // The read fails within the client's own timeout, and tells the client its history before the watch begins.
         await _client.GetRangeAsync(_keys, new RangeOptions { Limit = 1, KeysOnly = true }, cancellationToken).ConfigureAwait(false);
-
-        // The watch comes first: it ends at any restore that follows its beginning, and would know nothing of one before it.
         var handle = new WatchHandle();
-        var options = new KeyWatchOptions { WithProgress = true, EndWhenStale = true, Handle = handle };
-        KeyWatch watch = await _client.OpenWatchAsync(_keys, options, cancellationToken).ConfigureAwait(false);
-        await using ConfiguredAsyncDisposable closing = ((IAsyncDisposable)watch).ConfigureAwait(false);
-        KeyViewState<T> state = Apply(KeyViewState<T>.Empty, [], watch.StartRevision);
-        var atStart = new RangeOptions { Revision = watch.StartRevision, Consistency = ReadConsistency.Eventual };
-        await foreach (KeyValueEntry[] page in _client.ScanAllAsync(_keys, atStart, cancellationToken).Chunk(atStart.Limit).ConfigureAwait(false))
-            state = Apply(state, page.Select(static entry => new KeyEvent(KeyEventType.Put, entry)), watch.StartRevision);
-
-        Publish(state, handle);
-        _following.OnStarted();
-        await foreach (WatchBatch batch in watch.WithCancellation(cancellationToken).ConfigureAwait(false))
+        KeyViewState<T> state = KeyViewState<T>.Empty;
+        await foreach ((IReadOnlyList<KeyEvent> events, long revision, bool more) in RangeFollower.FollowAsync(_client, _keys, handle, cancellationToken).ConfigureAwait(false))
         {
-            state = Apply(state, batch.Events, Math.Max(state.Revision, batch.Revision));
-            if (!batch.More) Publish(state, handle);
+            state = Apply(state, events, Math.Max(state.Revision, revision));
+            if (more) continue;
+            Publish(state, handle);
+            _following.OnStarted();
         }
     }
 

@@ -1,34 +1,37 @@
 using System.Diagnostics;
-using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Hosting;
 
 namespace DEngine.Extensions.Configuration;
 
-/// <summary>Reads the settings and watches from that revision. Whatever ends the watch, the settings stay, and it reads them again.</summary>
-internal sealed class SettingsFollower(IKeyValueClient store, string folder, DEngineConfigurationOptions options, StoreSettings settings) : BackgroundService
+/// <summary>Keeps the settings current. Whatever ends the watch, the settings stay, and it reads them again.</summary>
+internal sealed class SettingsFollower(IKeyValueClient store, string folder, DEngineConfigurationOptions options, StoreSettings settings) : IHostedService, IDisposable
 {
-    /// <summary>Longer than a node makes an address wait after failed logins.</summary>
-    private static readonly TimeSpan PauseAfterRefusal = TimeSpan.FromSeconds(6);
-
+    /// <summary>The short pause keeps the settings current by reads alone while the node has no free watch.</summary>
+    private readonly Background _following = new() { PauseInOutageMax = PassingErrors.Pause };
     private readonly KeyRange _keys = KeyRange.Prefix(folder);
     private readonly TaskCompletionSource _firstRead = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile Exception? _outage;
 
-    public override Task StartAsync(CancellationToken cancellationToken) => StartAsync(options.StartTimeout, cancellationToken);
+    public Task StartAsync(CancellationToken cancellationToken) => StartAsync(options.StartTimeout, cancellationToken);
+
+    public async Task StopAsync(CancellationToken cancellationToken) =>
+        await _following.StopAsync().WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    public void Dispose() => _ = _following.StopAsync();
 
     /// <summary>For a synchronous caller. The first read is on its thread, so a store that answers needs no thread of the pool.</summary>
     public Task StartBlocking()
     {
         long start = Stopwatch.GetTimestamp();
         using var patience = new CancellationTokenSource(options.StartTimeout);
-        if (ReadAsync(revision: 0, blocks: true, patience.Token).Exception?.InnerException is { } error && !OnFailure(error)) _firstRead.TrySetCanceled(CancellationToken.None);
+        if (ReadAsync(blocks: true, patience.Token).Exception?.InnerException is { } error) OnFailed(error);
         if (options.StartTimeout == Timeout.InfiniteTimeSpan) return StartAsync(CancellationToken.None);
         return StartAsync(TimeSpan.FromTicks(Math.Max(0, (options.StartTimeout - Stopwatch.GetElapsedTime(start)).Ticks)), CancellationToken.None);
     }
 
     private async Task StartAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
-        await base.StartAsync(CancellationToken.None).ConfigureAwait(false);
+        _following.Begin(store, FollowAsync, OnFailed);
         await _firstRead.Task.WaitAsync(timeout, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();
         if (_firstRead.Task.IsCompletedSuccessfully || options.Optional) return;
@@ -39,67 +42,40 @@ internal sealed class SettingsFollower(IKeyValueClient store, string folder, DEn
             _outage);
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        while (!stoppingToken.IsCancellationRequested)
-        {
-            try
-            {
-                await FollowAsync(stoppingToken).ConfigureAwait(false);
-            }
-            catch (Exception error)
-            {
-                if (stoppingToken.IsCancellationRequested) return;
-                bool isRefused = !OnFailure(error);
-                if (isRefused) _firstRead.TrySetCanceled(CancellationToken.None);
-                if (error is ObjectDisposedException) return;
-                await Task.Delay(isRefused ? PauseAfterRefusal : PassingErrors.Pause, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-        }
-    }
-
-    /// <returns>Whether reading again may help.</returns>
-    private bool OnFailure(Exception error)
+    private void OnFailed(Exception error)
     {
         if (error is not RevisionCompactedException && error.GetType() != _outage?.GetType()) Report(error);
         _outage = error;
-        return PassingErrors.OfReadFromPresent(error);
+        if (!PassingErrors.OfReadFromPresent(error)) _firstRead.TrySetCanceled(CancellationToken.None);
     }
 
     private async Task FollowAsync(CancellationToken stoppingToken)
     {
-        (_, long revision) = await ReadAsync(revision: 0, blocks: false, stoppingToken).ConfigureAwait(false);
-        var following = new KeyWatchOptions { FromRevision = revision + 1, EndWhenStale = true };
-        KeyWatch watch = await store.OpenWatchAsync(_keys, following, stoppingToken).ConfigureAwait(false);
-        await using ConfiguredAsyncDisposable closing = ((IAsyncDisposable)watch).ConfigureAwait(false);
-
-        // A watch ends at a restore that follows its beginning, and knows nothing of one before it.
-        (SortedDictionary<string, string> stored, _) = await ReadAsync(revision, blocks: false, stoppingToken).ConfigureAwait(false);
-        _outage = null;
-        bool isChanged = false;
-        await foreach (WatchBatch batch in watch.WithCancellation(stoppingToken).ConfigureAwait(false))
+        await ReadAsync(blocks: false, stoppingToken).ConfigureAwait(false);
+        var stored = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        bool isChanged = true;
+        await foreach ((IReadOnlyList<KeyEvent> events, _, bool more) in RangeFollower.FollowAsync(store, _keys, handle: null, stoppingToken).ConfigureAwait(false))
         {
-            foreach (KeyEvent change in batch.Events)
+            foreach (KeyEvent change in events)
             {
                 if (change.Type == KeyEventType.Delete) stored.Remove(NameOf(change.Entry));
                 else stored[NameOf(change.Entry)] = change.Entry.ValueText;
             }
 
-            isChanged |= batch.Events.Count > 0;
-            if (batch.More || !isChanged) continue;
+            isChanged |= events.Count > 0;
+            if (more || !isChanged) continue;
             Publish(stored);
-            isChanged = false;
+            (isChanged, _outage) = (false, null);
         }
     }
 
-    private async Task<(SortedDictionary<string, string> Stored, long Revision)> ReadAsync(long revision, bool blocks, CancellationToken cancellationToken)
+    /// <summary>Needs no watch, so an application starts also at a node that has none to give.</summary>
+    private async Task ReadAsync(bool blocks, CancellationToken cancellationToken)
     {
-        (List<KeyValueEntry> entries, long readAt) = await store.ReadAllAsync(_keys, blocks, cancellationToken, revision).ConfigureAwait(false);
         var stored = new SortedDictionary<string, string>(StringComparer.Ordinal);
-        foreach (KeyValueEntry entry in entries) stored[NameOf(entry)] = entry.ValueText;
+        foreach (KeyValueEntry entry in await store.ReadAllAsync(_keys, blocks, cancellationToken).ConfigureAwait(false)) stored[NameOf(entry)] = entry.ValueText;
         Publish(stored);
         _firstRead.TrySetResult();
-        return (stored, readAt);
     }
 
     private string NameOf(KeyValueEntry entry) => entry.KeyText[folder.Length..];

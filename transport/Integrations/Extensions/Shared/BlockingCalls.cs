@@ -5,17 +5,16 @@ internal static class BlockingCalls
 {
     public static ValueTask<T> WaitIf<T>(this ValueTask<T> call, bool blocks) => blocks ? new ValueTask<T>(call.AsTask().GetAwaiter().GetResult()) : call;
 
-    /// <summary>As <see cref="StoreExtensions.ScanAllAsync"/>, by a linearizable read. Revision 0 is the present.</summary>
-    public static async Task<(List<KeyValueEntry> Entries, long Revision)> ReadAllAsync(
-        this IKeyValueClient store, KeyRange keys, bool blocks, CancellationToken cancellationToken, long revision = 0)
+    /// <summary>As <see cref="StoreExtensions.ScanAllAsync"/>, by a linearizable read.</summary>
+    public static async Task<List<KeyValueEntry>> ReadAllAsync(this IKeyValueClient store, KeyRange keys, bool blocks, CancellationToken cancellationToken)
     {
         List<KeyValueEntry> entries = [];
-        var options = new RangeOptions { Revision = revision, Consistency = Consistency.Linearizable };
+        var options = new RangeOptions { Consistency = Consistency.Linearizable };
         while (true)
         {
             RangeResult page = await store.GetRangeAsync(keys, options, cancellationToken).WaitIf(blocks).ConfigureAwait(false);
             entries.AddRange(page.Entries);
-            if (!page.More) return (entries, page.Revision);
+            if (!page.More) return entries;
             keys = KeyRange.Between((byte[])[.. page.Entries[^1].Key.Span, 0], keys.End);
             options = options with { Revision = page.Revision, Consistency = Consistency.Eventual };
         }
