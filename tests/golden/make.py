@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""Writes the golden set of a release with that release's own program. Usage: make.py PATH/TO/dengine VERSION"""
+"""Writes the golden sets of a release with its own program and libraries. Usage: make.py FOLDER/WITH/dengine/AND/LIBRARIES VERSION"""
 import base64
 import json
 import re
 import shutil
+import signal
 import socket
 import subprocess
 import sys
@@ -235,20 +236,39 @@ def write_set(program, root, kind):
     subprocess.run([program, "snapshot", "restore", "backup.snap", "--data-dir", "restored/1"], cwd=root, check=True)
 
 
+def write_service(release, root):
+    """Compiles the program in service/ against the release's libraries, outside the tree, and runs it."""
+    shutil.copytree(Path(__file__).parent / "service", root / "writer")
+    (root / "writer" / "writer.csproj").write_text(f"""<Project Sdk="Microsoft.NET.Sdk.Web">
+      <PropertyGroup><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><Nullable>enable</Nullable></PropertyGroup>
+      <ItemGroup><Reference Include="{release}/DEngine.*.dll" /></ItemGroup>
+    </Project>""")
+    subprocess.run(["dotnet", "build", "writer", "-o", "out", "--nologo", "-v", "quiet", "-p:RunAnalyzers=false"], cwd=root, check=True)
+    assert subprocess.run(["dotnet", "out/writer.dll"], cwd=root).returncode == -signal.SIGKILL
+
+
 def anonymous(member):
     member.uid = member.gid = member.mtime = 0
     member.uname = member.gname = ""
     return None if member.name.endswith("LOCK") else member
 
 
-def main(program, release):
+def pack(root, title, *names):
+    with tarfile.open(Path(__file__).parent / f"{title}.tar.gz", "w:gz") as archive:
+        for name in names:
+            archive.add(root / name, name, filter=anonymous)
+
+
+def main(folder, version):
+    release = Path(folder).resolve()
+    with tempfile.TemporaryDirectory() as work:
+        write_service(release, Path(work))
+        pack(Path(work), f"{version}-service", "service", "service.snap", "archive", "service.txt", "service-calls.txt")
     for kind in KINDS:
         with tempfile.TemporaryDirectory() as work:
-            write_set(str(Path(program).resolve()), Path(work), kind)
-            write_store(str(Path(program).resolve()), Path(work), kind)
-            with tarfile.open(Path(__file__).parent / f"{release}-{kind}.tar.gz", "w:gz") as archive:
-                for name in ("single", "single.tsv", "cluster", "cluster.tsv", "backup.snap", "backup.tsv", "restored", "store", "store.snap", "store.txt"):
-                    archive.add(Path(work) / name, name, filter=anonymous)
+            write_set(release / "dengine", Path(work), kind)
+            write_store(release / "dengine", Path(work), kind)
+            pack(Path(work), f"{version}-{kind}", "single", "single.tsv", "cluster", "cluster.tsv", "backup.snap", "backup.tsv", "restored", "store", "store.snap", "store.txt")
 
 
 if __name__ == "__main__":

@@ -25,8 +25,10 @@ internal sealed class GoldenSet : IDisposable
         TarFile.ExtractToDirectory(archive, _directory.FullName, overwriteFiles: false);
     }
 
-    /// <summary>Release and kind, such as 0.2.0-wal.</summary>
-    public static IEnumerable<string> Names => Directory.GetFiles(Folder(), "*" + Suffix).Select(path => Path.GetFileName(path)[..^Suffix.Length]).Order(StringComparer.Ordinal);
+    /// <summary>Release and kind of the sets with a store, such as 0.2.0-wal.</summary>
+    public static IEnumerable<string> Names => NamesLike("*").Except(ServiceNames);
+
+    public static IEnumerable<string> ServiceNames => NamesLike("*-service");
 
     public static bool IsFaster(string name) => name.EndsWith("-faster", StringComparison.Ordinal);
 
@@ -98,6 +100,9 @@ internal sealed class GoldenSet : IDisposable
     private static byte[] Readdress(Membership stored, EngineCluster cluster) => MembershipFormat.Write(new Membership(
         stored.Members.ToArray().Select(member => member with { Address = cluster.EndpointOf((int)member.Id.Value) }),
         history: stored.History, level: stored.Level, losses: stored.Losses, removed: stored.Removed.ToArray()));
+
+    private static IEnumerable<string> NamesLike(string pattern) =>
+        Directory.GetFiles(Folder(), pattern + Suffix).Select(path => Path.GetFileName(path)[..^Suffix.Length]).Order(StringComparer.Ordinal);
 
     private static string Folder()
     {

@@ -1,0 +1,135 @@
+using System.Collections.Concurrent;
+using DEngine.Configuration;
+using DEngine.Golden;
+using DEngine.Hosting.Tests.Engine;
+
+namespace DEngine.Hosting.Tests.Releases;
+
+/// <summary>The service that each release from 0.4.0 on has stored goes on where it was (tests/golden/README.md).</summary>
+public sealed class GoldenServiceTests
+{
+    private readonly ConcurrentQueue<Exception> _fatal = new();
+    private readonly ConcurrentQueue<(string Handler, int Book, string Line)> _calls = new();
+    private readonly TaskCompletionSource _mayHandle = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public static TheoryData<string> Sets => [.. GoldenSet.ServiceNames];
+
+    private EngineServices Services => Library.ServicesWith(HandleAsync) with { OnFatal = _fatal.Enqueue };
+
+    [Theory]
+    [MemberData(nameof(Sets))]
+    public async Task A_killed_node_has_the_whole_service_and_its_timers_and_handlers_go_on(string name)
+    {
+        using var golden = new GoldenSet(name);
+        await using var cluster = new EngineCluster(1);
+        golden.MoveTo(cluster, "service", 1);
+        await AssertGoesOnAsync(golden, await StartAsync(cluster));
+    }
+
+    [Theory]
+    [MemberData(nameof(Sets))]
+    public async Task A_backup_has_the_whole_service(string name)
+    {
+        using var golden = new GoldenSet(name);
+        await using var cluster = new EngineCluster(1);
+        using (FileStream backup = File.OpenRead(golden.PathOf("service.snap"))) await RestoreAsync(backup, cluster);
+        await AssertGoesOnAsync(golden, await StartAsync(cluster));
+    }
+
+    /// <summary>The command line lacks the service's code, so the restored node applies the archived commands.</summary>
+    [Theory]
+    [MemberData(nameof(Sets))]
+    public async Task An_archive_has_the_whole_service_for_a_program_without_its_code(string name)
+    {
+        using var golden = new GoldenSet(name);
+        await using var cluster = new EngineCluster(1);
+        using var archive = new BackupArchive(golden.PathOf("archive"));
+        await RestoreAsync(archive, cluster);
+        await AssertGoesOnAsync(golden, await StartAsync(cluster));
+    }
+
+    [Theory]
+    [MemberData(nameof(Sets))]
+    public async Task An_archive_is_sound_and_grows_without_a_hole_when_its_node_is_updated(string name)
+    {
+        using var golden = new GoldenSet(name);
+        await using var cluster = new EngineCluster(1);
+        using var archive = new BackupArchive(golden.PathOf("archive"), Services);
+        RestorableSpan released = Assert.Single(await archive.ListAsync());
+        await AssertSoundAsync(archive, released);
+
+        // The files get older with every day, and must not expire.
+        golden.MoveTo(cluster, "service", 1);
+        EmbeddedEngine updated = await StartAsync(cluster, new BackupOptions { To = golden.PathOf("archive"), IntervalSecs = 1, KeepDays = 0 });
+        await AssertGoesOnAsync(golden, updated);
+        Shelf shelf = await updated.Service(Library.Name).QueryAsync(new Look());
+        long last = await updated.Client.PutAsync("new", "value");
+        await EngineCluster.UntilAsync(async () => (await archive.ListAsync()).Any(span => span.LastRevision >= last));
+        await cluster.StopNodeAsync(1);
+
+        RestorableSpan grown = Assert.Single(await archive.ListAsync());
+        Assert.Equal((released.History, released.FirstRevision), (grown.History, grown.FirstRevision));
+        await AssertSoundAsync(archive, grown);
+        await using var next = new EngineCluster(1);
+        await RestoreAsync(archive, next);
+        Shelf restored = await (await StartAsync(next)).Service(Library.Name).QueryAsync(new Look());
+        Assert.Equal(shelf.Loans, restored.Loans);
+        Assert.Equal(shelf.Reminded, restored.Reminded);
+    }
+
+    private static async Task AssertSoundAsync(BackupArchive archive, RestorableSpan span)
+    {
+        ArchiveReport report = await archive.VerifyAsync();
+        Assert.Empty(report.Findings);
+        Assert.Equal(span.LastRevision - span.FirstRevision, report.Entries);
+    }
+
+    private static async Task RestoreAsync(BackupArchive archive, EngineCluster cluster)
+    {
+        using var backup = new MemoryStream();
+        await archive.SaveAsync(backup);
+        backup.Position = 0;
+        await RestoreAsync(backup, cluster);
+    }
+
+    private static Task<long> RestoreAsync(Stream backup, EngineCluster cluster) => EmbeddedEngine.RestoreSnapshotAsync(backup, cluster.OptionsOf(1).Cluster.DbRootDir, 1);
+
+    private async Task<EmbeddedEngine> StartAsync(EngineCluster cluster, BackupOptions? backup = null)
+    {
+        DEngineOptions options = cluster.OptionsOf(1);
+        options.Backup = backup ?? options.Backup;
+        EmbeddedEngine engine = cluster.Engines[0] = await EmbeddedEngine.StartAsync(options, Services);
+        await engine.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        await EngineCluster.UntilAsync(() => engine.Metrics.HaltedStateMachines == 0);
+        return engine;
+    }
+
+    private async Task AssertGoesOnAsync(GoldenSet golden, EmbeddedEngine engine)
+    {
+        Assert.Equal(
+            await File.ReadAllLinesAsync(golden.PathOf("service.txt")),
+            await LibraryDescription.OfAsync(engine).ToArrayAsync().AsTask().WaitAsync(EngineCluster.Patience));
+
+        // The short timers are those of the books 2 and 4.
+        IServiceClient library = engine.Service(Library.Name);
+        await EngineCluster.UntilAsync(async () => (await engine.GetStateMachineAsync(Library.Name)).TimerCount == 2);
+        Assert.Equal([2, 4], (await library.QueryAsync(new Look())).Reminded.Order());
+
+        _mayHandle.SetResult();
+        Assert.Equal(5, await library.SendAsync(LibraryDescription.Late with { Book = 5 }));
+        await EngineCluster.UntilAsync(() => _calls.Count(call => call.Book == 5) == 2);
+        Assert.Equal([2, 3, 4, 5], BooksOf(Library.Auditor));
+        Assert.Equal([4, 5], BooksOf(Library.Mailer));
+        Assert.Subset(_calls.Select(call => call.Line).ToHashSet(), File.ReadLines(golden.PathOf("service-calls.txt")).ToHashSet());
+        Assert.Empty(_fatal);
+
+        IEnumerable<int> BooksOf(string handler) => _calls.Where(call => call.Handler == handler).Select(call => call.Book);
+    }
+
+    /// <summary>The handlers wait until their stored progress has been compared.</summary>
+    private async Task HandleAsync(string handler, Lent lent, EventContext context, CancellationToken cancellationToken)
+    {
+        await _mayHandle.Task.WaitAsync(cancellationToken);
+        _calls.Enqueue((handler, lent.Book, LibraryDescription.OfCall(handler, lent, context)));
+    }
+}
