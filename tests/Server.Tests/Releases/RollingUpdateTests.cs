@@ -6,12 +6,18 @@ using DEngine.Server.Tests.Processes;
 namespace DEngine.Server.Tests.Releases;
 
 /// <summary>The steps of docs/operating/upgrading.md, with the processes of a release beside today's.</summary>
+/// <remarks>.ci/run picks the cases of the last release by its version. <c>make release-check</c> runs them all.</remarks>
 [Trait("Size", "Long")]
 public sealed class RollingUpdateTests
 {
     private const string Password = "a password";
 
     private static readonly string Newest = $"{FeatureLevel.Newest}", Needed = $"Install DEngine {Newest}";
+
+    private static readonly Dictionary<string, string> Levels = new() { ["0.1.0"] = "0.1", ["0.2.0"] = "0.2", ["0.3.0"] = "0.3", ["0.4.0"] = "0.4" };
+
+    /// <summary>The last release is among them as soon as today's program has a newer level.</summary>
+    public static TheoryData<string> ReleasesOfLowerLevel => [.. Levels.Keys.Where(release => Levels[release] != Newest)];
 
     [ReleasedTheory]
     [InlineData("0.1.0")]
@@ -22,14 +28,14 @@ public sealed class RollingUpdateTests
         await cluster.Nodes.PutAsync("released", "old");
         await cluster.UnderWritesAsync(async () =>
         {
-            await UpdateAndGoBackAsync(cluster, level: "0.1");
+            await UpdateAndGoBackAsync(cluster, Levels[release]);
 
             // An entry that the released node cannot apply would set its state apart.
             await using DEngineClient first = cluster.Connect(1);
             var refusal = await Assert.ThrowsAsync<InvalidRequestException>(() => first.PutAsync("early", "x", TimeSpan.FromHours(1)).AsTask());
             Assert.Equal(ErrorCodes.UpgradeRequired, refusal.Code);
 
-            await UpgradeForGoodAsync(cluster, level: "0.1");
+            await UpgradeForGoodAsync(cluster, Levels[release]);
         });
 
         await using DEngineClient store = cluster.Connect(3);
@@ -40,9 +46,10 @@ public sealed class RollingUpdateTests
     }
 
     [ReleasedTheory]
-    [InlineData("0.2.0", "0.2")]
-    [InlineData("0.3.0", "0.3")]
-    public async Task A_cluster_is_updated_under_writes_and_keeps_its_logins_leases_locks_watches_and_history(string release, string level)
+    [InlineData("0.2.0")]
+    [InlineData("0.3.0")]
+    [InlineData("0.4.0")]
+    public async Task A_cluster_is_updated_under_writes_and_keeps_its_logins_leases_locks_watches_and_history(string release)
     {
         using var cluster = new MixedCluster(release, "[auth]\ntoken_ttl_secs = 3600");
         for (int node = 1; node <= 3; node++) cluster.StartReleased(node);
@@ -61,7 +68,7 @@ public sealed class RollingUpdateTests
 
         await cluster.UnderWritesAsync(async () =>
         {
-            await UpdateAndGoBackAsync(cluster, level);
+            await UpdateAndGoBackAsync(cluster, Levels[release]);
 
             // Today's leader writes these entries, and the released node applies them.
             await root.Auth.AddUserAsync("late", Password);
@@ -69,7 +76,7 @@ public sealed class RollingUpdateTests
             await AssertKeyExpiresAsync(worker, "jobs/mixed");
             await AssertEveryNodeKnowsAsync();
 
-            await UpgradeForGoodAsync(cluster, level);
+            await UpgradeForGoodAsync(cluster, Levels[release]);
         });
 
         await AssertEveryNodeKnowsAsync();
@@ -100,9 +107,7 @@ public sealed class RollingUpdateTests
     }
 
     [ReleasedTheory]
-    [InlineData("0.1.0")]
-    [InlineData("0.2.0")]
-    [InlineData("0.3.0")]
+    [MemberData(nameof(ReleasesOfLowerLevel))]
     public async Task The_released_program_takes_neither_a_backup_of_a_new_cluster_nor_a_place_in_it(string release)
     {
         using var cluster = new MixedCluster(release);
@@ -131,6 +136,7 @@ public sealed class RollingUpdateTests
 
     [ReleasedTheory]
     [InlineData("0.3.0")]
+    [InlineData("0.4.0")]
     public async Task The_released_program_restores_a_backup_of_an_updated_node_until_the_upgrade(string release)
     {
         using RealCluster source = new(nodes: 1), restored = new(nodes: 1);
@@ -158,17 +164,19 @@ public sealed class RollingUpdateTests
         await cluster.RunAsync("transfer", "1");
         string answer = await cluster.RunAsync("upgrade");
         Assert.Contains($"feature level {level}", answer, StringComparison.Ordinal);
+        if (level == Newest) return;
         Assert.Contains("update it", answer, StringComparison.Ordinal);
         await RealCluster.UntilAsync(() => Task.FromResult(cluster.Nodes.HasLogged(1, "node 3 runs a program") || cluster.Nodes.HasLogged(2, "node 3 runs a program")));
     }
 
-    /// <summary>Updates node 3 again and upgrades. The release then refuses that node's directory, and leaves it as it is.</summary>
+    /// <summary>Updates node 3 again and upgrades. A release of a lower level then refuses that node's directory, and leaves it as it is.</summary>
     private static async Task UpgradeForGoodAsync(MixedCluster cluster, string level)
     {
         await cluster.RestartAsync(3, isReleased: false);
         Assert.Equal(level, await cluster.LevelAtAsync(3));
         Assert.Contains($"feature level {Newest}", await cluster.RunAsync("upgrade"), StringComparison.Ordinal);
         await RealCluster.UntilAsync(async () => await cluster.LevelAtAsync(3) == Newest);
+        if (level == Newest) return;
 
         await cluster.StopAsync(3);
         string[] data = DataOf(cluster.Nodes.DataOf(3));
