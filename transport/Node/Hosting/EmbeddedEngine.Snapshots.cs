@@ -1,10 +1,5 @@
-using DEngine.Core.StateMachine.Named;
 using DEngine.Directories;
-using DEngine.Engine;
 using DEngine.Protocol.Messages;
-using DEngine.Storage.Backups;
-using DEngine.Storage.Directories;
-using DEngine.Storage.Snapshots;
 
 namespace DEngine;
 
@@ -32,7 +27,7 @@ public sealed partial class EmbeddedEngine
     /// <param name="backup">Read to its end; stays the caller's. A copy is kept in the directory meanwhile.</param>
     /// <param name="dbRootDir">As in the node's configuration.</param>
     /// <param name="nodeId">The node; its directory in there is absent, or has no data. No node starts on it until a restore has finished.</param>
-    /// <param name="services">With the state machines that the backup holds.</param>
+    /// <param name="services">With the state machines that the backup holds. Its logger is warned if no node could start, as on a volume that is too small.</param>
     /// <param name="cancellationToken">Gives up while the stream is read.</param>
     /// <returns>Index of the last entry whose effect is in it.</returns>
     /// <exception cref="InvalidDataException">The backup is damaged, or is of level 0.1 and holds a state machine that is not given. Nothing was restored.</exception>
@@ -48,7 +43,7 @@ public sealed partial class EmbeddedEngine
     /// <param name="backup">Read to its end; stays the caller's. A copy is kept in the directory meanwhile.</param>
     /// <param name="dbRootDir">As in the node's configuration.</param>
     /// <param name="nodeId">The node; its directory in there is absent, or has no data. No node starts on it until a restore has finished.</param>
-    /// <param name="services">With the state machines that the backup holds.</param>
+    /// <param name="services">With the state machines that the backup holds. Its logger is warned if no node could start, as on a volume that is too small.</param>
     /// <param name="bumpRevision">
     /// Added to the backup's index; the same for every node, and more than the entries written since the backup. Unless it is 0, the backup's history is dropped.
     /// </param>
@@ -61,25 +56,7 @@ public sealed partial class EmbeddedEngine
         Stream backup, string dbRootDir, uint nodeId, EngineServices? services, long bumpRevision, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(backup);
-        using var directory = new OfflineDirectory(Path.Combine(dbRootDir, $"{nodeId}"));
-        using DirectoryChange change = directory.BeginRestore();
-        using FileStream copy = directory.CreateScratchFile("backup");
-        var verifier = new SnapshotVerifier();
-        byte[] buffer = new byte[128 << 10];
-        while (await backup.ReadAsync(buffer, cancellationToken).ConfigureAwait(false) is > 0 and var count)
-        {
-            verifier.Add(buffer.AsSpan(0, count));
-            await copy.WriteAsync(buffer.AsMemory(0, count), cancellationToken).ConfigureAwait(false);
-        }
-
-        verifier.Complete();
-        if (!verifier.IsWhole) throw new InvalidDataException($"The backup is damaged, and nothing was restored: {verifier.Damage[0]}");
-        if (RevisionBump.RefusalOf(bumpRevision, verifier.Last.Index) is { } refusal) throw new ArgumentOutOfRangeException(nameof(bumpRevision), refusal);
-        copy.Position = 0;
-        using StateMachineSet machines = StoppedDirectory.MachinesForJudging(services);
-        await Task.Run(() => BackupRestore.Write(copy, verifier.Id, directory.Disk, machines, bumpRevision), cancellationToken).ConfigureAwait(false);
-        change.Commit();
-        return verifier.Last.Index + bumpRevision;
+        return await OfflineBackups.RestoreAsync(backup, Path.Combine(dbRootDir, $"{nodeId}"), services, bumpRevision, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Writes all that the directory of a stopped node holds as a backup, for when a majority is lost. The directory stays as it is.</summary>
@@ -89,6 +66,6 @@ public sealed partial class EmbeddedEngine
     /// <returns>Why writes that this node had acknowledged may be missing; empty: none is.</returns>
     /// <exception cref="InvalidDataException">The directory is of level 0.1 and holds a state machine that is not given.</exception>
     /// <exception cref="IOException">A node runs on it, it holds no data, or it cannot be read.</exception>
-    public static Task<string> SaveDirectoryAsync(string directory, Stream destination, EngineServices? services = null) => Task.Run(() =>
-        StoppedDirectory.Read(directory, OfflineDirectory.PlaceForCopyOf(directory), bytes => destination.Write(bytes.Span), services));
+    public static Task<string> SaveDirectoryAsync(string directory, Stream destination, EngineServices? services = null) =>
+        Task.Run(() => OfflineBackups.Save(directory, bytes => destination.Write(bytes.Span), services: services));
 }

@@ -1,8 +1,6 @@
 using DEngine.Configuration.Loading;
-using DEngine.Core.StateMachine.Named;
 using DEngine.Engine;
 using DEngine.Protocol.Primitives;
-using DEngine.Storage.Backups;
 using DEngine.Storage.Directories;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Snapshots;
@@ -84,11 +82,17 @@ internal sealed class OfflineDirectory : IDisposable
         ? throw new IOException($"{FullPath} is not empty, and nothing was restored: it holds {found}. Name the node's own directory, such as db/1, or a new one.")
         : DirectoryChange.BeginRestore(Disk, FullPath);
 
-    /// <summary>Replaces the node's files by a backup of them, which begins a new cluster. Finishes an interrupted recover instead, if there is one.</summary>
-    /// <param name="rootPassword">Root's new password; null: it stays.</param>
-    /// <param name="missing">Why acknowledged entries may be missing; empty: none is.</param>
-    /// <returns>The index of the last entry in the backup.</returns>
-    public long Recover(string? rootPassword, out string missing)
+    /// <summary>Frees the room of the temporary files before the end.</summary>
+    public void DeleteScratchFolder()
+    {
+        _scratch?.Dispose();
+        _scratch = null;
+    }
+
+    /// <summary>Puts one snapshot in the place of the node's files, and keeps those in <see cref="KeptPath"/>. Finishes an interrupted exchange instead, if there is one.</summary>
+    /// <param name="write">See <see cref="DirectoryChange.BeginRecover"/>.</param>
+    /// <returns>The note of the writer, also of one that ran before the interruption.</returns>
+    public string Replace(Func<IDisk, string> write)
     {
         if (DirectoryChange.FindUnfinished(Disk) != ChangeKind.Recover)
         {
@@ -98,16 +102,29 @@ internal sealed class OfflineDirectory : IDisposable
                     $"An earlier recover has finished here, and keeps the old files in {KeptPath}. Start the node, or move that folder away to recover again. Nothing was done.");
             }
 
-            DirectoryChange.BeginRecover(Disk, staged => WriteRecovered(staged, rootPassword));
+            DirectoryChange.BeginRecover(Disk, staged =>
+            {
+                string note = write(staged);
+
+                // Before the old files are touched, for these steps need room.
+                DeleteScratchFolder();
+                MakeKeptFolder();
+                return note;
+            });
         }
 
-        missing = DirectoryChange.FinishRecover(Disk, Keep);
+        return DirectoryChange.FinishRecover(Disk, Keep);
+    }
+
+    /// <summary>The one snapshot that a restore or a recover has left; null: there is none.</summary>
+    public (LogPosition Last, long Bytes)? FindSnapshot()
+    {
         foreach (string name in Disk.List())
         {
-            if (SnapshotName.TryParse(name, out LogPosition last)) return last.Index;
+            if (SnapshotName.TryParse(name, out LogPosition last)) return (last, new FileInfo(Path.Combine(FullPath, name)).Length);
         }
 
-        throw new IOException($"The recovered snapshot is missing from {FullPath}. The old files are in {KeptPath}: move them back, and recover again.");
+        return null;
     }
 
     /// <summary>Deletes all that the node has stored.</summary>
@@ -125,7 +142,7 @@ internal sealed class OfflineDirectory : IDisposable
 
     public void Dispose()
     {
-        _scratch?.Dispose();
+        DeleteScratchFolder();
         Disk.Dispose();
         if (_isNew) Cleanup.Try(DeleteIfUnused);
     }
@@ -151,31 +168,6 @@ internal sealed class OfflineDirectory : IDisposable
     private static bool IsJustMadeByRoot(string path) =>
         OperatingSystem.IsLinux() && FileOwner.Of(path) is { User: 0 } && !Directory.EnumerateFileSystemEntries(path).Any()
         && File.GetUnixFileMode(path) == (UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-
-    private string WriteRecovered(IDisk staged, string? rootPassword)
-    {
-        string missing;
-        using (FileStream backup = CreateScratchFile("backup"))
-        {
-            var verifier = new SnapshotVerifier();
-            missing = StoppedDirectory.Read(FullPath, backup.Name, Receive, rootPassword: rootPassword, isLocked: true);
-            verifier.Complete();
-            backup.Position = 0;
-            using StateMachineSet machines = StoppedDirectory.MachinesForJudging();
-            BackupRestore.Write(backup, verifier.Id, staged, machines);
-
-            void Receive(ReadOnlyMemory<byte> bytes)
-            {
-                verifier.Add(bytes.Span);
-                backup.Write(bytes.Span);
-            }
-        }
-
-        // Before the old files are touched, for these steps need room.
-        _scratch!.Dispose();
-        MakeKeptFolder();
-        return missing;
-    }
 
     private void MakeKeptFolder()
     {

@@ -38,7 +38,8 @@ internal static class ForeignData
         return null;
     }
 
-    public static bool IsEtcdSnapshot(string file) => IsEtcdHead(HeadOf(file));
+    /// <summary>etcd's snapshot is a bbolt database, whose magic number follows the header of its first page.</summary>
+    public static bool IsEtcdHead(ReadOnlySpan<byte> head) => head.Length >= 20 && head[16..20] is [0xED, 0xDA, 0x0C, 0xED];
 
     /// <summary>A node has run there, or a backup was restored there.</summary>
     public static bool IsDataDirectory(string directory) => Entries(() => Directory.GetFiles(directory))
@@ -58,9 +59,6 @@ internal static class ForeignData
         return work is null ? null
             : $"'dengine recover' of an earlier release was interrupted, and the node's data is in {kept}. Move it back to {target}, delete {work}, and recover again.";
     }
-
-    /// <summary>etcd's snapshot is a bbolt database, whose magic number follows the header of its first page.</summary>
-    private static bool IsEtcdHead(byte[] head) => head.AsSpan(16) is [0xED, 0xDA, 0x0C, 0xED];
 
     /// <summary>Zeros where the file is shorter or cannot be read.</summary>
     private static byte[] HeadOf(string file)

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using DEngine.Directories;
 using DEngine.Storage.Snapshots;
 
 namespace DEngine.Server.CommandLine.Snapshots;
@@ -24,13 +25,15 @@ internal sealed class SnapshotInspectCommand(Terminal terminal)
     {
         try
         {
-            SnapshotContent content = SnapshotContent.Read(path);
+            SnapshotContent content = OfflineBackups.Inspect(path);
             if (asJson)
                 terminal.Out.WriteLine(ToJson(path, content, all));
             else
                 Write(path, content, all);
             foreach (string damage in content.Damage)
                 _ = terminal.Fail(ExitCode.No, $"{path}: {damage}");
+            if (content.IsOfEtcd)
+                _ = terminal.Fail(ExitCode.No, $"{path} is a snapshot of etcd. {OfflineBackups.EtcdAdvice}");
             return content.Damage.Count == 0 ? ExitCode.Done : ExitCode.No;
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)

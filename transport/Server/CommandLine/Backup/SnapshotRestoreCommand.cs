@@ -1,14 +1,11 @@
 using System.CommandLine;
 using DEngine.Core.Persistence;
-using DEngine.Core.StateMachine.Named;
 using DEngine.Directories;
-using DEngine.Engine;
+using DEngine.Protocol.Primitives;
 using DEngine.Server.CommandLine.Archive;
 using DEngine.Server.CommandLine.Directories;
 using DEngine.Server.CommandLine.Shared;
 using DEngine.Storage.Archive;
-using DEngine.Storage.Backups;
-using DEngine.Storage.Directories;
 using DEngine.Storage.Disk;
 
 namespace DEngine.Server.CommandLine.Snapshots;
@@ -27,9 +24,6 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
         CustomParser = WholeNumber.From(0L),
     };
 
-    /// <summary>A start writes the data a second time, into pages, and then needs the reserve of a full disk.</summary>
-    private const long StartReserveBytes = 16 << 20;
-
     public Command Build()
     {
         Command command = new("restore", "Make the data directory of a node of a new cluster from a backup or an archive; for each of its nodes")
@@ -43,28 +37,6 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
 
     /// <summary>As one word of a shell.</summary>
     private static string WordOf(string text) => text.All(static sign => char.IsAsciiLetterOrDigit(sign) || "/._-:".Contains(sign)) ? text : ScreenText.Quote(text);
-
-    /// <summary>Checks a backup, and puts it into the directory.</summary>
-    /// <param name="file">The backup.</param>
-    /// <param name="target">Is marked as unfinished.</param>
-    /// <param name="bump">See <see cref="RevisionBump"/>.</param>
-    /// <param name="onProgress">Told the share that is done; it may throw to end the work. Null: nobody asks.</param>
-    private static SnapshotContent Install(string file, OfflineDirectory target, long bump, Action<double>? onProgress = null)
-    {
-        double bytesToRead = onProgress is null ? 0 : 2 * new FileInfo(file).Length;
-        SnapshotContent content = SnapshotContent.Read(file, onProgress is null ? null : position => onProgress(position / bytesToRead));
-        if (content.Damage.Count > 0 && ForeignData.IsEtcdSnapshot(file))
-            throw new CommandFailedException(ExitCode.No, $"{file} is a snapshot of etcd, and nothing was restored. Start an etcd on it, and run 'dengine import --from-etcd'");
-        if (content.Damage.Count > 0)
-            throw new CommandFailedException(ExitCode.No, $"{file} is damaged or of no use here, and nothing was restored: {content.Damage[0]}. 'dengine snapshot inspect' says more");
-        if (RevisionBump.RefusalOf(bump, content.Verifier.Last.Index) is { } refusal)
-            throw new CommandFailedException(ExitCode.WrongUse, $"--bump-revision: {refusal}");
-
-        using StateMachineSet machines = StoppedDirectory.MachinesForJudging();
-        using FileStream source = WatchedFile.Open(file, onProgress is null ? null : position => onProgress(0.5 + (position / bytesToRead)));
-        BackupRestore.Write(source, content.Verifier.Id, target.Disk, machines, bump);
-        return content;
-    }
 
     private int Run(ParseResult parsed)
     {
@@ -80,20 +52,22 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
                 return terminal.Fail(ExitCode.WrongUse, $"node {cluster.NodeId} is a witness, and nothing was restored: start it on an empty directory");
 
             using ArchiveTask? task = file is null ? new ArchiveTask(terminal) : null;
-
-            // Marked before the backup is read, which takes half of the time.
             using OfflineDirectory target = new(directory ?? DataDirectory.Of(config!, terminal));
-            using DirectoryChange change = target.BeginRestore();
-            (SnapshotContent content, string report) = task is null ? FromFile(file!, target, parsed.GetValue(_bump)) : FromArchive(parsed, target, task);
-            change.Commit();
+            (string report, string? warning) = task is null ? FromFile(file!, target, parsed.GetValue(_bump)) : FromArchive(parsed, target, task);
             terminal.Out.WriteLine(report);
-            if (target.Disk.FreeBytes is var free && free < content.Verifier.Id.Bytes + StartReserveBytes)
-            {
-                terminal.Warn($"the volume has {free >> 20} MiB left, and the node needs {(content.Verifier.Id.Bytes + StartReserveBytes) >> 20} MiB beside the backup before it "
-                    + "takes any write, even a deletion. Enlarge the volume before you start it");
-            }
-
+            if (warning is not null) terminal.Warn(warning);
             return ExitCode.Done;
+        }
+        catch (RestoreRefusedException refused)
+        {
+            return refused.Cause switch
+            {
+                RestoreRefusal.Bump => terminal.Fail(ExitCode.WrongUse, $"--bump-revision: {refused.Message}"),
+                RestoreRefusal.OfEtcd => terminal.Fail(ExitCode.No, $"{refused.File} is a snapshot of etcd, and nothing was restored. {OfflineBackups.EtcdAdvice}"),
+                RestoreRefusal.Damaged or RestoreRefusal.Unusable => terminal.Fail(
+                    ExitCode.No, $"{refused.File} is damaged or of no use here, and nothing was restored: {refused.Message}. 'dengine snapshot inspect' says more"),
+                _ => throw new InvariantViolationException($"unknown refusal {refused.Cause}"),
+            };
         }
         catch (CommandFailedException refused)
         {
@@ -114,41 +88,41 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
         }
     }
 
-    private static (SnapshotContent Content, string Report) FromFile(string file, OfflineDirectory target, long bump)
+    private static (string Report, string? Warning) FromFile(string file, OfflineDirectory target, long bump)
     {
-        SnapshotContent content = Install(file, target, bump);
+        (SnapshotContent content, string? warning) = OfflineBackups.Restore(target, () => file, bump);
         string next = bump == 0 ? "Restore the same file"
             : $"Revisions go on from {content.Verifier.Last.Index + bump}. Restore the same file with --bump-revision {bump}";
-        return (content, $"restored everything up to entry {content.Verifier.Last.Index} of term {content.Verifier.Last.Term} to {target.FullPath}: "
-            + $"{content.Keys} keys, {content.Sessions} sessions. {next} for every node of the new cluster, then start them");
+        return ($"restored everything up to entry {content.Verifier.Last.Index} of term {content.Verifier.Last.Term} to {target.FullPath}: "
+            + $"{content.Keys} keys, {content.Sessions} sessions. {next} for every node of the new cluster, then start them", warning);
     }
 
     /// <summary>Saves the point as a temporary backup, and restores that.</summary>
-    private (SnapshotContent Content, string Report) FromArchive(ParseResult parsed, OfflineDirectory target, ArchiveTask task)
+    private (string Report, string? Warning) FromArchive(ParseResult parsed, OfflineDirectory target, ArchiveTask task)
     {
         (string location, long bump) = (parsed.GetValue(_archive.From)!, parsed.GetValue(_bump));
-        using BackupArchive archive = ArchiveFactory.Open(location, target.MakeScratchFolder());
-        using FileStream backup = target.CreateScratchFile("backup");
-        task.BeginBar("replaying the archive");
-        (RestorePoint point, DateTimeOffset time) = task.Wait(
-            BackupArchive.RunAsync(() => archive.Save(bytes => backup.Write(bytes.Span), _archive.PointOf(parsed), task, task.Interrupted)));
-        backup.Close();
-
-        task.BeginBar("writing the data directory");
-        SnapshotContent content = Install(backup.Name, target, bump, share =>
+        (RestorePoint point, DateTimeOffset time) = (new(), default);
+        (SnapshotContent content, string? warning) = OfflineBackups.Restore(target, Replay, bump, share =>
         {
             task.Interrupted.ThrowIfCancellationRequested();
             task.Report(share);
         });
         task.EndBar();
-
-        // The free space that is judged next is that without it.
-        File.Delete(backup.Name);
         string where = parsed.GetValue(_config) is null ? "--data-dir DIR" : "--config FILE";
-        return (content, $"restored revision {point.Revision} of history {point.History}, the state of {PointFinder.Show(time)}, to {target.FullPath}: "
+        return ($"restored revision {point.Revision} of history {point.History}, the state of {PointFinder.Show(time)}, to {target.FullPath}: "
             + $"{content.Keys} keys, {content.Sessions} sessions.{(bump == 0 ? "" : $" Revisions go on from {point.Revision + bump}.")}{Environment.NewLine}"
             + $"Restore exactly this point for every other node of the new cluster, then start them:{Environment.NewLine}"
             + $"  dengine snapshot restore --from {WordOf(location)} --revision {point.Revision} --history {point.History}"
-            + $"{(bump == 0 ? "" : $" --bump-revision {bump}")} {where}");
+            + $"{(bump == 0 ? "" : $" --bump-revision {bump}")} {where}", warning);
+
+        string Replay()
+        {
+            using BackupArchive archive = ArchiveFactory.Open(location, target.MakeScratchFolder());
+            using FileStream backup = target.CreateScratchFile("backup");
+            task.BeginBar("replaying the archive");
+            (point, time) = task.Wait(BackupArchive.RunAsync(() => archive.Save(bytes => backup.Write(bytes.Span), _archive.PointOf(parsed), task, task.Interrupted)));
+            task.BeginBar("writing the data directory");
+            return backup.Name;
+        }
     }
 }

@@ -3,7 +3,6 @@ using System.Net;
 using System.Text.Json;
 using DEngine.Core.Persistence;
 using DEngine.Directories;
-using DEngine.Engine;
 using DEngine.Server.CommandLine.Archive;
 using DEngine.Server.CommandLine.KeyValue;
 using DEngine.Server.Http;
@@ -62,11 +61,10 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(te
                 file.Write(bytes.Span);
             }
 
-            string missing = "";
             Salvage? salvage = parsed.GetValue(_salvage) ? new Salvage() : null;
             (RestorePoint Point, DateTimeOffset Time)? archived = task is null ? null : ReadArchive(parsed, file.FullPath, Receive, task);
-            ClusterReply reply = archived is not null ? new ClusterReply(HttpStatusCode.OK, [])
-                : parsed.GetValue(_directory) is { } directory ? Read(directory, path, Receive, salvage, out missing)
+            string? missing = parsed.GetValue(_directory) is { } directory ? OfflineBackups.Save(directory, Receive, beside: file.FullPath, salvage: salvage) : null;
+            ClusterReply reply = archived is not null || missing is not null ? new ClusterReply(HttpStatusCode.OK, [])
                 : await cluster.DownloadAsync($"/snapshot?{ConsistencyOption.Query(parsed.GetValue(_consistency)).TrimStart('&')}", Receive, cancellationToken).ConfigureAwait(false);
             if (reply.Status != HttpStatusCode.OK)
                 return reply;
@@ -77,13 +75,9 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(te
             if (!verifier.IsWhole)
                 throw new CommandFailedException(ExitCode.No, $"what came is not a whole snapshot, and was not kept: {verifier.Damage[0]}. Try again, or another node");
             file.Complete();
-            return reply with { Body = Describe(path, verifier, missing, salvage?.Keys, archived) };
+            return reply with { Body = Describe(path, verifier, missing ?? "", salvage?.Keys, archived) };
         }
-        catch (Exception failed) when (failed is IOException or InvalidDataException)
-        {
-            throw new CommandFailedException(ExitCode.WrongUse, failed.Message);
-        }
-        catch (UnauthorizedAccessException failed)
+        catch (Exception failed) when (failed is IOException or UnauthorizedAccessException or InvalidDataException)
         {
             throw new CommandFailedException(ExitCode.WrongUse, failed.Message);
         }
@@ -105,14 +99,6 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(te
         Terminal.Error.WriteLine($"This may not be all that the node has acknowledged. {missing}. The directory of another node may have more."
             + (isSalvage ? "" : " If a page is damaged or missing, --salvage saves more of this one."));
         return isSalvage ? ExitCode.Done : ExitCode.No;
-    }
-
-    private static ClusterReply Read(string directory, string path, Action<ReadOnlyMemory<byte>> receive, Salvage? salvage, out string missing)
-    {
-        missing = salvage is null ? Save() : salvage.Run(Save);
-        return new ClusterReply(HttpStatusCode.OK, []);
-
-        string Save() => StoppedDirectory.Read(directory, Path.GetFullPath(path), receive, salvage: salvage);
     }
 
     private (RestorePoint Point, DateTimeOffset Time) ReadArchive(ParseResult parsed, string path, Action<ReadOnlyMemory<byte>> receive, ArchiveTask task)

@@ -57,10 +57,11 @@ internal sealed class RecoverCommand(Terminal terminal)
         bool wasBegun = DirectoryChange.FindUnfinished(directory.Disk) == ChangeKind.Recover;
         try
         {
-            long last = directory.Recover(rootPassword, out string missing);
+            (long last, string missing, string? warning) = OfflineBackups.Recover(directory, rootPassword);
             terminal.Out.WriteLine(
                 $"{path} begins a new cluster with everything up to entry {last}; the old files are kept in {directory.KeptPath}. Start the node. "
                 + "The others join it as learners, on empty directories");
+            if (warning is not null) terminal.Warn(warning);
             if (wasBegun && rootPassword is not null)
                 terminal.Warn("this has finished an interrupted recover, so root's password is the one that was given then, or the old one if none was");
             return missing.Length == 0 ? ExitCode.Done : terminal.Fail(ExitCode.No, $"This may not be all that the node had acknowledged: {missing}");

@@ -32,7 +32,7 @@ internal sealed class EtcdImport(EtcdSource source, ImportedAccess access, Termi
         using (RealDisk disk = new(scratch.Path))
             result = await CopyAsync(file, disk, cancellationToken).ConfigureAwait(false);
 
-        file.Complete(path => Verify(SnapshotContent.Read(path), result));
+        file.Complete(path => Verify(OfflineBackups.Inspect(path), result));
         return result;
     }
 

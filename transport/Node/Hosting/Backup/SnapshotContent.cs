@@ -7,7 +7,7 @@ using DEngine.Storage.Backups;
 using DEngine.Storage.Migration;
 using DEngine.Storage.Snapshots;
 
-namespace DEngine.Server.CommandLine.Snapshots;
+namespace DEngine.Directories;
 
 /// <summary>What is in a snapshot's file: checked chunk by chunk, then built as a node would build it.</summary>
 internal sealed class SnapshotContent
@@ -25,6 +25,11 @@ internal sealed class SnapshotContent
 
     /// <summary>Empty: it is whole, and a node could start from it.</summary>
     public IReadOnlyList<string> Damage { get; private set; }
+
+    public bool IsOfEtcd { get; private init; }
+
+    /// <summary>The damage of a file whose pieces can all be read, and which still gives no state. The application's code would not change this verdict.</summary>
+    public string? WhyNoStart { get; private set; }
 
     /// <summary>Null when it is damaged.</summary>
     public long? Keys { get; private set; }
@@ -58,11 +63,14 @@ internal sealed class SnapshotContent
             if (wrong.Length == 0 && chunk.IsSound && chunk.Section != SnapshotSection.End)
                 wrong = TryRead(restore, verifier.IsOld ? old : null, chunk, payload);
         });
+        bool isOfEtcd;
         try
         {
             using FileStream file = WatchedFile.Open(path, onRead);
             byte[] buffer = new byte[128 << 10];
-            for (int count = file.Read(buffer); count > 0; count = file.Read(buffer))
+            int count = file.Read(buffer);
+            isOfEtcd = ForeignData.IsEtcdHead(buffer.AsSpan(0, count));
+            for (; count > 0; count = file.Read(buffer))
                 verifier.Add(buffer.AsSpan(0, count));
             verifier.Complete();
         }
@@ -71,18 +79,18 @@ internal sealed class SnapshotContent
             return new SnapshotContent(verifier, chunks) { Damage = [other.Message] };
         }
 
-        SnapshotContent content = new(verifier, chunks);
-        if (verifier.IsWhole)
-            content.Build(applier, store, restore, wrong);
+        SnapshotContent content = new(verifier, chunks) { IsOfEtcd = isOfEtcd && !verifier.IsWhole };
+        if (verifier.IsWhole && wrong.Length > 0)
+            content.Damage = [wrong];
+        else if (verifier.IsWhole)
+            content.Build(applier, store, restore);
         return content;
     }
 
-    private void Build(Applier applier, KeyValueStore store, SnapshotRestore restore, string wrong)
+    private void Build(Applier applier, KeyValueStore store, SnapshotRestore restore)
     {
         try
         {
-            if (wrong.Length > 0)
-                throw new InvalidDataException(wrong);
             applier.Restore(restore, Verifier.Last);
             Keys = store.View().Count;
             Store = StoreSummary.Of(store);
@@ -91,7 +99,7 @@ internal sealed class SnapshotContent
         }
         catch (InvalidDataException unusable)
         {
-            Damage = [unusable.Message];
+            Damage = [WhyNoStart = unusable.Message];
         }
     }
 

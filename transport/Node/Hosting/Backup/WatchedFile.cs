@@ -1,4 +1,4 @@
-namespace DEngine.Server.CommandLine.Snapshots;
+namespace DEngine.Directories;
 
 /// <summary>A file to read, which tells how far the reader is.</summary>
 /// <param name="path">Of the file.</param>

@@ -1,0 +1,132 @@
+using System.Buffers;
+using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine;
+using DEngine.Engine;
+using DEngine.Hosting.Tests.Engine;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Primitives;
+using DEngine.Server.Tests.CommandLine;
+using DEngine.Server.Tests.Etcd.Admin;
+using DEngine.Server.Tests.Processes;
+
+namespace DEngine.Server.Tests.Directories;
+
+/// <summary>A backup meets the same checks, whichever command or method takes it.</summary>
+public sealed class BackupCheckTests : IDisposable
+{
+    private readonly ScratchDirectory _root = new();
+    private readonly RecordingLoggers _loggers = new();
+
+    private string Backup => Path.Combine(_root.Path, "backup");
+
+    private string Restored => Path.Combine(_root.Path, "restored");
+
+    public void Dispose()
+    {
+        _root.Dispose();
+        _loggers.Dispose();
+    }
+
+    [Theory]
+    [InlineData("restore")]
+    [InlineData("inspect")]
+    public async Task A_command_tells_etcds_snapshot_from_damage(string command)
+    {
+        await WriteEtcdSnapshotAsync();
+        Session refused = await Session.Run(["snapshot", command, Backup, .. command == "restore" ? ["--data-dir", Restored] : (string[])[]]);
+        Assert.Equal(1, refused.ExitCode);
+        Assert.Contains("dengine import --from-etcd", refused.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_embedded_restore_tells_etcds_snapshot_from_damage()
+    {
+        await WriteEtcdSnapshotAsync();
+        InvalidDataException refusal = await Assert.ThrowsAsync<InvalidDataException>(() => RestoreAsync(Restored));
+        Assert.Contains("dengine import --from-etcd", refusal.Message, StringComparison.Ordinal);
+        Assert.False(Directory.Exists(Path.Combine(Restored, "1")));
+    }
+
+    [Fact]
+    public async Task A_backup_that_no_node_can_start_from_is_refused_by_the_command_and_restored_with_a_warning_by_an_application()
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        var encoder = new SnapshotEncoder(new LogPosition(Term: 1, Index: 7), FeatureLevel.Newest);
+        encoder.Begin(bytes);
+        encoder.End(bytes);
+        await File.WriteAllBytesAsync(Backup, bytes.WrittenMemory);
+
+        Session refused = await Session.Run("snapshot", "restore", Backup, "--data-dir", Restored);
+        Assert.Equal(1, refused.ExitCode);
+        Assert.Contains("without a digest", refused.Error, StringComparison.Ordinal);
+        Assert.Contains("without a digest", Assert.Single(await RestoreAsync(Restored)), StringComparison.Ordinal);
+    }
+
+    /// <summary>Below level 0.2, only the application's code can read its state machines.</summary>
+    [Fact]
+    public async Task An_embedded_restore_of_a_sound_backup_warns_of_nothing_and_makes_each_state_machine_once()
+    {
+        await using (EmbeddedEngine engine = await EmbeddedEngine.StartInDirectoryAsync(
+            _root.Path, new EngineServices { StateMachines = { ["sum"] = () => new Sum() }, KnownLevel = FeatureLevel.First }))
+        {
+            await engine.StateMachine<Sum>().ProposeAsync(5);
+            await using FileStream file = File.Create(Backup);
+            await engine.WriteSnapshotAsync(file);
+        }
+
+        var only = new Sum();
+        Assert.Empty(await RestoreAsync(Restored, new EngineServices { StateMachines = { ["sum"] = () => only } }));
+    }
+
+    [SmallDiskFact]
+    public async Task An_embedded_restore_warns_of_a_volume_on_which_the_node_could_take_no_write()
+    {
+        await SaveBackupAsync();
+        Directory.CreateDirectory(Restored);
+        using RealNode holder = RealNode.Run([.. new SmallDisk(Restored, 8).Around(), "sh", "-c", "echo mounted; exec sleep infinity"]);
+        await holder.UntilSaidAsync("mounted");
+
+        Assert.Contains("Enlarge the volume", Assert.Single(await RestoreAsync($"/proc/{holder.Id}/root{Restored}")), StringComparison.Ordinal);
+    }
+
+    [SmallDiskFact]
+    public async Task A_recover_warns_of_a_volume_on_which_the_node_could_take_no_write()
+    {
+        const string Script = """
+            "$0" snapshot restore "$1" --config "$2" >/dev/null 2>&1 || exit 9
+            exec "$0" recover --config "$2" --yes
+            """;
+        await SaveBackupAsync();
+        using var cluster = new RealCluster(nodes: 1);
+        using RealNode recover = RealNode.Run([.. new SmallDisk(cluster.MakeDataOf(1), 12).Around(), "sh", "-c", Script, RealNode.Executable, Backup, cluster.Configure(1)]);
+
+        await recover.WaitForExitAsync();
+        Assert.Contains("begins a new cluster", recover.Said, StringComparison.Ordinal);
+        Assert.Contains("Enlarge the volume", recover.Said, StringComparison.Ordinal);
+    }
+
+    /// <summary>The first page of a bbolt database, as far as its magic number.</summary>
+    private Task WriteEtcdSnapshotAsync() => File.WriteAllBytesAsync(Backup, [.. new byte[16], 0xED, 0xDA, 0x0C, 0xED, .. new byte[4076]]);
+
+    private async Task SaveBackupAsync()
+    {
+        await using EmbeddedEngine engine = await EmbeddedEngine.StartInDirectoryAsync(_root.Path);
+        await engine.Client.PutAsync("key", "value");
+        await using FileStream file = File.Create(Backup);
+        await engine.WriteSnapshotAsync(file);
+    }
+
+    /// <returns>What it has logged.</returns>
+    private async Task<string[]> RestoreAsync(string root, EngineServices? services = null)
+    {
+        await using FileStream file = File.OpenRead(Backup);
+        await EmbeddedEngine.RestoreSnapshotAsync(file, root, 1, (services ?? new EngineServices()) with { LoggerFactory = _loggers });
+        ForgivingLoggers.Flush(_loggers);
+        return [.. _loggers.LinesOf(EngineLog.EngineCategory)];
+    }
+
+    private sealed class Sum() : JsonStateMachine<int, int, int>(0)
+    {
+        protected override (int, int) Apply(int sum, int number, ApplyContext context) => (sum + number, 0);
+    }
+}

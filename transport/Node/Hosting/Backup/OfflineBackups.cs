@@ -1,0 +1,128 @@
+using DEngine.Core.StateMachine.Named;
+using DEngine.Engine;
+using DEngine.Protocol.Primitives;
+using DEngine.Storage.Backups;
+using DEngine.Storage.Backups.Salvaging;
+using DEngine.Storage.Directories;
+using DEngine.Storage.Disk;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace DEngine.Directories;
+
+/// <summary>Saves, inspects, restores and recovers without a running node. Commands and applications all come here, so a backup meets the same checks on every way.</summary>
+internal static partial class OfflineBackups
+{
+    public const string EtcdAdvice = "Start an etcd on it, and run 'dengine import --from-etcd'";
+
+    /// <summary>A start writes the data a second time, into pages, and then needs the reserve of a full disk.</summary>
+    private const long StartReserveBytes = 16 << 20;
+
+    /// <summary>Writes all that the directory of a stopped node holds as a backup. The other parameters are those of <see cref="StoppedDirectory.Read"/>.</summary>
+    /// <returns>Why acknowledged entries may be missing; empty: none is.</returns>
+    public static string Save(string directory, Action<ReadOnlyMemory<byte>> receive, string? beside = null, EngineServices? services = null, Salvage? salvage = null)
+    {
+        return salvage is null ? Read() : salvage.Run(Read);
+
+        string Read() => StoppedDirectory.Read(directory, beside ?? OfflineDirectory.PlaceForCopyOf(directory), receive, services, salvage: salvage);
+    }
+
+    /// <inheritdoc cref="SnapshotContent.Read"/>
+    public static SnapshotContent Inspect(string path) => SnapshotContent.Read(path);
+
+    /// <summary>Makes a data directory from a backup's file, for a command.</summary>
+    /// <param name="target">Has no data.</param>
+    /// <param name="fetch">Gives the file's path. The directory is marked before, so no node starts on it if the process is killed meanwhile.</param>
+    /// <param name="bump">See <see cref="RevisionBump"/>.</param>
+    /// <param name="onProgress">Told the share that is done; it may throw to end the work.</param>
+    /// <exception cref="RestoreRefusedException">No node could start from the file, or the bump is out of range.</exception>
+    public static (SnapshotContent Content, string? Warning) Restore(OfflineDirectory target, Func<string> fetch, long bump, Action<double>? onProgress = null)
+    {
+        using DirectoryChange change = target.BeginRestore();
+        SnapshotContent content = Install(fetch(), target.Disk, bump, services: null, refusesUnusable: true, onProgress);
+        target.DeleteScratchFolder();
+        change.Commit();
+        return (content, WarningOfRoom(target));
+    }
+
+    /// <summary>The same from a stream, for an application. It gets the exceptions of <see cref="EmbeddedEngine"/>'s restore, and warnings in its log.</summary>
+    /// <returns>The backup's index plus the bump.</returns>
+    public static async Task<long> RestoreAsync(Stream backup, string directory, EngineServices? services, long bumpRevision, CancellationToken cancellationToken)
+    {
+        using var target = new OfflineDirectory(directory);
+        using DirectoryChange change = target.BeginRestore();
+        FileStream copy = target.CreateScratchFile("backup");
+        using (copy) await backup.CopyToAsync(copy, cancellationToken).ConfigureAwait(false);
+        SnapshotContent content;
+        try
+        {
+            // Released programs can restore a whole backup that no node starts from, so that is only warned of.
+            content = await Task.Run(() => Install(copy.Name, target.Disk, bumpRevision, services, refusesUnusable: false), cancellationToken).ConfigureAwait(false);
+        }
+        catch (RestoreRefusedException refused)
+        {
+            throw refused.Cause switch
+            {
+                RestoreRefusal.Damaged => new InvalidDataException($"The backup is damaged, and nothing was restored: {refused.Message}"),
+                RestoreRefusal.OfEtcd => new InvalidDataException($"The backup is a snapshot of etcd, and nothing was restored. {EtcdAdvice}."),
+                RestoreRefusal.Unusable => new InvalidDataException(refused.Message),
+                RestoreRefusal.Bump => new ArgumentOutOfRangeException(nameof(bumpRevision), refused.Message),
+                _ => (Exception)new InvariantViolationException($"unknown refusal {refused.Cause}"),
+            };
+        }
+
+        target.DeleteScratchFolder();
+        change.Commit();
+        ILogger log = new ForgivingLoggers(services?.LoggerFactory ?? NullLoggerFactory.Instance).CreateLogger(EngineLog.EngineCategory);
+        if (content.WhyNoStart is { } reason) RestoredWithWarning(log, target.FullPath, $"no node can start from it: {reason}");
+        if (WarningOfRoom(target) is { } warning) RestoredWithWarning(log, target.FullPath, warning);
+        return content.Verifier.Last.Index + bumpRevision;
+    }
+
+    /// <summary>Replaces the node's files by a backup of them, which begins a new cluster. Finishes an interrupted recover instead, if there is one.</summary>
+    /// <param name="target">Has the node's files.</param>
+    /// <param name="rootPassword">Root's new password; null: it stays.</param>
+    /// <returns>The index of the backup's last entry, and why acknowledged entries may be missing; empty: none is.</returns>
+    public static (long LastIndex, string Missing, string? Warning) Recover(OfflineDirectory target, string? rootPassword)
+    {
+        string missing = target.Replace(staged =>
+        {
+            FileStream backup = target.CreateScratchFile("backup");
+            string note;
+            using (backup) note = StoppedDirectory.Read(target.FullPath, backup.Name, bytes => backup.Write(bytes.Span), rootPassword: rootPassword, isLocked: true);
+            _ = Install(backup.Name, staged, bump: 0, services: null, refusesUnusable: false);
+            return note;
+        });
+        return target.FindSnapshot() is { } found ? (found.Last.Index, missing, WarningOfRoom(target))
+            : throw new IOException($"The recovered snapshot is missing from {target.FullPath}. The old files are in {target.KeptPath}: move them back, and recover again.");
+    }
+
+    /// <summary>Checks a backup, and writes it to a disk that has no files of a node. It reads the file twice.</summary>
+    private static SnapshotContent Install(string file, IDisk disk, long bump, EngineServices? services, bool refusesUnusable, Action<double>? onProgress = null)
+    {
+        double bytesToRead = onProgress is null ? 0 : 2 * new FileInfo(file).Length;
+        SnapshotContent content = SnapshotContent.Read(file, onProgress is null ? null : position => onProgress(position / bytesToRead));
+        if (content.Damage is [var flaw, ..] && (refusesUnusable || !content.Verifier.IsWhole))
+        {
+            RestoreRefusal cause = content.IsOfEtcd ? RestoreRefusal.OfEtcd : content.Verifier.Damage.Count > 0 ? RestoreRefusal.Damaged : RestoreRefusal.Unusable;
+            throw new RestoreRefusedException(cause, file, flaw);
+        }
+
+        if (RevisionBump.RefusalOf(bump, content.Verifier.Last.Index) is { } refusal) throw new RestoreRefusedException(RestoreRefusal.Bump, file, refusal);
+        using StateMachineSet machines = StoppedDirectory.MachinesForJudging(services);
+        using FileStream source = WatchedFile.Open(file, onProgress is null ? null : position => onProgress(0.5 + (position / bytesToRead)));
+        BackupRestore.Write(source, content.Verifier.Id, disk, machines, bump);
+        return content;
+    }
+
+    private static string? WarningOfRoom(OfflineDirectory target)
+    {
+        (long free, long needed) = (target.Disk.FreeBytes, (target.FindSnapshot()?.Bytes ?? 0) + StartReserveBytes);
+        return free >= needed ? null
+            : $"the volume has {free >> 20} MiB left, and the node needs {needed >> 20} MiB beside the backup before it takes any write, even a deletion. "
+                + "Enlarge the volume before you start it";
+    }
+
+    [LoggerMessage(810, LogLevel.Warning, "The backup is restored to {Directory}, but {Warning}")]
+    private static partial void RestoredWithWarning(ILogger logger, string directory, string warning);
+}
