@@ -20,6 +20,12 @@ ETCD_SEEDS ?= 20
 SOAK_MINUTES ?= 30
 FUZZ_MINUTES ?= 5
 
+UNIT_PROJECTS := Core Storage.Faster Storage Interleaving Runtime Network
+
+# Only a name on the command line counts: PROJECT and TEST are common in an environment.
+$(foreach name,PROJECT TEST,$(if $(filter environment,$(origin $(name))),$(eval $(name) :=)))
+RUN_TESTS = $(if $(TEST),FILTER='FullyQualifiedName~$(TEST)') ANALYZERS=$${ANALYZERS:-false} .ci/test.sh
+
 RELEASE_CHECK = PROPERTY_SEEDS=$(PROPERTY_SEEDS) KILL_SECONDS=$(KILL_SECONDS) ETCD_SEEDS=$(ETCD_SEEDS) SOAK_MINUTES=$(SOAK_MINUTES) \
 	FUZZ_MINUTES=$(FUZZ_MINUTES) .ci/release-check
 
@@ -32,7 +38,7 @@ export PATH := $(PATH):$(CURDIR)/artifacts/tools/usr/bin:$(CURDIR)/artifacts/too
 .DEFAULT_GOAL := build
 # Two targets would compile the same libraries at once.
 .NOTPARALLEL:
-.PHONY: build server simulator dist packages test release-check test-long test-store test-etcd test-kubernetes test-update test-platforms coverage tidy api format bench bench-etcd bench-check bench-services bench-archive bench-large bench-flat bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants rounds limits soak fuzz clean help
+.PHONY: build server simulator dist packages test test-unit release-check test-long test-store test-etcd test-kubernetes test-update test-platforms coverage tidy api format bench bench-etcd bench-check bench-services bench-archive bench-large bench-flat bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants rounds limits soak fuzz clean help
 .PHONY: start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean-log-db perf-cluster console-cluster tokio-console-cluster
 
 build: ## the server and the simulator: dist/dengine, dist/dengine-sim; NATIVE=no is quicker, and needs the runtime
@@ -50,8 +56,11 @@ packages: ## the NuGet packages, with their symbols: artifacts/packages
 		-p:EnableNETAnalyzers=false -p:EnforceCodeStyleInBuild=false -p:ContinuousIntegrationBuild=true
 	@echo "The packages are in $(PACKAGES)"
 
-test: ## the tests; the last line is the total
-	@.ci/test.sh
+test: ## the tests; the last line is the total; PROJECT=Core and TEST=part_of_a_name select some
+	@$(RUN_TESTS) $(PROJECT)
+
+test-unit: ## the quick tier, without a node's process or a native file; PROJECT= and TEST= as above
+	@$(RUN_TESTS) $(or $(PROJECT),$(UNIT_PROJECTS))
 
 release-check: ## every test that CI leaves out; installs what they need, and a skip fails; PARTS="etcd store" runs only those
 	@$(RELEASE_CHECK) $(PARTS)

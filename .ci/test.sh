@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds and runs test projects (all of them, or those named) and ends with the line
+# Builds and runs test projects (all of them, or those named, as Core or by a path) and ends with the line
 #     N passed, N failed[, N skipped]
 # which counts what ran. Exit code 0: at least one test ran, none failed, and every project could be built and ran to its end.
 # Output of a project is shown when it fails; otherwise one line for each project. With COVERAGE=DIRECTORY, coverlet writes its results there.
@@ -23,13 +23,35 @@ build() {
   exit 1
 }
 
+# Prints the project file that a name or a path means.
+find_project() {
+  local path
+  for path in "$1" "${1%/}"/*.csproj tests/"$1"/*.csproj tests/"$1".Tests/*.csproj; do
+    if [ -f "$path" ] && [[ $path = *.csproj ]]; then echo "$path"; return; fi
+  done
+  return 1
+}
+
 options=(--filter "${FILTER:-Size!=Long}")
 [ -z "${COVERAGE:-}" ] || options+=(--settings tests/coverage.runsettings --results-directory "$COVERAGE")
 
 tests_dist=""
 if [ $# -gt 0 ]; then
-  projects=("$@")
-  for project in "$@"; do build dotnet build "$project" -c Release --nologo -v quiet -p:RunAnalyzers="${ANALYZERS:-true}"; done
+  projects=()
+  for name in "$@"; do
+    project=$(find_project "$name") || {
+      echo "There is no test project \"$name\". The projects are:" $(ls -d tests/*.Tests | sed 's|tests/||; s|\.Tests||') Tidy
+      exit 2
+    }
+    projects+=("$project")
+  done
+  # One build for all of them, so that they share their libraries and both cores.
+  mkdir -p artifacts
+  selection=artifacts/tests-$$.slnf
+  trap 'rm -rf "$work" "$selection"' EXIT
+  printf '{"solution":{"path":"../DEngine.sln","projects":[%s]}}' "$(printf '"%s",' "${projects[@]}" | sed 's/,$//')" >"$selection"
+  echo "Building ..."
+  build dotnet build "$selection" -c Release --nologo -v quiet -p:RunAnalyzers="${ANALYZERS:-true}"
 else
   if [ -z "${SOLUTION_BUILT:-}" ]; then
     echo "Building ..."
@@ -99,12 +121,20 @@ for project in "${projects[@]}"; do
     *) computing+=("$project") ;;
   esac
 done
-# A pipeline, not a job in the background: Ctrl+C must reach all three.
+# Without real processes a core is free, so two projects compute at once.
+beside=()
+if [ ${#processes[@]} -eq 0 ] && [ ${#computing[@]} -gt 1 ]; then
+  half=$((${#computing[@]} / 2))
+  beside=("${computing[@]:half}") computing=("${computing[@]:0:half}")
+fi
+# A pipeline, not a job in the background: Ctrl+C must reach all of them.
 exec 3>&1
-run "$computing_niceness" ${computing[@]+"${computing[@]}"} >&3 | run 0 ${on_clocks[@]+"${on_clocks[@]}"} >&3 | run_processes ${processes[@]+"${processes[@]}"}
+run "$computing_niceness" ${computing[@]+"${computing[@]}"} >&3 | run "$computing_niceness" ${beside[@]+"${beside[@]}"} >&3 \
+  | run 0 ${on_clocks[@]+"${on_clocks[@]}"} >&3 | run_processes ${processes[@]+"${processes[@]}"}
 
 # Once more, because the end of the output is what one reads first.
 cat "$work/failures"
+[ -z "$(tr -d '0 \n' <"$work/counts")" ] && echo "No test matches: ${options[1]}"
 awk -v projects=${#projects[@]} -v no_skips="${NO_SKIPS:-}" '
   { passed += $1; failed += $2; skipped += $3 }
   END {
