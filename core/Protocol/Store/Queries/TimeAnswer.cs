@@ -15,7 +15,7 @@ internal enum TimeVerdict : byte
     /// <summary>The date has stepped back, and has passed the time more than once.</summary>
     Ambiguous = 3,
 
-    /// <summary>The store changed both before and after the time, and the times of those changes are kept only together.</summary>
+    /// <summary>The time lies inside a group of changes that are dated together.</summary>
     Inexact = 4,
 
     /// <summary>The cluster's date has not reached the time.</summary>

@@ -19,7 +19,7 @@ public sealed class TimeUnavailableException(string message, DateTimeOffset? ear
         {
             TimeVerdict.Future => "it lies in the future by the cluster's date",
             TimeVerdict.Ambiguous => "the cluster's date has stepped back, and has passed that time more than once",
-            TimeVerdict.Inexact => "the store changed shortly before and after it, and the times of those changes are kept only together",
+            TimeVerdict.Inexact => "it lies inside a group of changes that are dated together",
             _ => refusal.EarlierMs == 0 ? "the cluster knows no date that old" : "the cluster's date has stepped over that time more than once",
         };
         (DateTimeOffset? before, DateTimeOffset? after) = (TimeOrNone(refusal.EarlierMs), TimeOrNone(refusal.LaterMs));
