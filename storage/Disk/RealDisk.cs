@@ -102,7 +102,8 @@ public sealed class RealDisk : IDisk
     /// <param name="matters">Which names are looked at.</param>
     public string? FindLostFile(Func<string, bool> matters) => _open.FindLost(matters);
 
-    public long FreeBytes => OperatingSystem.IsWindows() ? WindowsVolume.FreeBytes(_directory) : new DriveInfo(_directory).AvailableFreeSpace;
+    public long FreeBytes => OperatingSystem.IsWindows() ? WindowsVolume.FreeBytes(_directory)
+        : LinuxVolume.FreeBytes(_directory) ?? new DriveInfo(_directory).AvailableFreeSpace;
 
     public void Dispose() => _lock.Dispose();
 

@@ -54,6 +54,7 @@ public sealed partial class SourceTests
             new Excepted("storage/Disk/UnixLock.cs", "the system's lock, which .NET does not always ask for"),
             new Excepted("storage/Disk/DurableFile.cs", "the sync of a file"),
             new Excepted("storage/Disk/WindowsVolume.cs", "the free space of a directory, which .NET knows only by drive letters"),
+            new Excepted("storage/Disk/LinuxVolume.cs", "the free space of a volume, which .NET miscounts on some file systems"),
             new Excepted("storage/Disk/UnixSync.cs", "the sync of a directory, which .NET does not offer"));
     }
 

@@ -64,7 +64,7 @@ internal static class RefusalErrors
                 + $"{(machine is "" ? "or delete keys" : "delete keys, or send commands that are declared to shrink the state (Shrinks)")}. It needs no restart.",
             RefusalCause.DiskExhausted =>
                 $"The disk of node {node} is full, and has no room even for deletions: nothing was written. Reads go on. Make room: free space on the volume of "
-                + "its data directory, or enlarge the volume. It needs no restart.",
+                + "its data directory, or enlarge the volume. If it shows free space, check its inodes (df -i) and quotas. It needs no restart.",
             RefusalCause.LevelTooLow =>
                 $"{subject} need feature level {FeatureLevel.From((ushort)refusal.Amount)}. Update every node, then say `dengine upgrade` (UpgradeAsync).",
             RefusalCause.Unreadable => $"Node {node} cannot read this command for {target}. Run the same version of the application on every node.",

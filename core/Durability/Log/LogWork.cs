@@ -18,6 +18,9 @@ public sealed class LogWork
     /// <summary>So many intervals of a full device pass between two looks at one that is not.</summary>
     private const int RetriesPerLook = 8;
 
+    /// <summary>More than a log takes ahead of use.</summary>
+    private const long AmpleBytes = 64 << 20;
+
     private readonly ILogStorage _storage;
     private readonly LogWorkOptions _options;
     private readonly FlushSchedule _flush;
@@ -34,6 +37,7 @@ public sealed class LogWork
     private long _cutTicket;
     private long _committed;
     private bool _isRefused;
+    private bool _isRefusedDespiteRoom;
     private bool _isStopping;
     private bool _hasGivenUp;
 
@@ -60,8 +64,11 @@ public sealed class LogWork
     /// <summary>Of the last step that has synced: when the step began, or the sync in the background.</summary>
     internal TimeSpan SyncBeganAt { get; private set; }
 
-    /// <summary>Bytes that the device had free when it was looked at last.</summary>
-    public long FreeBytes => _room.FreeBytes;
+    /// <summary>
+    /// Bytes that the device had free when it was looked at last. None while it refuses a write for which it claims ample room, as it does without inodes or
+    /// over a quota: the node must not promise that deletions pass then.
+    /// </summary>
+    public long FreeBytes => _isRefused && _isRefusedDespiteRoom && _room.FreeBytes != long.MaxValue ? 0 : _room.FreeBytes;
 
     /// <summary>There was no room for the batch that is next, or there will be none for the next snapshot if more commands come.</summary>
     public bool IsFull { get; private set; }
@@ -245,8 +252,11 @@ public sealed class LogWork
         for (_parts.Begin(batch, _options.WriteBytesMax); !_parts.IsDone; _parts.OnWritten())
         {
             PersistBatch part = _parts.Current;
-            while (!_room.Admits(part, _parts.CurrentBytes) || !TryWritePart(part))
+            while (true)
             {
+                bool isAdmitted = _room.Admits(part, _parts.CurrentBytes);
+                if (isAdmitted && TryWritePart(part)) break;
+                _isRefusedDespiteRoom = isAdmitted && _storage.FreeBytes - _parts.CurrentBytes > AmpleBytes;
                 if (!TryMakeRoom()) return false;
             }
 

@@ -29,6 +29,37 @@ public sealed class FullStoreTests : IDisposable
     }
 
     [SmallDiskFact]
+    public async Task A_volume_without_a_limit_takes_writes()
+    {
+        using RealCluster cluster = await StartAsync(megabytes: 0);
+        await MustAsync(cluster, "put", new { key = "key", value = Value });
+    }
+
+    [SmallDiskFact]
+    public async Task A_volume_without_inodes_is_reported_as_full_and_serves_again_when_some_are_free()
+    {
+        using RealCluster cluster = new(nodes: 1);
+        var disk = new SmallDisk(cluster.MakeDataOf(1), megabytes: 900);
+        cluster.Start(1, disk.AroundWithInodes(200));
+        await cluster.LeaderAsync();
+        List<string> taken = disk.TakeInodes(cluster[1]);
+
+        // The write that needs a new segment waits for an inode, so it is not awaited.
+        using var impatient = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(1) };
+        string big = new('v', 1_000_000);
+        await RealCluster.UntilAsync(async () =>
+        {
+            _ = await Record.ExceptionAsync(async () => (await impatient.PostAsJsonAsync(UriOf(cluster, 1, "put"), new { key = "key", value = big })).Dispose());
+            using HttpResponseMessage ready = await _http.GetAsync(UriOf(cluster, 1, "readyz"));
+            return (await ready.Content.ReadAsStringAsync()).Contains("inodes", StringComparison.Ordinal);
+        });
+
+        taken.ForEach(File.Delete);
+        await RealCluster.UntilAsync(async () => (await _http.GetAsync(UriOf(cluster, 1, "readyz"))).IsSuccessStatusCode);
+        await PutAsync(cluster, 1);
+    }
+
+    [SmallDiskFact]
     public async Task A_lease_is_renewed_and_expires_on_a_full_disk_and_its_keys_give_their_room_back()
     {
         using RealCluster cluster = await StartAsync(megabytes: 40);

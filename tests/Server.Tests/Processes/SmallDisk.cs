@@ -24,6 +24,29 @@ internal sealed class SmallDisk(string directory, int megabytes)
         return [.. Unshare, "sh", "-c", $"{mount}; {(runsTwice ? "\"$@\"; " : "")}exec \"$@\"", directory];
     }
 
+    /// <summary>The same with so many inodes.</summary>
+    public string[] AroundWithInodes(int inodes) => [.. Unshare, "sh", "-c", $"mount -t tmpfs -o size={megabytes}m,nr_inodes={inodes} tmpfs \"$0\" || exit 1; exec \"$@\"", directory];
+
+    /// <summary>Takes every inode that is left.</summary>
+    /// <returns>The files that have them.</returns>
+    public List<string> TakeInodes(RealNode node)
+    {
+        List<string> taken = [];
+        try
+        {
+            while (true)
+            {
+                string path = $"{FillerOf(node)}-{taken.Count}";
+                File.Create(path).Dispose();
+                taken.Add(path);
+            }
+        }
+        catch (IOException)
+        {
+            return taken;
+        }
+    }
+
     /// <summary>The same, but another server runs first, with the same arguments, until it is ended.</summary>
     public string[] AroundAfter(string program) =>
         [.. Unshare, "sh", "-c", $"mount -t tmpfs -o size={megabytes}m tmpfs \"$0\" || exit 1; '{program}' \"$2\" \"$3\"; exec \"$@\"", directory];

@@ -117,7 +117,7 @@ internal sealed class NodeCondition(
 
     private static string DiskFull =>
         "The disk of this node is full, and the reserve for deletions is used up. Make room on the volume of its data directory; it needs no restart. "
-        + "A node that starts from a backup needs twice its size.";
+        + "If the volume shows free space, check its inodes (df -i) and quotas. A node that starts from a backup needs twice its size.";
 
     private string? OfMajority
     {
