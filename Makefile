@@ -24,7 +24,7 @@ UNIT_PROJECTS := Core Storage.Faster Storage Interleaving Runtime Network
 
 # Only a name on the command line counts: PROJECT and TEST are common in an environment.
 $(foreach name,PROJECT TEST,$(if $(filter environment,$(origin $(name))),$(eval $(name) :=)))
-RUN_TESTS = $(if $(TEST),FILTER='FullyQualifiedName~$(TEST)') ANALYZERS=$${ANALYZERS:-false} .ci/test.sh
+RUN_TESTS = $(if $(TEST),FILTER='FullyQualifiedName~$(TEST)$(if $(filter test-unit,$@),&Size!=Long)') ANALYZERS=$${ANALYZERS:-false} .ci/test.sh
 
 RELEASE_CHECK = PROPERTY_SEEDS=$(PROPERTY_SEEDS) KILL_SECONDS=$(KILL_SECONDS) ETCD_SEEDS=$(ETCD_SEEDS) SOAK_MINUTES=$(SOAK_MINUTES) \
 	FUZZ_MINUTES=$(FUZZ_MINUTES) .ci/release-check

@@ -26,8 +26,8 @@ build() {
 # Prints the project file that a name or a path means.
 find_project() {
   local path
-  for path in "$1" "${1%/}"/*.csproj tests/"$1"/*.csproj tests/"$1".Tests/*.csproj; do
-    if [ -f "$path" ] && [[ $path = *.csproj ]]; then echo "$path"; return; fi
+  for path in tests/"$1".Tests/*.csproj tests/"$1"/*.csproj "$1" "${1%/}"/*.csproj; do
+    if [ -f "$path" ] && [[ $path = *[Tt]ests/*.csproj ]]; then echo "$path"; return; fi
   done
   return 1
 }

@@ -133,7 +133,7 @@ public sealed partial class Node
         if (IsStrangersSession(kind, payload)) return Refusal.NoLeader;
         Refusal? refusal = RefusalByDisk(kind, payload) ?? RefusalByMachines(payload) ?? RefusalByBacklog(payload, waited)
             ?? RefusalByLevel(payload) ?? _timer.RefusalOf(_applier, payload);
-        if (refusal is not null) return refusal;
+        if (refusal is not null) return InRollout(refusal, payload);
         if (!_raft.TakesProposals || !IsConnectedToQuorum) return Refusal.NoLeader;
         if (kind != EntryKind.Command) return null;
         if (_pages?.NeedsLostValue(payload) == true) return new(CommandStatus.NoLeader, RefusalCause.LostValue);

@@ -22,6 +22,9 @@ public sealed partial class Node
         return Machines.RefusalOf(_machineHolder!.PartOf(envelope.Command), _now);
     }
 
+    private Refusal InRollout(Refusal refusal, ReadOnlySpan<byte> payload) => Machines is not null && SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)
+        ? NewerCode.Explain(refusal, _machineHolder!.PartOf(envelope.Command), Machines.Set.Registry, Id) : refusal;
+
     private bool MakesRoomInMachine(ReadOnlySpan<byte> payload) =>
         Machines is not null && SessionEnvelope.TryRead(payload, out SessionEnvelope envelope) && Machines.MakesRoom(_machineHolder!.PartOf(envelope.Command));
 

@@ -76,6 +76,8 @@ internal static class RefusalErrors
             RefusalCause.VersionNotRaised => $"{lacksWord} {raise}",
             RefusalCause.VersionNotDeclared => $"{lacksWord} Declare version {refusal.Limit + 1} in its constructor. {raise}",
             RefusalCause.MemberOutdated => $"The command uses \"{subject}\", which {target} on node {node} cannot read. Update that node first.",
+            RefusalCause.LeaderOutdated =>
+                $"The leader cannot read this command for {target}, and node {node} runs newer code. The command may use something new. {raise} {subject}".TrimEnd(),
             RefusalCause.HeapBeingMeasured => $"The heap of node {node} is nearly full, and it is measuring the state of \"{machine}\". Try again.",
             RefusalCause.HeapFull =>
                 $"The state machine \"{machine}\" has no room to grow on node {node}, whose heap of {refusal.Limit >> 20} MiB is nearly full. {NothingWritten}. "

@@ -47,6 +47,9 @@ internal sealed class Vocabulary
 
     public static uint HashOf(string word) => XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(word));
 
+    /// <summary>The word for the name of a service's command.</summary>
+    public static string WordOf(ServiceCommand.Call call) => $"{Root}={call.Message}";
+
     /// <summary>A hash of the words in their order, of the types of the values, and of whatever else decides how they are written.</summary>
     public uint ShapeWith(string circumstances)
     {
@@ -60,7 +63,7 @@ internal sealed class Vocabulary
 
     /// <summary>The same for a service's command.</summary>
     public string? FindIn(ServiceCommand.Call call, Predicate<string> isSought) =>
-        $"{Root}={call.Message}" is var word && isSought(word) ? word : FindIn(call.Json.Span, call.Message, isSought);
+        WordOf(call) is var word && isSought(word) ? word : FindIn(call.Json.Span, call.Message, isSought);
 
     private string? FindIn(ReadOnlySpan<byte> command, string owner, Predicate<string> isSought)
     {

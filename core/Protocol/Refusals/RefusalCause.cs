@@ -89,4 +89,7 @@ internal enum RefusalCause : byte
 
     /// <summary>The JSON does not fit the command's type, for the reason that the subject gives.</summary>
     UnfitJson = 28,
+
+    /// <summary>The leader cannot read the command, and the node runs newer code that may. The subject says what the leader could not read, if that is known.</summary>
+    LeaderOutdated = 29,
 }

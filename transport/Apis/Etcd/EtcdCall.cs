@@ -11,6 +11,8 @@ namespace DEngine.Etcd;
 /// <param name="Node">Remembers what it has answered.</param>
 internal readonly record struct EtcdCall(NodeParts Parts, IKeyValueClient Client, EtcdNode Node)
 {
+    private NodeParts Parts { get; } = Parts;
+
     public ClusterView View => Parts.View;
 
     public NodeStore Keys => Parts.Store;

@@ -58,8 +58,8 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
         RequestBody body = await RequestReader.ReadAsync(
             context, RequestFields.NodeId, RequestFields.NodeId, limits, limits.BodyBytesMax).ConfigureAwait(false);
         if (await LeaderRelay.TryAsync(context, node.Require().View, $"{{\"node_id\":{body.NodeId}}}").ConfigureAwait(false)) return;
-        NodeParts parts = await RequireLeaderAsync(context, "replace a member").ConfigureAwait(false);
-        await parts.Members.ReplaceMemberAsync(Callers.AdministratorOf(context), body.NodeId, context.RequestAborted).ConfigureAwait(false);
+        MemberOrders orders = await RequireLeaderAsync(context, "replace a member").ConfigureAwait(false);
+        await orders.ReplaceMemberAsync(Callers.AdministratorOf(context), body.NodeId, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, body.NodeId, static (json, id) => json.WriteNumber("node_id"u8, id)).ConfigureAwait(false);
     }
 
@@ -68,8 +68,8 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
     {
         _ = await RequestReader.ReadAsync(context, RequestFields.None, RequestFields.None, limits, limits.BodyBytesMax).ConfigureAwait(false);
         if (await LeaderRelay.TryAsync(context, node.Require().View, "{}").ConfigureAwait(false)) return;
-        NodeParts parts = await RequireLeaderAsync(context, "raise the feature level").ConfigureAwait(false);
-        string level = await parts.Members.UpgradeAsync(Callers.AdministratorOf(context), context.RequestAborted).ConfigureAwait(false);
+        MemberOrders orders = await RequireLeaderAsync(context, "raise the feature level").ConfigureAwait(false);
+        string level = await orders.UpgradeAsync(Callers.AdministratorOf(context), context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, level, static (json, level) => json.WriteString("feature_level"u8, level)).ConfigureAwait(false);
     }
 
@@ -98,7 +98,7 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
     public async Task HealthAsync(HttpContext context)
     {
         if (node.Parts is { View.Metrics.DoubtIndex: > 0 } parts)
-            await ThrowUnlessReadyAsync(parts, context).ConfigureAwait(false);
+            await ThrowUnlessReadyAsync(parts.Readiness, parts.View, context).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, node.Parts, static (json, parts) =>
         {
             json.WriteString("status"u8, "alive"u8);
@@ -112,7 +112,7 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
     public async Task ReadyAsync(HttpContext context)
     {
         NodeParts parts = node.RequireReady();
-        await ThrowUnlessReadyAsync(parts, context).ConfigureAwait(false);
+        await ThrowUnlessReadyAsync(parts.Readiness, parts.View, context).ConfigureAwait(false);
         await WriteRoleAsync(context, await parts.View.GetStatusAsync(context.RequestAborted).ConfigureAwait(false)).ConfigureAwait(false);
     }
 
@@ -126,7 +126,7 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
     private async Task RoleAsync(HttpContext context, NodeRole role)
     {
         NodeParts parts = node.RequireReady();
-        await ThrowUnlessReadyAsync(parts, context).ConfigureAwait(false);
+        await ThrowUnlessReadyAsync(parts.Readiness, parts.View, context).ConfigureAwait(false);
         EngineStatus status = await parts.View.GetStatusAsync(context.RequestAborted).ConfigureAwait(false);
         if (status.Role != role)
             throw new ApiException(ApiError.NotReady($"this node is a {NameOf(status.Role)}, not a {NameOf(role)}") with { Leader = LeaderOf(status) });
@@ -151,11 +151,11 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
         await ApiResponse.WriteAsync(context, changed, static (json, changed) => json.WriteBoolean("changed"u8, changed)).ConfigureAwait(false);
     }
 
-    private static async Task ThrowUnlessReadyAsync(NodeParts parts, HttpContext context)
+    private static async Task ThrowUnlessReadyAsync(NodeReadiness judge, ClusterView view, HttpContext context)
     {
-        Readiness readiness = await parts.Readiness.GetReadinessAsync(context.RequestAborted).ConfigureAwait(false);
+        Readiness readiness = await judge.GetReadinessAsync(context.RequestAborted).ConfigureAwait(false);
         if (!readiness.IsReady)
-            throw new ApiException(ApiError.NotReady(readiness.Reason) with { Leader = parts.View.Leader });
+            throw new ApiException(ApiError.NotReady(readiness.Reason) with { Leader = view.Leader });
     }
 
     private static Task WriteRoleAsync(HttpContext context, EngineStatus status) =>
@@ -234,12 +234,12 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
     /// The engine of this node, which leads: only a leader can do <paramref name="what"/>. While there is none, nothing is wrong with the request: it is worth
     /// repeating.
     /// </summary>
-    private async Task<NodeParts> RequireLeaderAsync(HttpContext context, string what)
+    private async Task<MemberOrders> RequireLeaderAsync(HttpContext context, string what)
     {
         NodeParts parts = node.Require();
         EngineStatus status = await parts.View.GetStatusAsync(context.RequestAborted).ConfigureAwait(false);
         if (status.Role == NodeRole.Leader)
-            return parts;
+            return parts.Members;
         throw new ApiException(LeaderOf(status) is { } leader
             ? ApiError.Conflict($"only the leader can {what}, and this node is not it; ask the leader", leader)
             : ApiError.NoLeader($"only the leader can {what}, and there is none at the moment; try again"));

@@ -23,24 +23,24 @@ internal sealed class ServiceApi(NodeHandle node, RequestLimits limits)
         : message == "events" && !HttpMethods.IsPost(request.Method) ? EventsRoute
         : MessageRoute;
 
-    public Task CallAsync(HttpContext context) => WithErrorsAsync(context, async (parts, request, service, message) =>
+    public Task CallAsync(HttpContext context) => WithErrorsAsync(context, async (gateway, request, service, message) =>
     {
         ReadConsistency? consistency = ConsistencyNames.Find(new QueryText(context.Request.QueryString.Value, "consistency"));
-        if (consistency is { } asked && !parts.Store.Grants(asked))
-            throw Invalid($"this node reads with {parts.View.Options.ReadConsistency.DefaultPolicy} only (raft.read_consistency.allow_client_override); leave consistency out");
+        if (consistency is { } asked && !node.Require().Store.Grants(asked))
+            throw Invalid($"this node reads with {node.Require().View.Options.ReadConsistency.DefaultPolicy} only (raft.read_consistency.allow_client_override); leave consistency out");
         string key = KeyOf(context.Request);
-        PlainMessage admitted = await parts.Gateway.AdmitAsync(request, service, message, context.RequestAborted).ConfigureAwait(false);
+        PlainMessage admitted = await gateway.AdmitAsync(request, service, message, context.RequestAborted).ConfigureAwait(false);
         byte[] json = await RequestReader.ReadAsync(context, limits, limits.ValueBytesMax, 0, static (body, _, _) => BodyOf(body)).ConfigureAwait(false);
         node.TellStanding(context);
         if (admitted.IsQuery) await WriteReadAsync(context, await admitted.QueryAsync(json, consistency, context.RequestAborted).ConfigureAwait(false)).ConfigureAwait(false);
         else await WriteAsync(context, await admitted.SendAsync(json, key, context.RequestAborted).ConfigureAwait(false)).ConfigureAwait(false);
     });
 
-    public Task ReadEventsAsync(HttpContext context) => WithErrorsAsync(context, async (parts, request, service, _) =>
+    public Task ReadEventsAsync(HttpContext context) => WithErrorsAsync(context, async (gateway, request, service, _) =>
     {
         QueryText query = new(context.Request.QueryString.Value, "after", "wait_secs");
         TimeSpan wait = TimeSpan.FromSeconds(query.FindNumber("wait_secs", 0, ServiceRead.WaitMsMax / 1000) ?? 0);
-        using HeldConnections.Place? place = wait > TimeSpan.Zero ? limits.Held.Take(context, parts.View) : null;
+        using HeldConnections.Place? place = wait > TimeSpan.Zero ? limits.Held.Take(context, node.Require().View) : null;
         using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, node.Stopping);
         EventPosition after = query.FindText("after") switch
         {
@@ -50,10 +50,10 @@ internal sealed class ServiceApi(NodeHandle node, RequestLimits limits)
         };
         EventPage page = await ReadPageAsync(new ServiceRead.Events(service, after, wait)).ConfigureAwait(false);
         if (page.Status != EventPageStatus.Ok) throw ServiceErrors.EventsLost(service, after, page);
-        await WriteReadAsync(context, JsonOf(page, service, parts.Gateway)).ConfigureAwait(false);
+        await WriteReadAsync(context, JsonOf(page, service, gateway)).ConfigureAwait(false);
 
         async Task<EventPage> ReadPageAsync(ServiceRead read) =>
-            ((ServiceAnswer.Events)await parts.Gateway.ReadAsync(request, read, consistency: null, ending.Token).ConfigureAwait(false)).Page;
+            ((ServiceAnswer.Events)await gateway.ReadAsync(request, read, consistency: null, ending.Token).ConfigureAwait(false)).Page;
     });
 
     private static (string Service, string Message)? NamesIn(HttpRequest request) =>
@@ -116,12 +116,12 @@ internal sealed class ServiceApi(NodeHandle node, RequestLimits limits)
     }
 
     /// <summary>Runs a handler with the names in its path, and gives the errors that only services have their answers.</summary>
-    private async Task WithErrorsAsync(HttpContext context, Func<NodeParts, RequestContext, string, string, Task> handler)
+    private async Task WithErrorsAsync(HttpContext context, Func<ServiceGateway, RequestContext, string, string, Task> handler)
     {
         (string service, string message) = NamesIn(context.Request)!.Value;
         try
         {
-            await handler(node.Require(), new RequestContext(Callers.Of(context)) { IsRemote = true }, service, message).ConfigureAwait(false);
+            await handler(node.Require().Gateway, new RequestContext(Callers.Of(context)) { IsRemote = true }, service, message).ConfigureAwait(false);
         }
         catch (InvalidRequestException unknown) when (unknown.Code == ErrorCodes.NotFound)
         {

@@ -39,10 +39,11 @@ internal sealed class ReleasedRefusals(StoreService service, LoopCalls loop)
         };
     }
 
-    /// <summary>A full disk and a full heap last, and this node sees them. Only the bound of events can have passed since the refusal.</summary>
+    /// <summary>A handler makes room at any moment, so the bound of events may be gone when this node looks. The text says that this is not certain.</summary>
     private StorageFullException? OfPassedBound(HostedMachine machine) =>
         service.Loop.Counters[NodeNumber.DiskPressure] == (long)DiskPressure.None
         && machine.Service?.Published.Events is { Handlers.IsEmpty: false, Dropped.Number: > 0 } events
-            ? new($"Nothing was written: the events of \"{machine.Name}\" had reached their bound of {events.BytesMax} bytes, and a handler has made room since. Try again.")
+            ? new($"Nothing was written: \"{machine.Name}\" had no room, and DEngine 0.4 does not say where. Its events may have reached their bound of {events.BytesMax} "
+                + "bytes until a handler caught up. Try again. If this lasts, the leader's disk may be nearly full; the leader's log says so.")
             : null;
 }

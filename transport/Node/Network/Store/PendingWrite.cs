@@ -85,7 +85,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
             : _outcome == OperationOutcome.Applied && (form.Machine is not null || _simple.Status == KeyValueStatus.Ok);
         if (_outcome != OperationOutcome.Unknown && AccessRefusal.In(_simple) is not AccessVerdict.Allowed and var verdict) _ = RepeatAsync(verdict);
         else if (isDone) Finish(error: null);
-        else Finish(_simple.Status == KeyValueStatus.QuotaExceeded ? StoreErrors.QuotaExceeded() : ErrorOf(_outcome == OperationOutcome.Applied ? Refusal.Unreadable : _refusal));
+        else Finish(_simple.Status == KeyValueStatus.QuotaExceeded ? StoreErrors.QuotaExceeded() : ErrorOf(_outcome == OperationOutcome.Applied ? Refusal.Unreadable.At(new(service.Node)) : _refusal));
     }
 
     protected override void OnCancelled()

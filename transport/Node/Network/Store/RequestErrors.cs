@@ -35,11 +35,18 @@ internal sealed class RequestErrors(TimeSpan timeout, Func<string?> whyRefused, 
     /// <param name="cancellationToken">The caller's.</param>
     public Exception Of(Refusal refusal, long fence, CancellationToken cancellationToken)
     {
-        if (refusal.Status == CommandStatus.NoLeader && cancellationToken.IsCancellationRequested)
+        if (refusal.Status != CommandStatus.NoLeader) return refusal.ToException();
+        if (cancellationToken.IsCancellationRequested)
             return new OperationCanceledException("The write was cancelled before a leader took it: it has not happened, and will not.", cancellationToken);
-        if (!refusal.IsOfNoLeader()) return refusal.ToException(leader());
-        return fence == 0 ? NotTaken("write") : new NoLeaderException(
-            $"Nothing was written: this leader service belongs to term {fence}, in which its node no longer leads or reaches no majority. Let the service end.", leader());
+
+        // The refusal is that of the last attempt. What has become of this node since then outranks it.
+        if (fence != 0 && (refusal.IsOfNoLeader() || leader()?.Term != fence))
+        {
+            return new NoLeaderException(
+                $"Nothing was written: this leader service belongs to term {fence}, in which its node no longer leads or reaches no majority. Let the service end.", leader());
+        }
+
+        return refusal.IsOfNoLeader() ? NotTaken("write") : Refusal() ?? refusal.ToException(leader());
     }
 
     /// <inheritdoc cref="Of(Protocol.Messages.Refusal, long, CancellationToken)" path="/param"/>

@@ -1,0 +1,45 @@
+using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Named;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Services;
+
+namespace DEngine.Core.Nodes.Machines;
+
+/// <summary>
+/// During a rollout, a command that the leader cannot read may be right for the newer code of another member. Members announce their code in the log, so the
+/// leader can name the rollout as the cause, and not blame the caller.
+/// </summary>
+internal static class NewerCode
+{
+    /// <param name="refusal">By the leader's own code. It stays unless newer code explains it.</param>
+    /// <param name="command">Without its session.</param>
+    /// <param name="registry">The announcements.</param>
+    /// <param name="leader">This node.</param>
+    public static Refusal Explain(Refusal refusal, ReadOnlySpan<byte> command, MachineRegistry registry, NodeId leader)
+    {
+        if (refusal.Cause is not (RefusalCause.UnknownService or RefusalCause.UnknownMessage or RefusalCause.UnfitJson or RefusalCause.Unreadable)) return refusal;
+        bool isOfService = ServiceCommand.TryFind(command, out ReadOnlySpan<byte> named);
+        if (!NamePrefix.IsIn(named) || !registry.Programs.ContainsKey(leader.Value)) return refusal;
+        string name = NamePrefix.NameIn(named);
+        MachineCode? own = registry.CodeOf(leader, name);
+        foreach ((uint member, Announcement program) in registry.Programs)
+        {
+            if (program.Machines.GetValueOrDefault(name) is not { } other) continue;
+            if (own is null) return new(CommandStatus.Malformed, RefusalCause.MachineMissing) { Machine = name };
+            if (refusal.Cause is RefusalCause.UnfitJson or RefusalCause.Unreadable)
+            {
+                bool readsMore = other.Words.Count == 0 ? other.Version > own.Version : !other.Words.TrueForAll(own.Knows);
+                if (readsMore) return refusal with { Cause = RefusalCause.LeaderOutdated, Machine = name, Node = new NodeId(member) };
+            }
+            else if (isOfService && ServiceCommand.TryRead(NamePrefix.After(named).ToArray()) is ServiceCommand.Call call
+                && Vocabulary.WordOf(call) is var word && other.Knows(Vocabulary.HashOf(word)) && !own.Knows(Vocabulary.HashOf(word)))
+            {
+                RefusalCause cause = other.Version > own.Version ? RefusalCause.VersionNotRaised : RefusalCause.VersionNotDeclared;
+                return new(CommandStatus.Malformed, cause) { Machine = name, Subject = word, Amount = other.Version, Limit = own.Version };
+            }
+        }
+
+        return refusal;
+    }
+}
