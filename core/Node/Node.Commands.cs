@@ -1,4 +1,3 @@
-using DEngine.Core.DiskSpace;
 using DEngine.Core.Memory;
 using DEngine.Core.Output;
 using DEngine.Core.Pacing;
@@ -148,7 +147,7 @@ public sealed partial class Node
         if (!_freeSpace.BlocksGrowth(bytes)) return null;
         NodeId full = _freeSpace.IsOwnDiskFull(bytes) ? Id : _fullDisks.FullVoter;
         if (_freeSpace.IsReserveUsedUp(bytes, _now) || _storeKeeper is null) return new(CommandStatus.StorageFull, RefusalCause.DiskExhausted) { Node = full };
-        return DiskGrowth.IsCausedBy(kind, payload) && !MakesRoomInMachine(payload) ? new(CommandStatus.StorageFull, RefusalCause.DiskFull) { Node = full } : null;
+        return AddsData(kind, payload) ? new(CommandStatus.StorageFull, RefusalCause.DiskFull) { Node = full } : null;
     }
 
     private bool IsFull(ReadOnlySpan<byte> payload) => RenewalReserve.IsFull(

@@ -1,4 +1,6 @@
+using DEngine.Core.DiskSpace;
 using DEngine.Core.Nodes.Machines;
+using DEngine.Core.Persistence;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Protocol.Client;
@@ -25,8 +27,19 @@ public sealed partial class Node
     private Refusal InRollout(Refusal refusal, ReadOnlySpan<byte> payload) => Machines is not null && SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)
         ? NewerCode.Explain(refusal, _machineHolder!.PartOf(envelope.Command), Machines.Set.Registry, Id) : refusal;
 
-    private bool MakesRoomInMachine(ReadOnlySpan<byte> payload) =>
-        Machines is not null && SessionEnvelope.TryRead(payload, out SessionEnvelope envelope) && Machines.MakesRoom(_machineHolder!.PartOf(envelope.Command));
+    /// <summary>A leader admits by this rule, and every log writes by it, or an admitted command could block the log of a full follower (D7).</summary>
+    private bool AddsData(EntryKind kind, ReadOnlySpan<byte> payload) => DiskGrowth.IsCausedBy(kind, payload)
+        && !(Machines is not null && SessionEnvelope.TryRead(payload, out SessionEnvelope envelope) && Machines.MakesRoom(_machineHolder!.PartOf(envelope.Command)));
+
+    private bool AddsData(PersistBatch batch)
+    {
+        foreach (ref readonly Entry entry in batch.Entries)
+        {
+            if (AddsData(entry.Kind, entry.Payload.Span)) return true;
+        }
+
+        return false;
+    }
 
     /// <summary>Without a session: a control command that is applied twice changes nothing the second time.</summary>
     private void SubmitControl(byte[] command)

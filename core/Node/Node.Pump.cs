@@ -76,6 +76,7 @@ public sealed partial class Node
         _raft.SealPersist();
         PersistBatch batch = effects.Persist;
         _freeSpace.SetLimits(batch, _saves.IsSaving);
+        batch.MakesRoom = _raft.IsRoomShort && Machines is { Set.Replicas.IsEmpty: false } && !AddsData(batch);
         _submitted.Enqueue((batch.Ticket, batch));
         effects.Persist = _spareBatches.TryPop(out PersistBatch? spare) ? spare : new PersistBatch();
         _ports.Persistence.Submit(batch);

@@ -39,8 +39,11 @@ internal sealed class LogRoom(ILogStorage storage, LogWorkOptions options)
     }
 
     /// <summary>Whether a write may be tried. Half of the margin is for what a log takes ahead of use; deletions leave only a sixteenth of it.</summary>
-    public bool Admits(PersistBatch part, long bytes) =>
-        !part.HasCommands || Leaves(_leavesFree, bytes + (options.RoomMarginBytes / 2)) || (_isOfStore && Leaves(1, bytes + (options.RoomMarginBytes / 16)) && !AddsData(part));
+    /// <param name="part">What is written at once.</param>
+    /// <param name="bytes">Its size.</param>
+    /// <param name="makesRoom">See <see cref="PersistBatch.MakesRoom"/> of the whole batch.</param>
+    public bool Admits(PersistBatch part, long bytes, bool makesRoom = false) => !part.HasCommands || Leaves(_leavesFree, bytes + (options.RoomMarginBytes / 2))
+        || (_isOfStore && Leaves(1, bytes + (options.RoomMarginBytes / 16)) && (makesRoom || !AddsData(part)));
 
     public void OnWritten(long bytes) => _written += bytes + Entry.HeaderSize;
 

@@ -254,7 +254,7 @@ public sealed class LogWork
             PersistBatch part = _parts.Current;
             while (true)
             {
-                bool isAdmitted = _room.Admits(part, _parts.CurrentBytes);
+                bool isAdmitted = _room.Admits(part, _parts.CurrentBytes, batch.MakesRoom);
                 if (isAdmitted && TryWritePart(part)) break;
                 _isRefusedDespiteRoom = isAdmitted && _storage.FreeBytes - _parts.CurrentBytes > AmpleBytes;
                 if (!TryMakeRoom()) return false;

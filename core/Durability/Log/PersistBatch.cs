@@ -57,6 +57,9 @@ public sealed class PersistBatch
     /// <summary>The node has a key-value store, so commands that add no data can be recognised, and need not leave <see cref="LeavesFree"/> alone.</summary>
     internal bool IsOfStore { get; set; }
 
+    /// <summary>Its commands add no data, by the word of the application's state machines, which the log cannot ask. They pass as deletions do.</summary>
+    internal bool MakesRoom { get; set; }
+
     /// <summary>A snapshot is being written meanwhile, and takes of what is left free.</summary>
     public bool IsBesideSnapshot { get; set; }
 
@@ -111,6 +114,7 @@ public sealed class PersistBatch
         FullBelow = 0;
         IsBesideSnapshot = false;
         IsOfStore = false;
+        MakesRoom = false;
         HardState = null;
         TruncateFrom = null;
         RestartsBehind = 0;

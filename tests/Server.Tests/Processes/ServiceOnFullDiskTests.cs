@@ -1,3 +1,4 @@
+using DEngine.Core.StateMachine;
 using DEngine.Protocol.Identity;
 
 namespace DEngine.Server.Tests.Processes;
@@ -7,15 +8,21 @@ public sealed class ServiceOnFullDiskTests
 {
     public const string Verb = "service-on-full-disk";
 
+    private const string OfFollowers = "The disk of node 2 is full";
+
     [SmallDiskFact]
     public Task A_command_is_refused_for_the_disk_and_passes_when_there_is_room() => RunAsync(FeatureLevel.Newest, "The disk of node 1 is full");
 
     [SmallDiskFact]
     public Task The_disk_is_named_too_when_a_release_that_names_no_cause_leads() => RunAsync(FeatureLevel.Fourth, "The disk of the leader");
 
+    [SmallDiskFact]
+    public Task A_command_that_shrinks_passes_when_only_the_followers_are_full() => RunAsync(FeatureLevel.Newest, OfFollowers);
+
     /// <summary>The application. Its handler has handled every event, and old events have been dropped, when the disk fills.</summary>
     internal static async Task<int> ServeAsync(string volume, string level, string cause)
     {
+        if (cause == OfFollowers) return await ServeWithFullFollowersAsync(volume);
         StoredEventOptions events = new StoredEventOptions { BytesMax = 16 << 10 }.AddHandler<Shop.Bought>("Mailer", (_, _, _) => Task.CompletedTask);
         var services = new EngineServices
         {
@@ -49,6 +56,25 @@ public sealed class ServiceOnFullDiskTests
         return 0;
     }
 
+    /// <summary>Nodes 2 and 3 share the volume, and node 1 leads from another one.</summary>
+    private static async Task<int> ServeWithFullFollowersAsync(string volume)
+    {
+        var services = new EngineServices { StateMachines = { ["pile"] = () => new Pile() }, RequestTimeout = TimeSpan.FromSeconds(30) };
+        await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(3, services, options =>
+        {
+            if (options.Cluster.NodeId != 1) options.Cluster.DbRootDir = Path.Combine(volume, "db");
+        });
+        await cluster[1].TransferLeadershipAsync(1);
+        IServiceClient pile = cluster[1].Service("pile");
+        await pile.SendAsync(new Pile.Add());
+
+        await File.WriteAllBytesAsync(Path.Combine(volume, "filler"), new byte[new DriveInfo(volume).AvailableFreeSpace - (3 << 20)]);
+        await Waiting.UntilAsync(() => cluster.Running.All(engine => engine.Metrics.RefusesGrowth));
+        Assert.StartsWith(OfFollowers, await RefusalAsync(pile.SendAsync(new Pile.Add())), StringComparison.Ordinal);
+        Assert.Equal(0, await pile.SendAsync(new Pile.Clear()));
+        return 0;
+    }
+
     private static async Task<string?> RefusalAsync<T>(ValueTask<T> write) =>
         await Record.ExceptionAsync(write.AsTask) is { } error ? Assert.IsType<StorageFullException>(error).Message : null;
 
@@ -66,5 +92,19 @@ public sealed class ServiceOnFullDiskTests
         {
             volume.Delete(recursive: true);
         }
+    }
+
+    private sealed class Pile : ReplicatedService<int>
+    {
+        public Pile()
+            : base(0)
+        {
+            AddCommand<Add, int>((height, _, _) => (height + 1, height + 1));
+            AddCommand<Clear, int>((_, _, _) => (0, 0)).Shrinks();
+        }
+
+        public sealed record Add : ICommand<int>;
+
+        public sealed record Clear : ICommand<int>;
     }
 }

@@ -30,8 +30,8 @@ internal sealed class FullDisks(RaftNode raft, INetwork network, MessageSender s
     /// <summary>The same at a leader, even if every voter that is away came back with room. Only that is worth giving history up for.</summary>
     public bool BlockGrowthForGood => _full.Count > 0 && raft.IsLeader && !raft.Membership.IsQuorum(node => !IsFull(node));
 
-    /// <summary>At a leader: a voter whose disk is full, if there is one.</summary>
-    public NodeId FullVoter => _full.Find(full => raft.Membership.IsVoter(full.Peer)).Peer;
+    /// <summary>At a leader: the first voter whose disk is full, if there is one.</summary>
+    public NodeId FullVoter => Array.Find(raft.Membership.Voters.ToArray(), IsFull);
 
     public void OnNotice(NodeId from, in MemoryNotice notice, TimeSpan now)
     {
