@@ -312,9 +312,9 @@ internal static class RequestReader
         if (body.Has(RequestFields.Key))
             JudgeKey(body.Key.Length, limits);
         if (body.Value.Length > limits.ValueBytesMax)
-            throw TooLarge($"value has {body.Value.Length} bytes; at most {limits.ValueBytesMax} are allowed");
+            throw TooLarge($"value has {body.Value.Length} bytes; at most {limits.ValueBytesMax} are allowed (raft.limits.max_value_bytes)");
         if (body.Expected is { } expected && expected.Length > limits.ValueBytesMax)
-            throw TooLarge($"expected has {expected.Length} bytes; at most {limits.ValueBytesMax} are allowed");
+            throw TooLarge($"expected has {expected.Length} bytes; at most {limits.ValueBytesMax} are allowed (raft.limits.max_value_bytes)");
     }
 
     public static void JudgeKey(int bytes, RequestLimits limits)
@@ -322,7 +322,7 @@ internal static class RequestReader
         if (bytes == 0)
             throw Invalid("the key is empty; a key must have at least one byte");
         if (bytes > limits.KeyBytesMax)
-            throw TooLarge($"the key has {bytes} bytes; at most {limits.KeyBytesMax} are allowed");
+            throw TooLarge($"the key has {bytes} bytes; at most {limits.KeyBytesMax} are allowed (raft.limits.max_key_bytes)");
     }
 
     private static string Show(RequestFields fields) =>
@@ -341,7 +341,7 @@ internal static class RequestReader
 
     private static ApiException TooLarge(string message) => new(ApiError.TooLarge(message));
 
-    private static ApiException TooLarge(long bytesMax) => TooLarge($"the body is larger than {bytesMax} bytes");
+    private static ApiException TooLarge(long bytesMax) => TooLarge($"the body is larger than {bytesMax} bytes, which follows from raft.limits.max_value_bytes");
 
     /// <summary>What is text or base64, which only the whole body tells.</summary>
     private struct TextSlots

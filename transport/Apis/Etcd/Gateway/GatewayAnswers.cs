@@ -23,9 +23,9 @@ internal static class GatewayAnswers
         : SendAsync(context, StatusCodes.Status200OK, json => ProtoJsonWriter.WriteFields(json, answer));
 
     /// <summary>The body is etcd's, whose clients compare its text. So DEngine's own words for the cause go into a header, in printable ASCII.</summary>
-    public static Task WriteErrorAsync(HttpContext context, Status error, int? httpStatus = null, DEngineException? cause = null)
+    public static Task WriteErrorAsync(HttpContext context, Status error, int? httpStatus = null, string? cause = null)
     {
-        if (cause is not null) context.Response.Headers[DetailHeader] = string.Concat(cause.Message.Take(DetailLengthMax).Select(static c => c is >= ' ' and <= '~' ? c : '?'));
+        if (cause is not null) context.Response.Headers[DetailHeader] = string.Concat(cause.Take(DetailLengthMax).Select(static c => c is >= ' ' and <= '~' ? c : '?'));
         return SendAsync(context, httpStatus ?? HttpStatusOf(error.StatusCode), json =>
         {
             json.WriteString("error"u8, error.Detail);

@@ -36,7 +36,7 @@ internal sealed class JsonGateway
         {
             Status status = Translate(error, _node, context);
             if (context.Response.HasStarted) context.Abort();
-            else await GatewayAnswers.WriteErrorAsync(context, status, cause: error as DEngineException).ConfigureAwait(false);
+            else await GatewayAnswers.WriteErrorAsync(context, status, cause: CauseOf(error)).ConfigureAwait(false);
         }
     }
 
@@ -72,6 +72,13 @@ internal sealed class JsonGateway
 
         return method.Serve(context);
     }
+
+    private static string? CauseOf(Exception error) => error switch
+    {
+        DEngineException refusal => refusal.Message,
+        ApiException refusal => refusal.Error.Message,
+        _ => null,
+    };
 
     private static Task RefuseMethodAsync(HttpContext context, string allowed)
     {

@@ -30,6 +30,7 @@ internal sealed class ReleasedRefusals(StoreService service, LoopCalls loop)
 
         return (outcome, obstacle) switch
         {
+            (_, { Cause: RefusalCause.UnknownService or RefusalCause.UnknownMessage }) => obstacle.ToException(),
             (OperationOutcome.Malformed, { Status: CommandStatus.Malformed or CommandStatus.NoLeader }) => (obstacle with { Status = CommandStatus.Malformed }).ToException(),
             (OperationOutcome.NoLeader, { Cause: RefusalCause.Halted })
                 or (OperationOutcome.StorageFull, { Status: CommandStatus.StorageFull })

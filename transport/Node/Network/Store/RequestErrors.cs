@@ -18,7 +18,9 @@ internal sealed class RequestErrors(TimeSpan timeout, Func<string?> whyRefused, 
 
     /// <summary>Null: the loop has the request.</summary>
     public static DEngineException? Of(PostResult posted) =>
-        posted == PostResult.Accepted ? null : posted == PostResult.Full ? new OverloadedException("Too many requests are waiting on this node.") : new NotReadyException(Stopped);
+        posted == PostResult.Accepted ? null
+        : posted == PostResult.Full ? new OverloadedException("Too many requests are waiting on this node. Nothing was written; send fewer at once, and try again.")
+        : new NotReadyException(Stopped);
 
     /// <summary>Null: requests are taken. Else the loop would refuse too, and say less: callers would ask again until their time is over.</summary>
     public DEngineException? Refusal() => whyRefused() is { } reason ? new NotReadyException(reason) : null;
