@@ -50,7 +50,13 @@ public sealed partial class RaftNode
     }
 
     /// <summary>Bytes of entries that the log may hold now, before everything that a snapshot covers is dropped.</summary>
-    public long LogBytesMax => _compaction.BytesMax(Snapshot.Bytes, Role == Role.Leader && Backlog.Files is null && _progress.IsSendingSnapshot(_now));
+    public long LogBytesMax => _compaction.BytesMax(Snapshot.Bytes, IsLeader && Backlog.Files is null && (_progress.IsSendingSnapshot(_now) || HasCatchUp));
+
+    /// <summary>A save would make a peer begin again: see <see cref="CatchUp"/>.</summary>
+    internal bool HasCatchUp => IsLeader && _progress.HasCatchUp;
+
+    /// <summary>So long a sound peer may show no progress with a state. One of release 0.3.0 reports nothing while it builds the state.</summary>
+    private TimeSpan TransferPatience => (_options.ElectionTimeoutMax * OfferSilenceTimeouts) + TimeSpan.FromSeconds(StateBytes / StateBytesPerSecondMin);
 
     /// <summary>A snapshot of this node's own state is durable: what it covers need not be kept.</summary>
     public void OnSnapshotSaved(SnapshotId snapshot, TimeSpan now)
@@ -113,8 +119,7 @@ public sealed partial class RaftNode
 
     private void GiveUpMendingIfHopeless(PeerProgress peer)
     {
-        TimeSpan patience = (_options.ElectionTimeoutMax * OfferSilenceTimeouts) + TimeSpan.FromSeconds(StateBytes / StateBytesPerSecondMin);
-        if (!IsStateDamaged && MayPause(peer.Id) && !peer.Owed.HasStalled(peer.TransferProgress, patience, _now)) return;
+        if (!IsStateDamaged && MayPause(peer.Id) && !peer.Owed.HasStalled(peer.TransferProgress, TransferPatience, _now)) return;
         peer.Owed.End();
         peer.GiveUpTransfer();
     }

@@ -120,6 +120,8 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
 
     internal OwedState Owed { get; } = new();
 
+    internal CatchUp CatchUp { get; } = new();
+
     /// <summary>How fast the peer acknowledges entries.</summary>
     internal RecentBytes AcceptedBytes { get; } = new();
 
@@ -127,7 +129,7 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
     /// Rises while a state gets closer to the peer: while the leader reads it, while the peer confirms its bytes, and while the peer builds it. Whatever waits
     /// for a transfer is patient for as long as this rises.
     /// </summary>
-    internal long TransferProgress => _transferSteps + (Transfer is { } transfer ? transfer.Confirmed + transfer.RestoreSteps : 0);
+    internal long TransferProgress => _transferSteps + (Transfer?.Progress ?? 0);
 
     /// <summary>The block of the backlog that was last read for the peer.</summary>
     internal RaftLog? Block { get; set; }

@@ -18,7 +18,10 @@ internal sealed class ProgressTracker(NodeId self, RaftOptions options)
     /// <summary>The other members, in order of id, and behind them those that have left.</summary>
     public ReadOnlySpan<PeerProgress> Peers => _peers;
 
-    /// <summary>What the oldest snapshot covers that is on its way to a peer; <see cref="long.MaxValue"/>: there is none.</summary>
+    /// <summary>
+    /// What the oldest snapshot covers that is on its way to a peer, or what a peer holds that catches up behind one.
+    /// <see cref="long.MaxValue"/>: there is none.
+    /// </summary>
     public long OldestTransferIndex
     {
         get
@@ -27,11 +30,15 @@ internal sealed class ProgressTracker(NodeId self, RaftOptions options)
             foreach (PeerProgress peer in _peers)
             {
                 if (peer.Transfer is { } transfer) oldest = Math.Min(oldest, transfer.Snapshot.Last.Index);
+                else if (peer.CatchUp.IsUnderWay) oldest = Math.Min(oldest, peer.Match);
             }
 
             return oldest;
         }
     }
+
+    /// <summary>Whether a peer makes progress with a snapshot file, or with the entries behind it.</summary>
+    public bool HasCatchUp => Array.Exists(_peers, static peer => peer.CatchUp.IsUnderWay);
 
     public PeerProgress? Find(NodeId id)
     {

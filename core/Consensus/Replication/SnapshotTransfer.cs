@@ -36,6 +36,12 @@ public sealed class SnapshotTransfer(SnapshotId snapshot)
     /// <summary>What makes its bytes, where no file holds them.</summary>
     internal StateOffer? Offer { get; init; }
 
+    /// <summary>Its bytes come from one of the leader's snapshot files, which later saves delete.</summary>
+    internal bool IsOfFile => Offer is null && InMemory.IsEmpty;
+
+    /// <summary>Rises while the peer confirms bytes, and while it builds the state from them.</summary>
+    internal long Progress => Confirmed + RestoreSteps;
+
     /// <summary>How fast the peer confirms bytes.</summary>
     internal RecentBytes Pace { get; } = new();
 

@@ -1,0 +1,30 @@
+namespace DEngine.Core.Replication;
+
+/// <summary>
+/// A peer's way from the first bytes of a leader's snapshot file to the end of the log. A save would delete that file or drop the entries behind it, and the
+/// peer would have to begin again. So the leader puts routine saves off while the peer makes progress.
+/// </summary>
+internal sealed class CatchUp
+{
+    private long _confirmed;
+    private long _match;
+
+    /// <summary>When the peer last made progress; null: it is not catching up.</summary>
+    private TimeSpan? _progressAt;
+
+    public bool IsUnderWay => _progressAt is not null;
+
+    /// <summary>Called in every pass of a leader, after it has sent to the peer.</summary>
+    /// <param name="peer">The peer.</param>
+    /// <param name="commitIndex">The leader's. No save drops an entry beyond it.</param>
+    /// <param name="patience">So long a peer may make no progress. A peer that restarts within it can go on where it stopped.</param>
+    /// <param name="now">The instant of the pass.</param>
+    public void Watch(PeerProgress peer, long commitIndex, TimeSpan patience, TimeSpan now)
+    {
+        long confirmed = peer.Transfer is { IsOfFile: true } transfer ? transfer.Progress : 0;
+        if (confirmed > _confirmed || (IsUnderWay && peer.Match > _match)) _progressAt = now;
+        (_confirmed, _match) = (confirmed, peer.Match);
+        bool hasAll = peer.State == ReplicationState.Replicate && peer.Next > commitIndex;
+        if (hasAll || now - _progressAt > patience) _progressAt = null;
+    }
+}
