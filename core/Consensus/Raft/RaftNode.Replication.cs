@@ -171,6 +171,7 @@ public sealed partial class RaftNode
             return;
         }
 
+        peer.Renewal.End();
         if (peer.Next >= Log.FirstIndex) peer.Block = null;
         if (peer.State == ReplicationState.Probe)
         {

@@ -14,6 +14,9 @@ public sealed partial class RaftNode
     /// <summary>For so many election timeouts a pinned state waits for a peer that has gone silent in the middle of its transfer.</summary>
     private const int OfferSilenceTimeouts = 20;
 
+    /// <summary>For so many election timeouts a transfer may stall, when the store has shrunk since it began.</summary>
+    private const int ShrunkStallTimeouts = 2;
+
     /// <summary>The slowest that a sound node reads or builds a state.</summary>
     private const long StateBytesPerSecondMin = 10 << 20;
 
@@ -265,11 +268,12 @@ public sealed partial class RaftNode
     private void SendSnapshot(PeerProgress peer)
     {
         Invariant.Holds(!Snapshot.IsNone || peer.Owed.Index > 0, "what was dropped is in a snapshot (K2)", peer.Next, Log.FirstIndex);
+        bool isAnswering = _now - peer.HeardAt < _options.ElectionTimeoutMax;
+        RenewStateIfStalled(peer, isAnswering);
         bool goesOn = peer.Transfer is { } current && current.Snapshot.Last.Index >= StateNeededBy(peer) && (current.Offer is null || current.Offer == Offers.Current);
         if (!goesOn) BeginTransfer(peer);
         if (peer.Transfer is not { Offer: null })
         {
-            bool isAnswering = _now - peer.HeardAt < _options.ElectionTimeoutMax;
             Offers.OnNeeded(StateNeededBy(peer), isAnswering, _now);
             if (isAnswering) peer.OnOfferSteps(Offers.Steps);
         }
@@ -279,8 +283,18 @@ public sealed partial class RaftNode
             Effects.Snapshots.Add(new SnapshotRequest.Read(peer.Id, Term, transfer.Snapshot, offset, length, transfer.InMemory) { Offer = transfer.Offer });
     }
 
+    private void RenewStateIfStalled(PeerProgress peer, bool isAnswering)
+    {
+        peer.Renewal.Watch(peer.Transfer, isAnswering, StateBytes, TransferPatience, _now);
+        if (peer.IsWitness || peer.Owed.Index > 0 || peer.Transfer is not { } transfer || transfer.Snapshot.Last.Index >= CommitIndex) return;
+
+        // A newer state may take a save, which would make another peer begin again.
+        if (_progress.HasCatchUpBeside(peer)) return;
+        peer.Renewal.RenewIfStalled(CommitIndex, StateBytes, _options.ElectionTimeoutMax * ShrunkStallTimeouts, TransferPatience, _now);
+    }
+
     /// <summary>The index that a snapshot has to reach, so that the peer can go on from it.</summary>
-    private long StateNeededBy(PeerProgress peer) => Math.Max(FirstIndexFor(peer) - 1, peer.Owed.Index);
+    private long StateNeededBy(PeerProgress peer) => Math.Max(FirstIndexFor(peer) - 1, Math.Max(peer.Owed.Index, peer.Renewal.Index));
 
     /// <summary>The peer has no transfer afterwards if a state has to be made for it first.</summary>
     private void BeginTransfer(PeerProgress peer)

@@ -122,6 +122,8 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
 
     internal CatchUp CatchUp { get; } = new();
 
+    internal StateRenewal Renewal { get; } = new();
+
     /// <summary>How fast the peer acknowledges entries.</summary>
     internal RecentBytes AcceptedBytes { get; } = new();
 

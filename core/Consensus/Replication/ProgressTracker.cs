@@ -132,6 +132,17 @@ internal sealed class ProgressTracker(NodeId self, RaftOptions options)
         return false;
     }
 
+    /// <summary><see cref="HasCatchUp"/> for all peers but one.</summary>
+    public bool HasCatchUpBeside(PeerProgress excepted)
+    {
+        foreach (PeerProgress peer in _peers)
+        {
+            if (peer != excepted && peer.CatchUp.IsUnderWay) return true;
+        }
+
+        return false;
+    }
+
     /// <summary>Whether a peer that is there is taking in a snapshot.</summary>
     public bool IsSendingSnapshot(TimeSpan now)
     {

@@ -42,6 +42,9 @@ public sealed class SnapshotTransfer(SnapshotId snapshot)
     /// <summary>Rises while the peer confirms bytes, and while it builds the state from them.</summary>
     internal long Progress => Confirmed + RestoreSteps;
 
+    /// <summary>The peer has bytes to confirm, or the state to build. Otherwise the transfer waits for the leader, which may be serving other peers.</summary>
+    internal bool WaitsForPeer => _sentEnd > Confirmed || Confirmed == Snapshot.Bytes;
+
     /// <summary>How fast the peer confirms bytes.</summary>
     internal RecentBytes Pace { get; } = new();
 

@@ -1,0 +1,57 @@
+namespace DEngine.Core.Replication;
+
+/// <summary>
+/// Decides when a leader replaces a stalled transfer by one of its present state. A peer that answers and takes no bytes has most likely no room for them, and
+/// a newer state may fit. The peer need not say why it stalls, so this works with every release.
+/// </summary>
+internal sealed class StateRenewal
+{
+    /// <summary>A store has shrunk when it has lost one part in so many.</summary>
+    private const int ShrunkShare = 8;
+
+    private const int PatienceGrowthMax = 64;
+
+    /// <summary>The store's size at about the time when the state for the peer was captured.</summary>
+    private long _storeBytes;
+    private long _progress;
+    private TimeSpan _stalledSince;
+    private TimeSpan _renewedAt;
+    private int _patienceGrowth = 1;
+
+    /// <summary>The state for the peer has to reach this index; 0: any state will do.</summary>
+    public long Index { get; private set; }
+
+    /// <summary>Called in every pass in which the peer needs a state.</summary>
+    /// <param name="transfer">Null: the state is still being made.</param>
+    /// <param name="isAnswering">A silent peer does not stall. It goes on where it stopped when it is back.</param>
+    /// <param name="storeBytes">The store's present size.</param>
+    /// <param name="patience">So long the peer waits for a newer state. A leader that cannot make one, as on a full disk, then sends what it has.</param>
+    /// <param name="now">The instant of the pass.</param>
+    public void Watch(SnapshotTransfer? transfer, bool isAnswering, long storeBytes, TimeSpan patience, TimeSpan now)
+    {
+        if (transfer is null && now - _renewedAt > patience) Index = 0;
+        if (transfer is not { IsAsking: false }) _storeBytes = Math.Max(_storeBytes, storeBytes);
+        if (!isAnswering || transfer is not { WaitsForPeer: true } || transfer.Progress > _progress) _stalledSince = now;
+        _progress = transfer?.Progress ?? 0;
+    }
+
+    /// <summary>Asks for the present state if the transfer has stalled for long enough.</summary>
+    /// <param name="commitIndex">The leader's.</param>
+    /// <param name="storeBytes">The store's present size.</param>
+    /// <param name="patienceIfShrunk">Short, because the store's size shows that a renewal is worth its cost.</param>
+    /// <param name="patience">
+    /// For any other change, such as a small deletion or one in the application's state machines. It doubles each time, so that a peer that is only slow gets
+    /// the time that it needs.
+    /// </param>
+    /// <param name="now">The instant of the pass.</param>
+    public void RenewIfStalled(long commitIndex, long storeBytes, TimeSpan patienceIfShrunk, TimeSpan patience, TimeSpan now)
+    {
+        bool hasShrunk = storeBytes < _storeBytes - (_storeBytes / ShrunkShare);
+        if (now - _stalledSince <= (hasShrunk ? patienceIfShrunk : patience * _patienceGrowth)) return;
+        if (!hasShrunk) _patienceGrowth = Math.Min(_patienceGrowth * 2, PatienceGrowthMax);
+        (Index, _storeBytes, _renewedAt) = (commitIndex, storeBytes, now);
+    }
+
+    /// <summary>The peer needs no state.</summary>
+    public void End() => (Index, _storeBytes, _patienceGrowth) = (0, 0, 1);
+}
