@@ -20,6 +20,9 @@ internal sealed class ArchiveKeeper(RaftNode raft, ArchiveWriter writer, Message
     /// <summary>All that was applied before this instant can be restored. Until the node knows better, that is its start.</summary>
     private TimeSpan _restorableAt = startedAt;
 
+    /// <summary>The entry by whose stamp the age is measured; null: none waits, or none is known.</summary>
+    private (long Index, TimeSpan Stamp)? _waiting;
+
     /// <summary>Since when the archive alone keeps entries in the log; null: it keeps none.</summary>
     private TimeSpan? _holdingSince;
     private ArchiveNotice _told;
@@ -50,9 +53,8 @@ internal sealed class ArchiveKeeper(RaftNode raft, ArchiveWriter writer, Message
         // After an accepted loss the same indexes stand for other entries.
         if (_progress.Tip is { } known && !known.History.IsOf(raft.MembershipAt(appliedIndex).History)) (_progress.Tip, _progress.RestorableIndex) = (null, 0);
         if (writer.Tick(isTrusted, now) && _progress.Tip is { } tip) Tell(new ArchiveNotice(raft.Term, tip.History, tip.Point, RestorableIndex), now);
-        long oldest = RestorableIndex + 1;
-        if (oldest > appliedIndex) _restorableAt = now;
-        else if (RestorableIndex > 0 && oldest >= raft.Log.FirstIndex) _restorableAt = now - (raft.ClusterTimeAt(now) - raft.Log[oldest].Stamp.Time);
+        if (RestorableIndex >= appliedIndex) (_restorableAt, _waiting) = (now, null);
+        else if (RestorableIndex > 0) DateOldestWrite(now);
         Age = now > _restorableAt ? now - _restorableAt : TimeSpan.Zero;
     }
 
@@ -76,6 +78,22 @@ internal sealed class ArchiveKeeper(RaftNode raft, ArchiveWriter writer, Message
         bool isDiskWaiting = raft.IsRoomShort || raft.DropDue > log.Base.Index;
         bool hasWaited = now - _holdingSince > 2 * options.RunIntervalOnShortDisk || _progress.Tip?.Point.Index < log.Base.Index;
         return log.Bytes > policy.LogBytesMax || (isDiskWaiting && hasWaited) ? appliedIndex : through;
+    }
+
+    /// <summary>
+    /// A node that catches up follows the stamps of old entries, so for a while its cluster time is too early, and a short disk may drop the entry meanwhile.
+    /// So the stamp is remembered, and the age falls only when the archive has come further.
+    /// </summary>
+    private void DateOldestWrite(TimeSpan now)
+    {
+        RaftLog log = raft.Log;
+        long oldest = RestorableIndex + 1;
+        if (oldest >= log.FirstIndex && oldest != _waiting?.Index) (_restorableAt, _waiting) = (now, (oldest, log[oldest].Stamp.Time));
+
+        // An entry that left the log before it was dated is at least as old as the first one that is left.
+        if (oldest < log.FirstIndex && log.FirstIndex <= log.LastIndex && !(_waiting?.Index <= log.FirstIndex))
+            _waiting = (log.FirstIndex, log[log.FirstIndex].Stamp.Time);
+        if (now - (raft.ClusterTimeAt(now) - _waiting?.Stamp) is { } writtenAt && writtenAt < _restorableAt) _restorableAt = writtenAt;
     }
 
     private void Tell(in ArchiveNotice notice, TimeSpan now)
