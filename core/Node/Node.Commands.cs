@@ -144,8 +144,9 @@ public sealed partial class Node
     private Refusal? RefusalByDisk(EntryKind kind, ReadOnlySpan<byte> payload)
     {
         long bytes = PendingWriteBytes + payload.Length;
-        if (!_freeSpace.BlocksGrowth(bytes)) return null;
-        NodeId full = _freeSpace.IsOwnDiskFull(bytes) ? Id : _fullDisks.FullVoter;
+        long growthBytes = Math.Max(bytes, _freeSpace.BytesKeptForCuts() + payload.Length);
+        if (!_freeSpace.BlocksGrowth(growthBytes)) return null;
+        NodeId full = _freeSpace.IsOwnDiskFull(growthBytes) ? Id : _fullDisks.FullVoter;
         if (_freeSpace.IsReserveUsedUp(bytes, _now) || _storeKeeper is null) return new(CommandStatus.StorageFull, RefusalCause.DiskExhausted) { Node = full };
         return AddsData(kind, payload) ? new(CommandStatus.StorageFull, RefusalCause.DiskFull) { Node = full } : null;
     }

@@ -23,6 +23,9 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
     /// <summary>Even deletions leave one part in so many of the reserve free, because the log needs that to begin a new segment.</summary>
     private const int LastReserveShare = 6;
 
+    /// <summary>The cut entries of so many leaders in a row fit on a disk.</summary>
+    private const int CutTermsMax = 2;
+
     private const long HistoryShareOfReserve = 12, HistoryShareOfDisk = 16, PagedHistoryShareOfDisk = 4;
 
     private readonly SnapshotPolicy _policy = options.Snapshots;
@@ -90,6 +93,18 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
 
     /// <summary>Whether the disk takes no entry at all.</summary>
     public bool IsUnwritable(TimeSpan now) => raft.IsStorageFull && IsReserveUsedUp(0, now);
+
+    /// <summary>
+    /// What a leader keeps free beside its uncommitted entries; 0 while the disk is far from that limit. Entries that the next leader cuts stay on disk until
+    /// a save, and no save is possible before that leader's own uncommitted entries have been written too. With 100 bytes free, a leader takes about 25
+    /// in advance. A follower then has space for those, for their save, and for the cut entries of two earlier leaders.
+    /// </summary>
+    public long BytesKeptForCuts()
+    {
+        if (raft.Membership.Voters.Length == 1 || !IsOwnDiskFull(CutTermsMax * raft.Log.Bytes)) return 0;
+        raft.Log.CountFitting(raft.CommitIndex + 1, int.MaxValue, long.MaxValue, out long uncommittedBytes);
+        return CutTermsMax * uncommittedBytes;
+    }
 
     /// <summary>Whether a save frees more than a quarter of what it writes, or new data would be refused before the log has grown that far.</summary>
     /// <param name="freedBytes">The bytes of log that the save would let the node drop.</param>

@@ -218,15 +218,16 @@ public sealed class NodeSavingTests
         Assert.False(node.Raft.IsRoomShort);
     }
 
+    /// <summary>The entry that waits counts twice, because a follower may also hold cut entries of earlier leaders.</summary>
     [Theory]
-    [InlineData(70, true)]
-    [InlineData(69, false)]
+    [InlineData(40, true)]
+    [InlineData(39, false)]
     public void A_command_is_refused_if_with_those_that_wait_it_would_take_the_room_of_the_next_snapshot(long beyondSnapshot, bool isTaken)
     {
         ScriptedNode leader = Leading();
         leader.Save(4_000);
         leader.Submit(1, bytes: 30);
-        leader.Node.OnRoom(4_000 + leader.Raft.Log.Bytes + beyondSnapshot);
+        leader.Node.OnRoom(4_000 + leader.Raft.Log.Bytes + (2 * leader.Raft.Log[leader.Raft.Log.LastIndex].Size) + beyondSnapshot);
         leader.Submit(2, bytes: 40);
         Assert.Equal(isTaken ? [] : [(2, CommandStatus.StorageFull)], leader.Commands);
     }
