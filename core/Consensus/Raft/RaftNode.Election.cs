@@ -207,6 +207,10 @@ public sealed partial class RaftNode
         _tenure.Begin(_now, _options.ElectionTimeoutMin);
         _witnessFeed.BeginTerm(firstIndex: Log.LastIndex + 1);
         _heartbeat.Begin(_now);
+
+        // The wait for an older read begins anew. A leader that stepped down before it had sent its first entry would have the longest log,
+        // and win every election.
+        _sender.OnReadGoesOn(_now);
         _progress.Clear();
         UpdatePeers();
         Effects.Events.Add(new RoleChange(before, Role.Leader, Term, Id));
