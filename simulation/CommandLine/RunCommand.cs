@@ -3,11 +3,13 @@ using System.Globalization;
 using System.Text.Json;
 using DEngine.Server.CommandLine.Shared;
 using DEngine.Simulation.Checking.Histories;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.Reporting;
 using DEngine.Simulation.Runs;
 
 namespace DEngine.Simulation.CommandLine;
 
-/// <summary><c>run</c>: one seed, one line.</summary>
+/// <summary><c>run</c>: one seed. It prints one line, and explains a failure.</summary>
 internal static class RunCommand
 {
     public static Command Create()
@@ -46,6 +48,7 @@ internal static class RunCommand
     {
         RunResult result = Simulator.Run(seed);
         output.WriteLine(asJson ? ToJson(result) : result.ToString());
+        if (result.IsFailure && !asJson) FailureReport.Write(output, RunPlan.Draw(seed), result);
         if (historyPath is not null)
         {
             try

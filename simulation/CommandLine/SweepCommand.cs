@@ -3,6 +3,8 @@ using System.Diagnostics;
 using DEngine.Server.CommandLine.Shared;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Coverage;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.Reporting;
 using DEngine.Simulation.Runs;
 using Spectre.Console;
 
@@ -12,6 +14,9 @@ namespace DEngine.Simulation.CommandLine;
 internal static class SweepCommand
 {
     private const int FailuresShown = 20;
+
+    /// <summary>Explaining a failure runs its seed again.</summary>
+    private const int FailuresExplained = 3;
 
     public static Command Create()
     {
@@ -95,11 +100,17 @@ internal static class SweepCommand
         if (output is not ScreenWriter) Sweep(range, jobs, stopAtFirst, totals, () => PrintProgress(output, totals, range, started));
         else SweepWithBar(range, jobs, stopAtFirst, totals);
 
-        foreach (RunResult failure in totals.Failures.Take(FailuresShown)) output.WriteLine(failure);
+        TimeSpan elapsed = Stopwatch.GetElapsedTime(started);
+        foreach ((int place, RunResult failure) in totals.Failures.Take(FailuresShown).Index())
+        {
+            output.WriteLine(failure);
+            if (place < FailuresExplained) FailureReport.Write(output, RunPlan.Draw(failure.Seed), failure);
+        }
+
         if (totals.Failures.Count > FailuresShown) output.WriteLine($"… and {totals.Failures.Count - FailuresShown} more");
         totals.Contents?.Write(output);
         output.WriteLine(totals.Excuses);
-        output.WriteLine(totals.Summary(Stopwatch.GetElapsedTime(started), jobs));
+        output.WriteLine(totals.Summary(elapsed, jobs));
         return totals.Failures.Count == 0 ? ExitCodes.Done : ExitCodes.No;
     }
 

@@ -46,6 +46,7 @@ public static class Simulator
         catch (InvariantViolationException broken)
         {
             ending = new Ending(RunVerdict.Violation, $"INV {broken.Message}");
+            cause = broken;
         }
         catch (Exception unforeseen) when (unforeseen is not OutOfMemoryException)
         {

@@ -14,7 +14,13 @@ internal sealed class TraceWriter(TextWriter output) : IWorldWatcher
 {
     private readonly Dictionary<int, Seen> _seen = [];
 
-    public void OnStep(TimeSpan now, Step step) => Write(now, $"> {StepWriter.Write(step)}");
+    /// <summary>False: operations are left out. Clients try until a stuck run ends, and would hide what the nodes did last.</summary>
+    public bool ShowsClients { get; init; } = true;
+
+    public void OnStep(TimeSpan now, Step step)
+    {
+        if (ShowsClients || step is not OperationStep) Write(now, $"> {StepWriter.Write(step)}");
+    }
 
     public void OnNode(TimeSpan now, SimulatedNode node, EventKind happened)
     {
@@ -33,10 +39,15 @@ internal sealed class TraceWriter(TextWriter output) : IWorldWatcher
         if (before.Commit != after.Commit) Write(now, $"{node.Id} has commit {after.Commit}");
     }
 
-    public void OnBegun(TimeSpan now, OperationStep operation) => Write(now, $"begins {StepWriter.Write(operation)}");
+    public void OnBegun(TimeSpan now, OperationStep operation)
+    {
+        if (ShowsClients) Write(now, $"begins {StepWriter.Write(operation)}");
+    }
 
-    public void OnEnded(TimeSpan now, OperationStep operation, string outcome) =>
-        Write(now, $"ends {StepWriter.Write(operation)}: {Outcomes.Write(Enum.Parse<HistoryEventType>(outcome))}");
+    public void OnEnded(TimeSpan now, OperationStep operation, string outcome)
+    {
+        if (ShowsClients) Write(now, $"ends {StepWriter.Write(operation)}: {Outcomes.Write(Enum.Parse<HistoryEventType>(outcome))}");
+    }
 
     public void OnSettled(TimeSpan now) => Write(now, "what is broken heals");
 

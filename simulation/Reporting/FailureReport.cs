@@ -1,0 +1,71 @@
+using System.Globalization;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.Runs;
+using DEngine.Simulation.Scenarios;
+
+namespace DEngine.Simulation.Reporting;
+
+/// <summary>What follows the verdict of a seed that has failed: the features of its plan, its last events, a crash's stack, and how to shrink it.</summary>
+internal static class FailureReport
+{
+    private const int EventsShown = 30, EventLengthMax = 160;
+
+    /// <summary>Runs the plan again to see its events, so that a run which passes pays nothing for them.</summary>
+    public static void Write(TextWriter output, RunPlan plan, RunResult failure)
+    {
+        output.WriteLine($"  features: {string.Join(", ", FeaturesOf(plan))}");
+        IEnumerable<string> faults = Enum.GetValues<FaultKind>().Where(kind => plan.Faults.WeightOf(kind) > 0).Select(kind => $"{kind}");
+        output.WriteLine($"  faults: {string.Join(", ", faults.DefaultIfEmpty("none"))}");
+
+        using var events = new LastLines();
+        Simulator.Run(plan, new RunOptions { Watcher = new TraceWriter(events) { ShowsClients = false } });
+        output.WriteLine("  last events, without those of clients:");
+        foreach (string line in events.Lines) output.WriteLine($"  {line}");
+
+        if (failure.Cause is { } cause)
+        {
+            output.WriteLine("  stack:");
+            foreach (string line in cause.ToString().Split('\n')) output.WriteLine($"    {line.TrimEnd()}");
+        }
+
+        output.WriteLine($"  for a short scenario: dengine-sim shrink --seed {plan.Seed} --out seed-{plan.Seed}.scenario");
+    }
+
+    private static IEnumerable<string> FeaturesOf(RunPlan plan)
+    {
+        yield return $"nodes {plan.NodeCount}";
+        if (plan.IsForming) yield return "new cluster";
+        if (plan.OldNodes > 0) yield return $"old programs of level {plan.OldLevel}";
+        if (plan.Faults.Updates != Updates.None) yield return "updates";
+        if (plan.Spares > 0) yield return "spares";
+        if (plan.Witnesses > 0) yield return "witnesses";
+        if (plan.HasAddresses) yield return "addresses";
+        if (plan.Pages.PageBytes > 0) yield return "pages";
+        if (plan.Workload.StoreShare > 0) yield return "transactions";
+        if (plan.Workload.LockHolders > 0) yield return "locks";
+        if (plan.Workload.Native.Share > 0) yield return "native clients";
+        if (plan.Views.Readers > 0) yield return "slow readers";
+        if (plan.Machine is { } machine) yield return machine.IsService ? "service" : "state machine";
+        if (plan.Archive.IsOn) yield return "archive";
+        if (plan.Disk.CapacityBytes != long.MaxValue) yield return "small disks";
+        if (plan.Node.Memory is not null) yield return "memory budget";
+        if (plan.Disk.Flush is not null) yield return "memory-first log";
+        if (plan.Disk.Scrub is not null) yield return "scrub";
+        if (plan.Hardship != Hardship.None) yield return $"hardship {plan.Hardship}";
+        for (int node = 0; node < plan.Aftermath.Count; node++)
+        {
+            if (plan.Aftermath[node] != Aftermath.Whole) yield return $"n{node + 1} stays {plan.Aftermath[node]}";
+        }
+    }
+
+    private sealed class LastLines() : StringWriter(CultureInfo.InvariantCulture)
+    {
+        public Queue<string> Lines { get; } = new();
+
+        public override void WriteLine(string? value)
+        {
+            if (Lines.Count == EventsShown) Lines.Dequeue();
+            Lines.Enqueue(value is { Length: > EventLengthMax } ? $"{value[..EventLengthMax]} ..." : value ?? "");
+        }
+    }
+}
