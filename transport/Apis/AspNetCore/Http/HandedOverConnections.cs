@@ -5,6 +5,7 @@ using DEngine.Network.Access;
 using DEngine.Network.Limits;
 using DEngine.Network.Tls;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
 namespace DEngine.Server.Http;
@@ -76,6 +77,7 @@ internal sealed class HandedOverConnections(ILogger logger) : IConnectionListene
                 if (socket.AddressFamily != AddressFamily.Unix) socket.NoDelay = true;
                 ConnectionContext connection = tls is null ? _contexts.Create(socket) : new TlsConnectionContext(tls);
                 connection.Features.Set(ConnectionLogin.Of(socket));
+                connection.Features.Set<IMemoryPoolFeature>(NeverEmptyPool.Instance);
                 return connection;
             }
             catch (Exception e) when (e is SocketException or ObjectDisposedException)

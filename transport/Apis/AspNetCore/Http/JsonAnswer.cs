@@ -92,8 +92,6 @@ internal sealed class JsonAnswer(HttpContext context, bool wantsBase64, ByteBudg
     {
         Json.Flush();
         Json.Reset();
-
-        // Before the headers are sent, Kestrel may give an empty span unless a size is asked for.
         text.CopyTo(_body.GetSpan(text.Length));
         _body.Advance(text.Length);
     }

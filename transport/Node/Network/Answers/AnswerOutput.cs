@@ -26,7 +26,6 @@ internal sealed class AnswerOutput(PipeWriter body, AnswerRoom room, Cancellatio
         _unflushedBytes += bytes.Length;
         while (!bytes.IsEmpty)
         {
-            // Before the headers are sent, Kestrel may give an empty span unless a size is asked for.
             Span<byte> free = body.GetSpan(1);
             int count = Math.Min(free.Length, bytes.Length);
             bytes[..count].CopyTo(free);
