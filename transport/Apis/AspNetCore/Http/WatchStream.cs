@@ -73,12 +73,14 @@ internal sealed class WatchStream(
 
     private async ValueTask WriteAsync(WatchBatch batch)
     {
-        // First, so that a compaction is told as an error between two events.
+        // Before the view is opened, which a cancellation here would leave open.
+        bool hasTime = WithTimes && !_isInsideEvent && (batch.Unread is not null || batch.Events.Count > 0);
+        RevisionTime? time = hasTime ? await client.GetTimeOfAsync(batch.Revision, cancellationToken).ConfigureAwait(false) : null;
+
+        // Before anything is written, so that a compaction is told as an error between two events.
         StoredPage? stored = batch.Unread is { } unread ? StoredPage.Of(new EventList(service, batch.Revision, unread)) : null;
         if (!_isInsideEvent)
         {
-            bool hasTime = WithTimes && (stored is not null || batch.Events.Count > 0);
-            RevisionTime? time = hasTime ? await client.GetTimeOfAsync(batch.Revision, cancellationToken).ConfigureAwait(false) : null;
             _isInsideEvent = true;
             _answer.WriteText(Encoding.ASCII.GetBytes($"id: {batch.Revision}\ndata: "));
             Json.WriteStartObject();

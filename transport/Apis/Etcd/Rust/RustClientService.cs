@@ -8,6 +8,7 @@ using DEngine.Protocol.Messages;
 using Google.Protobuf;
 using Grpc.Core;
 using EventKind = DEngine.Etcd.Rpc.Rust.WatchResponse.Types.Kind;
+using LongResponse = DEngine.Server.Http.LongResponse;
 using Policy = DEngine.Etcd.Rpc.Rust.ClientReadRequest.Types.Policy;
 using WatchRequest = DEngine.Etcd.Rpc.Rust.WatchRequest;
 
@@ -180,6 +181,7 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
     private void SendFromStore(IMessage owner, int field, StoredList pairs, ServerCallContext context)
     {
         LongAnswer answer = new(node.Limits.Room);
+        LongResponse.ReleaseAtEnd(context.GetHttpContext(), pairs);
         _ = answer.Add(owner, field, ItemMessage.Pair, pairs);
         answer.BelongTo(context, isWrite: false);
     }

@@ -6,6 +6,7 @@ using DEngine.Network.Answers;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 using Grpc.Core;
+using LongResponse = DEngine.Server.Http.LongResponse;
 
 namespace DEngine.Etcd.Services;
 
@@ -42,6 +43,7 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         }
 
         RangeList list = RangeList.Of(call.Keys.Service, query with { Options = query.Options with { Revision = page.Revision } }, node.Limits.Room, context.CancellationToken);
+        LongResponse.ReleaseAtEnd(context.GetHttpContext(), list);
         ListPart whole = list.Measure(static _ => 0, Requests.LimitOf(request));
         for (long left = whole.Count; ;)
         {

@@ -1,6 +1,5 @@
 using DEngine.Etcd.Gateway;
 using DEngine.Network.Answers;
-using DEngine.Server.Http;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
@@ -58,12 +57,11 @@ internal sealed class LongAnswer(AnswerRoom room)
 
     public StoredField? Find(IMessage owner, FieldDescriptor field) => _byOwner.TryGetValue(owner, out StoredField? stored) && stored.Number == field.FieldNumber ? stored : null;
 
-    /// <summary>These are the lists of the message that a unary call returns.</summary>
+    /// <summary>These are the lists of the message that a unary call returns. The caller has each of them released at the call's end.</summary>
     public void BelongTo(ServerCallContext context, bool isWrite)
     {
         IsWrite = isWrite;
         context.GetHttpContext().Features.Set(this);
-        foreach (StoredField stored in _byOwner.Values) LongResponse.ReleaseAtEnd(context.GetHttpContext(), stored.List);
     }
 
     /// <summary>Sends the message as the next of a stream, to which nothing else is being written.</summary>

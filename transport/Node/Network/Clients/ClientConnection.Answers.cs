@@ -120,6 +120,7 @@ internal sealed partial class ClientConnection
             _answers.Close();
             _stream.Dispose();
             _memory.Release(ref _answerShare);
+            _longFrame?.Release();
         }
     }
 

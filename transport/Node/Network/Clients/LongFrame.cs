@@ -38,7 +38,10 @@ internal sealed class LongFrame(long payloadBytes, Action<FrameBuffer> write, Ac
         }
         finally
         {
-            release?.Invoke();
+            Release();
         }
     }
+
+    /// <summary>For a frame whose connection has ended before its turn. It may be called again.</summary>
+    public void Release() => release?.Invoke();
 }

@@ -4,6 +4,7 @@ using DEngine.Network.Answers;
 using DEngine.Protocol.KeyValue;
 using Google.Protobuf;
 using Grpc.Core;
+using LongResponse = DEngine.Server.Http.LongResponse;
 
 namespace DEngine.Etcd.Services.Keys;
 
@@ -65,8 +66,14 @@ internal sealed class Answers(EtcdCall call, ServerCallContext context)
     private static bool Changes(TxnResult result) =>
         result.Responses.Any(static response => response.Kind == TxnResponseKind.Put || response.Deleted > 0 || (response.Nested is { } nested && Changes(nested)));
 
-    private ListPart AddEntries(IMessage owner, int field, RangeQuery query, long countMax = long.MaxValue) =>
-        Long.Add(owner, field, ItemMessage.KeyValue, RangeList.Of(call.Keys.Service, query, call.Node.Limits.Room, context.CancellationToken), countMax);
+    private ListPart AddEntries(IMessage owner, int field, RangeQuery query, long countMax = long.MaxValue)
+    {
+        RangeList list = RangeList.Of(call.Keys.Service, query, call.Node.Limits.Room, context.CancellationToken);
+
+        // At once, for the call may be cancelled while a later list is measured.
+        LongResponse.ReleaseAtEnd(context.GetHttpContext(), list);
+        return Long.Add(owner, field, ItemMessage.KeyValue, list, countMax);
+    }
 
     private RangeResponse Whole(RangeRequest request, RangeQuery query, long? count)
     {

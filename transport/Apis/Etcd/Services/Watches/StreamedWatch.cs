@@ -148,13 +148,25 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
         (long revision, UnreadEvents events) = (batches.Current.Revision, batches.Current.Unread!);
         while (batches.Current.More && await batches.MoveNextAsync().ConfigureAwait(false)) events = events with { Count = events.Count + (batches.Current.Unread?.Count ?? 0) };
         EventList list = new(call.Keys.Service, revision, events);
+        try
+        {
+            await WriteListAsync(revision, list, events.Count).ConfigureAwait(false);
+        }
+        finally
+        {
+            // The client may leave between two fragments.
+            list.Release();
+        }
+    }
 
+    private async Task WriteListAsync(long revision, EventList list, long eventCount)
+    {
         // The view stays open for all of them, not only for the first fragment.
         if (request.Fragment) _ = list.Measure(static _ => 0);
         WatchResponse response;
         do
         {
-            long count = request.Fragment ? list.Measure(BytesOf, bytesMax: FragmentBytesMax).Count : events.Count;
+            long count = request.Fragment ? list.Measure(BytesOf, bytesMax: FragmentBytesMax).Count : eventCount;
             LongAnswer lists = new(call.Node.Limits.Room);
             response = ResponseOf(revision, []);
             response.Fragment = lists.Add(response, WatchResponse.EventsFieldNumber, ItemMessage.Event, list, count).More;
