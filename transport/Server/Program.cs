@@ -1,3 +1,4 @@
+using DEngine.Platform;
 using DEngine.Server.CommandLine;
 using DEngine.Server.CommandLine.AsEtcd;
 using DEngine.Server.CommandLine.Locks;
@@ -5,8 +6,8 @@ using DEngine.Server.Running;
 
 if (args is [Supervisor.Name, string orders, string reports]) return Supervisor.Run(orders, reports);
 
-// .NET looks for the user's certificates whenever it builds a chain, and fails in a root that names no home directory at all.
-if (OperatingSystem.IsLinux() && Environment.GetEnvironmentVariable("HOME") is null or "" && !File.Exists("/etc/passwd")) Environment.SetEnvironmentVariable("HOME", "/");
+// S3 and the export of traces use TLS without certificates of ours.
+HomeDirectory.Ensure();
 
 if (HeapLimit.Apply() is { } mistake) return Terminal.Standard.Fail(ExitCode.WrongUse, mistake);
 return await DEngineCommandLine.RunAsync(EtcdCommand.IsProgramName() ? [EtcdCommand.Name, .. args] : args, Terminal.Standard);

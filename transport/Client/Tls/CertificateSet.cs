@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using DEngine.Platform;
 
 namespace DEngine.Tls;
 
@@ -13,6 +14,7 @@ internal sealed class CertificateSet
     /// <exception cref="ArgumentException">The certificate has no private key, or the authorities are none.</exception>
     private CertificateSet(X509Certificate2? certificate, IEnumerable<X509Certificate2>? authorities, IEnumerable<X509Certificate2>? intermediates)
     {
+        HomeDirectory.Ensure();
         if (certificate is { HasPrivateKey: false }) throw new ArgumentException("The certificate has no private key.", nameof(certificate));
         Authorities = authorities is null ? null : [.. authorities];
         if (Authorities is []) throw new ArgumentException("No authority is given.", nameof(authorities));
