@@ -34,6 +34,9 @@ internal static class Callers
         return caller;
     }
 
+    /// <inheritdoc cref="ConnectionLogin.LacksLogin"/>
+    public static bool LacksLogin(HttpContext context) => context.Features.Get<ConnectionLogin>()?.LacksLogin(Of(context)) == true;
+
     public static string OriginOf(HttpContext context) => OriginOf(context.Connection.RemoteIpAddress);
 
     public static string OriginOf(IPAddress? address) => address is null ? "unix" : (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString();

@@ -84,6 +84,9 @@ internal sealed record RequestLimits(int KeyBytesMax, int ValueBytesMax, ByteBud
 {
     private const long Framing = 4_096;
 
+    /// <summary>Small, but not empty: a watch of two long keys whose token has ended must be read, for its client to log in again.</summary>
+    private readonly ByteBudget _strangerMemory = new(1 << 20);
+
     /// <summary>A body with one value, every other byte of which needs escaping; base64 is shorter.</summary>
     public long BodyBytesMax => (2L * ValueBytesMax) + (2L * KeyBytesMax) + Framing;
 
@@ -111,4 +114,7 @@ internal sealed record RequestLimits(int KeyBytesMax, int ValueBytesMax, ByteBud
             GatheredMemory = new ByteBudget(2 * MemoryPlan.PendingWriteBytesOf(options)),
             GatheredBytesMax = AnswerLimit.BytesOf(options),
         };
+
+    /// <summary>Where a long request takes its room. Some of etcd's methods are read without a login, and their callers must not take the room of users.</summary>
+    public ByteBudget MemoryFor(HttpContext context) => Callers.LacksLogin(context) ? _strangerMemory : Memory;
 }

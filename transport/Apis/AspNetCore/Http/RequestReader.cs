@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
+using DEngine.Network.Limits;
 using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Server.Http;
@@ -57,7 +58,9 @@ internal static class RequestReader
         if (context.Request.ContentLength > bytesMax)
             throw TooLarge(bytesMax);
 
-        if (!limits.Memory.HasRoomFor(context.Request.ContentLength ?? 0))
+        // A short body takes no room, so its caller is not looked up.
+        ByteBudget memory = context.Request.ContentLength <= ByteBudget.FreeBytes ? limits.Memory : limits.MemoryFor(context);
+        if (!memory.HasRoomFor(context.Request.ContentLength ?? 0))
             throw new ApiException(ApiError.NoRoom);
 
         // What has come is counted, not what is announced: a few bodies that trickle would keep all others out.
@@ -68,7 +71,7 @@ internal static class RequestReader
             ReadResult read = await reader.ReadAsync(context.RequestAborted).ConfigureAwait(false);
             while (!read.IsCompleted && read.Buffer.Length <= bytesMax)
             {
-                bool hasRoom = limits.Memory.TryHold(ref held, read.Buffer.Length);
+                bool hasRoom = memory.TryHold(ref held, read.Buffer.Length);
                 reader.AdvanceTo(hasRoom ? read.Buffer.Start : read.Buffer.End, read.Buffer.End);
                 if (!hasRoom)
                     throw new ApiException(ApiError.NoRoom);
@@ -93,7 +96,7 @@ internal static class RequestReader
         }
         finally
         {
-            limits.Memory.Release(ref held);
+            memory.Release(ref held);
         }
     }
 

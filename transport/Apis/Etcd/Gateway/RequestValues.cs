@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.IO.Pipelines;
+using DEngine.Network.Limits;
 using DEngine.Server.Http;
 using Google.Protobuf;
 using Grpc.Core;
@@ -15,6 +16,7 @@ internal sealed class RequestValues<T> : IAsyncStreamReader<T>, IAsyncDisposable
 {
     private readonly PipeReader _body;
     private readonly RequestLimits _limits;
+    private readonly ByteBudget _memory;
     private readonly CancellationTokenSource _ending;
     private readonly Lock _gate = new();
     private Task _reading = Task.CompletedTask;
@@ -25,6 +27,7 @@ internal sealed class RequestValues<T> : IAsyncStreamReader<T>, IAsyncDisposable
         context.Features.Get<IHttpMinRequestBodyDataRateFeature>()?.MinDataRate = null;
         context.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize = null;
         (_body, _limits, _ending) = (context.Request.BodyReader, limits, CancellationTokenSource.CreateLinkedTokenSource(ending));
+        _memory = limits.MemoryFor(context);
     }
 
     public T Current { get; private set; } = null!;
@@ -70,7 +73,7 @@ internal sealed class RequestValues<T> : IAsyncStreamReader<T>, IAsyncDisposable
                     if (isWhole) Current = request;
                     if (isWhole || read.IsCompleted) return isWhole;
                     if (rest.Length > ValueBytesMax) throw EtcdErrors.TooLarge();
-                    if (!_limits.Memory.TryHold(ref held, rest.Length)) throw EtcdErrors.TooManyRequests();
+                    if (!_memory.TryHold(ref held, rest.Length)) throw EtcdErrors.TooManyRequests();
                 }
                 finally
                 {
@@ -80,7 +83,7 @@ internal sealed class RequestValues<T> : IAsyncStreamReader<T>, IAsyncDisposable
         }
         finally
         {
-            _limits.Memory.Release(ref held);
+            _memory.Release(ref held);
         }
     }
 

@@ -39,7 +39,7 @@ internal sealed class AnswerMemory(EtcdNode node, ServerCallContext context)
         if (_share is null)
         {
             HttpContext http = context.GetHttpContext();
-            http.Response.RegisterForDispose(_share = new MemoryShare(node.Limits.GatheredMemory, http));
+            http.Response.RegisterForDispose(_share = new MemoryShare(_ => node.Limits.GatheredMemory, http));
             http.Features.Set(this);
         }
 

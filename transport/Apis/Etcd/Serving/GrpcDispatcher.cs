@@ -45,7 +45,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         }
 
         DefaultHttpContext context = new(contextFeatures);
-        Slot slot = new(context, new MemoryShare(node.Limits.Memory, context), contextFeatures.GetRequiredFeature<CallRoom.Share>());
+        Slot slot = new(context, new MemoryShare(node.Limits.MemoryFor, context), contextFeatures.GetRequiredFeature<CallRoom.Share>());
         container?.HostContext = slot;
         return slot;
     }

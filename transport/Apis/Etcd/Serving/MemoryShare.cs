@@ -5,12 +5,15 @@ namespace DEngine.Etcd.Serving;
 /// <summary>
 /// What one call holds of a budget. HTTP/2 has no least rate for a single stream, so a call that holds memory for long while others lack it is reset.
 /// </summary>
-internal sealed class MemoryShare(ByteBudget budget, HttpContext context) : IDisposable
+/// <param name="budgetOf">Is asked whenever the call begins to hold room.</param>
+/// <param name="context">The call.</param>
+internal sealed class MemoryShare(Func<HttpContext, ByteBudget> budgetOf, HttpContext context) : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RoomInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly Lock _gate = new();
+    private ByteBudget? _budget;
     private long _held;
     private long _refusalsSeen;
     private Timer? _timer;
@@ -21,6 +24,7 @@ internal sealed class MemoryShare(ByteBudget budget, HttpContext context) : IDis
         if (_held == 0 && bytes <= ByteBudget.FreeBytes) return true;
         lock (_gate)
         {
+            ByteBudget budget = _held > 0 ? _budget! : _budget = budgetOf(context);
             bool isHeld = budget.TryHold(ref _held, bytes);
             if (_held > 0)
             {
@@ -47,7 +51,7 @@ internal sealed class MemoryShare(ByteBudget budget, HttpContext context) : IDis
     {
         lock (_gate)
         {
-            if (_held > 0 && budget.Refusals != _refusalsSeen) context.Abort();
+            if (_held > 0 && _budget!.Refusals != _refusalsSeen) context.Abort();
         }
     }
 }

@@ -29,6 +29,9 @@ internal sealed class ConnectionLogin
     /// <summary>The connection has shown a password or a verified certificate, or is a node's.</summary>
     public void Prove() => _isProven = true;
 
+    /// <summary>Logins are required, and this caller has none. A proxy's connection carries such callers beside users.</summary>
+    public bool LacksLogin(Caller caller) => _access.State is { IsEnabled: true } rights && caller.UserIn(rights) is null;
+
     /// <summary>A request has come with a token, which may be invalid.</summary>
     public void OnToken(Caller caller)
     {

@@ -1,0 +1,112 @@
+using System.Buffers.Binary;
+using System.Net;
+using System.Net.Http.Json;
+using System.Text;
+using System.Text.Json;
+using DEngine.Server.Tests.Access;
+using DEngine.Server.Tests.Faces;
+
+namespace DEngine.Server.Tests.Limits;
+
+/// <summary>Some of etcd's methods are read without a login. What their callers hold is not taken from users.</summary>
+public sealed class StrangerRoomTests
+{
+    /// <summary>Together they are more than the 2 MiB that the node has for requests, and each is shorter than any method's limit.</summary>
+    private const int RequestsMax = 300, RequestBytes = 15_000;
+
+    [Theory]
+    [InlineData("/etcdserverpb.Watch/Watch", false)]
+    [InlineData("/etcdserverpb.Watch/Watch", true)]
+    [InlineData("/etcdserverpb.Auth/Authenticate", false)]
+    [InlineData("/v3/watch", false)]
+    [InlineData("/v3/auth/authenticate", false)]
+    public Task Unfinished_requests_without_a_login_take_no_room_from_a_user(string path, bool sharesConnectionWithUser) =>
+        FaceCluster.RunAsync(1, options => options.Backpressure.MaxPendingWriteBytes = 1 << 20, async cluster =>
+        {
+            await SecuredNode.SecureAsync(cluster.Trusted.Auth);
+            using HttpClient stranger = ClientOf(cluster);
+            if (sharesConnectionWithUser) await LogInAsync(stranger);
+            using CancellationTokenSource end = new();
+            List<Task<bool>> refusals = [];
+            while (refusals.Count < RequestsMax && !IsFull())
+            {
+                UnfinishedBody body = new(isGrpc: !path.StartsWith("/v3", StringComparison.Ordinal));
+                refusals.Add(IsRefusedAsync(stranger, path, body, end.Token));
+                await Task.WhenAny(body.Sent, refusals[^1]);
+            }
+
+            await Waiting.UntilAsync(IsFull);
+
+            foreach (Face face in (Face[])[Face.Http, Face.Grpc, Face.Gateway]) await cluster.Connect(face, user: "root").PutAsync("key", new string('v', 600_000));
+            await end.CancelAsync();
+
+            bool IsFull() => refusals.Exists(static refusal => refusal is { IsCompletedSuccessfully: true, Result: true });
+        });
+
+    private static HttpClient ClientOf(FaceCluster cluster) => new(new SocketsHttpHandler { UseProxy = false })
+    {
+        BaseAddress = new Uri($"http://{cluster.Nodes.Endpoints[0]}"),
+        DefaultRequestVersion = HttpVersion.Version20,
+        DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
+    };
+
+    /// <summary>A proxy carries the requests of users and of strangers on one connection.</summary>
+    private static async Task LogInAsync(HttpClient proxy)
+    {
+        using HttpResponseMessage login = await proxy.PostAsJsonAsync("/login", new { user = "root", password = SecuredNode.PasswordOf("root") });
+        proxy.DefaultRequestHeaders.Add("token", (await login.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("token").GetString());
+        _ = await proxy.GetStringAsync(new Uri("/cluster", UriKind.Relative));
+        proxy.DefaultRequestHeaders.Clear();
+    }
+
+    private static async Task<HttpResponseMessage> PostAsync(HttpClient client, string path, HttpContent body, CancellationToken cancellationToken)
+    {
+        using HttpRequestMessage request = new(HttpMethod.Post, new Uri(path, UriKind.Relative))
+        {
+            Content = body,
+            Version = client.DefaultRequestVersion,
+            VersionPolicy = client.DefaultVersionPolicy,
+        };
+        return await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
+    }
+
+    private static async Task<bool> IsRefusedAsync(HttpClient client, string path, HttpContent body, CancellationToken cancellationToken)
+    {
+        using HttpResponseMessage answer = await PostAsync(client, path, body, cancellationToken);
+        return answer.StatusCode == HttpStatusCode.TooManyRequests
+            || (answer.Headers.TryGetValues("grpc-message", out IEnumerable<string>? texts) && texts.Contains("etcdserver: too many requests"));
+    }
+
+    /// <summary>A request whose end never comes.</summary>
+    private sealed class UnfinishedBody : HttpContent
+    {
+        private readonly TaskCompletionSource _sent = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly byte[] _bytes = Encoding.ASCII.GetBytes("{\"name\":\"".PadRight(RequestBytes, 'x'));
+
+        public UnfinishedBody(bool isGrpc)
+        {
+            if (!isGrpc) return;
+            Headers.ContentType = new("application/grpc");
+            _bytes[0] = 0;
+            BinaryPrimitives.WriteInt32BigEndian(_bytes.AsSpan(1), RequestBytes);
+        }
+
+        public Task Sent => _sent.Task;
+
+        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) => SerializeToStreamAsync(stream, context, CancellationToken.None);
+
+        protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken)
+        {
+            await stream.WriteAsync(_bytes, cancellationToken);
+            await stream.FlushAsync(cancellationToken);
+            _sent.SetResult();
+            await Task.Delay(Timeout.Infinite, cancellationToken);
+        }
+
+        protected override bool TryComputeLength(out long length)
+        {
+            length = 0;
+            return false;
+        }
+    }
+}
