@@ -46,6 +46,17 @@ public sealed class ConnectionCostTests
     });
 
     [Fact]
+    public Task A_connection_without_a_login_cannot_take_all_calls_of_a_small_budget() => FaceCluster.RunAsync(1, options => options.Memory.MaxBytes = 16 << 20, async cluster =>
+    {
+        await SecuredNode.SecureAsync(cluster.Trusted.Auth);
+        using Socket stranger = await ConnectAsync(cluster);
+
+        await SendUntilClosedAsync(stranger, Http2Calls("/etcdserverpb.Watch/Watch", calls: 384, endsHeaders: true));
+
+        await cluster.Connect(Face.Grpc, user: "root").PutAsync("key", "served");
+    });
+
+    [Fact]
     public Task Headers_without_a_login_have_to_fit_one_frame() => FaceCluster.RunAsync(1, null, async cluster =>
     {
         await SecuredNode.SecureAsync(cluster.Trusted.Auth);

@@ -18,6 +18,9 @@ internal sealed class CallRoom
     /// <summary>What all connections without a login share beyond that.</summary>
     private const int StrangerCallsMax = 512;
 
+    /// <summary>On a small node they share less: one in so many of its calls.</summary>
+    private const int StrangerCallsShare = 4;
+
     /// <summary>The same two bounds for unended streams of other connections.</summary>
     private const int UnendedFreeCalls = 16, UnendedCallsMax = 4096;
 
@@ -27,8 +30,8 @@ internal sealed class CallRoom
     /// <summary>Kestrel's, which has no setting.</summary>
     private static readonly TimeSpan DrainTime = TimeSpan.FromSeconds(5);
 
-    private readonly Pool _strangers = new(StrangerFreeCalls, StrangerCallsMax);
-    private readonly Pool _unended = new(UnendedFreeCalls, UnendedCallsMax);
+    private readonly Pool _strangers = new(StrangerFreeCalls);
+    private readonly Pool _unended = new(UnendedFreeCalls);
 
     /// <summary>A call with long headers counts as several, for HTTP/2 can repeat a header of kilobytes with one byte.</summary>
     public static int WeightOf(HttpContext context)
@@ -60,7 +63,10 @@ internal sealed class CallRoom
         public bool IsStranger => _login?.IsStranger == true;
 
         /// <summary>Counts a call without a login, whatever the result. False: there is no room, and the connection is closed.</summary>
-        public bool TryBeginAsStranger(int weight) => room._strangers.Add(ref _strangerCalls, weight) || Close();
+        /// <param name="weight">See <see cref="WeightOf"/>.</param>
+        /// <param name="nodeCallsMax">The limit of all calls, with or without a login.</param>
+        public bool TryBeginAsStranger(int weight, long nodeCallsMax) =>
+            room._strangers.Add(ref _strangerCalls, weight) <= Math.Min(StrangerCallsMax, nodeCallsMax / StrangerCallsShare) || Close();
 
         /// <summary>A call has been answered.</summary>
         /// <param name="context">The call.</param>
@@ -70,7 +76,7 @@ internal sealed class CallRoom
         {
             // Trailers, if only none, are there once the client has ended its request.
             bool isKept = !context.Request.CheckTrailersAvailable() && !context.RequestAborted.IsCancellationRequested;
-            if (isKept && !isStranger && !room._unended.Add(ref _unendedCalls, weight)) _ = Close();
+            if (isKept && !isStranger && room._unended.Add(ref _unendedCalls, weight) > UnendedCallsMax) _ = Close();
             if (isKept) _ = ReleaseLaterAsync(weight, isStranger);
             else if (isStranger) Release(weight, isStranger);
         }
@@ -91,16 +97,16 @@ internal sealed class CallRoom
     }
 
     /// <summary>Each connection has a few calls free, so that others cannot shut it out. All share a bound for the rest.</summary>
-    private sealed class Pool(int freeCalls, int sharedCallsMax)
+    private sealed class Pool(int freeCalls)
     {
         private int _sharedCalls;
 
-        /// <returns>False: the connection has more than its free calls, and the shared ones are used up.</returns>
-        public bool Add(ref int connectionCalls, int calls)
+        /// <returns>The shared calls of all connections; 0 if this connection needs none of them.</returns>
+        public int Add(ref int connectionCalls, int calls)
         {
             int after = Interlocked.Add(ref connectionCalls, calls);
             int shared = Interlocked.Add(ref _sharedCalls, Math.Max(0, after - freeCalls) - Math.Max(0, after - calls - freeCalls));
-            return after <= freeCalls || shared <= sharedCallsMax;
+            return after <= freeCalls ? 0 : shared;
         }
     }
 }

@@ -61,7 +61,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         context.Weight = CallRoom.WeightOf(http);
         long excess = Interlocked.Add(ref _calls, context.Weight) - CallsMax;
         context.IsStranger = IsStranger(context, isGrpc: method is not null);
-        if (context.IsStranger && !context.Connection.TryBeginAsStranger(context.Weight)) return Task.CompletedTask;
+        if (context.IsStranger && !context.Connection.TryBeginAsStranger(context.Weight, CallsMax)) return Task.CompletedTask;
         if (excess > 0 && (excess > HealthChecksMax || !PlainHttp.IsHealthCheck(http.Request.Method, http.Request.Path.Value)))
             return IsGrpc(http) ? RefuseAsync(context, TooManyRequests) : ApiResponse.WriteErrorAsync(http, ApiError.NoRoom);
         if (method is null) return ServeOtherAsync(context);
