@@ -43,6 +43,31 @@ public sealed class StrangerRoomTests
             bool IsFull() => refusals.Exists(static refusal => refusal is { IsCompletedSuccessfully: true, Result: true });
         });
 
+    [Fact]
+    public Task Watch_streams_without_a_login_take_no_place_from_the_watch_of_a_user() => FaceCluster.RunAsync(1, options => options.Limits.MaxConnections = 8, async cluster =>
+    {
+        await SecuredNode.SecureAsync(cluster.Trusted.Auth);
+        long revision = await cluster.Trusted.PutAsync("key", "value");
+        using HttpClient stranger = ClientOf(cluster);
+        List<HttpResponseMessage> streams = [];
+        try
+        {
+            // The answer begins with the refusal of the watch, and the stream stays open.
+            for (int stream = 0; stream < 8; stream++)
+            {
+                using StringContent watch = new("""{"create_request":{"key":"a2V5"}}""");
+                streams.Add(await PostAsync(stranger, "/v3/watch", watch, CancellationToken.None));
+            }
+
+            foreach (Face face in (Face[])[Face.Http, Face.Gateway])
+                await cluster.Connect(face, user: "root").WatchAsync(KeyRange.Key("key"), new KeyWatchOptions { FromRevision = revision }).FirstAsync(static batch => batch.Events.Count > 0);
+        }
+        finally
+        {
+            streams.ForEach(static stream => stream.Dispose());
+        }
+    });
+
     private static HttpClient ClientOf(FaceCluster cluster) => new(new SocketsHttpHandler { UseProxy = false })
     {
         BaseAddress = new Uri($"http://{cluster.Nodes.Endpoints[0]}"),

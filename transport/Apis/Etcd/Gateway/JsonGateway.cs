@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Diagnostics.CodeAnalysis;
 using DEngine.Etcd.Serving;
+using DEngine.Network.Access;
 using DEngine.Network.Requests;
 using DEngine.Server.Http;
 using Google.Protobuf;
@@ -148,7 +149,14 @@ internal sealed class JsonGateway
             await LineChunks.EndStreamAsync(context).ConfigureAwait(false);
         }
 
-        private HeldConnections.Place? TakePlace(HttpContext context, IMethod method) =>
-            GatewayPaths.Waits(method) && node.Handle.Parts is { } parts ? node.Limits.Held.Take(context, parts.View) : null;
+        /// <summary>A connection without a login takes no place from users: it is closed as soon as another needs its slot.</summary>
+        private HeldConnections.Place? TakePlace(HttpContext context, IMethod method)
+        {
+            if (!GatewayPaths.Waits(method) || node.Handle.Parts is not { } parts) return null;
+
+            // Looking at the caller's token proves its connection.
+            _ = Callers.OfEtcd(context, parts.Logins);
+            return context.Features.Get<ConnectionLogin>() is { IsStranger: true } ? null : node.Limits.Held.Take(context, parts.View);
+        }
     }
 }
