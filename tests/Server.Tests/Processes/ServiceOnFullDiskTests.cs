@@ -1,4 +1,3 @@
-using DEngine.Core.StateMachine;
 using DEngine.Protocol.Identity;
 
 namespace DEngine.Server.Tests.Processes;

@@ -1,4 +1,3 @@
-using DEngine.Core.StateMachine;
 using DEngine.Hosting.Tests.Engine;
 using static DEngine.Hosting.Tests.Services.Shops;
 

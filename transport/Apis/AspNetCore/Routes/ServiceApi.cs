@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Text.Json;
-using DEngine.Engine;
 using DEngine.Network.Service;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Services;
