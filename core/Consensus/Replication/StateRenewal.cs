@@ -6,13 +6,14 @@ namespace DEngine.Core.Replication;
 /// </summary>
 internal sealed class StateRenewal
 {
-    /// <summary>A store has shrunk when it has lost one part in so many.</summary>
+    /// <summary>A state has shrunk when it has lost one part in so many.</summary>
     private const int ShrunkShare = 8;
 
     private const int PatienceGrowthMax = 64;
 
     /// <summary>The store's size at about the time when the state for the peer was captured.</summary>
     private long _storeBytes;
+    private long _stateBytes;
     private long _progress;
     private TimeSpan _stalledSince;
     private TimeSpan _renewedAt;
@@ -32,7 +33,7 @@ internal sealed class StateRenewal
         if (transfer is null && now - _renewedAt > patience) Index = 0;
         if (transfer is not { IsAsking: false }) _storeBytes = Math.Max(_storeBytes, storeBytes);
         if (!isAnswering || transfer is not { WaitsForPeer: true } || transfer.Progress > _progress) _stalledSince = now;
-        _progress = transfer?.Progress ?? 0;
+        (_progress, _stateBytes) = (transfer?.Progress ?? 0, transfer?.Snapshot.Bytes ?? 0);
     }
 
     /// <summary>Asks for the present state if the transfer has stalled for long enough.</summary>
@@ -46,7 +47,8 @@ internal sealed class StateRenewal
     /// <param name="now">The instant of the pass.</param>
     public void RenewIfStalled(long commitIndex, long storeBytes, TimeSpan patienceIfShrunk, TimeSpan patience, TimeSpan now)
     {
-        bool hasShrunk = storeBytes < _storeBytes - (_storeBytes / ShrunkShare);
+        // The state may be mostly the application's, beside which a compaction of a small store is nothing.
+        bool hasShrunk = _storeBytes - storeBytes > Math.Max(_storeBytes, _stateBytes) / ShrunkShare;
         if (now - _stalledSince <= (hasShrunk ? patienceIfShrunk : patience * _patienceGrowth)) return;
         if (!hasShrunk) _patienceGrowth = Math.Min(_patienceGrowth * 2, PatienceGrowthMax);
         (Index, _storeBytes, _renewedAt) = (commitIndex, storeBytes, now);

@@ -163,7 +163,7 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
         if (!_policy.IsEnabled) return null;
         if (EntriesSinceSnapshot > 0)
         {
-            // Only this reason can wait for a peer that catches up. By the others the node keeps its own bounds.
+            // Only this reason can wait for a peer that catches up. The others keep the node within its bounds.
             if (!raft.HasCatchUp && _policy.IsDueAfter(EntriesSinceSnapshot, BytesSinceSnapshot, raft.Snapshot.Bytes)) return SaveReason.ManyEntries;
 
             // The log may be long because of entries that are not applied yet. Without the second test each applied entry would then cause a save.

@@ -17,10 +17,10 @@ public sealed class StateRenewalTests
     public StateRenewalTests() => BeginTransfer(atMs: 0);
 
     [Theory]
-    [InlineData(699, 100)]
-    [InlineData(700, 1000)]
+    [InlineData(674, 100)]
+    [InlineData(675, 1000)]
     [InlineData(900, 1000)]
-    public void A_stalled_transfer_is_renewed_sooner_if_the_store_has_shrunk(long storeBytes, int patienceMs)
+    public void A_stalled_transfer_is_renewed_sooner_if_the_store_has_lost_an_eighth_of_the_whole_state(long storeBytes, int patienceMs)
     {
         Assert.Equal(0, Pass(patienceMs, storeBytes));
         Assert.Equal(CommitIndex, Pass(patienceMs + 1, storeBytes));
