@@ -34,6 +34,9 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
     /// <summary>The free space when the last save began. It counts while that save runs, and after it until the disk has been measured again.</summary>
     private (long Bytes, TimeSpan Until) _beforeSave;
 
+    /// <summary>The bytes of a leader's entries after its commit index, as far as they are counted. Each command adds only the entries since the last.</summary>
+    private (long Term, long After, long Through, long Bytes) _uncommitted;
+
     /// <summary>The part of the leader's snapshot that did not fit. It counts until a later part is stored, or the transfer ends.</summary>
     private SnapshotResult.Stored? _refusedPart;
 
@@ -102,8 +105,10 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
     public long BytesKeptForCuts()
     {
         if (raft.Membership.Voters.Length == 1 || !IsOwnDiskFull(CutTermsMax * raft.Log.Bytes)) return 0;
-        raft.Log.CountFitting(raft.CommitIndex + 1, int.MaxValue, long.MaxValue, out long uncommittedBytes);
-        return CutTermsMax * uncommittedBytes;
+        if ((_uncommitted.Term, _uncommitted.After) != (raft.Term, raft.CommitIndex)) _uncommitted = (raft.Term, raft.CommitIndex, raft.CommitIndex, 0);
+        raft.Log.CountFitting(_uncommitted.Through + 1, int.MaxValue, long.MaxValue, out long addedBytes);
+        (_uncommitted.Through, _uncommitted.Bytes) = (raft.Log.LastIndex, _uncommitted.Bytes + addedBytes);
+        return CutTermsMax * _uncommitted.Bytes;
     }
 
     /// <summary>Whether a save frees more than a quarter of what it writes, or new data would be refused before the log has grown that far.</summary>
