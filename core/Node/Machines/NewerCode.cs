@@ -25,7 +25,7 @@ internal static class NewerCode
         MachineCode? own = registry.CodeOf(leader, name);
         foreach ((uint member, Announcement program) in registry.Programs)
         {
-            if (program.Machines.GetValueOrDefault(name) is not { } other) continue;
+            if (program.Machines.GetValueOrDefault(name) is not { } other || other.Version < own?.Version) continue;
             if (own is null) return new(CommandStatus.Malformed, RefusalCause.MachineMissing) { Machine = name };
             if (refusal.Cause is RefusalCause.UnfitJson or RefusalCause.Unreadable)
             {
