@@ -5,6 +5,7 @@ using Amazon.Runtime;
 using Amazon.S3;
 using Amazon.SecurityToken;
 using DEngine.Archive;
+using DEngine.Platform;
 
 namespace DEngine.S3;
 
@@ -20,6 +21,8 @@ internal sealed class S3Clients : IDisposable
     [DynamicDependency(DynamicallyAccessedMemberTypes.PublicConstructors, typeof(AmazonSecurityTokenServiceConfig))]
     public S3Clients(S3Address address, S3Limits limits)
     {
+        HomeDirectory.Ensure();
+
         // The SDK reads AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL and the profile.
         Endpoint = address.Endpoint ?? (new AmazonS3Config().ServiceURL is { Length: > 0 } url ? new Uri(url) : null);
         Region = address.Region ?? Variable("AWS_REGION") ?? Variable("AWS_DEFAULT_REGION")
