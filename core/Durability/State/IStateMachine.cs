@@ -20,7 +20,10 @@ public interface IStateMachine
     /// <summary>Asked by a leader before a command enters the log; false refuses it. It must not depend on the state.</summary>
     bool CanApply(ReadOnlySpan<byte> command) => true;
 
-    /// <summary>Whether a command makes the state no larger. Such a command is accepted when memory is so short that others are refused.</summary>
+    /// <summary>
+    /// Whether a command makes the state no larger. Such a command is accepted when memory or disk is so short that others are refused. Any node may ask before
+    /// the command is committed, so the answer must not depend on the state.
+    /// </summary>
     bool Shrinks(ReadOnlySpan<byte> command) => false;
 
     /// <summary>
