@@ -21,7 +21,13 @@ internal enum Quantity : byte
     /// <summary>Of the largest.</summary>
     SnapshotBytes,
     Snapshots,
+
+    /// <summary>States of a leader that have taken the place of a node's own.</summary>
+    Transfers,
     MemberChanges,
+
+    /// <summary>Passes in which a witness has learned that entries are committed.</summary>
+    WitnessPasses,
 
     /// <summary>Writes that were acknowledged before their sync.</summary>
     UnsyncedWrites,
@@ -131,6 +137,9 @@ internal enum Quantity : byte
 
     Checkpoints,
 
+    /// <summary>Steps of saves that have moved live values to a new page.</summary>
+    Cleanings,
+
     /// <summary>The most bytes of slabs that a node has cleaned before a checkpoint.</summary>
     CleanedSlabBytes,
 
@@ -175,7 +184,10 @@ internal enum Quantity : byte
     /// <summary>Orders that a node has taken from an administrator whose right had ended.</summary>
     FormerAdministrators,
 
-    /// <summary>Entries that leaders have proposed for timers.</summary>
+    /// <summary>Passes in which a leader has proposed to fire timers.</summary>
+    ProposedTimers,
+
+    /// <summary>Committed entries for timers.</summary>
     FiredTimers,
 
     /// <summary>Times that a service's handler has handled an event.</summary>

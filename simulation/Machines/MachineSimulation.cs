@@ -265,7 +265,7 @@ public sealed class MachineSimulation
     /// <summary>The seed's plan, in which most operations are proposals. A disk still runs full, but has no fixed size: the state may be of any.</summary>
     private RunPlan PlanOf(ulong seed)
     {
-        RunPlan plan = Swarm.Draw(seed);
+        RunPlan plan = Swarm.Draw(seed, profile: default);
         // A leader cannot size the counts, which are commands of the simulator's own.
         plan = plan with { Node = plan.Node with { Memory = null } };
         WorkloadPlan load = plan.Workload.With(ClientFunction.Add, 2 * plan.Workload.TotalWeight) with { CounterCount = 1 };

@@ -145,6 +145,13 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
                 bool damages = plan.Faults.WeightOf(FaultKind.Damage) > 0 && random.Chance(0.5);
                 DrawOfDisk(damages ? FaultKind.Damage : FaultKind.CrashAtName, node, duration, ref random);
                 return;
+            case Moment.Cleaning:
+                DrawInCleaning(node, duration, ref random);
+                return;
+            case Moment.ArchiveJob or Moment.Timer when random.Chance(0.3):
+                // Its successor does the same work, and the old leader lives to finish its own.
+                world.Perform(new TransferStep(node, -1));
+                return;
             case Moment.ReadIndex when random.Chance(0.5):
                 // Leader and asker stay together, and the others go on without them.
                 int leader = world.LeaderOr(node);
@@ -162,6 +169,15 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
                 else DrawStrike(node, duration, ref random);
                 return;
         }
+    }
+
+    /// <summary>The old pages are still needed, and the new one is not durable yet.</summary>
+    private void DrawInCleaning(int node, TimeSpan duration, ref DeterministicRandom random)
+    {
+        ReadOnlySpan<FaultKind> kinds = [FaultKind.CrashAtName, FaultKind.CrashAtDisk, FaultKind.DiskFull, FaultKind.SyncError];
+        if (random.Chance(0.3)) world.Perform(new CrashStep(node, DrawUnsynced(node, ref random), DrawDown(ref random)));
+        else if (MayRot(node) && random.Chance(0.3)) world.Perform(DrawRot(node, inSnapshots: false, ref random));
+        else DrawOfDisk(kinds[(int)random.Next(kinds.Length)], node, duration, ref random);
     }
 
     /// <summary>What the client has left behind is with the node that it asked, or with the leader; or a copy of it gets there only now.</summary>

@@ -24,6 +24,8 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
 
     public UpdateDraw Updates { get; } = new(plan, world);
 
+    private bool IsSpared => plan.Faults.SparesForming && world.Checker.CommittedMembership is null;
+
     public FrameFate FateOf(in FrameName frame)
     {
         DeterministicRandom random = _draws.Of(Concern.FrameFate, frame.Subject, frame.Ordinal);
@@ -36,7 +38,7 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
     public CrashNewLeaderStep? OnNewLeader(int node, long term)
     {
         DeterministicRandom random = _draws.Of(Concern.NewLeader, node, term);
-        if (world.IsSettled || !random.Chance(plan.Faults.MishapOfNewLeader)) return null;
+        if (world.IsSettled || IsSpared || !random.Chance(plan.Faults.MishapOfNewLeader)) return null;
         if (random.Chance(0.3) && !plan.Faults.SparesProcesses)
         {
             // In the very pass that made it leader: its first entry is on its disk, and with some of the others or none.
@@ -82,6 +84,7 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
         if (world.IsSettled) return;
         DeterministicRandom random = _draws.Of(Concern.Fault, 1, _faults);
         ScheduleNext();
+        if (IsSpared) return;
         _steps.Draw(plan.Faults.Pick(ref random), ref random);
         Backups.AfterFault();
         DrawSuspicions();
@@ -116,7 +119,7 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
     {
         ClientRestarts.OnMoment(moment, node);
         double probability = plan.Faults.Moments[(int)moment];
-        if (probability == 0 || world.IsSettled) return;
+        if (probability == 0 || world.IsSettled || IsSpared) return;
         long subject = ((long)moment << 8) + node;
         DeterministicRandom random = _draws.Of(Concern.Moment, subject, ++_moments[(int)moment, node]);
         if (!random.Chance(probability)) return;

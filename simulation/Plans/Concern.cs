@@ -218,4 +218,7 @@ internal enum Concern
 
     /// <summary>In which runs there is an archive; and, by purpose and ordinal, what befalls it and its jobs, and which points are restored.</summary>
     Archive = 4400,
+
+    /// <summary>Which features a seed forces on, how hard it presses them, and where its faults aim.</summary>
+    Profile = 4500,
 }

@@ -42,6 +42,9 @@ public sealed record FaultPlan
 
     internal Updates Updates { get; init; }
 
+    /// <summary>Nodes meet no fault until the cluster is formed, which needs all of them and could else take most of the run.</summary>
+    internal bool SparesForming { get; init; }
+
     /// <summary>An operator takes the vote from no node when so few have one.</summary>
     public int VotersMin { get; init; } = 2;
 

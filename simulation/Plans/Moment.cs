@@ -78,4 +78,13 @@ public enum Moment : byte
 
     /// <summary>A client that has talked to this node starts anew, and forgets its session. Drawn apart from the others.</summary>
     ClientRestarts,
+
+    /// <summary>A save has moved live values to a new page, and no checkpoint names that yet. Drawn apart from the others, see <see cref="ProfileDraw"/>.</summary>
+    Cleaning,
+
+    /// <summary>A leader's job is on its way to the archive, or has taken effect there and the leader does not know yet. Drawn apart from the others.</summary>
+    ArchiveJob,
+
+    /// <summary>A leader has proposed to fire a timer. Drawn apart from the others.</summary>
+    Timer,
 }

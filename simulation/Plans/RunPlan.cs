@@ -59,6 +59,9 @@ public sealed record RunPlan
     /// <summary>What stays broken for good when the safety phase ends, by node; a minority of them.</summary>
     public required IReadOnlyList<Aftermath> Aftermath { get; init; }
 
+    /// <summary>It matters only while the plan is drawn.</summary>
+    internal Profile Profile { get; init; }
+
     /// <summary>Runs beside the store, and each addition carries a command for it; null: there is none.</summary>
     internal OwnMachine? Machine { get; init; }
 
@@ -101,5 +104,5 @@ public sealed record RunPlan
     }
 
     /// <summary>Draws the plan of a seed.</summary>
-    public static RunPlan Draw(ulong seed) => HardshipDraw.Draw(seed) ?? ArchiveDraw.Draw(Swarm.Draw(seed));
+    public static RunPlan Draw(ulong seed) => HardshipDraw.Draw(seed) ?? ProfileDraw.Aim(ProfileDraw.Press(ArchiveDraw.Draw(Swarm.Draw(seed, Profile.Draw(seed)))));
 }

@@ -34,6 +34,7 @@ internal static class FailureReport
     private static IEnumerable<string> FeaturesOf(RunPlan plan)
     {
         yield return $"nodes {plan.NodeCount}";
+        if (!plan.Profile.IsNone) yield return $"profile {string.Join('+', plan.Profile.Features)}";
         if (plan.IsForming) yield return "new cluster";
         if (plan.OldNodes > 0) yield return $"old programs of level {plan.OldLevel}";
         if (plan.Faults.Updates != Updates.None) yield return "updates";

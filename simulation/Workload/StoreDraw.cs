@@ -1,3 +1,4 @@
+using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Primitives;
 
@@ -63,7 +64,8 @@ internal sealed class StoreDraw(DeterministicRandom random, (long Index, long Re
 
     private string Key() => $"{Prefix}{Next(3)}{OneOf("", "a", "b")}";
 
-    private string Value() => new((char)('a' + Next(3)), OneOf(0, 1, 1, 30));
+    /// <summary>The longest that stays in its row, and longer ones, which a paged store has to read from disk.</summary>
+    private string Value() => new((char)('a' + Next(3)), OneOf(0, 1, 1, Row.ShortValueBytesMax, Row.ShortValueBytesMax + 1, Row.ShortValueBytesMax + 1, 90));
 
     private KeyRange Range() => Next(5) switch
     {

@@ -68,6 +68,7 @@ internal sealed class SimulatedArchive
         else Do(task, ref random);
         if (random.Chance(Faults / 3)) task.Fail("The answer was lost.");
         if (QuantityOf(task.Job) is { } quantity) _world.Contents.Add(quantity);
+        _world.OnMoment(_world.Nodes[task.Position], Moment.ArchiveJob);
         _world.Queue.After(DrawDelay(ref random), new SimulationEvent(EventKind.ArchiveAnswers, task.Position, task.Life, Number: number));
     }
 
@@ -87,6 +88,7 @@ internal sealed class SimulatedArchive
     {
         _tasks.Add(++_submitted, new ArchiveTask(job, node, holdings) { FilesAtStart = job is ArchiveJob.Survey ? [.. Files.Files] : [] });
         Checker.OnSubmitted(node, job);
+        _world.OnMoment(node, Moment.ArchiveJob);
         DeterministicRandom random = _draws.Of(Concern.Archive, 2, _submitted);
         _world.Queue.After(DrawDelay(ref random), new SimulationEvent(EventKind.ArchiveWorks, Number: _submitted));
     }

@@ -11,7 +11,7 @@ internal static class ArchiveDraw
     public static RunPlan Draw(RunPlan plan)
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Archive);
-        if (plan.Workload.ValueLengthMax >= 1 << 20 || !random.Chance(Share)) return plan;
+        if (plan.Workload.ValueLengthMax >= 1 << 20 || !plan.Profile.Picks(Feature.Archive, Share, ref random)) return plan;
         TimeSpan timeout = plan.Node.Raft.ElectionTimeoutMin;
         var options = new ArchiveOptions
         {
@@ -27,7 +27,6 @@ internal static class ArchiveDraw
         };
 
         // Nothing is archived below feature level 0.4. A new cluster of new programs begins there, and in the others an operator raises the level.
-        plan = plan with { IsForming = plan.IsForming || (plan.OldNodes == 0 && random.Chance(0.5)) };
         return plan with
         {
             Archive = new ArchivePlan(IsOn: true, Faults: random.Chance(0.2) ? 0 : random.Between(1, 10) / 25.0),

@@ -9,7 +9,7 @@ internal static class DeploymentDraw
     public static RunPlan Draw(RunPlan plan)
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Deployment);
-        if (random.Chance(0.3) && plan.Workload.CounterCount > 0) plan = plan with { Machine = Ledger.Own };
+        if (random.Chance(0.3) && plan.Workload.CounterCount > 0 && !plan.Profile.Has(Feature.Service)) plan = plan with { Machine = Ledger.Own };
 
         DeterministicRandom kind = new Draws(plan.Seed).Of(Concern.Deployment, 1);
         if (plan.Machine is not null && kind.Chance(0.5)) plan = plan with { Machine = Warehouse.Own };
@@ -18,6 +18,6 @@ internal static class DeploymentDraw
 
         // A witness cannot say which of two states is right. One that joins needs a file that says what it is.
         bool mayHave = plan.NodeCount >= 3 && plan.Faults.WeightOf(FaultKind.WrongEffect) == 0 && (plan.Spares == 0 || plan.HasAddresses);
-        return mayHave && random.Chance(0.15) ? plan with { Witnesses = plan.NodeCount >= 5 && random.Chance(0.5) ? 2 : 1 } : plan;
+        return mayHave && plan.Profile.Picks(Feature.Witnesses, 0.1, ref random) ? plan with { Witnesses = plan.NodeCount >= 5 && random.Chance(0.5) ? 2 : 1 } : plan;
     }
 }

@@ -18,7 +18,7 @@ internal static class MembershipDraw
     {
         plan = DrawChanges(plan);
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Joining, -1);
-        if (plan.Spares == 0 || !random.Chance(Joining)) return plan;
+        if (plan.Spares == 0 || !plan.Profile.Picks(Feature.Witnesses, Joining, ref random)) return plan;
         TimeSpan stale = plan.Node.Raft.ElectionTimeoutMax * (random.Chance(0.5) ? random.Between(3, 20) : 1000);
         return plan with { HasAddresses = true, Node = plan.Node with { Raft = plan.Node.Raft with { StaleLearnerTimeout = stale } } };
     }
@@ -28,7 +28,7 @@ internal static class MembershipDraw
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Membership);
         DeterministicRandom more = new Draws(plan.Seed).Of(Concern.Reconfiguration);
         plan = plan with { IsForming = random.Chance(0.25) };
-        bool changes = random.Chance(0.3);
+        bool changes = plan.Profile.Picks(Feature.MemberChanges, 0.3, ref random);
         bool wipes = random.Chance(changes ? 0.6 : 0.1);
         if (plan.NodeCount < 3) return more.Chance(Growing) ? Harder(Grow(plan, ref more), ref more) : plan;
         if (plan.Faults.SparesProcesses) return plan;

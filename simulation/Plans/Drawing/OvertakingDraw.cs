@@ -15,7 +15,7 @@ internal static class OvertakingDraw
     public static RunPlan Draw(RunPlan plan, long scale)
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Overtaking);
-        if (plan.NodeCount < 3 || !random.Chance(Share)) return plan;
+        if (plan.NodeCount < 3 || !plan.Profile.Picks(Feature.Transfers, Share, ref random)) return plan;
         TimeSpan timeout = plan.Node.Raft.ElectionTimeoutMax;
         FaultPlan faults = plan.Faults.Quieter(ref random)
             .With(FaultKind.Isolate, (int)random.Between(10, 30))

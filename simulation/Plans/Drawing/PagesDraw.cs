@@ -13,7 +13,7 @@ internal static class PagesDraw
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Pages);
 
         // A wrong effect is put in by a restore on the loop.
-        if (!random.Chance(Share) || !plan.Node.Snapshots.IsEnabled || plan.Faults.WeightOf(FaultKind.WrongEffect) > 0) return plan;
+        if (!plan.Profile.Picks(Feature.Pages, Share, ref random) || !plan.Node.Snapshots.IsEnabled || plan.Faults.WeightOf(FaultKind.WrongEffect) > 0) return plan;
         int pageBytes = (plan.Workload is { KeyCount: > 50 } or { ValueLengthMax: > 100_000 } ? 4096 : 128) << (int)random.Next(6);
 
         if (plan.NodeCount > 1 && !plan.Faults.SparesProcesses && random.Chance(RotShare)) plan = WithRot(plan, ref random);

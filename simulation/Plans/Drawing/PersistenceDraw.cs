@@ -9,7 +9,7 @@ internal static class PersistenceDraw
     public static RunPlan Draw(RunPlan plan, long scale)
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Persistence);
-        if (!random.Chance(0.3)) return plan;
+        if (!plan.Profile.Picks(Feature.MemoryFirst, 0.25, ref random)) return plan;
         int threshold = (int)random.Between(1, random.Chance(0.5) ? 4 : 60);
         var limits = new FlushLimits(
             threshold, TimeSpan.FromMilliseconds(scale) * (0.2 + (20 * random.NextDouble())), threshold + (int)random.Between(0, random.Chance(0.5) ? 4 : 200));

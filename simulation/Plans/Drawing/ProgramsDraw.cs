@@ -3,26 +3,34 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Plans.Drawing;
 
-/// <summary>Draws in which runs old and new programs are mixed, and in which others the level is raised under faults.</summary>
+/// <summary>
+/// Draws the feature level. Most runs form a new cluster, which has the newest. In the others old and new programs are mixed, or a cluster that the first release
+/// has formed stays at its level or is raised under faults.
+/// </summary>
 internal static class ProgramsDraw
 {
+    /// <summary>Of the seeds without a profile or a hardship, which makes about a tenth of all.</summary>
+    private const double OlderShare = 0.25;
+
     public static RunPlan Draw(RunPlan plan)
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Programs);
-        if (random.Chance(0.25) && !plan.Faults.SparesProcesses)
+        if (!random.Chance(OlderShare) || !plan.Profile.IsNone)
+            return plan with { IsForming = true, Faults = plan.Faults with { SparesForming = !plan.IsForming } };
+        if (random.Chance(0.75) && !plan.Faults.SparesProcesses)
         {
             int oldNodes = (int)random.Between(1, plan.NodeCount);
             FeatureLevel older = random.Chance(0.4) ? FeatureLevel.Third : random.Chance(0.5) ? FeatureLevel.Second : FeatureLevel.First;
             return plan with
             {
                 OldNodes = oldNodes,
-                OldLevel = random.Chance(0.25) ? FeatureLevel.Fourth : older,
+                OldLevel = random.Chance(0.4) ? FeatureLevel.Fourth : older,
                 Faults = plan.Faults with { Updates = Updates.Rolling },
             };
         }
 
         // Witnesses and own state machines behave differently at each level.
-        bool isRaised = (plan.Witnesses > 0 || plan.Machine is not null) && !plan.IsForming && random.Chance(0.7);
-        return isRaised ? plan with { Faults = plan.Faults with { Updates = Updates.Upgrade } } : plan;
+        bool isRaised = (plan.Witnesses > 0 || plan.Machine is not null) && random.Chance(0.7);
+        return plan with { IsForming = false, Faults = isRaised ? plan.Faults with { Updates = Updates.Upgrade } : plan.Faults };
     }
 }

@@ -14,7 +14,7 @@ internal static class RoomDraw
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Room);
         if (random.Chance(0.4)) plan = plan with { Disk = plan.Disk with { WriteBytesMax = random.Between(1, 2000) } };
-        if (!random.Chance(Share)) return plan;
+        if (!plan.Profile.Picks(Feature.SmallDisks, Share, ref random)) return plan;
         int segment = 8192 << (int)random.Next(3);
         long portion = random.Between(64, 4096);
         long reserve = segment * random.Between(0, 2);
@@ -49,6 +49,10 @@ internal static class RoomDraw
             },
         };
     }
+
+    /// <summary>A small disk grows by what a further feature adds to the state, in each of the snapshots that it must hold.</summary>
+    public static RunPlan WithRoomFor(RunPlan plan, long stateBytes) =>
+        plan.Disk.CapacityBytes == long.MaxValue ? plan : plan with { Disk = plan.Disk with { CapacityBytes = plan.Disk.CapacityBytes + (3 * stateBytes) } };
 
     /// <summary>Twice what a write may take beside its own bytes: a header, notes, and zeros ahead of use.</summary>
     private const long MarginBytes = 12 << 10;

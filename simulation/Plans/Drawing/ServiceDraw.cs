@@ -3,17 +3,21 @@ using DEngine.Simulation.Machines.Services;
 
 namespace DEngine.Simulation.Plans.Drawing;
 
-/// <summary>Draws in which runs there is a service. Runs whose disks or memory are sized for their workload stay as they are, and so do the few with long values.</summary>
+/// <summary>Draws in which runs there is a service. The few runs about many keys or long values stay as they are.</summary>
 internal static class ServiceDraw
 {
+    private const double Share = 0.15;
+
+    /// <summary>Its events, timers and idempotency keys, and the users that call it.</summary>
+    private const long StateBytes = 8 << 10;
+
     public static RunPlan Draw(RunPlan plan)
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Deployment, -1);
-        if (plan is not { Machine: null, Node.Memory: null, Disk.CapacityBytes: long.MaxValue, Workload: { Ebbs: false, ValueLengthMax: < 1 << 20 } } || !random.Chance(0.15)) return plan;
+        if (plan is not { Machine: null, Workload: { Ebbs: false, ValueLengthMax: < 1 << 20 } } || !plan.Profile.Picks(Feature.Service, Share, ref random)) return plan;
 
         // A new cluster of new programs takes calls from its start. The others take them once an operator has raised the feature level.
-        plan = plan with { IsForming = plan.IsForming || (plan.OldNodes == 0 && random.Chance(0.6)) };
-        return plan with
+        return RoomDraw.WithRoomFor(plan, StateBytes) with
         {
             Machine = random.Chance(0.5) ? AlarmService.Plain : AlarmService.Faults,
             Workload = plan.Workload.With(ClientFunction.Add, plan.Workload.TotalWeight) with { CounterCount = Math.Max(1, plan.Workload.CounterCount) },

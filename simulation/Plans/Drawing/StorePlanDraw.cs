@@ -9,15 +9,23 @@ internal static class StorePlanDraw
 {
     private const double Share = 0.5;
 
+    private const int HistoryBytesOnSmallDisk = 4 << 10;
+
+    /// <summary>The keys of transactions, their history, leases, users, and the replies that sessions remember.</summary>
+    private const long StateBytes = 12 << 10;
+
     public static RunPlan Draw(RunPlan plan)
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.StorePlan);
         TimeSpan timeout = plan.Node.Raft.ElectionTimeoutMin;
 
-        // The size of a disk was drawn for the live data.
-        if (plan.Disk.CapacityBytes != long.MaxValue) return With(plan, new StoreBounds { HistoryAgeMin = timeout / 100, HistoryBytesMax = 1 });
         var bounds = new StoreBounds { HistoryAgeMin = timeout * (0.1 + (2 * random.NextDouble())), HistoryBytesMax = 256 << (int)random.Next(8) };
-        if (!random.Chance(Share)) return With(plan, bounds);
+        bool hasTransactions = plan.Profile.Picks(Feature.Transactions, Share, ref random);
+
+        // The size of a disk was drawn for the live data.
+        if (plan.Disk.CapacityBytes != long.MaxValue) bounds = new StoreBounds { HistoryAgeMin = timeout / 100, HistoryBytesMax = hasTransactions ? HistoryBytesOnSmallDisk : 1 };
+        if (!hasTransactions) return plan.Profile.Has(Feature.MemoryBudget) ? WithMemory(With(plan, bounds)) : With(plan, bounds);
+        plan = RoomDraw.WithRoomFor(plan, StateBytes);
         if (random.Chance(0.3)) bounds = bounds with { HistoryRevisionsMax = random.Between(1, 40) };
         if (random.Chance(0.3)) bounds = bounds with { HistoryAgeMax = timeout * random.Between(2, 10) };
 
@@ -43,7 +51,7 @@ internal static class StorePlanDraw
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.StorePlan, 2);
         bool isAboutSize = plan.Workload is { KeyCount: > 50 } or { ValueLengthMax: > 100_000 };
-        if (!random.Chance(0.2) || isAboutSize || plan.Faults.WeightOf(FaultKind.WrongEffect) > 0) return plan;
+        if (!plan.Profile.Picks(Feature.MemoryBudget, 0.2, ref random) || isAboutSize || plan.Faults.WeightOf(FaultKind.WrongEffect) > 0) return plan;
         return plan with
         {
             Node = plan.Node with { Memory = new MemoryBudget(2048 << (int)random.Next(6)) { DataBytes = random.Between(400, 3000) } },

@@ -64,7 +64,8 @@ internal static class ThresholdDraw
     private static RunPlan DeepTree(RunPlan plan, ref DeterministicRandom random)
     {
         plan = plan with { TreeFill = new NodeFill(random.Chance(0.7) ? 4 : 8) };
-        if (plan.Disk.CapacityBytes != long.MaxValue || plan.Workload.ValueLengthMax != 2000 || plan.Workload.Ebbs || !random.Chance(0.3)) return plan;
+        if (plan is not { Disk.CapacityBytes: long.MaxValue, Workload: { ValueLengthMax: 2000, Ebbs: false } } || plan.Profile.Has(Feature.Service) || !random.Chance(0.3))
+            return plan;
         WorkloadPlan load = plan.Workload.With(ClientFunction.Write, 3 * plan.Workload.TotalWeight);
         return plan with { Workload = load with { KeyCount = (int)random.Between(12, 40), Ebbs = true } };
     }

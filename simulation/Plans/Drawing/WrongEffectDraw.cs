@@ -6,7 +6,7 @@ namespace DEngine.Simulation.Plans.Drawing;
 internal static class WrongEffectDraw
 {
     /// <summary>Share of the runs of three nodes or more in which a command has another effect on one of them.</summary>
-    private const double Share = 0.08;
+    private const double Share = 0.16;
 
     public static RunPlan Draw(RunPlan plan)
     {

@@ -8,7 +8,8 @@ internal static class SizeRegimes
     public static RunPlan Draw(RunPlan plan, ref DeterministicRandom random)
     {
         if (random.Chance(0.2)) plan = WithPortion(plan, random.Between(64, 2000));
-        return random.Next(200) switch
+        if (!plan.Profile.IsNone) return plan;
+        return random.Next(100) switch
         {
             < 6 => ManyKeys(Quick(plan), ref random),
             < 8 => plan with { SafetyPhase = plan.SafetyPhase * 10, Workload = plan.Workload with { OperationsMax = 500 } },

@@ -10,7 +10,7 @@ namespace DEngine.Simulation.Plans.Regimes;
 /// <summary>Draws plans. Eighteen out of twenty are of a regime: a combination that chance alone would hardly ever put together.</summary>
 internal static class Swarm
 {
-    public static RunPlan Draw(ulong seed)
+    public static RunPlan Draw(ulong seed, Profile profile)
     {
         DeterministicRandom random = new Draws(seed).Of(Concern.Plan);
         int nodes = random.Next(20) switch
@@ -21,18 +21,22 @@ internal static class Swarm
             < 15 => 4,
             _ => 5,
         };
+        if (profile.NeedsThreeNodes) nodes = Math.Max(nodes, 3);
         long scale = random.Between(5, 20);
-        RunPlan plan = Draw(seed, nodes, scale, ref random);
+        RunPlan plan = Draw(seed, nodes, scale, ref random) with { Profile = profile };
         DeterministicRandom moments = new Draws(seed).Of(Concern.Moments);
         plan = plan with { Faults = plan.Faults with { Moments = FaultPlan.DrawMoments(ref moments), RotsEverywhere = moments.Chance(0.25) } };
         plan = plan with { Node = plan.Node with { Snapshots = SnapshotDraw.Draw(seed, plan.Node.Raft.ElectionTimeoutMin) } };
-        if (nodes > 1) plan = OfRegime(plan, scale, ref random);
-        plan = EchoDraw.Draw(OvertakingDraw.Draw(plan, scale));
+        RunPlan ofRegime = EchoDraw.Draw(OvertakingDraw.Draw(nodes > 1 ? OfRegime(plan, scale, ref random) : plan, scale));
+
+        // Several features need processes that end.
+        plan = ofRegime.Faults.SparesProcesses && !profile.IsNone ? OvertakingDraw.Draw(plan, scale) : ofRegime;
         plan = PartsDraw.Draw(RotDraw.Draw(MembershipDraw.Draw(WrongEffectDraw.Draw(PersistenceDraw.Draw(ScrubDraw.Draw(plan), scale)))));
         plan = ForgeDraw.Draw(DirectoriesDraw.Draw(NativeClientPlan.Draw(RoomDraw.Draw(StopDraw.Draw(plan), scale))));
         plan = ClientRegimes.Draw(OutrunDraw.Draw(plan));
         plan = plan with { Network = plan.Network with { ResetsPeers = new Draws(plan.Seed).Of(Concern.Suspicion, 1).Chance(0.7) } };
-        plan = PagesDraw.Draw(StorePlanDraw.Draw(ProgramsDraw.Draw(ThresholdDraw.Draw(DeploymentDraw.Draw(LossRegimes.Draw(CombinedRegimes.Draw(plan)))))));
+        plan = ProfileDraw.Prepare(LossRegimes.Draw(CombinedRegimes.Draw(plan)));
+        plan = PagesDraw.Draw(StorePlanDraw.Draw(ProgramsDraw.Draw(ThresholdDraw.Draw(DeploymentDraw.Draw(plan)))));
         return ViewsDraw.Draw(ServiceDraw.Draw(plan));
     }
 

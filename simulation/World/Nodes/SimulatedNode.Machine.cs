@@ -66,6 +66,16 @@ internal sealed partial class SimulatedNode
         Running.SubmitCommand(OfNobody, EntryKind.Command, CommandBuffer.Copy(order.ToBytes()).Fill(0, 0, 0), Now);
     }
 
+    /// <param name="logged">The end of the log before the pass.</param>
+    private void NoticeTimers(long logged)
+    {
+        if (_plan.Machine is not { IsService: true } || !IsLeader || Running.Raft.Log.LastIndex <= Math.Max(logged, Running.Raft.Log.Base.Index) || OwnReplica is not { } replica) return;
+        ReadOnlyMemory<byte> fire = new ServiceCommand.Fire().Encode(replica.Prefix).Fill(0, 0, 0);
+        if (!Running.Raft.Log[Running.Raft.Log.LastIndex].Payload.Span.SequenceEqual(fire.Span)) return;
+        _world.Contents.Add(Quantity.ProposedTimers);
+        _world.OnMoment(this, Moment.Timer);
+    }
+
     private void RunHost()
     {
         if (_plan.Machine is not { IsService: true } || IsStopping || Home != _world || OwnReplica?.Code is not { Machine: AlarmService, Service: { } service }) return;

@@ -3,6 +3,7 @@ using DEngine.Core.Nodes;
 using DEngine.Core.Raft;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Messages;
+using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Scenarios.Steps;
 using DEngine.Simulation.Workload;
@@ -74,7 +75,7 @@ internal sealed partial class SimulatedNode : IPassPort
 
         _slowReaders!.BeforePass();
         OperateMachine();
-        long applied = Running.AppliedIndex;
+        (long applied, long logged) = (Running.AppliedIndex, Running.Raft.Log.LastIndex);
         TimeSpan now = Now;
         TimeSpan began = _world.Queue.Now;
         _isInPass = true;
@@ -97,6 +98,8 @@ internal sealed partial class SimulatedNode : IPassPort
         if (_plan.Clocks.IsBounded && HasOwnDirectory && _world.Queue.Now == began) _world.Tenures.Look(this, began);
         _isInPass = false;
         _isDropDue = false;
+        NoticeTimers(logged);
+        if (IsWitness && Running.AppliedIndex > applied) _world.Contents.Add(Quantity.WitnessPasses);
         _world.Passes.OnPass(Position, Running, applied, now);
         _world.Limits.OnPass(Running);
         Home.Rounds.OnPass(Position, Running, began);

@@ -29,6 +29,7 @@ using DEngine.Simulation.Invariants.Conduct;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Scenarios.Steps;
 using DEngine.Simulation.World.Network;
+using DEngine.Storage.Pages;
 using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.World.Nodes;
@@ -230,9 +231,11 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     public void OnSnapshotStep()
     {
         Faults.Reads.BeginStep();
+        IReadOnlyList<Page> pages = _snapshots.IsSaving ? [.. Pages?.Store.Volume.Pages ?? []] : [];
         SnapshotResult? result = _snapshots.FinishStep();
         Faults.Reads.EndStep(Id, result, _plan.Disk.PortionBytes);
         JudgeDiskStep();
+        if (result is null && pages.Except(Pages?.Store.Volume.Pages ?? []).Any(page => page.LiveCount > 0)) OnCleaning();
         if (result is SnapshotResult.ForStore done) _world.Contents.OnStoreJob(done.Job);
         if (result is SnapshotResult.Received) _world.OnMoment(this, Moment.Received);
         if (result is not SnapshotResult.Saved saved) return;
@@ -245,6 +248,13 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
             throw new ViolationException($"SNAP {Id} has room, and keeps no older snapshot to fall back on");
         _world.OnMoment(this, Moment.Saved);
         if (saved.Snapshot.Last.Index > Running.Raft.DurableIndex) _world.OnMoment(this, Moment.Outrun);
+    }
+
+    /// <summary>A page with live values has left the state, so a save has moved them.</summary>
+    private void OnCleaning()
+    {
+        _world.Contents.Add(Quantity.Cleanings);
+        _world.OnMoment(this, Moment.Cleaning);
     }
 
     public void OnSnapshotResult()
@@ -267,6 +277,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         if (isMended) _world.Contents.Add(Quantity.MendedStates);
         if ((Running.AppliedIndex != applied || isMended) && !HasGoneWrong && !LacksData) JudgeRestored();
         if (Running.AppliedIndex != applied && !IsWitness) _world.Archive?.Checker.Forfeit(Running.AppliedIndex);
+        if (Running.AppliedIndex != applied && !IsWitness) _world.Contents.Add(Quantity.Transfers);
         if (Running.AppliedIndex != applied) _world.OnMoment(this, Moment.Restored);
         OnInput();
     }

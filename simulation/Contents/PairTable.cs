@@ -1,0 +1,31 @@
+namespace DEngine.Simulation.Contents;
+
+/// <summary>In how many runs each two of some things have met.</summary>
+/// <param name="title">Heads the table.</param>
+/// <param name="rows">A run has had a thing if it has counted at least so much of its quantity.</param>
+internal sealed class PairTable(string title, (string Name, Quantity Quantity, int Least)[] rows)
+{
+    private readonly int[,] _runs = new int[rows.Length, rows.Length];
+
+    public IEnumerable<string> Missing =>
+        from one in Enumerable.Range(0, rows.Length)
+        from other in Enumerable.Range(0, one)
+        where _runs[one, other] == 0
+        select $"{rows[one].Name} and {rows[other].Name}";
+
+    public void Add(RunContents run)
+    {
+        int[] had = [.. Enumerable.Range(0, rows.Length).Where(row => run[rows[row].Quantity] >= rows[row].Least)];
+        foreach (int one in had)
+        {
+            foreach (int other in had) _runs[one, other]++;
+        }
+    }
+
+    public void Write(TextWriter output)
+    {
+        output.WriteLine($"\n{title,-18}{string.Concat(rows.Select((_, column) => $"{column + 1,6}"))}");
+        for (int row = 0; row < rows.Length; row++)
+            output.WriteLine($"{row + 1,2} {rows[row].Name,-15}{string.Concat(Enumerable.Range(0, row + 1).Select(column => $"{_runs[row, column],6}"))}");
+    }
+}

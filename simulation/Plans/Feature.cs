@@ -1,0 +1,23 @@
+namespace DEngine.Simulation.Plans;
+
+/// <summary>What a <see cref="Profile"/> may force on. Any two can be in one run.</summary>
+internal enum Feature : byte
+{
+    Pages,
+
+    /// <summary>With reads of the past, watches, leases and locks.</summary>
+    Transactions,
+    Archive,
+    Service,
+    SmallDisks,
+    MemoryBudget,
+
+    /// <summary>Of the log and the other files.</summary>
+    Damage,
+    MemberChanges,
+    Witnesses,
+    MemoryFirst,
+
+    /// <summary>Of whole states, to followers that the log no longer reaches.</summary>
+    Transfers,
+}
