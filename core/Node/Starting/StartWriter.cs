@@ -12,6 +12,9 @@ internal static class StartWriter
     {
         if (!facts.Contradicted.IsNone) snapshots.Remove(facts.Contradicted);
 
+        // The node will acknowledge entries in a term that only its snapshot has named so far, and that file may be lost.
+        if (verdict.HardState != facts.Log.HardState) Commit(log, new PersistBatch { HardState = verdict.HardState });
+
         // The reason has a write of its own: the cut removes the log's note of the snapshot that it rests on, and a torn write may leave only the cut.
         RecoveryReason? recovery = verdict.IsSnapshotLost ? verdict.Storage.Recovery : null;
         if (recovery is not null) Commit(log, new PersistBatch { Recovery = recovery });

@@ -112,6 +112,10 @@ public sealed class NodeRecoveryTests
         Assert.Equal(new HardState(term, new NodeId(vote)), Read(snapshot, [], Sound).HardState);
 
     [Fact]
+    public void A_term_that_only_the_snapshot_names_is_written_down_before_the_node_acts_in_it() =>
+        Assert.Equal("4:2 to 4:2, None, write term 4, sync", Start("4:2", "", Sound));
+
+    [Fact]
     public void The_members_are_the_last_that_the_log_names_or_else_the_snapshots()
     {
         Entry[] log = [Naming("1:3", voters: 4), Naming("1:4", voters: 5), .. Entries("1:5")];
@@ -163,6 +167,7 @@ public sealed class NodeRecoveryTests
 
         public void Write(PersistBatch batch)
         {
+            if (batch.HardState is { } raised) changes.Add($"write term {raised.Term}");
             if (batch.Recovery is { } reason) changes.Add($"write {reason}");
             if (batch.TruncateFrom == 1) changes.Add($"restart behind {batch.RestartsBehind}");
         }

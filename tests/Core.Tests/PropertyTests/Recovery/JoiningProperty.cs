@@ -85,6 +85,7 @@ internal static class JoiningProperty
         }
 
         RecoveryReason reason = isLost && found.Recovery != RecoveryReason.Superseded ? RecoveryReason.Damaged : found.Recovery;
+        if (found.HardState.Term < used.Id.Last.Term) changes.AddRange(FoundStorage.Written(null, null, 0), "sync");
         if (isLost) changes.AddRange(FoundStorage.Written(reason, null, 0), "sync");
         if (isCut) changes.AddRange(FoundStorage.Written(isLost ? reason : null, 1, used.Path.Length), "sync");
         bool wasAllInSnapshot = isLost && entries.Length == 0 && found.Recovery == RecoveryReason.None && restsOn > used.Path.Length;
