@@ -95,12 +95,15 @@ internal static class Phases
         if (!world.RunUntil(world.Queue.Now + quiet, () => AtRest(world)))
             return $"LIVE not at rest any more after {quiet.TotalSeconds:F3} s of quiet: {Describe(world)}";
         long term = world.HighestTerm();
+
+        // A leader also writes by itself, as when history has aged. Only then does it find that its disk hangs.
+        bool mayHandOver = world.LeaderOr(-1) is >= 0 and var leader && world.Nodes[leader].Aftermath == Aftermath.DiskHangs;
         TimeSpan peace = plan.Node.Raft.ElectionTimeoutMax * 10;
         world.Passes.OnPeace();
         var leases = new LeaseWatch(world, plan);
         world.RunUntil(world.Queue.Now + peace, leases.Look);
         string busy = world.Passes.FindBusy(peace);
-        bool isPeace = world.HighestTerm() == term || world.Excuses.ExcusesElections(world.HighestTerm() - term);
+        bool isPeace = world.HighestTerm() <= term + (mayHandOver ? 1 : 0) || world.Excuses.ExcusesElections(world.HighestTerm() - term);
         if (!isPeace || !world.RunUntil(world.Queue.Now + (isPeace ? quiet : TimeSpan.Zero), () => AtRest(world)))
             return $"LIVE no peace: term {term} has become {world.HighestTerm()} although nothing goes wrong in a quorum: {Describe(world)}";
 
