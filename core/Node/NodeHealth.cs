@@ -21,11 +21,15 @@ internal readonly record struct NodeHealth
 
     public required bool IsDiskFull { get; init; }
 
+    /// <summary>The leader's state does not fit on its disk, which holds up a node that is to become a member.</summary>
+    public required bool LacksRoomForState { get; init; }
+
     /// <summary>With several troubles, the advice is for the one that has to be dealt with first.</summary>
     public Advice Advice => IsInDoubt ? Advice.StartAllNodes : Standing switch
     {
         DirectoryStanding.Member when IsRecovering => IsMajorityLost && !KnowsLeader ? Advice.RestoreMajority : Advice.AwaitLeader,
         DirectoryStanding.Member => IsDiskFull ? Advice.MakeRoom : Advice.None,
+        DirectoryStanding.Replaced or DirectoryStanding.Removed when LacksRoomForState => Advice.MakeRoom,
         DirectoryStanding.Replaced => Advice.Replace,
         DirectoryStanding.OlderImage or DirectoryStanding.Abandoned or DirectoryStanding.OtherCluster => Advice.ResetAndReplace,
         DirectoryStanding.Removed => Advice.Join,

@@ -54,6 +54,11 @@ internal sealed class AdvisedOperator(SimulatedWorld world, RunPlan plan, KeptVa
             case Advice.RestoreMajority:
                 RestoreMajority();
                 break;
+            case Advice.MakeRoom when node.Disk.CapacityBytes < plan.Disk.CapacityBytes && !node.Health.LacksRoomForState:
+                // Deletions would reach this follower only behind the puts that do not fit, so it is told to make room on its volume.
+                node.Disk.CapacityBytes = plan.Disk.CapacityBytes;
+                Note($"enlarged the volume of {node.Id}");
+                break;
             case Advice.MakeRoom:
                 values.DeleteHalfAndCompact();
                 Note("asked to delete keys and compact");

@@ -82,9 +82,19 @@ internal sealed class HardshipRun
     private void Strike(SimulatedNode follower)
     {
         if (_plan.Hardship == Hardship.LostDisk) _world.Empty(follower);
+        if (_plan.Hardship == Hardship.SmallerDisk) ShrinkDisk(follower);
         if (_plan.Hardship == Hardship.MissingPages) MovePagesAway();
         if (_plan.Hardship == Hardship.FailingReads) FailReads();
         Wait(Timeout);
+    }
+
+    /// <summary>The others save first, so that the follower needs the state and not the log.</summary>
+    private void ShrinkDisk(SimulatedNode follower)
+    {
+        foreach (SimulatedNode node in _world.Nodes) node.SaveSnapshot();
+        Wait(Timeout * 3);
+        _world.Empty(follower);
+        follower.Disk.CapacityBytes = _values.Bytes * _random.Between(6, 9) / 10;
     }
 
     private void MovePagesAway()

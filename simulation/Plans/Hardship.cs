@@ -17,4 +17,7 @@ internal enum Hardship : byte
 
     /// <summary>Reads fail on all disks for a while, and some nodes are restarted meanwhile.</summary>
     FailingReads,
+
+    /// <summary>A follower's disk is replaced by an empty one that is too small for the state, until the operator has deleted keys.</summary>
+    SmallerDisk,
 }

@@ -11,8 +11,8 @@ namespace DEngine.Simulation.Plans.Drawing;
 /// </summary>
 internal static class HardshipDraw
 {
-    /// <summary>The kinds take turns at fixed distances, so that every sweep of a hundred seeds has them all.</summary>
-    private const ulong FirstSeed = 25, Spacing = 18, Kinds = 5;
+    /// <summary>The kinds take turns at fixed distances, so that every sweep of 150 seeds has them all.</summary>
+    private const ulong FirstSeed = 25, Spacing = 18, Kinds = 7;
 
     private const int SegmentBytes = 8 << 10;
 
@@ -31,7 +31,9 @@ internal static class HardshipDraw
             1 => WithSmallDisks(plan, ref random),
             2 => plan with { Hardship = Hardship.MissingPages },
             3 => WithThinLinks(plan, ref random),
-            _ => plan with { Hardship = Hardship.FailingReads },
+            4 => plan with { Hardship = Hardship.FailingReads },
+            5 => WithSavesDuringTransfer(WithThinLinks(plan, ref random), ref random),
+            _ => WithSmallerDisk(plan, ref random),
         };
     }
 
@@ -101,19 +103,44 @@ internal static class HardshipDraw
         };
     }
 
-    /// <summary>Margin, reserve and portion are as many segments as on a real disk, or more.</summary>
+    /// <summary>A store without pages is sent from a snapshot file, and the application's writes call for the next one several times meanwhile.</summary>
+    private static RunPlan WithSavesDuringTransfer(RunPlan plan, ref DeterministicRandom random) => plan with
+    {
+        Pages = default,
+        Node = plan.Node with { Snapshots = plan.Node.Snapshots with { EntriesMax = random.Between(2, 4) } },
+    };
+
+    /// <summary>The deletions are too few to call for a save, which would by itself end the offer of the old state.</summary>
+    private static RunPlan WithSmallerDisk(RunPlan plan, ref DeterministicRandom random) => WithMargins(plan) with
+    {
+        Hardship = Hardship.SmallerDisk,
+        Pages = random.Chance(0.3) ? default : plan.Pages,
+        Workload = plan.Workload with { ValueLengthMax = (int)random.Between(2000, 4000) },
+        Node = plan.Node with { Snapshots = WithMargins(plan).Node.Snapshots with { EntriesMax = 10_000, RetainedEntries = 0 } },
+    };
+
     private static RunPlan WithSmallDisks(RunPlan plan, ref DeterministicRandom random)
     {
-        const long Margin = 12 << 10, Reserve = SegmentBytes, Portion = 4 << 10;
         int nodes = random.Chance(0.3) ? 1 : plan.NodeCount;
+        plan = WithMargins(plan);
         return plan with
         {
             Hardship = Hardship.FullDisks,
             NodeCount = nodes,
             Aftermath = new Aftermath[nodes],
-            Disk = plan.Disk with { CapacityBytes = random.Between(250, 400) << 10, MarginBytes = Margin, ReserveBytes = Reserve, PortionBytes = Portion },
-            Node = plan.Node with { Snapshots = plan.Node.Snapshots with { ReserveBytes = Reserve + Portion } },
+            Disk = plan.Disk with { CapacityBytes = random.Between(250, 400) << 10 },
             Workload = plan.Workload with { KeyCount = 1000, ValueLengthMax = (int)random.Between(2000, 4000) },
+        };
+    }
+
+    /// <summary>Margin, reserve and portion are as many segments as on a real disk, or more.</summary>
+    private static RunPlan WithMargins(RunPlan plan)
+    {
+        const long Margin = 12 << 10, Reserve = SegmentBytes, Portion = 4 << 10;
+        return plan with
+        {
+            Disk = plan.Disk with { MarginBytes = Margin, ReserveBytes = Reserve, PortionBytes = Portion },
+            Node = plan.Node with { Snapshots = plan.Node.Snapshots with { ReserveBytes = Reserve + Portion } },
         };
     }
 }

@@ -58,6 +58,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         IsMajorityLost = _isMajorityLost,
         KnowsLeader = !Running.Raft.Leader.IsNone,
         IsDiskFull = Running.DiskPressure != Core.DiskSpace.DiskPressure.None,
+        LacksRoomForState = Running.DiskPressure == Core.DiskSpace.DiskPressure.NoRoomForState,
     };
 
     public bool SaysWitnessIsAhead => _world.Queue.Now - _saidWitnessIsAheadAt < _plan.Node.Raft.ElectionTimeoutMax * 20;

@@ -13,13 +13,15 @@ public sealed class HardshipTests
 {
     private const string Store = "forming yes, pages 512, keys 40, longest-value 400, snapshot-entries 10, retained-entries 0";
 
-    /// <summary>Slow reads, full disks, missing pages, thin links and failing reads. Release 0.3.0 failed the first four.</summary>
+    /// <summary>Slow reads, full disks, missing pages, thin links, failing reads, saves during a transfer, and a smaller disk. Release 0.3.0 failed the first four.</summary>
     [Theory]
     [InlineData(25)]
     [InlineData(43)]
     [InlineData(61)]
     [InlineData(79)]
     [InlineData(97)]
+    [InlineData(115)]
+    [InlineData(133)]
     public void An_operator_who_follows_the_advice_gets_the_cluster_back(ulong seed)
     {
         RunPlan plan = RunPlan.Draw(seed);

@@ -77,13 +77,14 @@ internal sealed class NodeCondition(
         IsMajorityLost = metrics.IsMajorityLost,
         KnowsLeader = leader() is not null,
         IsDiskFull = Pressure != DiskPressure.None,
+        LacksRoomForState = Pressure == DiskPressure.NoRoomForState,
     };
 
     /// <summary>The troubles that keep a node from serving until an operator acts.</summary>
     private string? WhatIsWrong(NodeHealth health) => health.Advice switch
     {
         Advice.StartAllNodes => Doubt(counters[NodeNumber.DoubtIndex]),
-        Advice.Replace or Advice.Join when Pressure == DiskPressure.NoRoomForState => NoRoomForState,
+        Advice.MakeRoom when health.Standing != DirectoryStanding.Member => NoRoomForState,
         Advice.Replace or Advice.ResetAndReplace or Advice.Join => OfStanding(health.Standing),
         Advice.RestoreMajority => MajorityLost,
         Advice.None or Advice.AwaitLeader or Advice.MakeRoom => null,
