@@ -6,6 +6,7 @@ using DEngine.Simulation.Checking.Histories;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Reporting;
 using DEngine.Simulation.Runs;
+using DEngine.Simulation.Scenarios;
 
 namespace DEngine.Simulation.CommandLine;
 
@@ -17,16 +18,22 @@ internal static class RunCommand
         var seed = new Option<ulong>("--seed") { Description = "Which run.", HelpName = "N", Required = true, CustomParser = WholeNumber.From(0UL) };
         var history = new Option<string?>("--history") { Description = "Write what the clients saw, for check.", HelpName = "FILE" };
         var json = new Option<bool>("--json") { Description = "Print the result as one JSON object." };
+        var trace = new Option<bool>("--trace") { Description = "Print every event, without those of clients." };
+        Option<int> shrink = FailureShrinker.Seconds();
         var command = new Command("run", "Run one seed. The same seed prints the same line on every machine. Exit code 1: violation or stuck.")
         {
             seed,
             history,
             json,
+            trace,
+            shrink,
         };
         command.SetAction(parsed => Run(
             parsed.GetValue(seed),
             parsed.GetValue(history),
             parsed.GetValue(json),
+            parsed.GetValue(trace),
+            parsed.GetValue(shrink),
             parsed.InvocationConfiguration.Output,
             parsed.InvocationConfiguration.Error));
         return command;
@@ -44,11 +51,17 @@ internal static class RunCommand
             result.Faults),
         RunLineContext.Default.RunLine);
 
-    private static int Run(ulong seed, string? historyPath, bool asJson, TextWriter output, TextWriter error)
+    private static int Run(ulong seed, string? historyPath, bool asJson, bool showsEvents, int shrinkSeconds, TextWriter output, TextWriter error)
     {
-        RunResult result = Simulator.Run(seed);
+        RunPlan plan = RunPlan.Draw(seed);
+        RunResult result = Simulator.Run(plan, new RunOptions { Watcher = showsEvents ? new TraceWriter(asJson ? error : output) { ShowsClients = false } : null });
         output.WriteLine(asJson ? ToJson(result) : result.ToString());
-        if (result.IsFailure && !asJson) FailureReport.Write(output, RunPlan.Draw(seed), result);
+        if (result.IsFailure && !asJson)
+        {
+            FailureReport.Write(output, plan, result);
+            FailureShrinker.Write(output, plan, shrinkSeconds);
+        }
+
         if (historyPath is not null)
         {
             try

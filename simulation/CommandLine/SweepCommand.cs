@@ -35,9 +35,10 @@ internal static class SweepCommand
         var services = new Option<bool>("--services") { Description = "Run only those of the seeds that have a service with timers and events; not with --coverage." };
         var archives = new Option<bool>("--archives") { Description = "Run only those of the seeds in which the cluster writes an archive; not with --coverage." };
         var contents = new Option<bool>("--contents") { Description = "Print how much of everything the runs have had, and what they have had together." };
+        Option<int> shrink = FailureShrinker.Seconds();
         var command = new Command("sweep", "Run many seeds. Exit code 1: at least one violation or stuck run.")
         {
-            seeds, jobs, stopAtFirst, coverage, corpus, joining, witnesses, hardships, services, archives, contents,
+            seeds, jobs, stopAtFirst, coverage, corpus, joining, witnesses, hardships, services, archives, contents, shrink,
         };
         command.Validators.Add(result =>
         {
@@ -59,7 +60,7 @@ internal static class SweepCommand
                 OnlyArchives = parsed.GetValue(archives),
                 Contents = parsed.GetValue(contents) ? new SweepContents() : null,
             };
-            int code = Run(range, parsed.GetValue(jobs), parsed.GetValue(stopAtFirst), totals, parsed.InvocationConfiguration.Output);
+            int code = Run(range, parsed.GetValue(jobs), parsed.GetValue(stopAtFirst), parsed.GetValue(shrink), totals, parsed.InvocationConfiguration.Output);
             if (totals.Runs == 0)
             {
                 parsed.InvocationConfiguration.Error.WriteLine(
@@ -94,7 +95,7 @@ internal static class SweepCommand
         }
     }
 
-    private static int Run(SeedRange range, int jobs, bool stopAtFirst, SweepTotals totals, TextWriter output)
+    private static int Run(SeedRange range, int jobs, bool stopAtFirst, int shrinkSeconds, SweepTotals totals, TextWriter output)
     {
         long started = Stopwatch.GetTimestamp();
         if (output is not ScreenWriter) Sweep(range, jobs, stopAtFirst, totals, () => PrintProgress(output, totals, range, started));
@@ -105,6 +106,7 @@ internal static class SweepCommand
         {
             output.WriteLine(failure);
             if (place < FailuresExplained) FailureReport.Write(output, RunPlan.Draw(failure.Seed), failure);
+            if (place == 0) FailureShrinker.Write(output, RunPlan.Draw(failure.Seed), shrinkSeconds);
         }
 
         if (totals.Failures.Count > FailuresShown) output.WriteLine($"… and {totals.Failures.Count - FailuresShown} more");

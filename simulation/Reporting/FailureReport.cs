@@ -28,7 +28,7 @@ internal static class FailureReport
             foreach (string line in cause.ToString().Split('\n')) output.WriteLine($"    {line.TrimEnd()}");
         }
 
-        output.WriteLine($"  for a short scenario: dengine-sim shrink --seed {plan.Seed} --out seed-{plan.Seed}.scenario");
+        output.WriteLine($"  to shrink it for longer: dengine-sim shrink --seed {plan.Seed} --out seed-{plan.Seed}.scenario");
     }
 
     private static IEnumerable<string> FeaturesOf(RunPlan plan)

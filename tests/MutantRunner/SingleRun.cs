@@ -54,7 +54,7 @@ internal sealed class SingleRun(WorkingCopy copy, MutantCompiler compiler, RunOp
 
     private Outcome Sweep(string program, long from, long to)
     {
-        string[] arguments = ["exec", Path.Combine(program, Simulator), "sweep", "--seeds", $"{from}-{to}", "--jobs", "1", "--stop-at-first"];
+        string[] arguments = ["exec", Path.Combine(program, Simulator), "sweep", "--seeds", $"{from}-{to}", "--jobs", "1", "--stop-at-first", "--shrink", "0"];
         (int? code, string output) = Tool.Run("dotnet", arguments, copy.Root, options.Limit);
         return SweepOutput.Read(code, output);
     }
