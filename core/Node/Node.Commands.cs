@@ -240,7 +240,7 @@ public sealed partial class Node
         long last = Math.Min(_raft.CommitIndex, _applier.AppliedIndex + _options.ApplyEntriesMax);
         if (!HasEntriesToApply) return;
         StoreEngine? store = Store;
-        long workEnd = (store?.Work ?? 0) + StoreWorkMax;
+        long workEnd = (store?.Work ?? 0) + _options.Limits.Of(StepLimit.PassWork, StoreWorkMax);
         long first = _applier.AppliedIndex + 1;
         _storeKeeper?.Store.Prepare(_raft.Log, first, last);
         (long keptBefore, bool needsValues) = (store?.KeptBytes ?? 0, false);

@@ -14,7 +14,7 @@ namespace DEngine.Core.Nodes;
 public sealed partial class Node
 {
     /// <summary>A pass applies no further entry after so much <see cref="StoreEngine.Work"/>, so that heartbeats are not late.</summary>
-    private const long StoreWorkMax = 50_000;
+    private const int StoreWorkMax = 50_000;
 
     /// <summary>Null: the node has no key-value store.</summary>
     private readonly StoreKeeper? _storeKeeper;

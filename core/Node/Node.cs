@@ -98,7 +98,7 @@ public sealed partial class Node
         _orderClient = new OrderClient(_raft, _options.Raft, _addresses, ServeOrder, _sender, firstOrderId);
         _promotion = new LearnerPromotion(_raft, _options.Raft);
         if (_machineHolder is not null) Machines = new MachineKeeper(_machineHolder.Set, _raft, _sender, ports, _options, SubmitControl);
-        if (Machines is not null) _services = new ServiceKeeper(Machines, _raft, _timer);
+        if (Machines is not null) _services = new ServiceKeeper(Machines, _raft, _timer, _options.Limits);
         Memory = new MemoryKeeper(_raft, () => Store, _options, _sender);
         _fullDisks = new FullDisks(_raft, ports.Network, _sender, _options.Raft.ElectionTimeoutMin);
         if (IStoreHolder.StoreIn(start.StateMachine) is { } store) _storeKeeper = new StoreKeeper(store, _raft, _options.Store);

@@ -6,6 +6,7 @@ using DEngine.Core.Raft;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine.Sessions;
 using DEngine.Protocol.Client;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Nodes;
 
@@ -55,6 +56,8 @@ public sealed record NodeOptions
 
     /// <summary>Null: no write is refused for this node's memory.</summary>
     internal MemoryBudget? Memory { get; init; }
+
+    internal StepLimits Limits { get; init; }
 
     /// <summary>Which digests are remembered, see <see cref="AppliedDigests"/>. The same on every node.</summary>
     internal int DigestSpacing { get; init; } = AppliedDigests.DefaultSpacing;

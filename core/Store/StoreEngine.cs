@@ -29,6 +29,8 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
     /// <summary>Commands read values through this.</summary>
     public HeldValues Held { get; } = new(values);
 
+    public StepLimits Limits { get; } = fill.Limits;
+
     public LeaseTable Leases { get; } = new();
 
     public StoreHeader Header => _header;
@@ -119,6 +121,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
             HistoryBytes = Keys.HistoryBytes,
             Recent = Keys.Recent,
             Wear = Keys.Wear,
+            Limits = Limits,
         };
     }
 
@@ -187,7 +190,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
     {
         long before = _header.CompactRevision;
         _header = _header with { CompactRevision = Math.Clamp(revision, before, _header.Revision) };
-        Work += Keys.DropBelow(_header.CompactRevision, DroppedChangesMax);
+        Work += Keys.DropBelow(_header.CompactRevision, Limits.Of(StepLimit.DroppedChanges, DroppedChangesMax));
         return _header.CompactRevision > before;
     }
 

@@ -81,7 +81,7 @@ public sealed record RunPlan
     internal Hardship Hardship { get; init; }
 
     /// <summary>Of the tree of each store.</summary>
-    internal NodeFill TreeFill { get; init; } = NodeFill.Default;
+    internal NodeFill TreeFill { get => field with { Limits = Node.Limits }; init; } = NodeFill.Default;
 
     internal MemberAttributes AttributesOf(int position) => position is 2 or 4 && position <= 2 * Witnesses ? MemberAttributes.Witness : default;
 

@@ -112,6 +112,7 @@ internal sealed class WorkloadStore(NodeFill fill, SimulatedPages? pages = null)
             Digest = root.Digest,
             LiveBytes = root.LiveBytes,
             HistoryBytes = root.HistoryBytes,
+            Limits = root.Limits,
         };
     }
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Storage.Pages;
 
@@ -27,7 +28,8 @@ internal sealed class PageReadAhead(PageFiles files, PageVolume volume, Readers 
     private int _nextRun;
     private int _taken;
 
-    public bool IsFull => _bytes >= Math.Min(WindowBytesMax, files.Options.PortionBytes) || _window.Count >= WindowVersionsMax;
+    public bool IsFull => _bytes >= Math.Min(WindowBytesMax, files.Options.PortionBytes)
+        || _window.Count >= files.Options.Fill.Limits.Of(StepLimit.ReadAheadVersions, WindowVersionsMax);
 
     public void Add(in Row row)
     {

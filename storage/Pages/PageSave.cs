@@ -1,5 +1,6 @@
 using DEngine.Core.Persistence;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.Primitives;
 using DEngine.Storage.Snapshots;
 
 namespace DEngine.Storage.Pages;
@@ -36,7 +37,8 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
     /// <summary>A disk that fails for so many pages is left alone until the next save.</summary>
     private const int UnreadablePagesMax = 64;
 
-    private readonly long _movedBytesMax = (MovedShareMax * (notes.KeptBytes + snapshotBytes)) + (MovedPagesMin * volume.PageBytes);
+    private readonly long _movedBytesMax = (MovedShareMax * (notes.KeptBytes + snapshotBytes))
+        + (files.Options.Fill.Limits.Of(StepLimit.MovedPages, MovedPagesMin) * volume.PageBytes);
 
     /// <summary>Pages that the system has refused to read. This save cleans others, and the next one tries them again.</summary>
     private readonly HashSet<Page> _unreadable = [];
@@ -146,7 +148,8 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
         }
 
         int[] followers = Array.FindAll(sound, at => at > 0 && IsSmall(pages[at]) && IsSmall(pages[at - 1]) && CanMove(pages[at - 1]));
-        return followers.Length > SmallPagesMax && Around(followers[^1], room, IsSmall) is [_, _, ..] small ? small : [];
+        bool areMany = followers.Length > files.Options.Fill.Limits.Of(StepLimit.SmallPages, SmallPagesMax);
+        return areMany && Around(followers[^1], room, IsSmall) is [_, _, ..] small ? small : [];
     }
 
     private bool CanMove(Page page) => !volume.HasLostIn(page) && !_unreadable.Contains(page);

@@ -18,8 +18,6 @@ namespace DEngine;
 [SuppressMessage("Design", "CA1033", Justification = "Only the engine calls the members of a state machine, and a service has no reason to see them.")]
 public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescribedStateMachine, IServiceHolder
 {
-    private const int PieceBytes = 64 << 10;
-
     private readonly ServiceState<TState> _service;
     private readonly int _version;
     private Vocabulary? _commands;
@@ -37,6 +35,9 @@ public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescr
 
     /// <summary>The newest published state of this node, which may be behind the cluster's. Any thread.</summary>
     public TState State => _service.State;
+
+    /// <summary>Of its snapshots; the same on every node. The simulator makes it small.</summary>
+    internal int PieceBytes { get; init; } = 64 << 10;
 
     int IVersionedStateMachine.Version => _version;
 

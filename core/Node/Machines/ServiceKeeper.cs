@@ -13,7 +13,7 @@ namespace DEngine.Core.Nodes.Machines;
 /// As leader it proposes one entry for each timer that is due (U10), and enters this program's event handlers into the log. It proposes in rounds, the next when
 /// the last is applied. A round passes the limits of waiting commands, or an overloaded cluster would fire no timers.
 /// </summary>
-internal sealed class ServiceKeeper(MachineKeeper machines, RaftNode raft, MachineTimer timer)
+internal sealed class ServiceKeeper(MachineKeeper machines, RaftNode raft, MachineTimer timer, StepLimits limits)
 {
     private const int RoundEntriesMax = 1024;
 
@@ -61,7 +61,8 @@ internal sealed class ServiceKeeper(MachineKeeper machines, RaftNode raft, Machi
         }
 
         ReadOnlyMemory<byte> payload = PayloadOf(replica, new ServiceCommand.Fire());
-        for (int left = timers.CountDue(time, RoundEntriesOf(timer.CostOf(payload.Span))); left > 0; left--) Propose(payload, now);
+        int round = limits.Of(StepLimit.FiredTimers, RoundEntriesOf(timer.CostOf(payload.Span)));
+        for (int left = timers.CountDue(time, round); left > 0; left--) Propose(payload, now);
     }
 
     /// <summary>A round takes about one slice to apply, so that other writes wait no longer behind it.</summary>

@@ -170,7 +170,7 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
             if (raft.Log.Bytes > raft.LogBytesMax && BytesSinceSnapshot >= _policy.LogBytesMax / LongLogShare) return SaveReason.LongLog;
             if (Pages is not null && BytesSinceSnapshot > raft.LogBytesMax) return SaveReason.UnwrittenValues;
             if (Machines is { WantsSnapshot: true }) return SaveReason.StateMachine;
-            if (applier.LacksData && EntriesSinceSnapshot >= WitnessEntriesMax) return SaveReason.WitnessLog;
+            if (applier.LacksData && EntriesSinceSnapshot >= options.Limits.Of(StepLimit.WitnessEntries, WitnessEntriesMax)) return SaveReason.WitnessLog;
             if (raft.IsRoomShort && freeSpace.IsSaveWorthwhile(BytesSinceSnapshot)) return SaveReason.LowFreeSpace;
         }
 

@@ -163,9 +163,10 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
         (long excessBytes, long slackBytes) = ExcessOf(keys.HistoryBytes, historyBytesMax);
         (long excessRevisions, long slackRevisions) = ExcessOf(keys.HistoryRevisions, bounds.HistoryRevisionsMax);
         ChangeList changes = keys.Changes;
+        int slackChanges = engine.Limits.Of(StepLimit.SlackChanges, SlackChangesMax);
         for (int i = 0; (excessBytes > 0 || excessRevisions > 0) && i < changes.Count; i++)
         {
-            if (i >= SlackChangesMax && excessBytes <= slackBytes && excessRevisions <= slackRevisions) break;
+            if (i >= slackChanges && excessBytes <= slackBytes && excessRevisions <= slackRevisions) break;
 
             // The newest revision stays, for the store's own must always be readable.
             long revision = changes[i].Revision;

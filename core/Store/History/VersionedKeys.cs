@@ -19,7 +19,7 @@ internal sealed class VersionedKeys
 
     public VersionedKeys(NodeFill fill, IValueStore values)
     {
-        (_fill, Values, Rows) = (fill, values, new RowStore(fill.SlabRowsMax, values.Place));
+        (_fill, Values, Rows) = (fill, values, new RowStore(fill.SlabRowsMax, values.Place, fill.Limits));
         (Live, Deleted) = (new KeyValueTree(fill, Rows), new KeyValueTree(fill, Rows));
         Recent = new RecentReads(fill.RecentMarks, values.RecentBytesMax);
     }

@@ -1,6 +1,7 @@
 using DEngine.Core.Snapshots;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
@@ -45,7 +46,8 @@ internal sealed class ValuePrefetch(PublishedRoot root, Entry[] entries)
             .SelectMany(static entry => HeldValues.KeysReadBy(entry.Payload.Span)).SelectMany(keys => TreeReader.Range(root.Tree, keys)).GetEnumerator();
         _batch.Clear();
         (long count, long bytes) = (0, 0);
-        for (; count < FirstBatchValues * _growth && bytes < StoreLimits.PageBytesMax * _growth && _candidates.MoveNext(); count++)
+        long countMax = root.Limits.Of(StepLimit.PrefetchedValues, FirstBatchValues) * _growth;
+        for (; count < countMax && bytes < StoreLimits.PageBytesMax * _growth && _candidates.MoveNext(); count++)
         {
             Row row = _candidates.Current;
             bytes += row.ValueLength;

@@ -1,3 +1,5 @@
+using DEngine.Protocol.Primitives;
+
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>Finds the changes of some keys without a look at each change of the others. One watch's; one thread at a time.</summary>
@@ -37,14 +39,14 @@ internal sealed class ChangeSearch(KeyRange keys)
     /// <param name="position">Of the first change of interest, below their count.</param>
     public void Run(PublishedRoot root, int position)
     {
-        int visitsMax = Math.Min(root.Changes.Count - position, VisitsMax);
+        int visitsMax = Math.Min(root.Changes.Count - position, root.Limits.Of(StepLimit.SearchVisits, VisitsMax));
         if (RevisionsFrom(root, root.Changes[position].Revision, Work + visitsMax) is not { } found)
         {
             (_revisions, Through) = (null, root.Changes[position + visitsMax - 1].Revision);
             return;
         }
 
-        long[] kept = [.. found.Order().Take(RevisionsMax)];
+        long[] kept = [.. found.Order().Take(root.Limits.Of(StepLimit.SearchRevisions, RevisionsMax))];
         (_revisions, Through) = (new Queue<long>(kept), kept.Length < found.Count ? kept[^1] : root.AppliedIndex);
     }
 

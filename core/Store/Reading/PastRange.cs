@@ -1,4 +1,5 @@
 using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
@@ -51,7 +52,8 @@ internal sealed class PastRange(PublishedRoot root, KeyRange keys, long revision
     {
         ChangeList changes = root.Changes;
         int first = keys.IsSingleKey ? 0 : changes.PositionOf(revision);
-        if (keys.IsSingleKey || changes.Count - first > RecentChangesMax) return TreeReader.Range(root.Deleted, keys, descending);
+        if (keys.IsSingleKey || changes.Count - first > root.Limits.Of(StepLimit.RecentChanges, RecentChangesMax))
+            return TreeReader.Range(root.Deleted, keys, descending);
         List<Row> tombstones = [];
         for (int i = first; i < changes.Count; i++)
         {

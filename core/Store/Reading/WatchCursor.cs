@@ -1,4 +1,5 @@
 using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
@@ -62,9 +63,9 @@ internal sealed class WatchCursor(WatchRequest request, int missesMax = 1024)
         int position = changes.PositionOf(NextRevision);
         if (_offset > 0) position += Math.Min(_offset, changes.PositionOf(NextRevision + 1) - position);
         if (searches && position < changes.Count) _search.Run(root, position);
-        (long workEnd, long bytes) = (Work + ReadWorkMax, 0);
+        (long workEnd, long bytesMax, long bytes) = (Work + root.Limits.Of(StepLimit.WatchWork, ReadWorkMax), root.Limits.Of(StepLimit.WatchBytes, ReadBytesMax), 0);
 
-        while (position < changes.Count && Work < workEnd && bytes < ReadBytesMax && !NeedsTrees)
+        while (position < changes.Count && Work < workEnd && bytes < bytesMax && !NeedsTrees)
         {
             (long revision, long before) = (changes[position].Revision, Work);
             if (_search.NextRevisionFrom(revision) is var next && next > revision)

@@ -9,7 +9,8 @@ namespace DEngine.Core.StateMachine.KeyValue;
 /// </summary>
 /// <param name="rowsMax">Of one slab.</param>
 /// <param name="place">Of the long values.</param>
-internal sealed class RowStore(int rowsMax, ValuePlace place)
+/// <param name="limits">Of one cleaning.</param>
+internal sealed class RowStore(int rowsMax, ValuePlace place, StepLimits limits = default)
 {
     /// <summary>One cleaning copies so many bytes, and more in proportion to what has died, so that it keeps up with any compaction.</summary>
     private const int StepBytes = 1 << 20, StepBytesPerDeadByte = 4;
@@ -114,7 +115,7 @@ internal sealed class RowStore(int rowsMax, ValuePlace place)
         _due.Sort(static (left, right) => left.FirstAddress.CompareTo(right.FirstAddress));
         ReadOnlySpan<Slab> slabs = Table.Slabs;
         List<(int First, int End, List<Slab> Slabs)> runs = [];
-        (long bytesLeft, int cleaned, int end) = (StepBytes + (StepBytesPerDeadByte * _diedBytes), 0, 0);
+        (long bytesLeft, int cleaned, int end) = (limits.Of(StepLimit.SlabCleaningBytes, StepBytes) + (StepBytesPerDeadByte * _diedBytes), 0, 0);
         while (cleaned < _due.Count && bytesLeft > 0)
         {
             int due = Table.IndexOf(_due[cleaned].FirstAddress), first = due > end && IsSmall(slabs[due - 1]) ? due - 1 : due;

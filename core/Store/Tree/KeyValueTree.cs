@@ -1,3 +1,5 @@
+using DEngine.Protocol.Primitives;
+
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <inheritdoc cref="KeyValueTree{TSteps}"/>
@@ -34,7 +36,7 @@ internal class KeyValueTree<TSteps>(NodeFill fill, RowStore rows)
     internal TreeView Present => new(Root, rows.Table);
 
     /// <summary>Ends the writer's ownership of every node made so far.</summary>
-    internal TreeView Freeze() => new(Root, rows.Table, rows.NextAddress, _stamp++);
+    internal TreeView Freeze() => new(Root, rows.Table, rows.NextAddress, _stamp++, fill.Limits.Of(StepLimit.ViewNotes, TreeView.NotesMax));
 
     /// <summary>Allows slots in published nodes to be replaced.</summary>
     /// <param name="view">From the last <see cref="Freeze"/>. No reader can come to hold the view before it any more.</param>

@@ -9,10 +9,13 @@ namespace DEngine.Core.StateMachine.KeyValue;
 /// <param name="rows">Has the versions that it names.</param>
 /// <param name="nextAddress">Versions that are made later have this address or a higher one.</param>
 /// <param name="stamp">Nodes that are made later have a higher one.</param>
-internal sealed class TreeView(TreeNode root, SlabTable rows, long nextAddress = long.MaxValue, long stamp = long.MaxValue)
+/// <param name="notesMax">The simulator lowers it.</param>
+internal sealed class TreeView(TreeNode root, SlabTable rows, long nextAddress = long.MaxValue, long stamp = long.MaxValue, int notesMax = TreeView.NotesMax)
 {
     /// <summary>Bounds the notes of a view, and the search of a reader that meets a later leaf.</summary>
-    private const int NotesMax = 1024, NotesMin = 16;
+    public const int NotesMax = 1024;
+
+    private const int NotesMin = 16;
 
     /// <summary>By the distance of a later address from <see cref="NextAddress"/>, the address that it has replaced; 0: none.</summary>
     private long[] _replacedAddresses = [];
@@ -31,7 +34,7 @@ internal sealed class TreeView(TreeNode root, SlabTable rows, long nextAddress =
     public long Stamp => stamp;
 
     /// <summary>Whether the writer may replace one more slot, before it makes the version with this address.</summary>
-    public bool TakesNote(long address) => address - nextAddress < NotesMax && (_newestLeafNote?.Count ?? 0) < NotesMax;
+    public bool TakesNote(long address) => address - nextAddress < notesMax && (_newestLeafNote?.Count ?? 0) < notesMax;
 
     /// <summary>The writer's thread, before the slot is replaced.</summary>
     public void Note(long written, long replaced)

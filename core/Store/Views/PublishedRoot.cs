@@ -1,3 +1,5 @@
+using DEngine.Protocol.Primitives;
+
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
@@ -45,6 +47,8 @@ internal sealed class PublishedRoot(TreeView tree, long appliedIndex, long count
     internal RecentReads? Recent { get; init; }
 
     internal IndexWear Wear { get; init; }
+
+    internal StepLimits Limits { get; init; }
 
     /// <summary>A reader may keep its trees for any time.</summary>
     internal bool IsHeld

@@ -131,7 +131,7 @@ internal sealed class ArchiveJudge(SimulatedWorld world, RunPlan plan, Simulated
         {
             var store = new OnceOnlyStore(Tool, plan.TreeFill);
             using var scratch = new SimulatedDisk();
-            using var replay = new ArchiveReplay(files, span, WatchedMachine.Unwatched(store, world.Machine), scratch, plan.Node.Sessions);
+            using var replay = new ArchiveReplay(files, span, WatchedMachine.Unwatched(store, world.Machine), scratch, plan.Node.Sessions) { Limits = plan.Node.Limits };
             replay.Load(full);
             for (long index = full.Last.Index, last = full == span.Fulls[0] ? span.Last.Index : index; index <= last; index++)
             {

@@ -1,6 +1,7 @@
 using System.Buffers;
 using DEngine.Core.Archive;
 using DEngine.Core.StateMachine;
+using DEngine.Protocol.Primitives;
 using DEngine.Simulation.World.Disks;
 using DEngine.Simulation.World.Nodes;
 using DEngine.Storage.Archive;
@@ -40,11 +41,11 @@ internal sealed class ArchiveTask
 
     /// <summary>Does the job by the code of production.</summary>
     /// <exception cref="IOException">The archive has refused.</exception>
-    public void Do(IArchive archive)
+    public void Do(IArchive archive, StepLimits limits)
     {
         if (Job is not ArchiveJob.Full full)
         {
-            ArchiveWork.Do(archive, Job);
+            ArchiveWork.Do(archive, Job, limits);
             return;
         }
 

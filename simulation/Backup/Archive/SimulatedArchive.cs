@@ -101,7 +101,7 @@ internal sealed class SimulatedArchive
         if (task.Job is ArchiveJob.Survey) Files.Unlisted = [.. Files.Files.Where(file => !task.FilesAtStart.Contains(file) && misses.Chance(0.5))];
         try
         {
-            task.Do(Files);
+            task.Do(Files, _plan.Node.Limits);
         }
         catch (IOException refusal)
         {

@@ -3,6 +3,7 @@ using DEngine.Core.Memory;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.KeyValue;
 using DEngine.Simulation.Model;
+using DEngine.Simulation.Plans;
 
 namespace DEngine.Simulation.Invariants.Answers;
 
@@ -15,8 +16,9 @@ internal static class MemoryChecker
         if (budget is null) return;
 
         // The leader's marker and its lease live for a moment beside the budget, which must not keep a full disk from being freed.
-        var keys = state.Records.Values.Where(static record => record.Key != RevisionMarker.Name).ToList();
-        long bytes = (256L * (state.Leases.Count - (state.Records.Count - keys.Count)))
+        // Counters are written by a command of the simulator's own, which a leader cannot size.
+        var keys = state.Records.Values.Where(static record => record.Key != RevisionMarker.Name && !WorkloadPlan.IsCounter(record.Key)).ToList();
+        long bytes = (256L * (state.Leases.Count - (state.Records.ContainsKey(RevisionMarker.Name) ? 1 : 0)))
             + keys.Sum(record => 176L + record.Key.Length + record.Value.Length + (record.Lease == 0 ? 0 : 240 + (2 * record.Key.Length)));
         if (bytes > budget.DataBytes) throw new ViolationException($"HEAP at index {state.Index} the store takes {bytes} bytes, and has {budget.DataBytes}");
     }

@@ -20,6 +20,7 @@ internal sealed class AlarmService : ReplicatedService<long>
     private AlarmService(int version)
         : base(0, version)
     {
+        PieceBytes = 200;
         AddCommand<SetAlarm, long>((count, set, context) => Set(count, set.Alarm, set.Trouble, context)).Expose();
         AddCommand<Cancel, bool>((count, cancel, context) => (count + 1, context.CancelTimer(cancel.Key)));
         AddCommand<Note, long>(Leave).Expose();

@@ -11,11 +11,26 @@ internal static class ThresholdDraw
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Thresholds);
         plan = plan with { Node = Draw(plan.Node, ref random), Disk = Draw(plan.Disk, ref random) };
+        plan = plan with { Node = plan.Node with { Limits = DrawStepLimits(plan.Seed) } };
         if (random.Chance(0.25)) plan = NarrowWindow(plan, ref random);
         if (random.Chance(0.5)) plan = DeepTree(plan, ref random);
         if (random.Chance(0.7)) plan = DelayCommitNotices(plan, ref random);
         if (random.Chance(0.5)) plan = GatherForSpares(plan, ref random);
         return random.Chance(0.5) ? GatherWrites(plan, ref random) : plan;
+    }
+
+    /// <summary>Each for itself, because one that is small can hide another.</summary>
+    private static StepLimits DrawStepLimits(ulong seed)
+    {
+        DeterministicRandom random = new Draws(seed).Of(Concern.Thresholds, 1);
+        StepLimits limits = default;
+        foreach (StepLimit limit in Enum.GetValues<StepLimit>())
+        {
+            int unit = limit is StepLimit.WatchBytes or StepLimit.SlabCleaningBytes or StepLimit.RunPieceBytes ? 64 : 1;
+            if (random.Chance(0.4)) limits = limits.With(limit, unit * (int)random.Between(1, random.Chance(0.5) ? 2 : 12));
+        }
+
+        return limits;
     }
 
     private static RunPlan GatherWrites(RunPlan plan, ref DeterministicRandom random)

@@ -32,7 +32,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
     private static readonly ScrubLimits DefaultScrub = new(1_000_000, TimeSpan.FromMilliseconds(100), 4096);
 
     /// <summary>Indexed by <see cref="Hardship"/>.</summary>
-    private static readonly string[] HardshipWords = ["no", "lost-disk", "full-disks", "missing-pages", "failing-reads"];
+    private static readonly string[] HardshipWords = ["no", "lost-disk", "full-disks", "missing-pages", "failing-reads", "smaller-disk"];
 
     public static IReadOnlyList<PlanSetting> All { get; } =
     [
@@ -103,6 +103,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Count("session-window", p => p.Node.Sessions.RememberedRepliesMax, (p, n) => WithSessions(p, p.Node.Sessions with { RememberedRepliesMax = n }), 1, 1 << 20),
         Count("session-piece", p => p.Node.Sessions.PieceBytes, (p, n) => WithSessions(p, p.Node.Sessions with { PieceBytes = n })),
         PowerOfTwo("tree-capacity", p => p.TreeFill.CountMax, (p, n) => p with { TreeFill = new NodeFill(n) }, 4, TreeNode.Capacity),
+        new("step-limits", p => StepLimitsText.Write(p.Node.Limits), (p, w) => WithNode(p, p.Node with { Limits = StepLimitsText.Read(w) })),
         PowerOfTwo("digest-spacing", p => p.Node.DigestSpacing, (p, n) => WithNode(p, p.Node with { DigestSpacing = n }), 4, 1024),
         PowerOfTwo("rounds", p => p.Node.Raft.RoundsRemembered, (p, n) => WithRaft(p, p.Node.Raft with { RoundsRemembered = n }), 1, 1024),
         Count("retained-snapshots", p => p.Disk.SnapshotsRetained, (p, n) => p with { Disk = p.Disk with { SnapshotsRetained = n } }, 1, 100),

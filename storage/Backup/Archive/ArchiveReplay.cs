@@ -51,6 +51,8 @@ internal sealed class ArchiveReplay : IDisposable
 
     public Applier Applier { get; }
 
+    public StepLimits Limits { get; init; }
+
     /// <summary>Has the state machine's store; null: that has no pages.</summary>
     public DirectoryPages? Pages { get; init; }
 
@@ -97,7 +99,7 @@ internal sealed class ArchiveReplay : IDisposable
         {
             if (!(_run?.Listed.Last.Index > Applier.AppliedIndex)) ReadNextRun();
             (ArchiveFile file, ArchiveRun run) = _run!.Value;
-            long last = Math.Min(Math.Min(index, file.Last.Index), Applier.AppliedIndex + BatchEntries);
+            long last = Math.Min(Math.Min(index, file.Last.Index), Applier.AppliedIndex + Limits.Of(StepLimit.ReplayedEntries, BatchEntries));
             if (_fulls.TryPeek(out ArchiveFile? full)) last = Math.Min(last, full.Last.Index);
             IStoreHolder.StoreIn(_machine)?.Prepare(run.Entries, Applier.AppliedIndex + 1, last);
             while (Applier.AppliedIndex < last)

@@ -47,7 +47,7 @@ internal sealed record ArchiveRun(ArchivePoint Previous, RaftLog Entries)
     }
 
     /// <returns>The size of the file.</returns>
-    public static long Write(ArchiveJob.Run job, string name, IArchiveUpload upload)
+    public static long Write(ArchiveJob.Run job, string name, IArchiveUpload upload, StepLimits limits = default)
     {
         var piece = new ArrayBufferWriter<byte>(PieceBytes + (PieceBytes / 4));
         var fields = new FieldWriter(piece);
@@ -57,7 +57,7 @@ internal sealed record ArchiveRun(ArchivePoint Previous, RaftLog Entries)
         foreach (Entry entry in job.Entries)
         {
             fields.Numbers(entry.Term, (long)entry.Kind, entry.Stamp.Level.Value, entry.Stamp.Time.Ticks / TimeSpan.TicksPerMillisecond).Bytes(entry.Payload.Span);
-            if (piece.WrittenCount < PieceBytes) continue;
+            if (piece.WrittenCount < limits.Of(StepLimit.RunPieceBytes, PieceBytes)) continue;
             (checksum, bytes) = (Crc32C.Compute(piece.WrittenSpan, checksum), bytes + piece.WrittenCount);
             upload.Write(piece.WrittenMemory);
             piece.ResetWrittenCount();

@@ -1,6 +1,7 @@
 using DEngine.Core.Archive;
 using DEngine.Core.StateMachine;
 using DEngine.Protocol.Archive;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Storage.Archive;
 
@@ -34,11 +35,11 @@ internal static class ArchiveSurvey
     }
 
     /// <summary>Backups go first, so that a deletion which is interrupted leaves no span that begins and then breaks off.</summary>
-    public static void Prune(IArchive archive, ArchiveJob.Prune job)
+    public static void Prune(IArchive archive, ArchiveJob.Prune job, StepLimits limits = default)
     {
         IEnumerable<string> runs = job.Logs.SelectMany(log => archive.List(log.History.Folder).Select(static item => item.Name)
             .Where(name => ArchiveFile.TryParse(name) is { Kind: not ArchiveFileKind.Full } file && file.Last.Index <= log.LastIndex));
-        foreach (string[] names in job.Names.Concat(runs).Chunk(DeletionBatch))
+        foreach (string[] names in job.Names.Concat(runs).Chunk(limits.Of(StepLimit.DeletedFiles, DeletionBatch)))
         {
             archive.Delete(names);
             job.Deleted += names.Length;

@@ -7,12 +7,12 @@ namespace DEngine.Storage.Archive;
 internal static class ArchiveWork
 {
     /// <summary>Any job but a full backup.</summary>
-    public static void Do(IArchive archive, ArchiveJob job)
+    public static void Do(IArchive archive, ArchiveJob job, StepLimits limits = default)
     {
         switch (job)
         {
             case ArchiveJob.Run run:
-                WriteRun(archive, run);
+                WriteRun(archive, run, limits);
                 break;
             case ArchiveJob.Gap gap:
                 using (IArchiveUpload upload = archive.Create(ArchiveFile.Gap(gap.History, gap.Previous, gap.Last).Name)) upload.Complete();
@@ -21,7 +21,7 @@ internal static class ArchiveWork
                 ArchiveSurvey.Do(archive, survey);
                 break;
             case ArchiveJob.Prune prune:
-                ArchiveSurvey.Prune(archive, prune);
+                ArchiveSurvey.Prune(archive, prune, limits);
                 break;
             default:
                 Invariant.Broken($"unknown job {job}");
@@ -44,11 +44,11 @@ internal static class ArchiveWork
         upload.Complete();
     }
 
-    private static void WriteRun(IArchive archive, ArchiveJob.Run job)
+    private static void WriteRun(IArchive archive, ArchiveJob.Run job, StepLimits limits)
     {
         ArchiveFile file = ArchiveRun.Describe(job);
         using IArchiveUpload upload = archive.Create(file.Name);
-        job.Bytes = ArchiveRun.Write(job, file.Name, upload);
+        job.Bytes = ArchiveRun.Write(job, file.Name, upload, limits);
         upload.Complete();
         job.Last = file.Last;
     }
