@@ -192,7 +192,10 @@ internal sealed class HttpFace(HttpWire wire, string? user, string? password) : 
                 Count = (long?)response.Value["count"],
                 Deleted = (long?)response.Value["deleted"] ?? 0,
                 Nested = response.Key == "txn" ? ResultOf(response.Value) : null,
-            })]);
+            })])
+        {
+            AreValuesUnavailable = (bool?)result["values_unavailable"] ?? false,
+        };
 
     private static LeaseInfo LeaseOf(JsonNode lease) =>
         new(IdOf(lease["id"]), TimeSpan.FromSeconds((double)(lease["granted_ttl_secs"] ?? lease["ttl_secs"])!), TimeSpan.FromSeconds((double)lease["ttl_secs"]!))
