@@ -5,12 +5,15 @@ using DEngine.Server.Tests.Limits;
 using DEngine.Server.Tests.Processes;
 using DEngine.Server.Tests.Rounds;
 using DEngine.Server.Tests.Storage;
+using DEngine.Server.Tests.Torture;
 
 if (args is [BlockedPool.Verb, string part, string directory]) return BlockedPool.Run(part, directory);
 if (args is [RefusalTests.ThrowingVerb, string file, _, .. var command]) return await RefusalTests.RunThrowingAsync(file, command);
 if (args is [ServiceOnFullDiskTests.Verb, string volume, string level, string cause]) return await ServiceOnFullDiskTests.ServeAsync(volume, level, cause);
 if (args is [FuzzCommand.WorkerVerb, string target]) return FuzzCommand.Serve(target);
 if (args is ["fuzz", string output, string duration, .. var targets]) return FuzzCommand.Run(output, duration, targets);
+if (args is [Application.Verb, string config]) return await Application.ServeAsync(config);
+if (args is ["torture", string artifacts, .. var assignments]) return await TortureCommand.RunAsync(artifacts, assignments);
 
 if (args is ["soak", var minutes])
 {
@@ -32,7 +35,7 @@ RoundsPlan plan = RoundsPlan.FromEnvironment();
 string history = plan.HistoryPath ?? "rounds.jsonl";
 long start = Stopwatch.GetTimestamp();
 long operations = 0;
-foreach (RoundMode mode in plan.Modes)
+foreach (StorageMode mode in plan.Modes)
 {
     // One file for each mode: the numbers of clients and keys begin anew.
     string path = plan.Modes.Count == 1 ? history : Path.ChangeExtension(history, $"{mode.Name}{Path.GetExtension(history)}");

@@ -1,4 +1,5 @@
 using System.Globalization;
+using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Rounds;
 
@@ -12,7 +13,7 @@ namespace DEngine.Server.Tests.Rounds;
 /// <param name="Seed">Every choice that is made here; what threads and disks do is not in its hands.</param>
 /// <param name="HistoryPath">Where the history is kept; null: nowhere, unless it is refused.</param>
 internal sealed record RoundsPlan(
-    int Rounds, int KillAllRounds, int Operations, int? Victims, IReadOnlyList<RoundFault> Faults, IReadOnlyList<RoundMode> Modes, int Seed,
+    int Rounds, int KillAllRounds, int Operations, int? Victims, IReadOnlyList<RoundFault> Faults, IReadOnlyList<StorageMode> Modes, int Seed,
     string? HistoryPath)
 {
     private const string DefaultFaults = "kill,stop,swap,copy,rollback";
@@ -23,12 +24,12 @@ internal sealed record RoundsPlan(
         Number("DENGINE_OPERATIONS") ?? 300,
         Number("DENGINE_VICTIMS"),
         [.. Words("DENGINE_FAULTS", DefaultFaults).Select(word => Enum.Parse<RoundFault>(word, ignoreCase: true))],
-        [.. Words("DENGINE_MODES", RoundMode.All[0].Name).Select(RoundMode.Of)],
+        [.. Words("DENGINE_MODES", StorageMode.All[0].Name).Select(StorageMode.Of)],
         Number("DENGINE_SEED") ?? Random.Shared.Next(1_000_000),
         Text("DENGINE_HISTORY"));
 
     /// <summary>The same for one of its modes: an even share of the rounds.</summary>
-    public RoundsPlan Share(RoundMode mode)
+    public RoundsPlan Share(StorageMode mode)
     {
         int modes = Modes.Count;
         int Even(int rounds) => (rounds + modes - 1) / modes;
@@ -61,39 +62,4 @@ internal enum RoundFault
 
     /// <summary>A node is killed and gets its own directory as it was a while ago.</summary>
     Rollback,
-}
-
-/// <summary>A way to keep log and state.</summary>
-/// <param name="Name">As it is written in MODES.</param>
-/// <param name="Settings">Lines of every node's configuration.</param>
-internal sealed record RoundMode(string Name, string Settings)
-{
-    private const string MemFirst = """
-        [raft.persistence]
-        strategy = "MemFirst"
-        flush_policy = { Batch = { threshold = 100, interval_ms = 20 } }
-        """;
-
-    private const string Faster = """
-        [storage]
-        log = "faster"
-        state_machine = "faster"
-        """;
-
-    /// <summary>FASTER's log has no MemFirst: its memory ends with the process.</summary>
-    private const string FasterState = """
-        [storage]
-        state_machine = "faster"
-        """;
-
-    public static IReadOnlyList<RoundMode> All { get; } =
-    [
-        new("disk-wal", ""),
-        new("mem-wal", MemFirst),
-        new("disk-faster", Faster),
-        new("mem-faster", MemFirst + "\n" + FasterState),
-    ];
-
-    public static RoundMode Of(string name) => All.FirstOrDefault(mode => mode.Name == name)
-        ?? throw new ArgumentException($"'{name}' is no mode; {string.Join(", ", All.Select(mode => mode.Name))} are");
 }

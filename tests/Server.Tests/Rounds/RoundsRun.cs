@@ -11,7 +11,7 @@ internal sealed class RoundsRun : IAsyncDisposable
     private static readonly int[] Nodes = [1, 2, 3];
 
     private readonly RoundsPlan _plan;
-    private readonly RoundMode _mode;
+    private readonly StorageMode _mode;
     private readonly Action<string> _say;
     private readonly int _modeIndex;
     private readonly Random _faults;
@@ -28,7 +28,7 @@ internal sealed class RoundsRun : IAsyncDisposable
         _plan = plan;
         _mode = plan.Modes.Single();
         _say = say;
-        _modeIndex = RoundMode.All.ToList().IndexOf(_mode);
+        _modeIndex = StorageMode.All.ToList().IndexOf(_mode);
         _faults = new Random((plan.Seed * 31) + _modeIndex);
         _cluster = new RealCluster(_mode.Settings + RealCluster.DefaultTimeouts);
         _eyes = new NodeEyes(_cluster);

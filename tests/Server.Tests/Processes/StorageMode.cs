@@ -1,0 +1,36 @@
+namespace DEngine.Server.Tests.Processes;
+
+/// <summary>A way to keep log and state.</summary>
+/// <param name="Name">As it is written in MODE and MODES.</param>
+/// <param name="Settings">Lines of every node's configuration.</param>
+internal sealed record StorageMode(string Name, string Settings)
+{
+    private const string MemFirst = """
+        [raft.persistence]
+        strategy = "MemFirst"
+        flush_policy = { Batch = { threshold = 100, interval_ms = 20 } }
+        """;
+
+    private const string Faster = """
+        [storage]
+        log = "faster"
+        state_machine = "faster"
+        """;
+
+    /// <summary>FASTER's log has no MemFirst: its memory ends with the process.</summary>
+    private const string FasterState = """
+        [storage]
+        state_machine = "faster"
+        """;
+
+    public static IReadOnlyList<StorageMode> All { get; } =
+    [
+        new("disk-wal", ""),
+        new("mem-wal", MemFirst),
+        new("disk-faster", Faster),
+        new("mem-faster", MemFirst + "\n" + FasterState),
+    ];
+
+    public static StorageMode Of(string name) => All.FirstOrDefault(mode => mode.Name == name)
+        ?? throw new ArgumentException($"'{name}' is no mode; {string.Join(", ", All.Select(mode => mode.Name))} are");
+}

@@ -1,0 +1,25 @@
+using DEngine.Server.Logging;
+using Microsoft.Extensions.Logging;
+
+namespace DEngine.Server.Tests.Torture;
+
+/// <summary>A process that embeds a node with the <see cref="Ledger"/> and every face. It is this assembly, on the .NET runtime, because the server has no services.</summary>
+internal static class Application
+{
+    public const string Verb = "torture-node";
+
+    public static string[] Command(string config) =>
+        [Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet", typeof(Application).Assembly.Location, Verb, config];
+
+    /// <summary>Runs until it is killed, or its node has to stop.</summary>
+    public static async Task<int> ServeAsync(string config)
+    {
+        using LineWriter lines = new(Console.Out, file: null);
+        using LoggerFactory loggers = new([new NodeLogProvider(lines, LogLevel.Information)]);
+        TaskCompletionSource<Exception> fatal = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        EngineServices services = new() { StateMachines = { [Ledger.ServiceName] = () => new Ledger() }, LoggerFactory = loggers, OnFatal = error => fatal.TrySetResult(error) };
+        await using EmbeddedEngine engine = await EmbeddedEngine.StartAsync(config, services.WithEtcdApi());
+        await Console.Error.WriteLineAsync($"this node has to stop: {await fatal.Task}");
+        return 1;
+    }
+}

@@ -1,0 +1,70 @@
+using DEngine.Server.Tests.CommandLine;
+
+namespace DEngine.Server.Tests.Torture.Faults;
+
+/// <summary>Changes of members as the manual describes them, one at a time. Each order is repeated until it is done, because other faults go on meanwhile.</summary>
+internal sealed class MemberChanges(TortureCluster cluster, CancellationToken abort)
+{
+    /// <summary>A voter loses its disk, and is replaced.</summary>
+    public async Task ReplaceAsync(TortureNode node)
+    {
+        await StartEmptyAsync(node);
+
+        // The order is refused once it is done, so after a lost answer the node itself has to tell.
+        await OrderAsync(["replace", $"{node.Id}"], async () =>
+            await node.IsReadyAsync() && (string?)(await node.AskAsync("/cluster?view=own"))?["role"] is "follower" or "leader");
+    }
+
+    /// <summary>The spare machine joins, and votes in place of another one, which is then the spare.</summary>
+    public async Task MoveAsync(TortureNode leaving)
+    {
+        TortureNode spare = cluster.Nodes.Except(cluster.Voters).Single();
+        await StartEmptyAsync(spare);
+        await OrderAsync(["join", $"{spare.Id}", "--address", spare.Proxy.Address]);
+        await OrderAsync(["promote", $"{spare.Id}", "--remove", $"{leaving.Id}"]);
+        cluster.Voters = cluster.Voters.Replace(leaving, spare);
+        await leaving.ProcessTurn.WaitAsync(abort);
+        await leaving.StopAsync();
+        leaving.ProcessTurn.Release();
+    }
+
+    /// <summary>Restarts one node after another as the application.</summary>
+    public async Task ReleaseApplicationAsync()
+    {
+        cluster.RunsApplication = true;
+        foreach (TortureNode node in cluster.Nodes)
+        {
+            await node.ProcessTurn.WaitAsync(abort);
+            if (node.IsUp)
+            {
+                await node.StopAsync(kills: false);
+                cluster.Start(node);
+            }
+
+            node.ProcessTurn.Release();
+        }
+    }
+
+    /// <summary>A node needs room to make its directory, so its disk is not filled until it answers.</summary>
+    private async Task StartEmptyAsync(TortureNode node)
+    {
+        await node.DiskTurn.WaitAsync(abort);
+        await node.ProcessTurn.WaitAsync(abort);
+        await node.StopAsync();
+        node.LoseData();
+        cluster.Start(node);
+        await Patiently.UntilAsync($"node {node.Id} answers", async () => await node.AskAsync("/cluster?view=own") is not null, abort);
+        node.ProcessTurn.Release();
+        node.DiskTurn.Release();
+    }
+
+    private async Task OrderAsync(string[] order, Func<Task<bool>>? isDone = null)
+    {
+        Session? last = null;
+        await Patiently.UntilAsync(
+            $"dengine {string.Join(' ', order)} is done",
+            async () => (last = await cluster.OrderAsync(order)).ExitCode == 0 || (isDone is not null && await isDone()),
+            abort,
+            () => last?.Error);
+    }
+}

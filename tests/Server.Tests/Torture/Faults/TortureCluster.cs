@@ -1,0 +1,83 @@
+using System.Collections.Immutable;
+using System.Text.Json.Nodes;
+using DEngine.Server.Tests.CommandLine;
+
+namespace DEngine.Server.Tests.Torture.Faults;
+
+/// <summary>Four machines, of which three vote, and an archive. The nodes are the server until <see cref="RunsApplication"/> is set.</summary>
+internal sealed class TortureCluster : IDisposable
+{
+    /// <summary>A sixteenth of the memory budget.</summary>
+    public const int CacheBytes = 2 << 20;
+
+    private readonly string _settings;
+    private volatile ImmutableList<TortureNode> _voters;
+    private bool _isFormed;
+
+    public TortureCluster(string directory, TorturePlan plan)
+    {
+        Archive = Directory.CreateDirectory(Path.Combine(directory, "archive")).FullName;
+        Nodes = [.. Enumerable.Range(1, 4).Select(id => new TortureNode(id, directory, hasSmallDisk: plan.WhyNoFullDisks is null))];
+        Restored = new TortureNode(Nodes.Count + 1, directory, hasSmallDisk: false);
+        _voters = [.. Nodes.Take(3)];
+        _settings = $"""
+            {plan.Mode.Settings}
+            [memory]
+            max_bytes = {16 * CacheBytes}
+            [store]
+            keep_bytes = {16 << 20}
+            [raft.watch]
+            heartbeat_interval_ms = 1000
+            """;
+    }
+
+    public string Archive { get; }
+
+    public IReadOnlyList<TortureNode> Nodes { get; }
+
+    /// <summary>A further machine for the restore, which no client of the cluster knows.</summary>
+    public TortureNode Restored { get; }
+
+    /// <summary>As the last change of members has left them.</summary>
+    public ImmutableList<TortureNode> Voters { get => _voters; set => _voters = value; }
+
+    /// <summary>From now on a node starts as the <see cref="Application"/>.</summary>
+    public bool RunsApplication { get; set; }
+
+    public async Task FormAsync(CancellationToken abort)
+    {
+        await Task.WhenAll(Nodes.Select(node => node.Volume.UntilMountedAsync()));
+        foreach (TortureNode node in Voters) Start(node);
+        foreach (TortureNode node in Voters) await Patiently.UntilAsync($"node {node.Id} is ready", node.IsReadyAsync, abort);
+        _isFormed = true;
+    }
+
+    public void Start(TortureNode node) =>
+        node.Start(node.Configure(Voters, $"bootstrap = {(_isFormed ? "false" : "true")}\n{_settings}\n[backup]\nto = '{Archive}'\ninterval_secs = 1"), RunsApplication);
+
+    /// <summary>The configuration of a cluster of one, which adds nothing to the archive.</summary>
+    public string ConfigureRestored() => Restored.Configure([Restored], $"cluster_id = 'restored'\n{_settings}");
+
+    /// <summary>Runs a command of <c>dengine</c> against the nodes that are up.</summary>
+    public Task<Session> OrderAsync(params string[] arguments) =>
+        Session.Run([.. arguments, "--endpoints", string.Join(',', Voters.OrderBy(node => !node.IsUp).Select(node => node.Address)), "--timeout", "10"]);
+
+    /// <summary>A node that says at once that it leads; null: none does.</summary>
+    public async Task<TortureNode?> FindLeaderAsync()
+    {
+        Task<JsonNode?>[] views = [.. Nodes.Select(node => node.AskAsync("/cluster?view=own"))];
+        await Task.WhenAny(Task.WhenAll(views), Task.Delay(500));
+        return Nodes.Where((_, i) => views[i].IsCompletedSuccessfully && (string?)views[i].Result?["role"] == "leader").FirstOrDefault();
+    }
+
+    /// <inheritdoc cref="TortureNode.ThrowIfEnded"/>
+    public void ThrowIfAnyEnded()
+    {
+        foreach (TortureNode node in Nodes.Append(Restored)) node.ThrowIfEnded();
+    }
+
+    public void Dispose()
+    {
+        foreach (TortureNode node in Nodes.Append(Restored)) node.Dispose();
+    }
+}

@@ -1,0 +1,29 @@
+using DEngine.Server.Tests.Processes;
+
+namespace DEngine.Server.Tests.Torture.Faults;
+
+/// <summary>A node's disk: a plain directory, or a <see cref="SmallDisk"/> that can be filled. An idle process keeps that, so it outlives the node's processes.</summary>
+internal sealed class Volume : IDisposable
+{
+    private const int Megabytes = 256;
+
+    private readonly SmallDisk _disk;
+    private readonly RealNode? _keeper;
+
+    public Volume(string directory, bool isSmall)
+    {
+        _disk = new SmallDisk(Directory.CreateDirectory(directory).FullName, Megabytes);
+        if (isSmall) _keeper = RealNode.Run([.. _disk.Around(), "sh", "-c", "echo mounted; exec sleep infinity"]);
+        Path = _keeper is null ? directory : $"/proc/{_keeper.Id}/root{directory}";
+    }
+
+    public string Path { get; }
+
+    public Task UntilMountedAsync() => _keeper?.UntilSaidAsync("mounted") ?? Task.CompletedTask;
+
+    public Task FillAsync(long leftBytes) => Task.Factory.StartNew(() => _disk.Fill(_keeper!, leftBytes), default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    public void MakeRoom() => _disk.MakeRoom(_keeper!);
+
+    public void Dispose() => _keeper?.Dispose();
+}

@@ -1,0 +1,78 @@
+namespace DEngine.Server.Tests.Torture.Judging;
+
+/// <summary>One revision as a watch of all keys has seen it.</summary>
+/// <param name="Revision">Its number.</param>
+/// <param name="Changes">Its events.</param>
+/// <param name="SeenAt">It was committed by then.</param>
+/// <param name="FollowsGap">Revisions before it were compacted before any watch had them, and the changes are a put of each key that exists.</param>
+internal sealed record Sighting(long Revision, IReadOnlyList<Change> Changes, TimeSpan SeenAt, bool FollowsGap)
+{
+    public override string ToString() => $"revision {Revision}, seen at {SeenAt.TotalSeconds:0.000} s{(FollowsGap ? " after a gap" : "")}: {Texts.List(Changes)}";
+}
+
+/// <summary>Records calls and revisions from any thread, and hands them to a judge.</summary>
+/// <param name="clock">The time since the run began.</param>
+/// <param name="file">Gets a line for each.</param>
+internal sealed class History(Func<TimeSpan> clock, TextWriter file)
+{
+    private readonly Lock _gate = new();
+    private readonly Dictionary<long, TimeSpan> _underWay = [];
+    private readonly Queue<Sighting> _sightings = [];
+    private List<Call> _ended = [];
+    private long _number, _floor, _seenThrough;
+
+    public TimeSpan Now => clock();
+
+    /// <summary>The last revision that has been seen.</summary>
+    public long SeenThrough => Volatile.Read(ref _seenThrough);
+
+    public long NextNumber() => Interlocked.Increment(ref _number);
+
+    public void Begin(Call call)
+    {
+        lock (_gate)
+        {
+            (call.Began, call.Floor) = (Now, _floor);
+            _underWay.Add(call.Number, call.Began);
+        }
+    }
+
+    public void End(Call call, Answer answer)
+    {
+        lock (_gate)
+        {
+            (call.Ended, call.Answer) = (Now, answer);
+            if (call.IsLinearizable) _floor = Math.Max(_floor, answer.Revision);
+            _underWay.Remove(call.Number);
+            _ended.Add(call);
+        }
+
+        file.WriteLine($"{call} {answer.Text}");
+    }
+
+    /// <summary>Several watches report each revision, and the first one counts.</summary>
+    public void See(long revision, IEnumerable<Change> changes, bool followsGap = false)
+    {
+        lock (_gate)
+        {
+            if (revision <= _seenThrough) return;
+            Sighting sighting = new(revision, [.. changes], Now, followsGap);
+            _sightings.Enqueue(sighting);
+            Volatile.Write(ref _seenThrough, revision);
+            file.WriteLine(sighting);
+        }
+    }
+
+    /// <summary>The calls that have ended since the last time, in that order, and the revisions that no call still under way can have made.</summary>
+    public (List<Call> Calls, List<Sighting> Sightings) Take()
+    {
+        lock (_gate)
+        {
+            TimeSpan horizon = _underWay.Values.DefaultIfEmpty(TimeSpan.MaxValue).Min();
+            (List<Call> calls, _ended) = (_ended, []);
+            List<Sighting> sightings = [];
+            while (_sightings.TryPeek(out Sighting? next) && next.SeenAt < horizon) sightings.Add(_sightings.Dequeue());
+            return (calls, sightings);
+        }
+    }
+}

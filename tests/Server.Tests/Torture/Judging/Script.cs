@@ -1,0 +1,66 @@
+using DEngine.Server.Tests.Faces;
+
+namespace DEngine.Server.Tests.Torture.Judging;
+
+/// <summary>A history written by hand, for the tests of the judges. Each call ends before the next begins, and each step takes a millisecond.</summary>
+internal sealed class Script
+{
+    private readonly History _history;
+    private TimeSpan _now;
+
+    public Script() => _history = new History(() => _now += TimeSpan.FromMilliseconds(1), TextWriter.Null);
+
+    /// <summary>The value that names the next call.</summary>
+    public string NextValue => Values.TagOf(Values.Make(Calls.Count + 1));
+
+    public List<Call> Calls { get; } = [];
+
+    public Tally Tally { get; } = new();
+
+    /// <summary>What the judge finds wrong; null: nothing.</summary>
+    public static string? VerdictOf(Action judge) => Record.Exception(judge) is { } error ? Assert.IsType<WrongAnswerException>(error).What : null;
+
+    public static string? VerdictOnStore(Action<Script> play)
+    {
+        Script script = new();
+        play(script);
+        script.Put("last", revision: 1000);
+        return VerdictOf(new StoreJudge(script._history, script.Tally).Finish);
+    }
+
+    public void Wait(double seconds) => _now += TimeSpan.FromSeconds(seconds);
+
+    public void Call(CallKind kind, Answer answer, Txn? request = null, long lease = 0, double seconds = 0, (KeyRange, KeyWatchOptions, long) watch = default)
+    {
+        Call call = new(Calls.Count + 1, kind, Face.Native, 1) { Request = request, Lease = lease, Duration = TimeSpan.FromSeconds(seconds), Watch = watch };
+        Calls.Add(call);
+        _history.Begin(call);
+        _history.End(call, answer);
+    }
+
+    /// <summary>An acknowledged put, and its event.</summary>
+    public Row Put(string key, long revision, Row? over = null, long lease = 0)
+    {
+        Row row = SendPut(key, revision, Outcome.Done, over, lease);
+        See(row);
+        return row;
+    }
+
+    /// <summary>A put without its event.</summary>
+    /// <returns>The row that it makes if it is applied at that revision.</returns>
+    public Row SendPut(string key, long revision, Outcome outcome, Row? over = null, long lease = 0)
+    {
+        Row row = new(key, NextValue, revision, over?.CreateRevision ?? revision, (over?.Version ?? 0) + 1, lease);
+        Answer answer = outcome == Outcome.Done ? new(outcome, "then[put []]", revision, HasChanged: true) : new(outcome, "an error");
+        Call(CallKind.Put, answer, Txn.Do(Txn.Put(key, row.Value, new PutOptions { Lease = lease })), lease);
+        return row;
+    }
+
+    /// <summary>A read of all keys.</summary>
+    public void Read(CallKind kind, long revision, params Row[] rows) =>
+        Call(kind, new(Outcome.Done, $"then[read {Texts.List(rows)}]", revision), Txn.Do(Txn.Get(KeyRange.All)));
+
+    public void See(Row row, bool followsGap = false) => _history.See(row.Revision, [new Change(row.Key, row)], followsGap);
+
+    public void SeeDeleted(long revision, params string[] keys) => _history.See(revision, keys.Select(key => new Change(key, null)));
+}

@@ -1,0 +1,166 @@
+using DEngine.Protocol.KeyValue;
+
+namespace DEngine.Server.Tests.Torture.Judging;
+
+/// <summary>
+/// Judges the store while the run goes on. Revisions give the order of all writes, so nothing is searched: each revision must be what the model makes of one call,
+/// or the end of leases. Every other answer must be the model's at its revision, and no older than what was answered before the call began.
+/// </summary>
+internal sealed class StoreJudge(History history, Tally tally)
+{
+    private readonly Timeline _timeline = new();
+    private readonly LeaseJudge _leases = new();
+
+    /// <summary>Acknowledged writes by their revision, until that revision is seen.</summary>
+    private readonly Dictionary<long, Call> _claims = [];
+
+    /// <summary>Writes with an unknown outcome, until they take effect.</summary>
+    private readonly List<Call> _unknown = [];
+
+    /// <summary>Calls that have ended. Each waits for a write that began after its end, because it can have seen every revision before that write's.</summary>
+    private readonly Queue<Call> _waiting = [];
+
+    /// <summary>The model after the last revision that was judged.</summary>
+    public Model State => _timeline.Now;
+
+    /// <exception cref="WrongAnswerException">Something that has been recorded is wrong.</exception>
+    public void CatchUp()
+    {
+        (List<Call> calls, List<Sighting> sightings) = history.Take();
+        foreach (Call call in calls) Admit(call);
+        foreach (Sighting sighting in sightings)
+        {
+            if (sighting.FollowsGap) Skip(sighting);
+            else if (TakeWriter(sighting) is { } writer) JudgeWrite(writer, sighting);
+            else JudgeEndOfLeases(sighting);
+        }
+    }
+
+    /// <summary>The last call must be a write whose revision has been seen, and no lease may be left.</summary>
+    public void Finish()
+    {
+        CatchUp();
+        while (_waiting.TryDequeue(out Call? call)) Judge(call, history.SeenThrough);
+        if (State.Rows.FirstOrDefault(row => row.Lease != 0) is { } leased) throw new WrongAnswerException("a lease never ends", leased, "no key with a lease", leased.Key);
+    }
+
+    private static void Compare(string what, object subject, string expected, string? actual)
+    {
+        if (expected != actual) throw new WrongAnswerException(what, subject, expected, actual);
+    }
+
+    private static string Show(IEnumerable<Change> changes) => Texts.List(changes.Select(change => change with { Previous = null }));
+
+    private void Admit(Call call)
+    {
+        _leases.Admit(call);
+        if (call.Answer.Outcome != Outcome.Done) tally.Add("calls without a result", call.Answer.Text!);
+        else if (call.Kind == CallKind.Compact) tally.Add(Tally.Compactions);
+        if (call.Answer.Outcome != Outcome.Unknown) _waiting.Enqueue(call);
+        else if (call.Request is { IsReadOnly: false }) _unknown.Add(call);
+        if (call.Answer.HasChanged && !_claims.TryAdd(call.Answer.Revision, call))
+            throw new WrongAnswerException("two writes have one revision", call, "a revision of its own", $"{_claims[call.Answer.Revision]}");
+    }
+
+    private void Skip(Sighting sighting)
+    {
+        foreach (long revision in _claims.Keys.Where(revision => revision <= sighting.Revision).ToArray()) _claims.Remove(revision);
+        _timeline.Add(new Moment(sighting.Revision, Model.Empty.With(sighting.Changes), null));
+        tally.Add(Tally.Unjudged, "gaps in the watched history");
+    }
+
+    /// <summary>Every write but a plain delete begins with a value that names it. Unknown deletes of one key are alike, so the oldest is taken.</summary>
+    private Call? TakeWriter(Sighting sighting)
+    {
+        if (_claims.Remove(sighting.Revision, out Call? claimant)) return claimant;
+        long? named = Values.WriterOf(sighting.Changes[0].Now?.Value);
+        Call? writer = sighting.Changes is [{ Now: null, Key: var key }]
+            ? _unknown.Where(call => call is { Kind: CallKind.Delete, Request.Success: [DeleteOperation delete] } && Model.Contains(delete.Keys, key)).MinBy(call => call.Began)
+            : _unknown.Find(call => call.Number == named);
+        if (writer is null) return null;
+        _unknown.Remove(writer);
+        tally.Add(Tally.UnknownWrites);
+        return writer;
+    }
+
+    private void JudgeWrite(Call writer, Sighting sighting)
+    {
+        if (sighting.Revision <= writer.Floor) throw new WrongAnswerException("a write is ordered too early", writer, $"a revision above {writer.Floor}", $"{sighting}");
+        while (_waiting.TryPeek(out Call? earlier) && earlier.Ended < writer.Began) Judge(_waiting.Dequeue(), sighting.Revision - 1);
+        (string answer, List<Change> changes) = State.Run(writer.Request!, sighting.Revision);
+        if (writer.Answer is { HasChanged: true, Text: { } text }) Compare("a write has a wrong answer", writer, answer, text);
+        Compare("a write has wrong events", writer, Show(changes), Show(sighting.Changes));
+        _leases.OnWrite(writer);
+        _timeline.Add(new Moment(sighting.Revision, State.With(changes), changes));
+        if (writer.Answer.HasChanged) tally.AddJudged(writer);
+    }
+
+    private void JudgeEndOfLeases(Sighting sighting)
+    {
+        Change[] changes = [.. sighting.Changes.Select(change => change with { Previous = State.Find(change.Key) })];
+        if (!changes.All(change => change is { Now: null, Previous.Lease: not 0 }))
+            throw new WrongAnswerException("no call explains a revision", sighting, "a write that is neither refused nor applied before", Show(changes));
+        HashSet<long> ended = [.. changes.Select(change => change.Previous!.Lease)];
+        Compare("a lease leaves keys behind", sighting, Texts.List(State.Rows.Where(row => ended.Contains(row.Lease)).Select(row => row.Key)),
+            Texts.List(changes.Select(change => change.Key).Order(StringComparer.Ordinal)));
+        foreach (long lease in ended) _leases.OnKeysDeleted(lease, sighting);
+        _timeline.Add(new Moment(sighting.Revision, State.With(changes), changes));
+        tally.Add(Tally.LeaseEnds);
+    }
+
+    /// <param name="call">It is done or refused.</param>
+    /// <param name="ceiling">The highest revision that it can have seen.</param>
+    private void Judge(Call call, long ceiling)
+    {
+        Answer answer = call.Answer;
+        if (answer.HasChanged && _claims.ContainsKey(answer.Revision))
+            throw new WrongAnswerException("an acknowledged write is lost", call, $"events at revision {answer.Revision}", "none");
+        if (answer.Revision > ceiling) throw new WrongAnswerException("an answer is from the future", call, $"revision {ceiling} at most", $"{answer.Revision}");
+        if (call.Lease != 0) _leases.Judge(call, State);
+        if (answer.HasChanged || answer.Outcome == Outcome.Refused || call.Kind == CallKind.Compact) return;
+        bool isKnown = call.Kind switch
+        {
+            CallKind.Grant or CallKind.Renew or CallKind.Revoke => true,
+            CallKind.Watch => JudgeBatch(call),
+            CallKind.Get => JudgeWithoutRevision(call, ceiling, state => state.Run(call.Request!, 0).Answer),
+            CallKind.LeaseKeys => JudgeWithoutRevision(call, ceiling, state => Texts.List(state.Rows.Where(row => row.Lease == call.Lease).Select(row => row.Key))),
+            _ => JudgeRead(call),
+        };
+        if (isKnown) tally.AddJudged(call);
+        else tally.Add(Tally.Unjudged, "answers");
+    }
+
+    /// <summary>Also a write that says that it has changed nothing.</summary>
+    private bool JudgeRead(Call call)
+    {
+        long revision = call.Answer.Revision;
+        if (call.Answer.Text is null || _timeline.Between(revision, call.IsLinearizable ? Math.Max(revision, call.Floor) : revision) is not { } moments) return false;
+        if (moments.Count > 1) throw new WrongAnswerException("a read is stale", call, $"revision {moments[^1].Revision} at least", $"revision {revision}");
+        Compare("a read has a wrong answer", call, moments[0].State.Run(call.Request!, revision).Answer, call.Answer.Text);
+        return true;
+    }
+
+    /// <summary>The answer does not say which state it shows, so any state during the call will do.</summary>
+    private bool JudgeWithoutRevision(Call call, long ceiling, Func<Model, string> read)
+    {
+        if (_timeline.Between(call.Floor, ceiling) is not { } moments) return false;
+        IEnumerable<string> answers = moments.Select(moment => read(moment.State)).Distinct();
+        if (answers.Contains(call.Answer.Text)) return true;
+        throw new WrongAnswerException("a read is stale or wrong", call, string.Join(" or ", answers), call.Answer.Text);
+    }
+
+    private bool JudgeBatch(Call call)
+    {
+        (KeyRange keys, KeyWatchOptions options, long after) = call.Watch;
+        if (_timeline.Between(after, call.Answer.Revision) is not { } moments) return false;
+        string[] events =
+        [
+            .. from moment in moments.Skip(1)
+               from change in moment.Changes!
+               where Model.Contains(keys, change.Key) && !(change.Now is null ? options.SkipDeletes : options.SkipPuts)
+               select Texts.Event(moment.Revision, options.WithPrevious ? change : change with { Previous = null }),
+        ];
+        Compare("a watch has wrong events", call, Texts.List(events), call.Answer.Text);
+        return true;
+    }
+}

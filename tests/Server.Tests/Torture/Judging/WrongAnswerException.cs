@@ -1,0 +1,8 @@
+namespace DEngine.Server.Tests.Torture.Judging;
+
+/// <summary>The cluster has broken a promise.</summary>
+internal sealed class WrongAnswerException(string what, object subject, string expected, string? actual)
+    : Exception($"{what}\n  in:       {subject}\n  expected: {expected}\n  actual:   {actual}")
+{
+    public string What => what;
+}

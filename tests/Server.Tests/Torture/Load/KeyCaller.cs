@@ -1,0 +1,121 @@
+using DEngine.Protocol.Messages;
+using DEngine.Server.Tests.Torture.Judging;
+
+namespace DEngine.Server.Tests.Torture.Load;
+
+/// <summary>Sends random calls to the store, one after another, and records them.</summary>
+internal sealed class KeyCaller(Link link, History history, Observer observer, Random random, bool cheats = false)
+{
+    private static readonly CallKind[] Kinds =
+    [
+        .. new (CallKind Kind, int Weight)[]
+        {
+            (CallKind.Get, 50), (CallKind.Range, 50), (CallKind.PastRange, 30), (CallKind.EventualRange, 20), (CallKind.ReadingTxn, 25),
+            (CallKind.Put, 70), (CallKind.Delete, 12), (CallKind.Swap, 25), (CallKind.Txn, 60),
+            (CallKind.Grant, 5), (CallKind.LeasedPut, 20), (CallKind.Renew, 8), (CallKind.LeaseKeys, 8), (CallKind.Revoke, 2), (CallKind.Compact, 1),
+        }.SelectMany(choice => Enumerable.Repeat(choice.Kind, choice.Weight)),
+    ];
+
+    private static readonly Answer Done = new(Outcome.Done, ""), NoLease = new(Outcome.Refused, ErrorCodes.LeaseNotFound);
+
+    /// <summary>The last lease whose grant was acknowledged. It may have ended since.</summary>
+    private Call? _grant;
+
+    private IKeyValueClient Store => link.Store;
+
+    public Task<Answer> CallAsync()
+    {
+        CallKind kind = Kinds[random.Next(Kinds.Length)];
+        bool needsLease = kind is CallKind.LeasedPut or CallKind.Renew or CallKind.LeaseKeys or CallKind.Revoke;
+        Call call = NewCall(needsLease && _grant is null ? CallKind.Grant : kind);
+        if (needsLease && _grant is not null) call = call with { Lease = _grant.Lease, Duration = _grant.Duration };
+        Requests draw = new(random, call.Number, observer);
+        ReadConsistency consistency = cheats ? Consistency.Eventual : random.Next(3) == 0 ? Consistency.Lease : Consistency.Linearizable;
+        return call.Kind switch
+        {
+            CallKind.Get => GetAsync(call, draw.AnyKey(), consistency),
+            CallKind.Range => RangeAsync(call, draw.Interval(), draw.Options() with { Consistency = consistency }),
+            CallKind.PastRange => RangeAsync(call, draw.Interval(), draw.Options() with { Revision = draw.PastRevision() }),
+            CallKind.EventualRange => RangeAsync(call, draw.Interval(), draw.Options() with { Consistency = Consistency.Eventual }),
+            CallKind.ReadingTxn => CommitAsync(call, draw.Transaction(writes: false), consistency),
+            CallKind.Put => PutAsync(random.Next(2) == 0 ? draw.HotKey() : Requests.ColdKey(random.Next(Requests.ColdKeys))),
+            CallKind.Delete => DeleteAsync(call, draw.UnleasedKey()),
+            CallKind.Swap => SwapAsync(call, draw.UnleasedKey(), draw),
+            CallKind.Txn => CommitAsync(call, draw.Transaction(writes: true)),
+            CallKind.LeasedPut => CommitAsync(call, Txn.Do(Txn.Put(draw.LeasedKey(), draw.ValueFor(""), new PutOptions { Lease = call.Lease }))),
+            CallKind.Grant => GrantAsync(call with { Lease = call.Number, Duration = TimeSpan.FromSeconds(random.Next(2, 6)) }),
+            CallKind.Renew => RecordAsync(call, async () => await Store.RenewLeaseAsync(call.Lease) is null ? NoLease : Done),
+            CallKind.Revoke => RecordAsync(call, async () => await Store.RevokeLeaseAsync(call.Lease) ? Done : NoLease),
+            CallKind.LeaseKeys => RecordAsync(call, async () =>
+                await Store.GetLeaseAsync(call.Lease, withKeys: true) is { } lease ? Done with { Text = Texts.List(lease.Keys.Select(Texts.Of)) } : NoLease),
+            _ => RecordAsync(call, async () => Done with { Text = $"{await Store.CompactAsync(Math.Max(1, observer.SeenThrough - 1500))}" }),
+        };
+    }
+
+    public Task<Answer> PutAsync(string key)
+    {
+        Call call = NewCall(CallKind.Put);
+        byte[] value = new Requests(random, call.Number, observer).ValueFor(key);
+        return RecordAsync(call, Txn.Do(Txn.Put(key, value)), async () => new(true, await Store.PutAsync(Utf8(key), value.AsMemory()), [new(TxnResponseKind.Put, [])]));
+    }
+
+    /// <summary>A linearizable read, which a node answers from its own copy.</summary>
+    public Task<Answer> RangeAsync(KeyRange keys) => RangeAsync(NewCall(CallKind.Range), keys, new());
+
+    private static ReadOnlyMemory<byte> Utf8(string key) => System.Text.Encoding.UTF8.GetBytes(key);
+
+    private static bool HasChanged(TxnResult result) =>
+        result.Responses.Any(response => response.Kind == TxnResponseKind.Put || response.Deleted > 0 || (response.Nested is { } nested && HasChanged(nested)));
+
+    private Call NewCall(CallKind kind) => new(history.NextNumber(), kind, link.Face, link.Node);
+
+    private Task<Answer> GetAsync(Call call, string key, ReadConsistency consistency) => RecordAsync(call, Txn.Do(Txn.Get(key)), async () =>
+        await Store.GetAsync(Utf8(key), consistency) is { } entry ? new(true, entry.Revision, [new(TxnResponseKind.Get, [entry])]) : new(true, 0, [new(TxnResponseKind.Get, [])]));
+
+    private Task<Answer> RangeAsync(Call call, KeyRange keys, RangeOptions options) => RecordAsync(call, Txn.Do(Txn.Get(keys, options)), async () =>
+    {
+        RangeResult page = await Store.GetRangeAsync(keys, options);
+        return new(true, options.Revision > 0 ? options.Revision : page.Revision, [new(TxnResponseKind.Get, page.Entries) { More = page.More, Count = page.Count }]);
+    });
+
+    private Task<Answer> DeleteAsync(Call call, string key) => RecordAsync(call, Txn.Do(Txn.Delete(key)), async () =>
+    {
+        ConditionalResult result = await Store.DeleteAsync(Utf8(key));
+        return new(true, result.Revision, [new(TxnResponseKind.Delete, []) { Deleted = result.Succeeded ? 1 : 0 }]);
+    });
+
+    private Task<Answer> SwapAsync(Call call, string key, Requests draw)
+    {
+        (ReadOnlyMemory<byte>? expected, byte[] value) = (observer.Recent(key)?.Value, draw.ValueFor(key));
+        return RecordAsync(call, Txn.If(expected is { } known ? Txn.Value(key).Is(known) : Txn.Absent(key)).Then(Txn.Put(key, value)), async () =>
+        {
+            ConditionalResult result = await Store.CompareAndSwapAsync(Utf8(key), expected, value.AsMemory());
+            return new(result.Succeeded, result.Revision, result.Succeeded ? [new(TxnResponseKind.Put, [])] : []);
+        });
+    }
+
+    private Task<Answer> CommitAsync(Call call, Txn request, ReadConsistency? consistency = null) =>
+        RecordAsync(call, request, async () => await Store.CommitAsync(request, consistency));
+
+    private async Task<Answer> GrantAsync(Call call)
+    {
+        Answer answer = await RecordAsync(call, async () => Done with { Text = $"{(await Store.GrantLeaseAsync(call.Duration, call.Lease)).Id}" });
+        if (answer.Outcome == Outcome.Done) _grant = call;
+        return answer;
+    }
+
+    private Task<Answer> RecordAsync(Call call, Txn request, Func<Task<TxnResult>> send) => RecordAsync(call with { Request = request }, async () =>
+    {
+        TxnResult result = await send();
+        return new Answer(Outcome.Done, result.AreValuesUnavailable ? null : Texts.Of(request, result), result.Revision, HasChanged(result));
+    });
+
+    private async Task<Answer> RecordAsync(Call call, Func<Task<Answer>> send)
+    {
+        history.Begin(call);
+        Answer answer = await link.AskAsync(call, send);
+        history.End(call, answer);
+        if (answer == NoLease && random.Next(2) == 0) _grant = null;
+        return answer;
+    }
+}

@@ -1,0 +1,59 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using DEngine.Server.Tests.Faces.Adapters;
+using DEngine.Server.Tests.Torture.Judging;
+
+namespace DEngine.Server.Tests.Torture.Load;
+
+/// <summary>Sends commands and queries to the service, natively or over HTTP, and records them.</summary>
+internal sealed class LedgerCaller(Link link, History history, Random random)
+{
+    public Task<Answer> CallAsync() => random.Next(3) == 0 ? QueryAsync() : EnterAsync();
+
+    public async Task<Answer> QueryAsync()
+    {
+        Call call = Begin(CallKind.Query, TimeSpan.Zero);
+        Ledger.ReadHead query = new();
+        return End(call, await AskAsync(call, query, service => service.QueryAsync(query)));
+    }
+
+    /// <summary>The native client repeats a command with an unknown outcome under its idempotency key.</summary>
+    public async Task<Answer> EnterAsync()
+    {
+        int delayMs = random.Next(4) == 0 ? random.Next(1, 3000) : 0;
+        Call call = Begin(CallKind.Command, TimeSpan.FromMilliseconds(delayMs));
+        Ledger.Enter command = new(call.Number, delayMs);
+        Answer answer = await SendAsync();
+        if (answer.Outcome == Outcome.Unknown && link.Wire is DEngineClient && await SendAsync() is { Outcome: Outcome.Done } repeat) answer = repeat;
+        return End(call, answer);
+
+        Task<Answer> SendAsync() => AskAsync(call, command, service => service.SendAsync(command, $"{call.Number}"));
+    }
+
+    private static async Task<Ledger.Head> PostAsync(HttpWire http, object message)
+    {
+        string path = $"/machines/{Ledger.ServiceName}/{message.GetType().Name}";
+        (int status, string line) = await http.SendAsync(path, JsonSerializer.Serialize(message), null, CancellationToken.None).SingleAsync();
+        JsonNode answer = JsonNode.Parse(line)!;
+        return status == 200 ? answer.Deserialize<Ledger.Head>(JsonSerializerOptions.Web)! : throw new InvalidRequestException(line, (string)answer["error"]!);
+    }
+
+    private Task<Answer> AskAsync(Call call, object message, Func<IServiceClient, ValueTask<Ledger.Head>> sendNatively) => link.AskAsync(call, async () =>
+    {
+        Ledger.Head head = link.Wire is DEngineClient native ? await sendNatively(native.Service(Ledger.ServiceName)) : await PostAsync((HttpWire)link.Wire, message);
+        return new Answer(Outcome.Done, $"{head}", head.Count);
+    });
+
+    private Call Begin(CallKind kind, TimeSpan delay)
+    {
+        Call call = new(history.NextNumber(), kind, link.Face, link.Node) { Duration = delay };
+        history.Begin(call);
+        return call;
+    }
+
+    private Answer End(Call call, Answer answer)
+    {
+        history.End(call, answer);
+        return answer;
+    }
+}

@@ -1,0 +1,77 @@
+using DEngine.Server.Tests.Faces;
+using DEngine.Server.Tests.Faces.Adapters;
+using DEngine.Server.Tests.Torture.Judging;
+
+namespace DEngine.Server.Tests.Torture.Load;
+
+/// <summary>One face of one node, or the native client of all nodes. It turns errors into outcomes, and serves one call at a time.</summary>
+/// <param name="face">Native, HTTP or gRPC.</param>
+/// <param name="node">0: the client chooses.</param>
+/// <param name="addresses">One, unless the client chooses.</param>
+internal sealed class Link(Face face, int node, params string[] addresses) : IDisposable
+{
+    public static readonly Face[] Faces = [Face.Native, Face.Http, Face.Grpc];
+
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>These promise that nothing was written.</summary>
+    private static readonly string[] Refusals =
+    [
+        ErrorCodes.NoLeader, ErrorCodes.NotReady, ErrorCodes.Overloaded, ErrorCodes.StorageFull, ErrorCodes.LeaseNotFound, ErrorCodes.Compacted,
+    ];
+
+    private IDisposable? _wire;
+
+    public Face Face => face;
+
+    public int Node => node;
+
+    public IKeyValueClient Store => Wire switch
+    {
+        HttpWire http => new HttpFace(http, null, null),
+        GrpcWire grpc => new EtcdFace(grpc, null, null),
+        var native => (DEngineClient)native,
+    };
+
+    /// <summary>A <see cref="DEngineClient"/>, an <see cref="HttpWire"/> or a <see cref="GrpcWire"/>.</summary>
+    public IDisposable Wire => _wire ??= face switch
+    {
+        Face.Http => new HttpWire(addresses[0]),
+        Face.Grpc => new GrpcWire(addresses[0]),
+        _ => new DEngineClient(new DEngineClientOptions { Endpoints = addresses, DiscoversMembers = false, RequestTimeout = RequestTimeout }),
+    };
+
+    /// <summary>What an error says of its call; null: no fault of the run explains that error.</summary>
+    public static Answer? AnswerOf(Exception error) => error switch
+    {
+        DEngineException { Code: var code } when Refusals.Contains(code) => new(Outcome.Refused, code),
+        DEngineException { Code: ErrorCodes.UnknownOutcome or Cases.Unreachable } known => new(Outcome.Unknown, known.Code),
+        TimeoutException => new(Outcome.Unknown, "no answer"),
+        _ => null,
+    };
+
+    /// <exception cref="WrongAnswerException">The call has got an error that it should never get.</exception>
+    public async Task<Answer> AskAsync(Call call, Func<Task<Answer>> send)
+    {
+        try
+        {
+            return await send().WaitAsync(2 * RequestTimeout);
+        }
+        catch (Exception error)
+        {
+            Answer answer = AnswerOf(error)
+                ?? throw new WrongAnswerException("a call has an unexpected error", call, "an answer or a refusal", $"{(error as DEngineException)?.Code} {error}");
+            if (answer.Text is Cases.Unreachable or "no answer") Reset();
+            return answer;
+        }
+    }
+
+    public void Dispose() => Reset();
+
+    /// <summary>The next call connects anew, which gRPC's own client would put off for up to two minutes.</summary>
+    private void Reset()
+    {
+        _wire?.Dispose();
+        _wire = null;
+    }
+}

@@ -1,0 +1,92 @@
+using DEngine.Server.Tests.Faces;
+using DEngine.Server.Tests.Torture.Faults;
+using DEngine.Server.Tests.Torture.Judging;
+
+namespace DEngine.Server.Tests.Torture.Load;
+
+/// <summary>All clients of a run. Each face of each node has a caller of its own, so a node that hangs holds up no other node's calls.</summary>
+internal sealed class Workload(TorturePlan plan, TortureCluster cluster, Crew crew, History store, History service)
+{
+    private const int WatchersEachFace = 2;
+
+    /// <summary>The callers of three nodes, and two whose clients choose.</summary>
+    private const int BusyCallers = 11;
+
+    private readonly Observer _observer = new(store);
+    private readonly Random _seeds = new(plan.Seed);
+
+    public LedgerReader Reader { get; } = new(service);
+
+    /// <summary>A node's face; without a node, the native client of all.</summary>
+    public Link Connect(TortureNode? node = null, Face face = Face.Native) =>
+        node is null ? new(face, 0, [.. cluster.Nodes.Select(any => any.Address)]) : new(face, node.Id, node.Address);
+
+    public KeyCaller CallerOf(Link link) => new(link, store, _observer, NewRandom(), plan.Cheats);
+
+    public LedgerCaller LedgerCallerOf(Link link) => new(link, service, NewRandom());
+
+    /// <summary>Starts the observer, which stays to the end, and gives every cold key a value.</summary>
+    public async Task PrepareAsync()
+    {
+        foreach (TortureNode node in cluster.Nodes) _ = With(Connect(node), link => _observer.WatchAsync(link, crew.Abort));
+        await Task.WhenAll(Enumerable.Range(0, Requests.ColdKeys).Chunk(Requests.ColdKeys / 8).Select(keys => With(Connect(), async link =>
+        {
+            KeyCaller caller = CallerOf(link);
+            foreach (int key in keys.TakeWhile(_ => !crew.Abort.IsCancellationRequested)) await caller.PutAsync(Requests.ColdKey(key));
+        })));
+    }
+
+    public Task CallStoreAsync(CancellationToken stop) => Task.WhenAll(
+    [
+        .. Ways(Link.Faces).Select(way =>
+        {
+            Link link = Connect(way.Node, way.Face);
+            return RepeatAsync(link, way.Node, CallerOf(link).CallAsync, BusyCallers / (double)plan.Rate, stop);
+        }),
+        .. Link.Faces.SelectMany(face => Enumerable.Repeat(face, WatchersEachFace)).Select(face => WatchAsync(face, NewRandom(), stop)),
+    ]);
+
+    /// <summary>Also starts the reader of events, which stays to the end.</summary>
+    public Task CallServiceAsync(CancellationToken stop)
+    {
+        _ = With(Connect(), link => Reader.ReadAsync(link, crew.Abort));
+        return Task.WhenAll(Ways(Face.Native, Face.Http).Select(way =>
+        {
+            Link link = Connect(way.Node, way.Face);
+            return RepeatAsync(link, way.Node, LedgerCallerOf(link).CallAsync, 5.0 * BusyCallers / plan.Rate, stop);
+        }));
+    }
+
+    private Random NewRandom()
+    {
+        lock (_seeds) return new Random(_seeds.Next());
+    }
+
+    private IEnumerable<(TortureNode? Node, Face Face)> Ways(params Face[] faces) =>
+        [(null, Face.Native), (null, Face.Native), .. cluster.Nodes.SelectMany(node => faces.Select(face => ((TortureNode?)node, face)))];
+
+    private Task With(Link link, Func<Link, Task> work) => crew.Start(async () =>
+    {
+        using (link) await work(link);
+    });
+
+    private Task RepeatAsync(Link link, TortureNode? node, Func<Task<Answer>> call, double paceSeconds, CancellationToken stop) => With(link, async _ =>
+    {
+        while (!stop.IsCancellationRequested)
+        {
+            var pace = Task.Delay(TimeSpan.FromSeconds(paceSeconds), CancellationToken.None);
+            if (node is { IsUp: false } || (await call()).Outcome == Outcome.Unknown) await Task.Delay(200, CancellationToken.None);
+            await pace;
+        }
+    });
+
+    private Task WatchAsync(Face face, Random random, CancellationToken stop) => crew.Start(async () =>
+    {
+        Watcher watcher = new(store, _observer, random);
+        while (!stop.IsCancellationRequested)
+        {
+            using Link link = Connect(face == Face.Native && random.Next(2) == 0 ? null : cluster.Voters[random.Next(cluster.Voters.Count)], face);
+            await watcher.WatchAsync(link, stop);
+        }
+    });
+}

@@ -1,0 +1,45 @@
+using System.Collections.Concurrent;
+using DEngine.Server.Tests.Faces;
+using DEngine.Server.Tests.Torture.Judging;
+
+namespace DEngine.Server.Tests.Torture;
+
+/// <summary>Counts what a run has done, in named groups, from any thread.</summary>
+internal sealed class Tally
+{
+    public const string Faults = "faults", Overlaps = "faults that overlapped", Unjudged = "not judged";
+
+    public static readonly (string Group, string Name) UnknownWrites = ("revisions", "by a write with an unknown outcome"), LeaseEnds = ("revisions", "by the end of a lease");
+
+    public static readonly (string Group, string Name) Timers = ("service", "timers fired"), Compactions = ("history", "compactions by callers");
+
+    private readonly ConcurrentDictionary<(string Group, string Name), long> _counts = [];
+    private readonly ConcurrentDictionary<(CallKind Kind, Face Face), long> _judged = [];
+
+    /// <summary>What a long run must have met beside its answers and faults.</summary>
+    public static IEnumerable<(string Group, string Name)> Rarities => [UnknownWrites, LeaseEnds, Timers, Compactions];
+
+    public long Judged => _judged.Values.Sum();
+
+    public long this[string group, string name] => _counts.GetValueOrDefault((group, name));
+
+    public long this[CallKind kind, Face face] => _judged.GetValueOrDefault((kind, face));
+
+    public long SumOf(string group) => _counts.Where(count => count.Key.Group == group).Sum(count => count.Value);
+
+    public void Add(string group, string name) => Add((group, name));
+
+    public void Add((string Group, string Name) what) => _counts.AddOrUpdate(what, 1, (_, count) => count + 1);
+
+    public void AddJudged(Call call) => _judged.AddOrUpdate((call.Kind, call.Face), 1, (_, count) => count + 1);
+
+    public IEnumerable<string> Lines()
+    {
+        Face[] faces = [.. _judged.Keys.Select(key => key.Face).Distinct().Order()];
+        yield return $"{"answers judged",-16}{string.Concat(faces.Select(face => $"{face,9}"))}";
+        foreach (CallKind kind in Enum.GetValues<CallKind>().Where(kind => kind != CallKind.Compact))
+            yield return $"  {kind,-14}{string.Concat(faces.Select(face => $"{this[kind, face],9}"))}";
+        foreach (var group in _counts.OrderBy(count => $"{count.Key}", StringComparer.Ordinal).GroupBy(count => count.Key.Group))
+            yield return $"{group.Key}: {string.Join(", ", group.Select(count => $"{count.Value} {count.Key.Name}"))}";
+    }
+}

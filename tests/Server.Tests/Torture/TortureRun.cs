@@ -1,0 +1,142 @@
+using System.Diagnostics;
+using DEngine.Server.Tests.Faces;
+using DEngine.Server.Tests.Processes;
+using DEngine.Server.Tests.Rounds;
+using DEngine.Server.Tests.Torture.Faults;
+using DEngine.Server.Tests.Torture.Judging;
+using DEngine.Server.Tests.Torture.Load;
+
+namespace DEngine.Server.Tests.Torture;
+
+/// <summary>
+/// One run of <c>make torture</c>. Its first half has nodes of the server. They are then restarted as the application, under load and faults, and the service is
+/// called too. docs/internals/contributing.md says what is judged.
+/// </summary>
+internal sealed class TortureRun : IDisposable
+{
+    private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(45);
+
+    private readonly Stopwatch _clock = Stopwatch.StartNew();
+    private readonly Crew _crew = new();
+    private readonly TorturePlan _plan;
+    private readonly Action<string> _say;
+    private readonly TextWriter _file;
+    private readonly TortureCluster _cluster;
+    private readonly History _store, _service;
+    private readonly StoreJudge _judge;
+    private readonly Workload _workload;
+
+    /// <param name="plan">What to do.</param>
+    /// <param name="parent">Gets a new directory for history, logs and archive, which stays only if the run fails.</param>
+    /// <param name="say">Is told the progress and the counts.</param>
+    public TortureRun(TorturePlan plan, string parent, Action<string> say)
+    {
+        (_plan, _say) = (plan, say);
+        Folder = Directory.CreateDirectory(Path.Combine(parent, $"seed-{plan.Seed}-{Cases.Fresh()}")).FullName;
+        _file = TextWriter.Synchronized(File.CreateText(Path.Combine(Folder, "history.txt")));
+        _cluster = new TortureCluster(Folder, plan);
+        (_store, _service) = (new History(() => _clock.Elapsed, _file), new History(() => _clock.Elapsed, _file));
+        _judge = new StoreJudge(_store, Tally);
+        _workload = new Workload(plan, _cluster, _crew, _store, _service);
+    }
+
+    public string Folder { get; }
+
+    public Tally Tally { get; } = new();
+
+    /// <returns>What went wrong; null: nothing.</returns>
+    public async Task<Exception?> RunAsync(CancellationToken interrupted = default)
+    {
+        _say($"Seed {_plan.Seed}, {_plan.Duration.TotalMinutes:0.#} minutes, {_plan.Mode.Name}, up to {_plan.Rate} calls a second.");
+        if (_plan.WhyNoFullDisks is { } why) _say($"Full disks are left out: {why}.");
+        _say($"The nodes are {RealNode.Executable}, {(RealNode.IsNative ? "a native file" : "on the .NET runtime")}.");
+        _ = _crew.Start(async () =>
+        {
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(interrupted, _crew.Abort);
+            await Task.Delay(Timeout.Infinite, either.Token);
+        });
+        Exception? failure = await _crew.RunAsync(PlayAsync);
+        _cluster.Dispose();
+        await _file.DisposeAsync();
+        foreach (string line in Tally.Lines()) _say(line);
+        if (failure is null) Directory.Delete(Folder, recursive: true);
+        return failure;
+    }
+
+    public void Dispose()
+    {
+        _cluster.Dispose();
+        _file.Dispose();
+        _crew.Dispose();
+    }
+
+    private async Task PlayAsync()
+    {
+        CancellationToken abort = _crew.Abort;
+        _ = _crew.Start(SuperviseAsync);
+        await _cluster.FormAsync(abort);
+        await _workload.PrepareAsync();
+
+        using CancellationTokenSource faultsEnd = CancellationTokenSource.CreateLinkedTokenSource(abort), callsEnd = CancellationTokenSource.CreateLinkedTokenSource(abort);
+        (CancellationToken stopFaults, CancellationToken stopCalls) = (faultsEnd.Token, callsEnd.Token);
+        Nemesis nemesis = new(_cluster, Tally, Note, abort);
+        TimeSpan pauseMax = _plan.Duration / 2 < PauseMax ? _plan.Duration / 2 : PauseMax;
+        Task storeCalls = _workload.CallStoreAsync(stopCalls);
+        var faults = Task.WhenAll(Nemesis.LanesOf(_plan).Select((lane, i) => _crew.Start(() => nemesis.RunAsync(lane, new Random(_plan.Seed + i + 1), pauseMax, stopFaults))));
+        await Task.Delay(_plan.Duration / 2, abort);
+        Tell("The nodes are restarted as an application with a service, on the .NET runtime.");
+        await new MemberChanges(_cluster, abort).ReleaseApplicationAsync();
+        Task serviceCalls = _workload.CallServiceAsync(stopCalls);
+        await Task.Delay(_plan.Duration / 2, abort);
+        await faultsEnd.CancelAsync();
+        await faults;
+        await callsEnd.CancelAsync();
+        await Task.WhenAll(storeCalls, serviceCalls);
+        abort.ThrowIfCancellationRequested();
+
+        Tell("All faults are healed.");
+        Ending ending = new(_cluster, _workload, _store, abort);
+        long last = await ending.ConvergeAsync();
+        lock (_judge) _judge.Finish();
+        Ledger.Head ledger = LedgerJudge.Judge(_service.Take().Calls, [.. _workload.Reader.Entries], Tally);
+        long bytes = _judge.State.Rows.Sum(row => Values.LengthOf(row.Value));
+        Tell($"The replicas agree with the model: {_judge.State.Rows.Count()} keys with {bytes / (double)TortureCluster.CacheBytes:0.0} times the cache, "
+            + $"and {ledger.Count} events.");
+        await ending.RestoreAsync(last, _judge.State, ledger);
+        Tell($"The archive restores revision {last} exactly, with the service.");
+        if (_plan.IsLong && Missing(bytes).ToArray() is [_, ..] missing) throw new FindingException($"a long run has lacked: {string.Join(", ", missing)}");
+    }
+
+    /// <summary>Judges as the run goes on, so that a failure ends it while the logs still tell of it.</summary>
+    private async Task SuperviseAsync()
+    {
+        for (int minutes = 1; ; await Task.Delay(500, _crew.Abort))
+        {
+            _cluster.ThrowIfAnyEnded();
+            lock (_judge) _judge.CatchUp();
+            if (_clock.Elapsed.TotalMinutes < minutes) continue;
+            minutes++;
+            Tell($"{Tally.Judged} answers judged, {Tally.SumOf(Tally.Faults)} faults, revision {_store.SeenThrough}");
+        }
+    }
+
+    private IEnumerable<string> Missing(long bytes) =>
+    [
+        .. from kind in Enum.GetValues<CallKind>()
+           from face in Link.Faces
+           where Tally[kind, face] == 0 && kind != CallKind.Compact && (kind, face) is not (CallKind.Command or CallKind.Query, Face.Grpc)
+           select $"{kind} by {face}",
+        .. Nemesis.ExpectedOf(_plan).Concat(Tally.Rarities).Where(count => Tally[count.Group, count.Name] == 0).Select(count => count.Name),
+        .. bytes < 2 * TortureCluster.CacheBytes ? ["more data than cache"] : Array.Empty<string>(),
+        .. Tally[Tally.Unjudged, "answers"] > Tally.Judged / 20 ? ["a verdict on nineteen answers of twenty"] : Array.Empty<string>(),
+    ];
+
+    /// <summary>With the time of day, which the nodes' logs have.</summary>
+    private void Note(string line) => _file.WriteLine($"--- {_clock.Elapsed.TotalSeconds:0.000} s, {DateTime.UtcNow:HH:mm:ss.fff}: {line}");
+
+    private void Tell(string line)
+    {
+        Note(line);
+        _say($"{_clock.Elapsed.TotalSeconds,5:0} s  {line}");
+    }
+}
