@@ -5,10 +5,9 @@ EXAMPLE := examples/three-nodes-standalone
 SEEDS ?= 1-1000
 PROPERTY_SEEDS ?= 360
 FLIPS ?= 1-5000
-ROUNDS ?= 20
-KILL_ALL ?= 4
+ROUNDS ?= 12
 OPERATIONS ?= 1000
-FAULTS ?= kill,stop,swap,copy,rollback
+FAULTS ?= swap,copy,rollback
 MODES ?= disk-wal,mem-wal,disk-faster,mem-faster
 HISTORY ?= artifacts/rounds.jsonl
 PACKAGES ?= artifacts/packages
@@ -17,17 +16,18 @@ MINUTES ?= 30
 FLAT_SECONDS ?= 600
 KILL_SECONDS ?= 300
 ETCD_SEEDS ?= 20
+TORTURE_MINUTES ?= 30
 SOAK_MINUTES ?= 30
 FUZZ_MINUTES ?= 5
 
 UNIT_PROJECTS := Core Storage.Faster Storage Interleaving Runtime Network
 
-# Only a name on the command line counts: PROJECT and TEST are common in an environment.
-$(foreach name,PROJECT TEST,$(if $(filter environment,$(origin $(name))),$(eval $(name) :=)))
+# Only a name on the command line counts: these are common in an environment.
+$(foreach name,PROJECT TEST MODE RATE,$(if $(filter environment,$(origin $(name))),$(eval $(name) :=)))
 RUN_TESTS = $(if $(TEST),FILTER='FullyQualifiedName~$(TEST)$(if $(filter test-unit,$@),&Size!=Long)') ANALYZERS=$${ANALYZERS:-false} .ci/test.sh
 
 RELEASE_CHECK = PROPERTY_SEEDS=$(PROPERTY_SEEDS) KILL_SECONDS=$(KILL_SECONDS) ETCD_SEEDS=$(ETCD_SEEDS) SOAK_MINUTES=$(SOAK_MINUTES) \
-	FUZZ_MINUTES=$(FUZZ_MINUTES) .ci/release-check
+	TORTURE_MINUTES=$(TORTURE_MINUTES) FUZZ_MINUTES=$(FUZZ_MINUTES) .ci/release-check
 
 export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
@@ -38,7 +38,7 @@ export PATH := $(PATH):$(CURDIR)/artifacts/tools/usr/bin:$(CURDIR)/artifacts/too
 .DEFAULT_GOAL := build
 # Two targets would compile the same libraries at once.
 .NOTPARALLEL:
-.PHONY: build server simulator dist packages test test-unit release-check test-long test-store test-etcd test-kubernetes test-update test-platforms coverage tidy api format bench bench-etcd bench-check bench-services bench-archive bench-large bench-flat bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants rounds limits soak fuzz clean help
+.PHONY: build server simulator dist packages test test-unit release-check test-long test-store test-etcd test-kubernetes test-update test-platforms coverage tidy api format bench bench-etcd bench-check bench-services bench-archive bench-large bench-flat bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants torture rounds limits soak fuzz clean help
 .PHONY: start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean-log-db perf-cluster console-cluster tokio-console-cluster
 
 build: ## the server and the simulator: dist/dengine, dist/dengine-sim; NATIVE=no is quicker, and needs the runtime
@@ -114,16 +114,21 @@ corpus: simulator ## the seeds that the tests replay, chosen anew: tests/corpus/
 mutants: ## puts known bugs in, one at a time; tests/mutants/README.md says which a sweep finds; MUTANTS="--only C1 --seeds 500"
 	@dotnet run --project tests/MutantRunner -c $(CONFIGURATION) -p:RunAnalyzers=false -- $(MUTANTS)
 
-rounds: ## real nodes are killed and stopped under load, judged; ROUNDS=20 OPERATIONS=1000 VICTIMS=2 KILL_ALL=4 FAULTS= MODES= SEED= HISTORY=
+# The tests tell a server on the runtime by the files beside it, so a link is followed.
+torture: server ## real processes under random faults, judged by an exact model, and a restore; MINUTES=30 SEED= RATE=300 MODE=disk-wal CHEAT=1
+	@DENGINE_PROGRAM=$(CURDIR)/dist/$$(readlink dist/dengine || echo dengine) dotnet run --project tests/Server.Tests -c $(CONFIGURATION) -p:RunAnalyzers=false -- \
+		torture artifacts/torture MINUTES=$(MINUTES) SEED=$(SEED) RATE=$(RATE) MODE=$(MODE) CHEAT=$(CHEAT)
+
+rounds: ## real nodes get swapped, copied and older data directories under load, judged; ROUNDS=12 OPERATIONS=1000 FAULTS= MODES= SEED= HISTORY=
 	@mkdir -p $(dir $(HISTORY))
-	@DENGINE_ROUNDS=$(ROUNDS) DENGINE_KILL_ALL=$(KILL_ALL) DENGINE_VICTIMS=$(VICTIMS) DENGINE_SEED=$(SEED) DENGINE_HISTORY=$(HISTORY) \
+	@DENGINE_ROUNDS=$(ROUNDS) DENGINE_SEED=$(SEED) DENGINE_HISTORY=$(HISTORY) \
 		DENGINE_OPERATIONS=$(OPERATIONS) DENGINE_FAULTS=$(FAULTS) DENGINE_MODES=$(MODES) \
 		dotnet run --project tests/Server.Tests -c $(CONFIGURATION) -p:RunAnalyzers=false
 
 limits: ## floods of connections and bytes against real nodes, at full size, with what they cost; a quarter of an hour
 	@DENGINE_FULL_SIZE=1 dotnet test tests/Server.Tests -c $(CONFIGURATION) -p:RunAnalyzers=false --filter Tests.Limits --logger "console;verbosity=detailed"
 
-soak: ## 1,000 operations a second and a kill -9 each minute: nothing lost or stale, nothing grows; MINUTES=30
+soak: ## 1,000 operations a second and a kill -9 each minute: memory, descriptors and disk may not grow; MINUTES=30
 	@dotnet run --project tests/Server.Tests -c $(CONFIGURATION) -p:RunAnalyzers=false -- soak $(MINUTES)
 
 fuzz: ## our parsers under AFL++ (Debian: afl++), which share the time; findings are in artifacts/fuzz; MINUTES=30 TARGET=

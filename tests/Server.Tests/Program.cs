@@ -48,7 +48,7 @@ foreach (StorageMode mode in plan.Modes)
     return 1;
 }
 
-int rounds = plan.Modes.Sum(mode => plan.Share(mode).Rounds + plan.Share(mode).KillAllRounds);
+int rounds = plan.Modes.Sum(mode => plan.Share(mode).Rounds);
 Console.WriteLine($"{rounds} rounds in {Stopwatch.GetElapsedTime(start).TotalSeconds:0} s, {operations} operations, modes {string.Join(", ", plan.Modes.Select(mode => mode.Name))}, "
     + $"faults {string.Join(", ", plan.Faults).ToLowerInvariant()}: each round and each whole history is linearizable, no acknowledged key is lost at any node, digests are equal");
 return 0;

@@ -7,7 +7,7 @@ namespace DEngine.Server.Tests.Limits;
 
 /// <summary>
 /// What <c>make soak</c> runs: 1,000 operations a second, and a kill -9 each minute. Nodes 1 and 2 take turns, as leader and as follower. Node 3 lives through
-/// all of it, so that a leak would show.
+/// all of it, so that a leak would show. Answers are judged by <c>make torture</c>.
 /// </summary>
 internal sealed class Soak : IDisposable
 {
@@ -23,7 +23,7 @@ internal sealed class Soak : IDisposable
 
     public void Dispose() => _cluster.Dispose();
 
-    /// <exception cref="FindingException">A read was stale, a write was lost, or something grew.</exception>
+    /// <exception cref="FindingException">Something grew.</exception>
     public async Task RunAsync(int minutes)
     {
         using NodeEyes eyes = new(_cluster);
@@ -50,8 +50,6 @@ internal sealed class Soak : IDisposable
 
         await stop.CancelAsync();
         await Task.WhenAll(callers);
-        if (await eyes.FindDifferenceAsync() is { } difference) throw new FindingException(difference);
-        Console.WriteLine("Nothing was lost or stale, and the digests are equal.");
         JudgeGrowth(samples);
     }
 
@@ -72,28 +70,17 @@ internal sealed class Soak : IDisposable
         return [peak / 1_000_000, _cluster[node].Descriptors, disk / 1_000_000];
     }
 
-    /// <summary>A key has one writer, so it holds what was last acknowledged, or a value whose fate is unknown.</summary>
+    /// <summary>Writes and reads by turns.</summary>
     private async Task CallAsync(int caller, IStoreClient[] ways, CancellationToken stop)
     {
-        string?[] known = new string?[KeysEach];
-        HashSet<(int Slot, string? Value)> unknown = [];
         long start = Stopwatch.GetTimestamp();
-        for (int step = 0, last = int.MaxValue; step < last; step++)
+        for (int step = 0; !stop.IsCancellationRequested; step++)
         {
-            if (stop.IsCancellationRequested) last = Math.Min(last, step + (2 * KeysEach));
             if ((Pace * step) - Stopwatch.GetElapsedTime(start) is { Ticks: > 0 } early) await Task.Delay(early, CancellationToken.None);
-
-            // In every other round a key is read right after its write, in the others just before the next.
-            int slot = (step + (step / (2 * KeysEach) % 2)) / 2 % KeysEach;
-            string? value = step % 2 == 0 && !stop.IsCancellationRequested ? $"{step}".PadRight(200) : null;
-            StoreCommand command = new(value is null ? HistoryFunction.Read : HistoryFunction.Write, $"soak/{caller}/{slot}", value);
+            string key = $"soak/{caller}/{step / 2 % KeysEach}";
+            StoreCommand command = step % 2 == 0 ? new(HistoryFunction.Write, key, $"{step}".PadRight(200)) : new(HistoryFunction.Read, key);
             StoreAnswer answer = await ways[Random.Shared.Next(ways.Length)].RunAsync(command);
             Interlocked.Increment(ref answer.Type == HistoryEventType.Ok ? ref _done : ref _notDone);
-            if (answer.Type == HistoryEventType.Info && value is not null) unknown.Add((slot, value));
-            if (answer.Type != HistoryEventType.Ok) continue;
-            if (value is null && answer.Read != known[slot] && !unknown.Remove((slot, answer.Read)))
-                throw new FindingException($"{command.Key} holds {answer.Read?.Trim()}, and {known[slot]?.Trim()} was acknowledged");
-            known[slot] = value ?? answer.Read;
         }
     }
 }

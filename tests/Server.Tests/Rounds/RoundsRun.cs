@@ -41,16 +41,15 @@ internal sealed class RoundsRun : IAsyncDisposable
     /// <summary>The whole run; the history is in <paramref name="historyPath"/> then. Ends at the first round that is refused.</summary>
     public async Task<Judgement> RunAsync(string historyPath)
     {
-        int rounds = _plan.Rounds + _plan.KillAllRounds;
         _say($"{_mode.Name}, seed {_plan.Seed}: {_plan.Rounds} rounds of {string.Join(", ", _plan.Faults).ToLowerInvariant()}, "
-            + $"{_plan.KillAllRounds} kills of all three, 8 clients, {_plan.Operations} operations a round at least");
+            + $"8 clients, {_plan.Operations} operations a round at least");
         long start = Stopwatch.GetTimestamp();
         foreach (int node in Nodes) _cluster.Start(node);
         _ = await _cluster.LeaderAsync();
         LoadClient[] clients = Connect();
-        for (int round = 1; round <= rounds; round++)
+        for (int round = 1; round <= _plan.Rounds; round++)
         {
-            Judgement judged = await RoundAsync(round, rounds, clients);
+            Judgement judged = await RoundAsync(round, clients);
             if (judged.IsGood) continue;
             _history.WriteTo(historyPath);
             _say($"round {round} is refused: {judged}");
@@ -90,7 +89,7 @@ internal sealed class RoundsRun : IAsyncDisposable
         return [.. _ways.Select((way, process) => new LoadClient(process, (_plan.Seed * 31) + process, way, _history))];
     }
 
-    private async Task<Judgement> RoundAsync(int round, int rounds, LoadClient[] clients)
+    private async Task<Judgement> RoundAsync(int round, LoadClient[] clients)
     {
         long start = Stopwatch.GetTimestamp();
         long before = Operations;
@@ -98,12 +97,12 @@ internal sealed class RoundsRun : IAsyncDisposable
         using CancellationTokenSource stop = new();
         Task load = Task.WhenAll(clients.Select(client => Task.Run(() => client.RunAsync(round, stop.Token))));
         await Task.Delay(_faults.Next(300, 900));
-        int leader = await _cluster.LeaderAsync();
+        _ = await _cluster.LeaderAsync();
         string what = "";
         string? finding = null;
         try
         {
-            what = await BefallAsync(round, leader);
+            what = await BefallAsync(round);
             Task<TimeSpan> firstWrite = _history.FirstWriteFromNow();
             if (await Task.WhenAny(firstWrite, load).WaitAsync(RealCluster.Patience) == load) await load;
             while (Operations - before < _plan.Operations && !load.IsCompleted) await Task.Delay(20);
@@ -119,7 +118,7 @@ internal sealed class RoundsRun : IAsyncDisposable
         Judgement judgement = finding is null
             ? new(linearizability, Judgement.FindLost(_history.AcknowledgedInRound, await ScanAsync($"unique/{round}/"))) { Difference = await _eyes.FindDifferenceAsync() }
             : new(linearizability, []) { Finding = finding };
-        _say($"{_mode.Name} round {round}/{rounds}: {what}; {Operations - before} operations, {(judgement.IsGood ? "linearizable, nothing lost, digests equal" : "REFUSED")}; "
+        _say($"{_mode.Name} round {round}/{_plan.Rounds}: {what}; {Operations - before} operations, {(judgement.IsGood ? "linearizable, nothing lost, digests equal" : "REFUSED")}; "
             + $"{Stopwatch.GetElapsedTime(start).TotalSeconds:0.0} s");
         return judgement;
     }
@@ -132,30 +131,16 @@ internal sealed class RoundsRun : IAsyncDisposable
     }
 
     /// <summary>What befalls which nodes, from its beginning until all is well again; in words.</summary>
-    private async Task<string> BefallAsync(int round, int leader)
+    private async Task<string> BefallAsync(int round)
     {
         int down = _faults.Next(100, 1600);
         int[] order = [.. Nodes];
         _faults.Shuffle(order);
-        int count = _plan.Victims ?? _faults.Next(1, 3);
+
         // In turn, so that few rounds meet many faults; modes that share the rounds begin at different ones.
         RoundFault fault = _plan.Faults[((_modeIndex * _plan.Rounds) + round - 1) % _plan.Faults.Count];
-        int[] victims = round > _plan.Rounds ? Nodes : [.. order.Take(count).Order()];
-        if (round > _plan.Rounds) fault = RoundFault.Kill;
         switch (fault)
         {
-            case RoundFault.Kill:
-                await Task.WhenAll(victims.Select(victim => _cluster[victim].KillAsync()));
-                await Task.Delay(down);
-                foreach (int victim in victims) _cluster.Start(victim);
-                await Task.WhenAll(victims.Select(_eyes.ReadyAsync));
-                return $"killed {NamesOf(victims, leader)} for {down} ms";
-            case RoundFault.Stop:
-                await Task.WhenAll(victims.Select(victim => _cluster[victim].SignalAsync("STOP")));
-                await Task.Delay(down * 2);
-                await Task.WhenAll(victims.Select(victim => _cluster[victim].SignalAsync("CONT")));
-                await Task.WhenAll(victims.Select(_eyes.ReadyAsync));
-                return $"stopped {NamesOf(victims, leader)} for {down * 2} ms";
             case RoundFault.Swap:
                 await _directories.SwapAsync(order[0], order[1]);
                 return $"swapped the directories of node {order[0]} and {order[1]}";
@@ -168,11 +153,5 @@ internal sealed class RoundsRun : IAsyncDisposable
             default:
                 throw new InvalidOperationException($"unknown fault {fault}");
         }
-    }
-
-    private static string NamesOf(int[] victims, int leader)
-    {
-        string ids = victims.Length == Nodes.Length ? "all three" : $"node {string.Join(" and ", victims)}";
-        return victims.Length < Nodes.Length && victims.Contains(leader) ? $"{ids}, the leader {(victims.Length > 1 ? "among them" : "")}".TrimEnd() : ids;
     }
 }

@@ -7,7 +7,7 @@ public sealed class RoundsTests(ITestOutputHelper output)
     private const string FinalRead = """{"process":1,"type":"ok","f":"read","key":"hot/0","value":""";
 
     [Fact]
-    public async Task Three_processes_are_one_copy_through_rounds_of_faults()
+    public async Task Three_processes_are_one_copy_although_their_directories_are_swapped()
     {
         RoundsPlan plan = RoundsPlan.FromEnvironment();
         string history = plan.HistoryPath ?? Path.Combine(Path.GetTempPath(), $"dengine-rounds-{Guid.NewGuid():N}.jsonl");
