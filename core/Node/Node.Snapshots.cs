@@ -122,6 +122,7 @@ public sealed partial class Node
     private void OnStoreJobDone(StoreJob job, TimeSpan now)
     {
         if (job is ValueFetch fetch) _pages!.OnFetched(fetch, now);
+        if (job is ReadRecheck recheck) _pages!.OnRechecked(recheck, now);
         if (job is VersionRead version) _donor!.OnRead(version);
         if (job is BacklogRead read) _raft.OnBacklogRead(read, now);
         if (job is StateOffer offer) _offers!.OnMeasured(offer, now);

@@ -31,9 +31,6 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
     /// <summary>Pages below an eighth of the size are put together when more than so many of them follow another.</summary>
     private const int SmallPagesMax = 16, SmallShare = 8;
 
-    /// <summary>A node that has lost more values than this is better off with the whole state.</summary>
-    private const int ListedLostMax = 1 << 14;
-
     /// <summary>A disk that fails for so many pages is left alone until the next save.</summary>
     private const int UnreadablePagesMax = 64;
 
@@ -128,7 +125,7 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
     private void FindAllLostIn(Page page)
     {
         int listed = volume.Lost.Count;
-        foreach (Row record in PageContents.Of(files.Reads, page, () => state.Rows).TakeWhile(_ => listed < ListedLostMax))
+        foreach (Row record in PageContents.Of(files.Reads, page, () => state.Rows).TakeWhile(_ => listed < LostValues.ListedMax))
         {
             if (record.HasLongValue && !volume.TryVerify(page, record, files.Reads)) listed++;
         }

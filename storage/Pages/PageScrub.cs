@@ -29,14 +29,16 @@ internal sealed class PageScrub(PageFiles files, PagedStore store)
         using var reads = new OneFile(files.Disk, dropsCache: _versions is null);
         long bytes = _versions is null ? page.Head.SummaryLength : 0;
         _versions ??= PageContents.Of(reads, page, () => store.Newest is var root && root.Values == volume ? root.Rows : SlabTable.Empty).GetEnumerator();
+        if (reads.Failure is { } ofSummary) volume.Failed.Add(new FailedRead(page, Record: null, ofSummary));
         do
         {
             if (reads.Failure is not null || !_versions.MoveNext())
             {
                 _versions = null;
             }
-            else if (_versions.Current is { HasLongValue: true } record && page.HasAlive(record.Address))
+            else if (_versions.Current is { HasLongValue: true } record && page.HasAlive(record.Address) && volume.Failed.Find(record) is null)
             {
+                // A value that has failed before is left to the rechecks, or the rest of its page would never be read.
                 bytes += record.ValueLength;
                 hasLost |= !volume.TryVerify(page, record, reads);
             }

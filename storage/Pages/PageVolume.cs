@@ -28,6 +28,8 @@ internal sealed class PageVolume : IValueStore
 
     public LostValues Lost { get; } = new();
 
+    public FailedReads Failed { get; } = new();
+
     /// <summary>The writer's, since the last capture.</summary>
     public VersionNotes Notes { get; private set; } = new(0);
 
@@ -63,6 +65,7 @@ internal sealed class PageVolume : IValueStore
     {
         Notes.Drop(row);
         Lost.Remove(row);
+        Failed.Remove(row);
     }
 
     public ReadOnlyMemory<byte>? FindInMemory(in Row row) =>
@@ -84,7 +87,7 @@ internal sealed class PageVolume : IValueStore
         try
         {
             // Readers may still have a file open that has lost its name.
-            if (IsIn(reads) || IsIn(_files.Reads))
+            if (IsIn(reads) || (reads != _files.Reads && IsIn(_files.Reads)))
             {
                 Lost.Remove(record);
                 return true;
@@ -92,7 +95,7 @@ internal sealed class PageVolume : IValueStore
         }
         catch (StorageDamagedException failure) when (failure.IsReadFailure)
         {
-            // Nothing has been learned about the value.
+            // Nothing has been learned about the value, and a recheck follows.
             return true;
         }
 
@@ -100,7 +103,20 @@ internal sealed class PageVolume : IValueStore
         Lose(record, page);
         return false;
 
-        bool IsIn(IPageReads source) => PageReader.ReadValue(source, page, page.SlotOf(record.Address), record) is not null;
+        bool IsIn(IPageReads source) => ReadFrom(source, page, page.SlotOf(record.Address), record) is not null;
+    }
+
+    /// <summary>The system keeps refusing to read a value, so it is repaired like a damaged one: from memory if it is there, and else by a peer.</summary>
+    public void LoseUnreadable(in Row record, Page page, string error)
+    {
+        if (FindInMemory(record) is not { } value)
+        {
+            _ = Lose(record, page, $"{error} The error stays at {PlaceOf(record, page)}");
+            return;
+        }
+
+        Lost.AddMended(record, page, value.Span);
+        Failed.Remove(record);
     }
 
     public bool HasLostIn(Page page) => Lost.HasLostIn(page);
@@ -178,6 +194,9 @@ internal sealed class PageVolume : IValueStore
     }
 #pragma warning restore RS0030
 
+    private static string PlaceOf(in Row record, Page page) =>
+        $"offset {page.OffsetOf(page.SlotOf(record.Address))}, where a value of revision {record.ModifyRevision} lies";
+
     private void Append(Page page)
     {
         _pages.Add(page);
@@ -196,21 +215,36 @@ internal sealed class PageVolume : IValueStore
     private ReadOnlyMemory<byte> Read(in Row record)
     {
         Page page = PageOf(record.Address, out int slot);
-        ReadOnlyMemory<byte> bytes = PageReader.ReadValue(_files.Reads, page, slot, record) ?? throw new StorageDamagedException(Lose(record, page));
+        ReadOnlyMemory<byte> bytes = ReadFrom(_files.Reads, page, slot, record) ?? throw new StorageDamagedException(Lose(record, page));
         if (page.IsFlawed && !HasLostIn(page)) WantsSave = true;
         Lost.Remove(record);
         return bytes;
     }
 
-    private string Lose(in Row record, Page page)
+    private ReadOnlyMemory<byte>? ReadFrom(IPageReads reads, Page page, int slot, in Row record)
+    {
+        try
+        {
+            ReadOnlyMemory<byte>? value = PageReader.ReadValue(reads, page, slot, record);
+            Failed.Remove(record);
+            return value;
+        }
+        catch (StorageDamagedException failure) when (failure.IsReadFailure)
+        {
+            Failed.Add(new FailedRead(page, record, failure.Message));
+            throw;
+        }
+    }
+
+    private string Lose(in Row record, Page page) => Lose(record, page, $"{PageName.Of(page.Number)} is missing, or damaged at {PlaceOf(record, page)}");
+
+    private string Lose(in Row record, Page page, string damage)
     {
         // The next checkpoint notes the damage. It also forgets a version that has died meanwhile, which a reader of an older state may report here.
         bool isNews = !HasLostIn(page);
 
         // The next read opens the file anew, which an operator may have put back.
         _files.Reads.Close(page.Number);
-        string damage =
-            $"{PageName.Of(page.Number)} is missing, or damaged at offset {page.OffsetOf(page.SlotOf(record.Address))}, where a value of revision {record.ModifyRevision} lies";
         Lost.Add(record, page, damage);
         if (isNews) WantsSave = true;
         return damage;

@@ -59,6 +59,12 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
 
     public IEnumerable<Row> Lost => _volume.Lost.Records;
 
+    public IEnumerable<Row> Unreadable => _volume.Failed.All.Select(static failed => failed.Record).OfType<Row>();
+
+    public bool HasFailedReads => _volume.Failed.Count > 0;
+
+    public bool HasUndecidedReads => _volume.Failed.HasUndecided;
+
     public bool HasRoomToMend => _volume.Lost.MendedBytes < (long)MendedPagesMax * _files.Options.PageBytes;
 
     public (Row Record, string Damage)? FirstLost => _volume.Lost.First;
@@ -147,9 +153,12 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
 
     public ValueFetch BeginFetch(Entry[] entries) => new(Open(), entries);
 
+    public ReadRecheck BeginRecheck() => new PageRecheck(_files, this);
+
     public bool TryMend(in Row row, ReadOnlySpan<byte> value)
     {
         if (!_volume.Lost.TryMend(row, value)) return false;
+        _volume.Failed.Remove(row);
         _volume.WantsSave = true;
         return true;
     }

@@ -2,7 +2,6 @@ using DEngine.Core.Elections;
 using DEngine.Core.Output;
 using DEngine.Core.Persistence;
 using DEngine.Core.Raft;
-using DEngine.Core.Recovery;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
@@ -12,24 +11,7 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Core.Nodes;
 
-/// <summary>A value of this node's state cannot be read any more, or, with a null, all can again.</summary>
-/// <param name="Damage">With file and offset, for people.</param>
-/// <param name="HasPeers">Another voter has the data.</param>
-internal sealed record PagesDamaged(string? Damage, bool HasPeers) : NodeEvent
-{
-    /// <summary>Of one such value.</summary>
-    public ReadOnlyMemory<byte> Key { get; init; }
-}
-
-/// <summary>The system has refused to read a value that the next entry needs. The node applies nothing, and tries again until the read succeeds.</summary>
-/// <param name="Failure">Names the file and the error.</param>
-internal sealed record PageUnreadable(string Failure) : NodeEvent
-{
-    /// <summary>No entry needs the value, but a peer that is to get the whole state.</summary>
-    public bool IsForPeer { get; init; }
-}
-
-/// <summary>Stands between the loop and a paged store: it has values read before they are needed, and gets what is damaged from its peers (K6).</summary>
+/// <summary>Stands between the loop and a paged store: it has values read before they are needed, and gets what is damaged or stays unreadable from its peers (K6).</summary>
 internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier applier, NodePorts ports, MessageSender sender, RaftOptions options)
 {
     private const int FetchedEntriesMax = 256;
@@ -41,6 +23,7 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
     private const int RepairTimeouts = 2;
 
     private readonly ValueRepair _repair = new(store, raft, sender, options.ElectionTimeoutMin);
+    private readonly RecheckSchedule _rechecks = new(store, ports.Snapshots, options.ElectionTimeoutMin);
     private readonly Func<TreeView> _live = () => store.Engine.Keys.Live.Present;
     private readonly Func<Row, ReadOnlyMemory<byte>?> _inMemory = row => store.Engine.Keys.Values.FindInMemory(row);
     private ValueFetch? _fetch;
@@ -52,6 +35,10 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
     private TimeSpan? _fetchAgainAt;
     private int _failedFetches;
     private int _failedOffers;
+
+    /// <summary>The last entry for which a value could not be read.</summary>
+    private long _failedIndex;
+    private ValueWait _toldWait;
 
     /// <summary>The last damage that was logged; null: none, or its end was logged.</summary>
     private string? _toldDamage;
@@ -76,9 +63,10 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
     /// <summary>Whether all values that the next entry reads are held in memory.</summary>
     public bool MayApply(in Entry entry) => !IsWaiting && store.Engine.Held.TryGather(entry, _live, _inMemory);
 
-    /// <summary>Whether a command may read a value that a lone node knows it has lost. Once committed, it would stop that node for good.</summary>
-    public bool NeedsLostValue(ReadOnlySpan<byte> payload) => raft.IsStateDamaged && !HasPeers && HeldValues.KeysReadBy(payload) is [_, ..] read
-        && store.Lost.Any(lost => read.Exists(keys => keys.Contains(lost.KeyBytes)) && store.Engine.Keys.Live.Find(lost.KeyBytes)?.Address == lost.Address);
+    /// <summary>Whether a command may read a value that a lone node has lost, or has just failed to read. Once committed, it could stop that node for good.</summary>
+    public bool NeedsLostValue(ReadOnlySpan<byte> payload) =>
+        (raft.IsStateDamaged || store.HasFailedReads) && !HasPeers && HeldValues.KeysReadBy(payload) is [_, ..] read && store.Lost.Concat(store.Unreadable).Any(
+            lost => read.Exists(keys => keys.Contains(lost.KeyBytes)) && store.Engine.Keys.Live.Find(lost.KeyBytes)?.Address == lost.Address);
 
     /// <summary>After a run that has ended before an entry that <see cref="MayApply"/> has refused, and has been published.</summary>
     /// <param name="index">Of that entry.</param>
@@ -113,6 +101,7 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
         _fetch = null;
         if (fetch.Source != store.Engine.Keys.Values) return;
         _failedFetches = fetch.IsReadFailure ? _failedFetches + 1 : 0;
+        if (fetch.Damage is not null) _failedIndex = applier.AppliedIndex + 1;
         if (_failedFetches == 1) ports.Observer.OnEvent(new PageUnreadable(fetch.Damage!));
         if (fetch.Damage is null) store.Engine.Held.Take(fetch.Values);
         else if (fetch.IsReadFailure) _fetchAgainAt = now + options.ElectionTimeoutMin;
@@ -122,7 +111,13 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
 
     public void OnValueAnswer(in ValueAnswer answer, ReadOnlySpan<byte> value)
     {
-        if (_repair.OnAnswer(answer, value)) (_stuckIn, _hasMendedDuringFetch) = (null, true);
+        if (_repair.OnAnswer(answer, value)) (_stuckIn, _fetchAgainAt, _hasMendedDuringFetch) = (null, null, true);
+    }
+
+    public void OnRechecked(ReadRecheck recheck, TimeSpan now)
+    {
+        _rechecks.OnDone(now);
+        if (recheck.Rewritten is { } failure) ports.Observer.OnEvent(new PageRewritten(failure));
     }
 
     /// <summary>Has the pages deleted that nothing needs.</summary>
@@ -138,12 +133,14 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
     public void Tick(TimeSpan now)
     {
         if (now >= _fetchAgainAt) _fetchAgainAt = null;
+        _rechecks.Tick(now);
         (Row Record, string Damage)? lost = store.FirstLost;
         string? damage = lost?.Damage;
 
         // The state has been replaced, or the value could be read after all.
         if (damage is null || _stuckIn != store.Engine.Keys.Values) _stuckIn = null;
         raft.IsStateDamaged = damage is not null;
+        TellWait();
         bool hasChanged = _toldDamage is not null != raft.IsStateDamaged;
         if (hasChanged) OnDamageChanged(damage, now);
 
@@ -178,6 +175,15 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
         if (raft.TryHandOver(LeaderTrouble.StateDamaged, now)) _nextHandOverAt = now + (options.ElectionTimeoutMax * HandOverInterval);
     }
 
+    private void TellWait()
+    {
+        ValueWait wait = applier.AppliedIndex >= _failedIndex ? ValueWait.None : raft.IsStateDamaged && !HasPeers ? ValueWait.ForOperator : ValueWait.ForRepair;
+
+        // A value that a peer has given back needs no further fetch, which would end the count.
+        if (wait == ValueWait.None) _failedFetches = 0;
+        if (wait != _toldWait) ports.Observer.OnEvent(new ValueWaitChanged(_toldWait = wait));
+    }
+
     private void OnDamageChanged(string? damage, TimeSpan now)
     {
         // Damage that returns at once has not been mended.
@@ -192,21 +198,4 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
         _nextWantAt = now + options.ElectionTimeoutMin;
         sender.Send(raft.Leader, new StateWanted(raft.Term));
     }
-}
-
-/// <summary>What an operator does about a damaged page.</summary>
-internal static class PageAdvice
-{
-    public const string ToGiveUpValue = "put or delete the key, then run 'dengine compact' with that write's revision, and 'dengine defrag'";
-
-    public const string ForLoneNode =
-        "No other voter has the data. Put a sound copy of the file back, or restore the newest backup with 'dengine snapshot restore'. Without either, "
-        + $"{NodeRecovery.SalvageAdvice} See docs/operating/recovery.md.";
-
-    public const string ForPeers = $"The node takes the value from another member. If none has it, {ToGiveUpValue}.";
-
-    public const string ForRunningLoneNode =
-        $"No other voter has the data. Put a sound copy of the file back; or {ToGiveUpValue}; or restore the newest backup with 'dengine snapshot restore'.";
-
-    public const string BelowThirdLevel = "Nothing is lost: start the node again, and it writes its pages anew from its snapshot and its log. Check the disk.";
 }

@@ -10,8 +10,17 @@ internal interface IPagedStore : IStore
     /// <summary>What the next save adds to the pages, about.</summary>
     long UnwrittenBytes { get; }
 
-    /// <summary>The versions whose values are known to be damaged.</summary>
+    /// <summary>The versions whose values are known to be damaged, or stay unreadable.</summary>
     IEnumerable<Row> Lost { get; }
+
+    /// <summary>The versions whose last read the system has refused, whether they count as lost yet or not.</summary>
+    IEnumerable<Row> Unreadable { get; }
+
+    /// <summary>Whether <see cref="BeginRecheck"/> has anything to read.</summary>
+    bool HasFailedReads { get; }
+
+    /// <summary>Of some failed read it is not known yet whether its error passes.</summary>
+    bool HasUndecidedReads { get; }
 
     /// <summary>Names a value of the state that cannot be read any more; null: none is known.</summary>
     string? Damage { get; }
@@ -47,6 +56,8 @@ internal interface IPagedStore : IStore
 
     /// <summary>Reads the values that the first of these entries needs in the published state, and as a guess those of the others.</summary>
     ValueFetch BeginFetch(Entry[] entries);
+
+    ReadRecheck BeginRecheck();
 
     /// <summary>Repairs a damaged value with a copy from a peer, whose digest the caller has checked. Its page is written again when it lacks no other value.</summary>
     /// <returns>False: that version is not lost.</returns>

@@ -159,6 +159,42 @@ public sealed class PagedStoreTests
     }
 
     [Fact]
+    public async Task A_lone_node_that_cannot_read_a_value_refuses_only_the_writes_that_need_it()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1, Small);
+        IKeyValueClient store = cluster.Any.Client;
+        await FillAsync(store, round: 0);
+        _ = MakeUnreadable(PagesOf(cluster, 1)[0]);
+
+        await Assert.ThrowsAnyAsync<IOException>(async () => await store.GetAsync("k0"));
+        await cluster.UntilLoggedAsync("Reads of that value fail here; its key is");
+
+        await store.PutAsync("k0", "new");
+        await store.DeleteAsync("k1");
+        Assert.True((await store.CommitAsync(Txn.If(Txn.Value("k0").Is("new"), Txn.Value("k200").Is(ValueOf(200, 0))).Then(Txn.Put("seen", "1")))).Succeeded);
+        Assert.Empty(cluster.Fatal);
+    }
+
+    [Fact]
+    public async Task A_lone_node_whose_committed_write_needs_an_unreadable_value_names_the_ways_out_and_goes_on_when_the_file_is_back()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1, Small);
+        IKeyValueClient store = cluster.Any.Client;
+        await FillAsync(store, round: 0);
+        Action putBack = MakeUnreadable(PagesOf(cluster, 1)[0]);
+
+        Task comparing = Record.ExceptionAsync(async () => await store.CommitAsync(Txn.If(Txn.Value("k0").Is(ValueOf(0, 0))).Then(Txn.Put("seen", "1"))));
+        await cluster.UntilLoggedAsync("a value that stays unreadable");
+
+        Assert.Contains("--salvage", (await cluster.Any.GetReadinessAsync()).Reason, StringComparison.Ordinal);
+        await Assert.ThrowsAsync<NotReadyException>(async () => await store.PutAsync("refused", "1"));
+        putBack();
+        await EngineCluster.UntilAsync(async () => (await cluster.Any.GetReadinessAsync()).IsReady);
+        await comparing;
+        Assert.Equal(("1", null), ((await store.GetAsync("seen"))?.ValueText, await store.GetAsync("refused")));
+    }
+
+    [Fact]
     public async Task A_node_applies_again_when_its_page_can_be_read_again()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(2, Small);
@@ -210,6 +246,21 @@ public sealed class PagedStoreTests
         await cluster.StopNodeAsync(1);
 
         await VerifyAsync((await cluster.StartNodeAsync(1)).Client, round: 0);
+    }
+
+    /// <summary>No system opens a directory as a file, and its error is not that the file is missing.</summary>
+    /// <returns>Puts the page back.</returns>
+    private static Action MakeUnreadable(string page)
+    {
+        byte[] sound = File.ReadAllBytes(page);
+        File.Delete(page);
+        Directory.CreateDirectory(page);
+        return () =>
+        {
+            File.WriteAllBytes(page + ".copy", sound);
+            Directory.Delete(page);
+            File.Move(page + ".copy", page);
+        };
     }
 
     private static void Small(DEngineOptions options) => options.Memory.MaxBytes = 16 << 20;

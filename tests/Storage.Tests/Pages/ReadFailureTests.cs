@@ -1,9 +1,11 @@
+using System.Buffers;
 using DEngine.Core.Log;
 using DEngine.Core.Persistence;
 using DEngine.Core.Recovery;
 using DEngine.Core.Scrub;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Sessions;
 using DEngine.Protocol.Identity;
@@ -18,10 +20,12 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Pages;
 
-/// <summary>A read that the system refuses is no damage. The directory has a log, a checkpoint, and several pages.</summary>
+/// <summary>A read that the system refuses destroys nothing, and starts a repair if the error stays. The directory has a log, a checkpoint, and several pages.</summary>
 public sealed class ReadFailureTests : IDiskFaults, IDisposable
 {
-    private const int Entries = 40;
+    private const int Entries = 40, ValueBytes = 500, StoredBytes = PageWriter.ChecksumBytes + ValueBytes;
+
+    private static readonly string FirstPage = PageName.Of(1);
 
     private readonly SimulatedDisk _disk = new();
     private Func<DiskOperation, bool> _fails = static _ => false;
@@ -33,16 +37,12 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
         node.Log.Write(new PersistBatch { HardState = new HardState(1, new NodeId(1)) });
         for (long index = 1; index <= Entries; index++)
         {
-            Entry entry = SnapshotHarness.Put(1, index, [(byte)index], new byte[500]) with { Stamp = new EntryStamp(TimeSpan.Zero, FeatureLevel.Third) };
+            Entry entry = SnapshotHarness.Put(1, index, [(byte)index], new byte[ValueBytes]) with { Stamp = new EntryStamp(TimeSpan.Zero, FeatureLevel.Third) };
             node.Log.Write(LogHarness.Batch(entry));
             _ = node.Applier.Apply(entry, out _);
         }
 
-        node.Applier.Publish();
-        var work = new SnapshotWork(node.Snapshots, SnapshotWork.RetainCount, node.Applier.BeginRestore);
-        SnapshotCapture capture = node.Applier.CaptureFor(new CapturePurpose.Checkpoint(), level: FeatureLevel.Third);
-        work.Add(new SnapshotRequest.Save(capture) { Pages = node.Store.BeginSave(snapshotBytes: 0), Ages = new byte[] { 0 } });
-        while (work.HasWork) _ = work.Step();
+        node.Save();
         node.Log.DropBefore(Entries);
         node.Log.Finish();
         _disk.Faults = this;
@@ -139,12 +139,156 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
         offer.Close();
     }
 
+    [Fact]
+    public void An_error_that_passes_starts_no_repair()
+    {
+        using var node = new Storages(_disk);
+        Wear(0, StoredBytes);
+        Assert.ThrowsAny<IOException>(() => node.Store.TryGet([1], out _));
+        node.Recheck(times: 2);
+        _fails = static _ => false;
+        node.Recheck(times: 1);
+
+        Assert.Equal((null, false, false), (node.Store.Damage, node.Store.HasFailedReads, node.Store.WantsSave(snapshotBytes: 0)));
+    }
+
+    [Theory]
+    [InlineData("get")]
+    [InlineData("range")]
+    [InlineData("scrub")]
+    [InlineData("backup")]
+    [InlineData("offer")]
+    public void All_values_in_a_bad_sector_are_named_whichever_reader_has_met_it(string reader)
+    {
+        using var node = new Storages(_disk);
+        Wear(StoredBytes, 3 * StoredBytes);
+        Read(node, reader);
+        node.Recheck();
+
+        Assert.Equal([2, 3, 4], node.Store.Lost.Select(static lost => (int)lost.KeyBytes[0]).Order());
+        Assert.Contains(FirstPage, node.Store.Damage, StringComparison.Ordinal);
+        Assert.True(node.Store.TryGet([1], out _) && node.Store.TryGet([5], out _));
+    }
+
+    [Fact]
+    public void A_page_with_a_bad_sector_is_written_anew_with_the_value_of_a_peer()
+    {
+        using var node = new Storages(_disk);
+        Wear(StoredBytes, StoredBytes);
+        Read(node, "get");
+        node.Recheck();
+
+        Assert.True(node.Store.TryMend(node.Store.Lost.Single(), new byte[ValueBytes]) && node.Store.WantsSave(snapshotBytes: 0));
+        node.Save();
+
+        using var next = new Storages(_disk);
+        Assert.Equal(Entries, next.ReadAll());
+    }
+
+    [Fact]
+    public void A_value_that_no_peer_gives_back_is_kept_over_a_restart_and_served_when_it_can_be_read_again()
+    {
+        using (var node = new Storages(_disk))
+        {
+            Wear(StoredBytes, StoredBytes);
+            Read(node, "get");
+            node.Recheck();
+            node.Save();
+        }
+
+        using var next = new Storages(_disk);
+        Assert.Equal(2, next.Store.Unreadable.Single().KeyBytes[0]);
+        next.Recheck();
+        Assert.NotNull(next.Store.Damage);
+        _fails = static _ => false;
+        next.Recheck(times: 1);
+
+        Assert.Null(next.Store.Damage);
+        Assert.Equal(Entries, next.ReadAll());
+    }
+
+    [Fact]
+    public void A_value_that_is_still_in_memory_needs_no_peer()
+    {
+        using var node = new Storages(_disk, cacheBytes: 1 << 20);
+        Assert.True(node.Store.TryGet([2], out _));
+        Wear(StoredBytes, StoredBytes);
+        Read(node, "scrub");
+
+        Assert.Contains(FirstPage, node.Recheck(), StringComparison.Ordinal);
+        Assert.Equal((null, true), (node.Store.Damage, node.Store.WantsSave(snapshotBytes: 0)));
+        node.Save();
+        using var next = new Storages(_disk);
+        Assert.Equal(Entries, next.ReadAll());
+    }
+
+    [Fact]
+    public void A_summary_in_a_bad_sector_is_written_anew_before_a_start_needs_it()
+    {
+        using var node = new Storages(_disk);
+        Wear(node.Store.Volume.Pages[0].Head.SummaryOffset, 1);
+        Read(node, "scrub");
+
+        Assert.Contains(FirstPage, node.Recheck(), StringComparison.Ordinal);
+        Assert.Equal((null, true), (node.Store.Damage, node.Store.WantsSave(snapshotBytes: 0)));
+        node.Save();
+        using var next = new Storages(_disk);
+        Assert.Equal(Entries, next.ReadAll());
+    }
+
+    [Fact]
+    public void The_scrub_goes_on_behind_a_value_that_stays_unreadable()
+    {
+        using var node = new Storages(_disk);
+        Wear(StoredBytes, StoredBytes);
+        Read(node, "scrub");
+        node.Recheck();
+        _disk.Poke(FirstPage, (5 * StoredBytes) + 100, "garbage"u8);
+
+        Read(node, "scrub");
+
+        Assert.Equal([2, 6], node.Store.Lost.Select(static lost => (int)lost.KeyBytes[0]).Order());
+    }
+
+    /// <summary>Each reader comes to the value of key 2.</summary>
+    private static void Read(Storages node, string reader)
+    {
+        switch (reader)
+        {
+            case "get":
+                Assert.ThrowsAny<IOException>(() => node.Store.TryGet([2], out _));
+                break;
+            case "range":
+                Assert.ThrowsAny<IOException>(() => node.ReadAll());
+                break;
+            case "backup":
+                using (IStateCapture capture = node.Store.Capture())
+                {
+                    Assert.ThrowsAny<IOException>(() => { while (capture.WriteNext(new ArrayBufferWriter<byte>())) { } });
+                }
+
+                break;
+            case "offer":
+                StateOffer offer = node.Store.BeginOffer(node.Applier.CaptureFor(new CapturePurpose.Offer(), level: FeatureLevel.Third));
+                while (offer.Step()) { }
+                offer.Close();
+                break;
+            default:
+                _ = node.Scrub();
+                break;
+        }
+    }
+
+    /// <summary>Makes a part of the first page a bad sector.</summary>
+    private void Wear(long offset, int bytes) => _fails = operation =>
+        operation.Kind == DiskOperationKind.Read && operation.File == FirstPage && operation.Offset < offset + bytes && offset < operation.Offset + operation.Length;
+
     /// <summary>What a start opens.</summary>
     private sealed class Storages : IDisposable
     {
-        public Storages(SimulatedDisk disk)
+        public Storages(SimulatedDisk disk, long cacheBytes = 0)
         {
-            var files = new PageFiles(disk, new DiskPageReads(disk), new PageOptions { PageBytes = 8192, CacheBytes = 0, ReserveBytes = 0 });
+            var files = new PageFiles(disk, new DiskPageReads(disk), new PageOptions { PageBytes = 8192, CacheBytes = cacheBytes, ReserveBytes = 0 });
             Store = new PagedStore(files);
             Log = new WriteAheadLog(disk, LogHarness.Tiny with { SegmentBytes = 1 << 16 });
             Snapshots = new PagedSnapshots(new SnapshotFiles(disk), files, Store);
@@ -163,6 +307,35 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
         public NodeRecovery Found { get; }
 
         public Applier Applier { get; }
+
+        public void Save()
+        {
+            Applier.Publish();
+            var work = new SnapshotWork(Snapshots, SnapshotWork.RetainCount, Applier.BeginRestore);
+            SnapshotCapture capture = Applier.CaptureFor(new CapturePurpose.Checkpoint(), level: FeatureLevel.Third);
+            work.Add(new SnapshotRequest.Save(capture) { Pages = Store.BeginSave(snapshotBytes: 0), Ages = new byte[] { 0 } });
+            while (work.HasWork) _ = work.Step();
+        }
+
+        /// <returns>What the last one has found that memory can repair.</returns>
+        public string? Recheck(int times = 3)
+        {
+            ReadRecheck? last = null;
+            for (int done = 0; done < times; done++)
+            {
+                for (last = Store.BeginRecheck(); last.Step();) { }
+            }
+
+            return last?.Rewritten;
+        }
+
+        /// <returns>How many values there are.</returns>
+        public int ReadAll()
+        {
+            List<KeyValueRecord> all = [];
+            _ = Store.Scan([], [], int.MaxValue, long.MaxValue, all);
+            return all.Count;
+        }
 
         /// <summary>One pass over all files.</summary>
         public List<ScrubStep> Scrub()

@@ -297,6 +297,9 @@ public sealed partial class EngineMetrics : IDisposable
             case SnapshotResult.Damaged or PagesDamaged { Damage: not null }:
                 Interlocked.Increment(ref _scrubDamage);
                 break;
+            case PageRewritten:
+                Interlocked.Increment(ref _scrubRepairs);
+                break;
         }
     }
 

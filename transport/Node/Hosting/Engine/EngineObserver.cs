@@ -29,6 +29,7 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
     private readonly Throttle<Type> _unreadable = new(TimeSpan.FromMinutes(1));
     private readonly ConcurrentDictionary<uint, string> _refusals = [];
     private volatile string? _missing;
+    private volatile ValueWait _valueWait;
     private Role _shown = Role.Follower;
     private (NodeId Leader, long Term) _followed;
     private bool _isSnapshotRefused;
@@ -73,13 +74,20 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
                 EngineLog.StateConfirmed(_engine, node, index);
                 break;
             case PagesDamaged { Damage: { } damage } pages:
-                EngineLog.PagesDamaged(_engine, node, damage, ShownKey(pages.Key.Span), pages.HasPeers ? PageAdvice.ForPeers : PageAdvice.ForRunningLoneNode);
+                EngineLog.PagesDamaged(_engine, node, damage, ShownKey(pages.Key.Span), AdviceFor(pages));
                 break;
             case PageUnreadable { IsForPeer: true } unsent:
                 ReadFailureLog.InTransfer(_engine, node, unsent.Failure);
                 break;
             case PageUnreadable unreadable:
                 ReadFailureLog.InFetch(_engine, node, unreadable.Failure);
+                break;
+            case PageRewritten rewritten:
+                ReadFailureLog.Rewritten(_engine, node, rewritten.Failure);
+                break;
+            case ValueWaitChanged { Wait: var wait }:
+                _valueWait = wait;
+                if (wait == ValueWait.ForOperator) ReadFailureLog.LoneNodeWaits(_engine, node, PageAdvice.ForWaitingLoneNode);
                 break;
             case PagesDamaged:
                 EngineLog.PagesMended(_engine, node);
@@ -95,6 +103,9 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
                 break;
         }
     }
+
+    private string AdviceFor(PagesDamaged pages) =>
+        pages.HasPeers ? PageAdvice.ForPeers : _valueWait == ValueWait.None ? PageAdvice.ForRunningLoneNode : "The node cannot give the value up while a committed write waits.";
 
     /// <summary>Asking beforehand (pre-vote) changes nothing in the cluster, so it is shown as what it is for others: a follower.</summary>
     private void OnRoleChange(RoleChange change)
@@ -239,6 +250,9 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
 
     /// <summary>The silent members without which no leader can be elected; null: there are none, or it is too early to tell. Any thread.</summary>
     public string? MissingMembers => _missing;
+
+    /// <summary>Any thread.</summary>
+    public ValueWait ValueWait => _valueWait;
 
     /// <summary>Why a peer refuses this node's connections; null: it does not, as far as is known. Any thread.</summary>
     public string? RefusalOf(uint peer) => _refusals.GetValueOrDefault(peer);

@@ -179,6 +179,7 @@ internal sealed class NodeBuilder
         {
             Advise = _context.Advise,
             WhyStalled = () => membersLog.Leading.WhyStalled,
+            ValueWaitNow = () => observer.ValueWait,
         };
 
         // A peer that refuses this node may be the reason that it knows no leader.

@@ -19,8 +19,12 @@ internal sealed class NodeCondition(
 {
     public const string Stopped = RequestErrors.Stopped;
 
+    private const string LacksValue = "This node applies nothing, because a committed write needs a value that it cannot read from its pages. Its log names the file.";
+
     /// <summary>Why this node leads and commits nothing; it gives null while that is not so.</summary>
     public Func<string?> WhyStalled { get; init; } = static () => null;
+
+    public Func<ValueWait> ValueWaitNow { get; init; } = static () => ValueWait.None;
 
     /// <summary>Adds to a text what the application has to know beside it.</summary>
     public Func<string, string> Advise { get; init; } = static text => text;
@@ -36,7 +40,7 @@ internal sealed class NodeCondition(
     {
         { Advice: Advice.AwaitLeader } => Recovering,
         { Advice: Advice.MakeRoom } when Pressure == DiskPressure.Full => DiskFull,
-        var health => WhatIsWrong(health) ?? (leader() is { } known ? OfWayTo(known) ?? WhyStalled() : NoLeader),
+        var health => WhatIsWrong(health) ?? (leader() is { } known ? OfWayTo(known) ?? WhyStalled() ?? OfRepair : NoLeader),
     });
 
     /// <summary>Why a follower that is behind will not catch up by itself; null: it knows no reason.</summary>
@@ -87,9 +91,14 @@ internal sealed class NodeCondition(
         Advice.MakeRoom when health.Standing != DirectoryStanding.Member => NoRoomForState,
         Advice.Replace or Advice.ResetAndReplace or Advice.Join => OfStanding(health.Standing),
         Advice.RestoreMajority => MajorityLost,
-        Advice.None or Advice.AwaitLeader or Advice.MakeRoom => null,
+        Advice.None or Advice.AwaitLeader or Advice.MakeRoom => OfLostValue,
         _ => throw new InvariantViolationException($"unknown advice {health.Advice}"),
     };
+
+    private string? OfRepair => ValueWaitNow() != ValueWait.ForRepair ? null
+        : $"{LacksValue} It tries again, and asks the other members for the value. If that does not end, check the disk, and see docs/operating/recovery.md.";
+
+    private string? OfLostValue => ValueWaitNow() != ValueWait.ForOperator ? null : $"{LacksValue} {PageAdvice.ForWaitingLoneNode}";
 
     private string? OfWitness => counters[NodeNumber.Witness] == 0 ? null : "This node is a witness: it votes, and has no data. Ask another node.";
 

@@ -1,0 +1,124 @@
+using DEngine.Core.Persistence;
+using DEngine.Core.StateMachine.KeyValue;
+
+namespace DEngine.Storage.Pages;
+
+/// <summary>
+/// Reads again what the system has refused to read. An error that has passed is forgotten. One that stays makes the value a lost one, which peers give back, and
+/// marks its page to be written again (K6). No file is changed, and a value that can be read later is no longer lost.
+/// </summary>
+/// <param name="files">Of the directory.</param>
+/// <param name="store">Its published state is checked.</param>
+internal sealed class PageRecheck(PageFiles files, PagedStore store) : ReadRecheck
+{
+    /// <summary>An error stays when so many rechecks have met it.</summary>
+    private const int FailuresMax = 3;
+
+    /// <summary>The shortest read costs a block.</summary>
+    private const int BlockBytes = 4096;
+
+    private readonly PageVolume _volume = store.Volume;
+    private IEnumerator<long>? _reads;
+
+    /// <summary>A worn disk may take seconds to refuse a read, so each refusal ends the step.</summary>
+    private long RefusalCost => files.Options.PortionBytes;
+
+    public override bool Step()
+    {
+        _reads ??= Reads().GetEnumerator();
+        for (long bytes = 0; bytes < files.Options.PortionBytes; bytes += Math.Max(_reads.Current, BlockBytes))
+        {
+            // The pages of a state that has been replaced may be gone.
+            if (store.Volume != _volume || !_reads.MoveNext()) return false;
+        }
+
+        return true;
+    }
+
+    /// <summary>Each item is one read, as its cost in bytes.</summary>
+    private IEnumerable<long> Reads()
+    {
+        _volume.Failed.HasUndecided = false;
+
+        // A page is left at its first failure. So undecided places come first and keep their turn, and lost values take turns.
+        IEnumerable<FailedRead> places = _volume.Failed.All
+            .OrderBy(IsLost).ThenBy(failed => IsLost(failed) ? failed.FailedRechecks : -failed.FailedRechecks).ThenBy(static failed => failed.Key);
+        return places.GroupBy(static failed => failed.Page).SelectMany(Recheck);
+    }
+
+    private IEnumerable<long> Recheck(IEnumerable<FailedRead> ofOnePage)
+    {
+        foreach (FailedRead failed in ofOnePage)
+        {
+            if (!_volume.Pages.Contains(failed.Page) || (failed.Record is { } record && !IsNeeded(failed.Page, record)))
+            {
+                _volume.Failed.Remove(failed);
+                continue;
+            }
+
+            if (!IsRefused(failed))
+            {
+                _volume.Failed.Remove(failed);
+                SaveIfWhole(failed.Page);
+                yield return failed.Record?.ValueLength ?? failed.Page.Head.SummaryLength;
+                continue;
+            }
+
+            bool isUndecided = !IsLost(failed), stays = ++failed.FailedRechecks >= FailuresMax;
+            if (isUndecided && !stays) _volume.Failed.HasUndecided = true;
+            yield return RefusalCost;
+            foreach (long cost in isUndecided && stays ? Condemn(failed) : []) yield return cost;
+            yield break;
+        }
+    }
+
+    /// <summary>A bad sector may hold many values. All values of its page are read, so that the peers are asked for those at once.</summary>
+    private IEnumerable<long> Condemn(FailedRead failed)
+    {
+        Page page = failed.Page;
+        page.IsFlawed = true;
+        if (failed.Record is null) _volume.Failed.Remove(failed);
+        for (int slot = 0; slot < page.Slots && _volume.Lost.Count < LostValues.ListedMax; slot++)
+        {
+            PublishedRoot state = store.Newest;
+            if (state.Values != _volume) yield break;
+            if (state.Rows.Find(page.AddressOf(slot)) is not { HasLongValue: true } record || !IsNeeded(page, record) || _volume.Lost.Has(record)) continue;
+
+            // Another job may have cleaned the page since the last step.
+            if (!_volume.Pages.Contains(page)) yield break;
+            string? error = ErrorOf(page, record);
+            if (error is not null) _volume.LoseUnreadable(record, page, error);
+            yield return error is null ? record.ValueLength : RefusalCost;
+        }
+
+        if (!_volume.HasLostIn(page)) Rewritten ??= failed.Error;
+        SaveIfWhole(page);
+    }
+
+    private bool IsLost(FailedRead failed) => failed.Record is { } record && _volume.Lost.Has(record);
+
+    private bool IsNeeded(Page page, in Row record) => page.HasAlive(record.Address) && _volume.Lost.FindMended(record.Address) is null;
+
+    private bool IsRefused(FailedRead failed)
+    {
+        if (failed.Record is { } record) return ErrorOf(failed.Page, record) is not null;
+        try
+        {
+            _ = PageReader.ReadSummary(files.Reads, failed.Page.Head, out bool isFlawed);
+            if (isFlawed) failed.Page.IsFlawed = true;
+            return false;
+        }
+        catch (StorageDamagedException failure) when (failure.IsReadFailure)
+        {
+            return true;
+        }
+    }
+
+    /// <returns>Null: the system has given the bytes. If they are wrong, the volume knows of the damage now.</returns>
+    private string? ErrorOf(Page page, in Row record) => _volume.TryVerify(page, record, files.Reads) ? _volume.Failed.Find(record)?.Error : null;
+
+    private void SaveIfWhole(Page page)
+    {
+        if (page.IsFlawed && !_volume.HasLostIn(page)) _volume.WantsSave = true;
+    }
+}
