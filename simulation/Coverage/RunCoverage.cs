@@ -187,7 +187,7 @@ internal sealed class RunCoverage : IWorldWatcher, IFaultWatcher
 
         bool isUp = before != NodePhases.Down;
         if (_step is EchoStep && isUp && _echoed > 0) Count(NodeFault.Echo, before);
-        if (_step is BitRotStep or DamageStep && node.IsRotten && !_wasRotten[node.Position]) Count(NodeFault.Rots, before);
+        if (_step is BitRotStep or BadSectorStep or DamageStep && node.IsRotten && !_wasRotten[node.Position]) Count(NodeFault.Rots, before);
         bool isMoving = _step is TransferStep && (before & NodePhases.Transferring) == 0 && node.Node is { Raft.TransferTarget.IsNone: false };
         if (isMoving) Count(NodeFault.Transfer, before);
         _step = null;

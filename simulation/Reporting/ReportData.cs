@@ -141,7 +141,8 @@ internal static class ReportData
         SlowStep slow => ("slow", slow.Duration, []),
         DiskHangStep hang => ("hang", hang.Duration, []),
         DiskFullStep full => ("full", full.Duration, []),
-        DiskFaultStep or DamageStep or MisdirectStep or BitRotStep or PartLossStep or RollbackStep or MisplaceStep or SwapStep or EstrangeStep or RestoreStep =>
+        DiskFaultStep or DamageStep or MisdirectStep or BitRotStep or BadSectorStep or PartLossStep
+            or RollbackStep or MisplaceStep or SwapStep or EstrangeStep or RestoreStep =>
             ("disk", default, []),
         ClockJumpStep => ("clock", default, []),
         ClockRateStep rate => ("clock", rate.Duration, []),

@@ -142,6 +142,9 @@ internal sealed partial class SimulatedWorld
             case BitRotStep rot:
                 node.Rot(rot.Where, rot.Bytes, rot.IsInValue);
                 return true;
+            case BadSectorStep sector:
+                node.Wear(sector.Value, sector.Bytes);
+                return true;
             case DamageStep damage:
                 node.Damage(damage);
                 return true;

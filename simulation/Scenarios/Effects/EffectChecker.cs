@@ -54,7 +54,7 @@ internal sealed class EffectChecker
             AwaitArrival(line, [.. Enumerable.Range(1, (int)(_tally.LastFrame - lastFrame)).Select(i => lastFrame + i)]);
         }
 
-        if (step is BitRotStep or DamageStep or PartLossStep or NamedDamageStep && CountDamage(step) == damage)
+        if (step is BitRotStep or BadSectorStep or DamageStep or PartLossStep or NamedDamageStep && CountDamage(step) == damage)
             Reject(line, $"the disk of n{step.Subject + 1} has nothing there, or nothing that is known to be synced");
     }
 

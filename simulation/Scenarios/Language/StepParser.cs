@@ -162,6 +162,13 @@ internal sealed class StepParser(RunPlan plan)
         return new NamedDamageStep(node, entry, offset, ReadExtent(words), isIdentity);
     }
 
+    private static BadSectorStep ReadBadSector(int node, Words words)
+    {
+        words.Expect("read");
+        words.Expect("value");
+        return new BadSectorStep(node, words.Number("number", 0, long.MaxValue), ReadExtent(words));
+    }
+
     private static int ReadExtent(Words words) => words.Skip("over") ? (int)words.Number("number of bytes", 1, 1 << 20) : 0;
 
     private Step ReadDisk(Words words)
@@ -170,6 +177,7 @@ internal sealed class StepParser(RunPlan plan)
 
         // Released scenario files say 'rots at' for 'damages at'.
         if (words.Skip("damages") || words.Skip("rots")) return ReadDamage(node, words);
+        if (words.Skip("cannot")) return ReadBadSector(node, words);
         if (words.Skip("resumes")) return new DiskResumeStep(node, ReadPart(words));
         if (words.Skip("advances")) return new DiskAdvanceStep(node, ReadPart(words));
         if (words.Skip("hangs")) return ReadHang(node, words);

@@ -32,6 +32,8 @@ internal static class StepWriter
         DiskFullStep full => $"disk n{full.Node + 1} full but {full.Room}{For(full.Duration)}",
         DamageStep damage => $"disk n{damage.Node + 1} damages {damage.Role?.ToString() ?? "First"} back {damage.Back} with {damage.Harm}",
         MisdirectStep write => $"disk n{write.Node + 1} misdirects by {write.Sectors}",
+        BadSectorStep { Bytes: 0 } sector => $"disk n{sector.Node + 1} cannot read value {sector.Value}",
+        BadSectorStep sector => $"disk n{sector.Node + 1} cannot read value {sector.Value} over {sector.Bytes}",
         BitRotStep { Bytes: 0 } rot => $"disk n{rot.Node + 1} damages {(rot.IsInValue ? "value" : "at")} {rot.Where}",
         BitRotStep rot => $"disk n{rot.Node + 1} damages {(rot.IsInValue ? "value" : "at")} {rot.Where} over {rot.Bytes}",
         PartLossStep loss => $"disk n{loss.Node + 1} {WriteLoss(loss)}{For(loss.Down)}",

@@ -28,3 +28,9 @@ internal sealed record DiskFullStep(int Node, long Room, TimeSpan Duration) : No
 /// <param name="Bytes">So many bytes from there on become garbage; 0: one bit turns over.</param>
 /// <param name="IsInValue">The damage begins with a value in the pages of the running node, and <paramref name="Where"/> counts those.</param>
 internal sealed record BitRotStep(int Node, long Where, int Bytes = 0, bool IsInValue = false) : NodeStep(Node);
+
+/// <summary>Every read of a place in the pages of the running node fails, until its file is deleted or written anew. The bytes stay intact.</summary>
+/// <param name="Node">Whose disk.</param>
+/// <param name="Value">The place begins with this one of the values that are in pages.</param>
+/// <param name="Bytes">Its length; 0: a single byte.</param>
+internal sealed record BadSectorStep(int Node, long Value, int Bytes = 0) : NodeStep(Node);

@@ -41,6 +41,8 @@ internal static class Simplifications
             .. OfDuration(s.Duration).Select(duration => s with { Duration = duration })],
         BitRotStep s => Rounding.Smaller(s.Where, 0).Select(where => s with { Where = where })
             .Concat(Rounding.Smaller(s.Bytes, 0).Select(bytes => s with { Bytes = (int)bytes })),
+        BadSectorStep s => Rounding.Smaller(s.Value, 0).Select(value => s with { Value = value })
+            .Concat(Rounding.Smaller(s.Bytes, 0).Select(bytes => s with { Bytes = (int)bytes })),
         PartLossStep s => [
             new CrashStep(s.Node, Unsynced.Stays, s.Down),
             .. Rounding.Smaller(s.Bytes, s.Part == DirectoryPart.LastRecords ? 1 : 0).Select(bytes => s with { Bytes = (int)bytes }),

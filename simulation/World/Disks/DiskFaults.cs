@@ -36,6 +36,9 @@ internal sealed class DiskFaults : IDiskFaults
 
     public StepReads Reads { get; } = new();
 
+    /// <summary>They outlast <see cref="Disarm"/>, as damage does.</summary>
+    public BadSectors Sectors { get; } = new();
+
     /// <summary>Null: none is to come. It is forgotten when the process ends.</summary>
     public MisdirectedWrite? Misdirected { get; set; }
 
@@ -108,6 +111,13 @@ internal sealed class DiskFaults : IDiskFaults
         if (_failingReads is var (failing, suffix) && operation.Kind == DiskOperationKind.Read && operation.File.EndsWith(suffix, StringComparison.Ordinal))
         {
             (Fired, FailedReads) = (failing, FailedReads + 1);
+            Told?.Invoke(DiskFaultKind.IoError, operation.Kind);
+            return new DiskFault(DiskFaultKind.IoError);
+        }
+
+        if (!Sectors.IsEmpty && Sectors.Strike(operation))
+        {
+            FailedReads++;
             Told?.Invoke(DiskFaultKind.IoError, operation.Kind);
             return new DiskFault(DiskFaultKind.IoError);
         }

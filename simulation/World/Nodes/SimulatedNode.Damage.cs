@@ -62,6 +62,15 @@ internal sealed partial class SimulatedNode
         return true;
     }
 
+    /// <summary>Makes so many bytes of a page unreadable, from one of its values on. The summary is spared, because no start could do without it.</summary>
+    public void Wear(long value, int bytes)
+    {
+        if (Node is null || Pages?.LocateValue(value) is not { } place || !Disk.Exists(place.File)) return;
+        OnRotten(place.File);
+        long valuesEnd = Pages.Store.Volume.Pages.First(page => PageName.Of(page.Number) == place.File).Head.SummaryOffset;
+        Faults.Sectors.Add(place.File, place.Offset, Math.Clamp(bytes, 1, valuesEnd - place.Offset));
+    }
+
     /// <summary>Turns one bit over, synced or not.</summary>
     public void FlipBit(string file, long offset, int bit)
     {
@@ -104,7 +113,8 @@ internal sealed partial class SimulatedNode
 
     public StartJudge JudgeOfStart() => new(Id, ReadTruth(Disk), _truth.Harm);
 
-    private bool IsBeyondRepair(long page) => Disk.Shown().Contains(PageName.Of(page)) && Disk.FlipsOf(PageName.Of(page)).Values.Sum(bits => BitOperations.PopCount(bits)) > 1;
+    private bool IsBeyondRepair(long page) => Disk.Shown().Contains(PageName.Of(page))
+        && (Faults.Sectors.AreIn(PageName.Of(page)) || Disk.FlipsOf(PageName.Of(page)).Values.Sum(bits => BitOperations.PopCount(bits)) > 1);
 
     private void ShowMisdirectedWrite()
     {

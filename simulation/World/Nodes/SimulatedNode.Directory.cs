@@ -109,6 +109,7 @@ internal sealed partial class SimulatedNode
 
         _left[Identity] = Disk.OperationCount;
         Disk.Become(directory.Disk);
+        Faults.Sectors.Clear();
         _truth = directory.Truth;
         _hitPages.UnionWith(directory.HitPages);
         _misplaced = _truth.Owner == Position ? null : directory.Shadow;
@@ -125,6 +126,7 @@ internal sealed partial class SimulatedNode
     {
         BecomeNew(_world);
         Disk.Erase();
+        Faults.Sectors.Clear();
         _truth = _truth with { IsRotten = false, Harm = default };
     }
 

@@ -89,7 +89,7 @@ internal sealed partial class SimulatedNode : IPassPort
         _pass!.Run();
         Pages?.IsOnLoop = false;
         if (Running.Raft.HoldsLeaseAt(now)) _leasedAt = began;
-        if (Faults.AreReadsFailing) _conduct.OnReadsFailing();
+        if (Faults.AreReadsFailing || Pages?.Store.HasFailedReads == true) _conduct.OnReadsFailing();
         _conduct.OnPass();
         Home.Times.Look(this, began);
         _administration.OnPass();

@@ -383,7 +383,10 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     void IReplySink.OnCommandResult(ulong token, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply)
     {
         CountEffect(PassEffect.Answer);
-        _conduct!.Requests.OnAnswered(token, isFailed: status is CommandStatus.NoLeader or CommandStatus.Unknown, Now);
+
+        // A lone node refuses a write that needs a value which it has just failed to read.
+        bool mayRefuse = status == CommandStatus.NoLeader && Faults.HasFailedRead && Pages?.Store.HasFailedReads == true;
+        _conduct!.Requests.OnAnswered(token, isFailed: !mayRefuse && status is CommandStatus.NoLeader or CommandStatus.Unknown, Now);
         _conduct.Deadlines.OnAnswered(token, isOverloaded: status == CommandStatus.Overloaded);
         if (status == CommandStatus.Applied && IsLeader) DivergenceChecker.OnServed(this, Running);
         _world.Answer(this, (long)token, new Answer { Status = status, Leader = leader, Reply = reply.ToArray() });

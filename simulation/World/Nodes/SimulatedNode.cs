@@ -201,7 +201,7 @@ internal sealed partial class SimulatedNode
 
         // A store without pages reads every value at its start, and the oracle knows only what one with pages reads.
         hasPages |= _hitPages.Count > 0;
-        Pages = hasPages ? new SimulatedPages(Id, Disk, PageOptions, _hitPages) : null;
+        Pages = hasPages ? new SimulatedPages(Id, Disk, PageOptions, _hitPages) { Sectors = Faults.Sectors } : null;
         _store = new OnceOnlyStore(Id, _plan.TreeFill, Pages);
         _conduct = null;
         Faults.Syncs = new SyncChecker(Id, _plan.Disk.PortionBytes);

@@ -35,6 +35,8 @@ internal sealed class SimulatedPages : IPageReads
 
     public PageCopies Copies { get; }
 
+    public BadSectors Sectors { get; init; } = new();
+
     /// <summary>Each writes a backup out whose capture pins pages.</summary>
     public List<Action> Backups { get; } = [];
 
@@ -99,7 +101,7 @@ internal sealed class SimulatedPages : IPageReads
         return places.Length > 0 ? places[which % places.Length] : null;
     }
 
-    /// <summary>Whether a value that is alive lies in more than one flipped bit, or in a file that is gone.</summary>
+    /// <summary>Whether a value that is alive lies in more than one flipped bit, in a bad sector, or in a file that is gone.</summary>
     public bool HasLostValue() => _hit.Count > 0 && Store.Volume.Pages.Any(page => _hit.Contains(page.Number) && WrongBitsIn(page) > 1);
 
     /// <returns>A page of the state in which something alive is damaged; empty: none.</returns>
@@ -121,6 +123,7 @@ internal sealed class SimulatedPages : IPageReads
     {
         string name = PageName.Of(page.Number);
         if (!_disk.Shown().Contains(name)) return int.MaxValue;
+        if (!Sectors.IsEmpty && StoredIn(page).Any(value => Sectors.AreIn(name, value.Offset - sizeof(uint), value.Length + sizeof(uint)))) return int.MaxValue;
         IReadOnlyDictionary<long, byte> flips = _disk.FlipsOf(name);
         int Count(long from, long length) => flips.Where(flip => flip.Key >= from && flip.Key < from + length).Sum(flip => System.Numerics.BitOperations.PopCount(flip.Value));
         return StoredIn(page)

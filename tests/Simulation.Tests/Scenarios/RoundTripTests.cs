@@ -44,6 +44,8 @@ public sealed class RoundTripTests
         new DiskFullStep(1, 0, Time),
         new DiskFullStep(1, 4000, Time),
         new BitRotStep(2, 1234567890123456789),
+        new BadSectorStep(1, 3),
+        new BadSectorStep(1, 3, 512),
         new PauseStep(0, Lasting.Forever),
         new ResumeStep(0),
         new SlowStep(1, 30, Time),

@@ -1,0 +1,29 @@
+using DEngine.Testing.Disk;
+
+namespace DEngine.Simulation.World.Disks;
+
+/// <summary>The places of a disk where every read fails, in this process and the next ones, until the place is written anew or its file is deleted.</summary>
+internal sealed class BadSectors
+{
+    private readonly List<(string File, long Offset, long Length)> _places = [];
+
+    public bool IsEmpty => _places.Count == 0;
+
+    public void Add(string file, long offset, long length) => _places.Add((file, offset, length));
+
+    /// <summary>The node gets another disk.</summary>
+    public void Clear() => _places.Clear();
+
+    public bool AreIn(string file, long offset = 0, long length = int.MaxValue) => _places.Exists(place => Overlaps(place, file, offset, length));
+
+    /// <returns>Whether the operation fails.</returns>
+    public bool Strike(DiskOperation operation)
+    {
+        if (operation.Kind is DiskOperationKind.Create or DiskOperationKind.Delete) _ = _places.RemoveAll(place => place.File == operation.File);
+        if (operation.Kind == DiskOperationKind.Write) _ = _places.RemoveAll(place => Overlaps(place, operation.File, operation.Offset, operation.Length));
+        return operation.Kind == DiskOperationKind.Read && AreIn(operation.File, operation.Offset, operation.Length);
+    }
+
+    private static bool Overlaps((string File, long Offset, long Length) place, string file, long offset, long length) =>
+        place.File == file && offset < place.Offset + place.Length && place.Offset < offset + length;
+}
