@@ -385,10 +385,14 @@ internal sealed class StepDraw(RunPlan plan, SimulatedWorld world)
         plan.Faults.WeightOf(FaultKind.BitRot) > 0 && (plan.Faults.RotsEverywhere || node == plan.Faults.RottingNode) && _losses.MayDamage(node);
 
     /// <summary>Snapshots come first among what is on a disk, and the end of the log last (<see cref="DiskFaults.Locate"/>).</summary>
-    private BitRotStep DrawRot(int node, bool inSnapshots, ref DeterministicRandom random)
+    private NodeStep DrawRot(int node, bool inSnapshots, ref DeterministicRandom random)
     {
         if (world.Nodes[node] is { Node: not null, Pages: { } pages } && pages.LocateValue(0) is not null && random.Chance(0.7))
+        {
+            if (random.Chance(0.4)) return new BadSectorStep(node, random.Next(1000), random.Chance(0.5) ? 0 : 512);
             return new BitRotStep(node, random.Next(1000), random.Chance(0.2) ? 0 : (int)random.Between(2, 30), IsInValue: true);
+        }
+
         if (!inSnapshots && plan.Faults.RotsAtEnd > 0 && random.Chance(plan.Faults.RotsAtEnd))
             return new BitRotStep(node, long.MaxValue - random.Next(long.MaxValue >> (int)random.Between(3, 6)), (int)random.Between(2, 60));
         long where = random.Next(inSnapshots ? long.MaxValue >> 4 : long.MaxValue);
