@@ -8,6 +8,7 @@ using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Nodes;
 
@@ -75,7 +76,7 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
     public void Fetch(long index, bool mayBlock, TimeSpan now)
     {
         if (IsWaiting) return;
-        var entries = new Entry[Math.Min(FetchedEntriesMax, raft.Log.LastIndex + 1 - index)];
+        var entries = new Entry[Math.Min(store.Engine.Limits.Of(StepLimit.FetchedEntries, FetchedEntriesMax), raft.Log.LastIndex + 1 - index)];
         for (int i = 0; i < entries.Length; i++) entries[i] = raft.Log[index + i];
         ValueFetch fetch = _fetch = store.BeginFetch(entries);
         _hasMendedDuringFetch = false;

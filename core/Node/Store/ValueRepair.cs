@@ -3,6 +3,7 @@ using DEngine.Core.Output;
 using DEngine.Core.Raft;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
 
 namespace DEngine.Core.Nodes;
@@ -39,7 +40,8 @@ internal sealed class ValueRepair(IPagedStore store, RaftNode raft, MessageSende
         }
 
         _windowEndsAt = now + patience;
-        for (long bytes = 0; bytes < WindowBytes && _window.Count < WindowValuesMax && _round.TryDequeue(out Row lost); bytes += lost.ValueLength)
+        int valuesMax = store.Engine.Limits.Of(StepLimit.RepairedValues, WindowValuesMax);
+        for (long bytes = 0; bytes < WindowBytes && _window.Count < valuesMax && _round.TryDequeue(out Row lost); bytes += lost.ValueLength)
         {
             var request = new ValueRequest(lost.ModifyRevision, lost.Digest, lost.ValueLength);
             _window[request.Digest] = lost;
