@@ -24,4 +24,7 @@ internal sealed record PageOptions
     public int PieceBytes { get; init; } = KeyValueStore.PieceBytes;
 
     public NodeFill Fill { get; init; } = NodeFill.Default;
+
+    /// <summary>What a new page holds in a store of so many bytes.</summary>
+    public long PageBytesBeside(long storeBytes) => Math.Clamp(storeBytes / 512, PageBytes, 8L * PageBytes);
 }

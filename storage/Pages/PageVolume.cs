@@ -57,7 +57,7 @@ internal sealed class PageVolume : IValueStore
     public long AdoptedEndAddress { get; private set; } = 1;
 
     /// <summary>What a new page holds.</summary>
-    public long PageBytes => Math.Clamp(DiskBytes / 512, _files.Options.PageBytes, 8L * _files.Options.PageBytes);
+    public long PageBytes => _files.Options.PageBytesBeside(DiskBytes);
 
     public void OnAdded(long address, in NewRow row) => Notes.Keep(address, row);
 
