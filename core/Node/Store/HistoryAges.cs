@@ -20,6 +20,9 @@ internal sealed class HistoryAges(TimeSpan ageMax, TimeSpan spacing)
     private TimeSpan _openedAt;
     private long _agedRevision;
 
+    /// <summary>For a checkpoint that is made from a whole snapshot, or by a tool.</summary>
+    public static byte[] Unknown => new HistoryAges(TimeSpan.Zero, TimeSpan.Zero).ToBytes();
+
     /// <summary>Some change is still to come of age.</summary>
     public bool IsAging => _open.Revision > _agedRevision;
 
