@@ -150,6 +150,7 @@ public sealed partial class Node
     private void Install(SnapshotResult.Received received, TimeSpan now)
     {
         bool replaces = _raft.OnSnapshotReceived(received.Snapshot, received.Restore.Membership, now, received.Restore.LacksData);
+        if (!received.Restore.KeptAs.IsNone) _raft.OnKeptAsCheckpoint(received.Snapshot, received.Restore.KeptAs);
         _saves.OnSnapshotReceived(received.Snapshot, replaces);
         if (_raft.IsWitness) Gate.Hide();
         if (!replaces)

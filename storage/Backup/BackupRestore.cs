@@ -1,10 +1,13 @@
+using DEngine.Core.Persistence;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Sessions;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Storage.Directories;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Migration;
+using DEngine.Storage.Pages;
 using DEngine.Storage.Snapshots;
 
 namespace DEngine.Storage.Backups;
@@ -40,6 +43,39 @@ internal static class BackupRestore
         if (Receive(source, snapshot, disk, machine, bump) is { } problem) throw new InvalidDataException($"Nothing was restored. {problem}");
     }
 
+    /// <summary>Whether a node could not write its pages beside a backup, and the backup's feature level allows <see cref="WriteAsPages"/>.</summary>
+    /// <param name="source">The backup, at its beginning; seekable.</param>
+    /// <param name="snapshot">What a first reading has found it to be.</param>
+    /// <param name="freeBytes">What the disk would have free beside the backup.</param>
+    /// <param name="options">The sizes of pages.</param>
+    public static bool NeedsPages(Stream source, SnapshotId snapshot, long freeBytes, PageOptions options)
+    {
+        Span<byte> header = stackalloc byte[SnapshotFormat.HeaderBytes];
+        source.ReadExactly(header);
+        source.Position -= header.Length;
+        return PagedIntake.IsNeeded(snapshot.Bytes, freeBytes, options) && !IsOld(source) && SnapshotFormat.LevelIn(header) >= FeatureLevel.Fifth;
+    }
+
+    /// <summary>As <see cref="Write"/>, but it leaves pages and a checkpoint, from which a node starts without a second copy of the data.</summary>
+    /// <param name="source">The backup, at its beginning; null: the disk has its file already, as <see cref="SnapshotName.Part"/>.</param>
+    /// <param name="snapshot">What a first reading has found it to be.</param>
+    /// <param name="disk">As for <see cref="Write"/>.</param>
+    /// <param name="options">The sizes of pages.</param>
+    /// <param name="beside">Makes the empty state machine that judges the content, with a given store in it.</param>
+    public static void WriteAsPages(Stream? source, SnapshotId snapshot, IDisk disk, PageOptions options, Func<IStateMachine, IStateMachine> beside)
+    {
+        var pages = new PageFiles(disk, new DiskPageReads(disk), options);
+        var store = new PagedStore(pages);
+        IStateMachine machine = beside(store);
+        using var owned = machine as IDisposable;
+        using var files = new PagedSnapshots(new SnapshotFiles(disk) { PortionBytes = options.PortionBytes }, pages, store) { PrefersPages = true };
+        _ = files.Open();
+        using SnapshotRestore restore = new Applier(machine, new SessionOptions()).BeginRestore();
+        long present = files.BeginReceive(snapshot);
+        bool isComplete = source is null ? present == snapshot.Bytes : TryCopy(source, snapshot, files);
+        if ((isComplete ? Finish(files, restore) : Changed) is { } problem) throw new InvalidDataException($"Nothing was restored. {problem}");
+    }
+
     /// <returns>Why the backup is of no use; null: it is in place.</returns>
     private static string? Receive(Stream source, SnapshotId snapshot, IDisk disk, IStateMachine machine, long bump)
     {
@@ -61,16 +97,26 @@ internal static class BackupRestore
         }
 
         _ = files.BeginReceive(snapshot);
+        return TryCopy(source, snapshot, files) ? Finish(files, restore) : Changed;
+    }
+
+    /// <returns>False: the source is not as long as the snapshot.</returns>
+    private static bool TryCopy(Stream source, SnapshotId snapshot, ISnapshotStorage files)
+    {
         byte[] buffer = new byte[64 << 10];
         long left = snapshot.Bytes;
         for (int count; (count = source.Read(buffer, 0, (int)Math.Min(left, buffer.Length))) > 0; left -= count) files.Receive(buffer.AsSpan(0, count));
-        if (left != 0) return Changed;
+        if (left != 0) return false;
         int rest = source.ReadAtLeast(buffer, buffer.Length, throwOnEndOfStream: false);
-        if (rest > 0 && !EtcdTrailer.Is(buffer.AsSpan(0, rest), snapshot.Bytes)) return Changed;
+        return rest == 0 || EtcdTrailer.Is(buffer.AsSpan(0, rest), snapshot.Bytes);
+    }
 
+    private static string? Finish(ISnapshotStorage files, SnapshotRestore restore)
+    {
         SnapshotCheck check;
         do check = files.FinishReceive(restore);
         while (check == SnapshotCheck.GoesOn);
+        if (restore.HasLackedSpace) throw new DiskFullException("No room for the pages of the backup.");
         return restore.LacksData ? OfWitness : check == SnapshotCheck.Wrong ? restore.Problem ?? Changed : restore.Membership is null ? null : OfNode;
     }
 

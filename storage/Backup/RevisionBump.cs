@@ -49,7 +49,7 @@ internal sealed class RevisionBump : IDisposable
         target.BeginWrite(backup.Last with { Index = bumped._index }, old is null ? SnapshotFormat.LevelIn(buffer) : FeatureLevel.First);
         var verifier = new SnapshotVerifier((in SnapshotChunkFound chunk, ReadOnlySpan<byte> piece) =>
         {
-            if (!chunk.IsSound || chunk.Section == SnapshotSection.End) return;
+            if (!chunk.IsSound || chunk.Section is SnapshotSection.End or SnapshotSection.Origin) return;
             if (old is null) bumped.Take(chunk.Section, piece);
             else old.Translate(chunk.Section, piece, target.Write);
         });

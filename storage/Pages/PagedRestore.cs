@@ -6,12 +6,17 @@ namespace DEngine.Storage.Pages;
 /// <summary>Builds a paged store: from a checkpoint's summaries, or from a whole snapshot, whose values go to new pages as they come.</summary>
 /// <param name="files">Of the directory.</param>
 /// <param name="volume">Empty; closed with this unless it has been taken.</param>
-/// <param name="loading">The checkpoint that is being loaded; null: none is.</param>
-internal sealed class PagedRestore(PageFiles files, PageVolume volume, Func<Manifest?> loading) : StoreRestore(new StoreEngine(files.Options.Fill, volume))
+/// <param name="store">Says which checkpoint is being loaded.</param>
+internal sealed class PagedRestore(PageFiles files, PageVolume volume, PagedStore store) : StoreRestore(new StoreEngine(files.Options.Fill, volume))
 {
     private bool _isOver;
     private bool _isFull;
     private bool _hasSwept;
+
+    public IReadOnlyList<Page> Pages => volume.Pages;
+
+    /// <summary>The disk space that it takes when all that it has read is written.</summary>
+    public long Bytes => volume.DiskBytes + volume.UnwrittenBytes + volume.Notes.KeptBytes;
 
     /// <summary>The store's from here on.</summary>
     public PageVolume TakeVolume()
@@ -23,21 +28,20 @@ internal sealed class PagedRestore(PageFiles files, PageVolume volume, Func<Mani
     /// <exception cref="DiskFullException">No room for the pages of a snapshot from a peer.</exception>
     public override void Read(ReadOnlySpan<byte> piece)
     {
-        if (piece.SequenceEqual(StoreCapture.PagesMark) && loading() is { } manifest)
+        if (piece.SequenceEqual(StoreCapture.PagesMark) && store.Loading is { } manifest)
         {
             Adopt(manifest);
             return;
         }
 
+        store.OnRestoring?.Invoke(this);
         base.Read(piece);
         if (_isFull || volume.UnwrittenBytes + volume.Notes.KeptBytes < volume.PageBytes) return;
-        RowStore rows = Engine.Keys.Rows;
-        rows.Seal();
-        volume.Apply(volume.TakeNotes(), rows.Table);
+        ApplyNotes();
         try
         {
             while (volume.TryWriteNext()) volume.WantsSave = true;
-            rows.EvictBelow(volume.Cache.EvictedBelow);
+            Engine.Keys.Rows.EvictBelow(volume.Cache.EvictedBelow);
         }
         catch (DiskFullException) when (files.IsStarting)
         {
@@ -47,10 +51,23 @@ internal sealed class PagedRestore(PageFiles files, PageVolume volume, Func<Mani
         }
     }
 
+    /// <summary>After the last piece: writes a page of the versions that are in none yet. False: there are none.</summary>
+    public bool TryWriteRest()
+    {
+        ApplyNotes();
+        return volume.TryWriteNext();
+    }
+
     public override void Dispose()
     {
         if (!_isOver) TakeVolume().Close();
         base.Dispose();
+    }
+
+    private void ApplyNotes()
+    {
+        Engine.Keys.Rows.Seal();
+        volume.Apply(volume.TakeNotes(), Engine.Keys.Rows.Table);
     }
 
     private void Adopt(Manifest manifest)

@@ -24,6 +24,10 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
     private SnapshotId _saved;
     private SnapshotId _receiving;
     private SnapshotRestore? _finishing;
+    private PagedIntake? _intake;
+
+    /// <summary>The free space that the last intake would have needed, which has run out of it.</summary>
+    private (SnapshotId Snapshot, long FreeBytes) _lacked;
     private PageScrub? _scrub;
 
     public bool MayUseReserve
@@ -46,6 +50,9 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
 
     /// <summary>Loads a checkpoint in another way, given the name of its file; null: it is loaded with all of its pages, or not at all.</summary>
     public Func<string, SnapshotId, SnapshotRestore, SnapshotId>? CheckpointLoader { get; set; }
+
+    /// <summary>A received snapshot becomes pages and a checkpoint even if the disk could hold it beside them.</summary>
+    public bool PrefersPages { get; init; }
 
     private ISetAsideSnapshots SetAsideFiles => snapshots;
 
@@ -131,25 +138,31 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
         return step with { EndsPass = _scrub is null };
     }
 
-    public long BeginReceive(SnapshotId snapshot) => snapshots.BeginReceive(_receiving = snapshot);
+    public long BeginReceive(SnapshotId snapshot)
+    {
+        EndIntake();
+        return snapshots.BeginReceive(_receiving = snapshot);
+    }
 
     public void Receive(ReadOnlySpan<byte> bytes) => snapshots.Receive(bytes);
 
     public SnapshotCheck FinishReceive(SnapshotRestore restore)
     {
-        // Found out before gigabytes are written, for the sender asks again and again.
-        if (restore != _finishing && store is not null && _receiving.Bytes > files.Options.PageBytes && files.Disk.FreeBytes < _receiving.Bytes)
-            throw new DiskFullException($"No room for the pages of a snapshot of {_receiving.Bytes} bytes.");
+        if (restore != _finishing && store is not null) _intake = BeginIntakeIfShort(store, restore);
         _finishing = null;
-        SnapshotCheck check = snapshots.FinishReceive(restore);
+        SnapshotCheck check = _intake is { } intake ? StepIntake(intake, restore) : snapshots.FinishReceive(restore);
         if (check == SnapshotCheck.GoesOn) _finishing = restore;
-        if (check == SnapshotCheck.Whole) files.Checkpoints.Remove(_receiving.Last);
+        if (check == SnapshotCheck.Whole && restore.KeptAs.IsNone) files.Checkpoints.Remove(_receiving.Last);
         return check;
     }
 
     public void Keep(SnapshotId snapshot) => snapshots.Keep(snapshot);
 
-    public void DropReceivedBefore(long index) => snapshots.DropReceivedBefore(index);
+    public void DropReceivedBefore(long index)
+    {
+        if (_receiving.Last.Index < index) EndIntake();
+        snapshots.DropReceivedBefore(index);
+    }
 
     public void MakeRoom()
     {
@@ -163,7 +176,45 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
         files.Sweep();
     }
 
-    public void Dispose() => snapshots.Dispose();
+    public void Dispose()
+    {
+        _intake?.Dispose();
+        snapshots.Dispose();
+    }
+
+    /// <returns>Null: the snapshot stays as it has come, and its pages are written beside it.</returns>
+    /// <exception cref="DiskFullException">Neither way fits. That is found out before gigabytes are written, for the sender asks again and again.</exception>
+    private PagedIntake? BeginIntakeIfShort(PagedStore paged, SnapshotRestore restore)
+    {
+        (long bytes, long free) = (_receiving.Bytes, files.Disk.FreeBytes);
+        if (!PrefersPages && !PagedIntake.IsNeeded(bytes, free, files.Options)) return null;
+        bool mayTake = PagedIntake.MayTake(snapshots.Part);
+        long needed = mayTake ? Math.Max(PagedIntake.FreeBytesMin(bytes, files.Options), _lacked.Snapshot == _receiving ? _lacked.FreeBytes : 0) : bytes;
+        if (free < needed) throw new DiskFullException($"No room for the pages of a snapshot of {bytes} bytes: they need {needed} more, and {free} are free.");
+        return mayTake ? new PagedIntake(files, paged, snapshots, _receiving, restore) : null;
+    }
+
+    private SnapshotCheck StepIntake(PagedIntake intake, SnapshotRestore restore)
+    {
+        SnapshotCheck check;
+        try
+        {
+            check = intake.Step();
+        }
+        catch (DiskFullException)
+        {
+            (check, restore.HasLackedSpace, _lacked) = (SnapshotCheck.Wrong, true, (_receiving, intake.ExtraBytes));
+        }
+
+        if (check != SnapshotCheck.GoesOn) EndIntake();
+        return check;
+    }
+
+    private void EndIntake()
+    {
+        _intake?.Discard();
+        _intake = null;
+    }
 
     private SnapshotId LoadWithPages(Func<SnapshotId, SnapshotRestore, SnapshotId> loadFile, string name, SnapshotId snapshot, SnapshotRestore restore)
     {

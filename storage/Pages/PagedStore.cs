@@ -53,6 +53,9 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
     /// <summary>The checkpoint that a start is loading.</summary>
     public Manifest? Loading { get; set; }
 
+    /// <summary>Told which restore takes a piece of a whole snapshot, for the restores of other state machines enclose it. The snapshots' thread.</summary>
+    public Action<PagedRestore>? OnRestoring { get; set; }
+
     public ulong StateDigest => Engine.Digest;
 
     public long UnwrittenBytes => _volume.Notes.KeptBytes + _volume.UnwrittenBytes;
@@ -126,7 +129,7 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
         _ => Capture(),
     };
 
-    public IStateRestore BeginRestore() => new PagedRestore(_files, new PageVolume(_files), () => Loading);
+    public IStateRestore BeginRestore() => new PagedRestore(_files, new PageVolume(_files), this);
 
     public void Restore(IStateRestore restore, long appliedIndex)
     {

@@ -19,6 +19,9 @@ public sealed partial class SnapshotFiles
     private long _partSynced;
     private SnapshotReader? _check;
 
+    /// <summary>The file of the snapshot that is being received. It stays this object's.</summary>
+    internal IDiskFile Part => _part ?? throw new InvariantViolationException("broken: a snapshot has been begun");
+
     /// <inheritdoc/>
     public long BeginReceive(SnapshotId snapshot)
     {
@@ -84,10 +87,7 @@ public sealed partial class SnapshotFiles
         if (isIt)
         {
             Sync(_part);
-            RenameOver(SnapshotName.Part(_partId), _partId.Last);
-            SyncDirectory();
-            Forget(_partId.Last);
-            _undecided.Add(_partId.Last);
+            NameReceived(SnapshotName.Part(_partId), _partId.Last);
         }
 
         _part.Dispose();
@@ -118,6 +118,25 @@ public sealed partial class SnapshotFiles
         }
     }
 
+    /// <summary>Makes a synced file the received snapshot of a position, durably.</summary>
+    internal void NameReceived(string name, LogPosition last)
+    {
+        RenameOver(name, last);
+        SyncDirectory();
+        Forget(last);
+        _undecided.Add(last);
+    }
+
+    /// <summary>Deletes <see cref="Part"/>, if there is one.</summary>
+    internal void DropPart()
+    {
+        if (_part is null) return;
+        _part.Dispose();
+        _part = null;
+        _disk.Delete(SnapshotName.Part(_partId));
+        _partId = default;
+    }
+
     /// <summary>Reads the next few pieces; false when there are more.</summary>
     private bool Check(IDiskFile part, SnapshotRestore restore, out bool isIt)
     {
@@ -130,7 +149,7 @@ public sealed partial class SnapshotFiles
             if (reader.Sound >= portionEnd) return false;
         }
 
-        isIt = reader.IsWhole && reader.Last == _partId.Last && reader.Checksum == _partId.Checksum && reader.Sound == _partId.Bytes;
+        isIt = reader.Is(_partId);
         return true;
     }
 

@@ -1,6 +1,7 @@
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Wal;
@@ -58,6 +59,9 @@ internal sealed class SnapshotReader
         reader.Rewind();
         return reader;
     }
+
+    /// <summary>Whether it has read this very snapshot, to its end.</summary>
+    public bool Is(SnapshotId snapshot) => IsWhole && Last == snapshot.Last && Checksum == snapshot.Checksum && Sound == snapshot.Bytes;
 
     /// <summary>Goes on with another handle of the same file.</summary>
     internal void Reopen(IDiskFile file) => _file = file;

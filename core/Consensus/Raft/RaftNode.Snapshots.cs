@@ -198,6 +198,12 @@ public sealed partial class RaftNode
         return replaces;
     }
 
+    /// <summary>After <see cref="OnSnapshotReceived"/>: the disk has a checkpoint of that state, and not the bytes that came.</summary>
+    internal void OnKeptAsCheckpoint(SnapshotId received, SnapshotId checkpoint)
+    {
+        if (Snapshot == received) (Snapshot, HasCheckpoint) = (checkpoint, true);
+    }
+
     private bool MendsState(LogPosition last) => IsStateDamaged && !IsLeader && last.Index >= CommitIndex;
 
     /// <summary>A snapshot without data has been thrown away. If this node has learned meanwhile that it is a witness, the leader sends it again.</summary>

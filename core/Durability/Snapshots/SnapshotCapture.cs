@@ -64,6 +64,9 @@ public sealed class SnapshotCapture : IDisposable
     /// <summary>See <see cref="SnapshotSection.ArchivedMembers"/>; null: this is for no archive, or they have been written.</summary>
     internal Membership? ArchivedMembers { private get; set; }
 
+    /// <summary>See <see cref="SnapshotSection.Origin"/>; none: it is not needed, or has been written.</summary>
+    internal HistoryId Origin { private get; set; }
+
     /// <summary>What a witness keeps in place of a snapshot.</summary>
     internal static SnapshotCapture WithoutData(LogPosition last, Membership? membership) =>
         new(last, membership, null, null, 0, 0, TimeSpan.Zero) { Level = membership?.Level ?? default };
@@ -86,6 +89,14 @@ public sealed class SnapshotCapture : IDisposable
         {
             output.Write(MembershipFormat.Write(archived));
             ArchivedMembers = null;
+            return true;
+        }
+
+        section = SnapshotSection.Origin;
+        if (!Origin.IsNone)
+        {
+            output.Write(SnapshotOrigin.Write(Origin));
+            Origin = HistoryId.None;
             return true;
         }
 

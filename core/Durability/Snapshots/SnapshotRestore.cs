@@ -7,6 +7,7 @@ using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Sessions;
 using DEngine.Core.StateMachine.Times;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
 
 namespace DEngine.Core.Snapshots;
 
@@ -46,6 +47,15 @@ public sealed class SnapshotRestore : IDisposable
 
     /// <summary>See <see cref="SnapshotSection.ArchivedMembers"/>; null: the snapshot is of no archive.</summary>
     internal Membership? ArchivedMembers { get; private set; }
+
+    /// <summary>See <see cref="SnapshotSection.Origin"/>; none: the snapshot does not say.</summary>
+    internal HistoryId Origin { get; private set; }
+
+    /// <summary>The checkpoint that the storage has written in place of a received snapshot; none: it keeps the snapshot as it came.</summary>
+    internal SnapshotId KeptAs { get; set; }
+
+    /// <summary>The disk has become full while a received snapshot was read, and its bytes are gone.</summary>
+    internal bool HasLackedSpace { get; set; }
 
     /// <summary>The feature level in the header of the snapshot that a node starts with. A backup has no <see cref="Membership"/> to say it.</summary>
     internal FeatureLevel BackupLevel { get; set; }
@@ -128,6 +138,9 @@ public sealed class SnapshotRestore : IDisposable
                 break;
             case SnapshotSection.ArchivedMembers:
                 ArchivedMembers = MembershipFormat.TryRead(piece);
+                break;
+            case SnapshotSection.Origin:
+                Origin = SnapshotOrigin.Read(piece);
                 break;
             default:
                 throw new InvalidDataException($"A snapshot holds a section of kind {(byte)section}, which this version does not know.");

@@ -39,4 +39,7 @@ public enum SnapshotSection : byte
 
     /// <summary>The members of the cluster whose archive has this backup (<see cref="MembershipFormat"/>). Only a replay of that archive uses them. From feature level 0.4 on.</summary>
     ArchivedMembers = 11,
+
+    /// <summary>Names the backup whose state this is, in a file without members that is not that backup itself. From feature level 0.5 on.</summary>
+    Origin = 12,
 }

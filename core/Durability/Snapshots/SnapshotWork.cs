@@ -409,6 +409,6 @@ public sealed class SnapshotWork(
 
         restore.Dispose();
         if (restore is { LacksData: true, NeedsData: true }) return new SnapshotResult.NotAgreed(snapshot);
-        return new SnapshotResult.Stored(snapshot, 0) { Problem = restore.Problem };
+        return new SnapshotResult.Stored(snapshot, 0) { Problem = restore.Problem, IsFull = restore.HasLackedSpace };
     }
 }

@@ -1,7 +1,9 @@
+using DEngine.Core.Members;
 using DEngine.Core.Pacing;
 using DEngine.Core.Raft;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
+using DEngine.Protocol.Identity;
 
 namespace DEngine.Core.Nodes;
 
@@ -22,8 +24,7 @@ internal sealed class OfferScheduler(RaftNode raft, Applier applier, PageKeeper 
         if (!IsWanted || !pages.WritesCheckpoints || raft.IsStateDamaged || now < _retryAt || !applier.CanCapture) return;
         using MachineTimer.Scope timed = timer.Time(nameof(IStateMachine.Capture), applier.AppliedIndex);
         raft.OnReadBegun(now);
-        SnapshotCapture capture = applier.CaptureFor(new CapturePurpose.Offer(), raft.MembershipAt(applier.AppliedIndex));
-        raft.Offers.Begin(pages.Store.BeginOffer(capture), now);
+        raft.Offers.Begin(pages.Store.BeginOffer(Capture()), now);
     }
 
     /// <summary>The snapshot thread has read the offer once to learn its length and checksum. If that has failed, the offer has no id.</summary>
@@ -33,5 +34,16 @@ internal sealed class OfferScheduler(RaftNode raft, Applier applier, PageKeeper 
         raft.Offers.OnMeasured(offer);
         pages.OnOfferMeasured(offer);
         if (offer.Id.IsNone) _retryAt = now + retryInterval;
+    }
+
+    private SnapshotCapture Capture()
+    {
+        Membership members = raft.MembershipAt(applier.AppliedIndex);
+        if (!members.IsInitial || raft.History.Backup == 0 || applier.Level < FeatureLevel.Fifth) return applier.CaptureFor(new CapturePurpose.Offer(), members);
+
+        // The state is still that of a backup, which was restored into pages. A peer that restarts with it has to find the same history (Z6).
+        SnapshotCapture capture = applier.CaptureFor(new CapturePurpose.Offer(), level: applier.Level);
+        capture.Origin = raft.History;
+        return capture;
     }
 }

@@ -37,7 +37,7 @@ public sealed record NodeRecovery
     /// The history that storage belongs to before a cluster is formed with it: that of the backup which it was restored from. None: it is empty, or the
     /// configuration of its members says which.
     /// </summary>
-    public HistoryId History => Restore is { Membership: null } ? HistoryId.OfBackup(Snapshot) : HistoryId.None;
+    public HistoryId History => Restore is not { Membership: null } ? HistoryId.None : Restore.Origin.IsNone ? HistoryId.OfBackup(Snapshot) : Restore.Origin;
 
     /// <summary>The members, as storage knows them; null: it belongs to no cluster yet.</summary>
     public Membership? Members
