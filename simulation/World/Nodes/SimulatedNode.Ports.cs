@@ -272,7 +272,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         if (_snapshots.IsIdle && Running.Raft.Effects.Snapshots.Count == 0) Holdings.OnIdle();
 
         // What it does not take over it has not promised anything about.
-        if (result is SnapshotResult.Received received && Running.Raft.Snapshot == received.Snapshot)
+        if (result is SnapshotResult.Received received && Running.Raft.Snapshot == (received.Restore.KeptAs.IsNone ? received.Snapshot : received.Restore.KeptAs))
             Home.Checker.OnSnapshot(Position, Id, received.Snapshot, isOwn: false);
         bool isMended = wasDamaged && Pages!.Store.Damage is null && result is SnapshotResult.Received;
         if (isMended) _world.Contents.Add(Quantity.MendedStates);
