@@ -63,7 +63,27 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
     /// <returns>Why acknowledged entries may be missing; empty: none is.</returns>
     /// <exception cref="LostValueException">The saved state or an entry needs a damaged value.</exception>
     /// <exception cref="IOException">The directory holds no data, or cannot be read.</exception>
-    public string Write(IStateMachine machine, Action<ReadOnlyMemory<byte>> receive)
+    public string Write(IStateMachine machine, Action<ReadOnlyMemory<byte>> receive) => Read(machine, (applier, level, _) =>
+    {
+        using SnapshotCapture capture = applier.Capture(level: level);
+        var writer = new BackupWriter(capture);
+        Salvage?.OnWriting();
+        while (writer.Next() is { IsEmpty: false } bytes) receive(bytes);
+    });
+
+    /// <summary>As <see cref="Write"/>, but the result is a checkpoint in the copy, with its pages. Needs <see cref="Pages"/>.</summary>
+    /// <returns>With the names of those files. Null: the feature level allows no checkpoint.</returns>
+    public (string Missing, string[] Files)? WriteCheckpoint(IStateMachine machine)
+    {
+        string[]? files = null;
+        string missing = Read(machine, (applier, level, snapshots) =>
+            files = applier.Level >= FeatureLevel.Third ? Pages!.WriteCheckpoint(applier, level, snapshots) : null);
+        return files is null ? null : (missing, files);
+    }
+
+    /// <param name="machine">Empty.</param>
+    /// <param name="save">Gets all that the copy holds, and its feature level.</param>
+    private string Read(IStateMachine machine, Action<Applier, FeatureLevel, PagedSnapshots> save)
     {
         // Without a segment there is no log to open, and the snapshots are all that is left.
         if (!copy.List().Any(name => SegmentName.TryParse(name, out _) || SegmentName.TryParseAgain(name, out _))) copy.Delete(HardStateFile.Name);
@@ -87,10 +107,7 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
         if (RootAccount.IsMissing(directory.Logins, applier.Access.State, found.Members?.Losses ?? default)) Append(applier, RootAccount.Requiring);
         if (RootPassword is { } password) Append(applier, RootAccount.Resetting(password));
         (machine as IMachineSetHolder)?.Set.PrepareCapture(snapshots, found.Snapshot);
-        using SnapshotCapture capture = applier.Capture(level: applier.Level > found.Level ? applier.Level : found.Level);
-        var writer = new BackupWriter(capture);
-        Salvage?.OnWriting();
-        while (writer.Next() is { IsEmpty: false } bytes) receive(bytes);
+        save(applier, applier.Level > found.Level ? applier.Level : found.Level, snapshots);
         string missing = found.Storage.Recovery switch
         {
             RecoveryReason.None => isEndUnknown ? "The log is missing, or the file hard-state, which says where it must end" : "",

@@ -1,8 +1,10 @@
 using System.Buffers;
+using DEngine.Core.Nodes;
 using DEngine.Core.Persistence;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.Identity;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Pages;
 using DEngine.Storage.Snapshots;
@@ -20,18 +22,20 @@ internal sealed class DirectoryPages : IDisposable
     /// <summary>Values are read once or twice, and no log needs a reserve.</summary>
     private static readonly PageOptions Options = new() { CacheBytes = 1 << 20, ReserveBytes = 0 };
 
-    private readonly SharedPageReads _reads;
     private readonly PageFiles _files;
 
     /// <param name="copy">Gets new pages, and loses those that nothing needs.</param>
     public DirectoryPages(RealDisk copy)
+        : this(new PageFiles(copy, new SharedPageReads(copy), Options))
     {
-        _reads = new SharedPageReads(copy);
-        _files = new PageFiles(copy, _reads, Options);
-        Store = new PagedStore(_files);
     }
 
+    private DirectoryPages(PageFiles files) => (_files, Store) = (files, new PagedStore(files));
+
     public PagedStore Store { get; }
+
+    /// <summary>For a copy that shares its pages with the directory. Cleaning those would take disk space, and free none.</summary>
+    public static DirectoryPages WithoutCleaning(IDisk copy) => new(new PageFiles(copy, new DiskPageReads(copy), Options with { DeadBytesMin = long.MaxValue }));
 
     /// <summary>They load into <see cref="Store"/>. The caller disposes of them.</summary>
     public PagedSnapshots CreateSnapshots() => new(new SnapshotFiles(_files.Disk), _files, Store);
@@ -49,6 +53,22 @@ internal sealed class DirectoryPages : IDisposable
         for (StoreJob? sweep = Store.BeginSweep(); sweep?.Step() == true;) { }
     }
 
+    /// <summary>Writes the published state as a checkpoint without members, which begins a new cluster as a backup does.</summary>
+    /// <returns>The names of the checkpoint and of its pages, whose contents are durable.</returns>
+    public string[] WriteCheckpoint(Applier applier, FeatureLevel level, PagedSnapshots snapshots)
+    {
+        using SnapshotCapture capture = applier.CaptureFor(new CapturePurpose.Checkpoint(), level: level);
+        using IPageWriting pages = Store.BeginSave(snapshotBytes: 0);
+        while (pages.Step(isRoomShort: false)) { }
+        snapshots.MayUseReserve = true;
+        snapshots.BeginWrite(capture.Last, capture.Level);
+        foreach (byte[] listed in pages.Manifest()) snapshots.Write(SnapshotSection.Pages, listed);
+        snapshots.Write(SnapshotSection.Ages, HistoryAges.Unknown);
+        var piece = new ArrayBufferWriter<byte>();
+        for (; capture.WriteNext(piece, out SnapshotSection section); piece.ResetWrittenCount()) snapshots.Write(section, piece.WrittenSpan);
+        return [SnapshotName.Of(snapshots.FinishWrite().Last), .. Store.Volume.Pages.Select(static page => PageName.Of(page.Number))];
+    }
+
     /// <summary>Reads the values of the published state and its history.</summary>
     /// <exception cref="StorageDamagedException">One is damaged.</exception>
     public void ReadAllValues()
@@ -58,5 +78,5 @@ internal sealed class DirectoryPages : IDisposable
         while (capture.WriteNext(piece)) piece.ResetWrittenCount();
     }
 
-    public void Dispose() => _reads.Dispose();
+    public void Dispose() => (_files.Reads as IDisposable)?.Dispose();
 }

@@ -1,6 +1,7 @@
 using System.Text;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Migration;
+using DEngine.Storage.Pages;
 
 namespace DEngine.Storage.Directories;
 
@@ -18,6 +19,9 @@ internal sealed class DirectoryChange : IDisposable
     private bool _isCommitted;
 
     private DirectoryChange(IDisk disk, bool wasUnfinished) => (_disk, _wasUnfinished) = (disk, wasUnfinished);
+
+    /// <summary>What a file is called in the directory that a recover writes to the disk of <see cref="BeginRecover"/>.</summary>
+    public static string StagedNameOf(string name) => StagedPrefix + name;
 
     /// <summary>The command that was interrupted in this directory; null: none. Changes nothing.</summary>
     public static ChangeKind? FindUnfinished(IDisk disk)
@@ -74,7 +78,7 @@ internal sealed class DirectoryChange : IDisposable
 
     /// <summary>Puts one snapshot in the place of the node's files. Until that snapshot is durable, those files are not touched.</summary>
     /// <param name="disk">Has no unfinished change.</param>
-    /// <param name="write">Writes the snapshot durably to the disk that it is given. Returns a note, which <see cref="FinishRecover"/> hands back.</param>
+    /// <param name="write">Writes the snapshot and its pages durably to the disk that it is given. Returns a note, which <see cref="FinishRecover"/> hands back.</param>
     public static void BeginRecover(IDisk disk, Func<IDisk, string> write)
     {
         try
@@ -113,7 +117,7 @@ internal sealed class DirectoryChange : IDisposable
 
         disk.SyncDirectory();
 
-        // The new snapshot gets its name only when all old files have left. So if it has its name, it is the one file of a node here.
+        // The new snapshot gets its name only when all old files have left, and its pages get theirs after it. So if it has its name, no old file is here.
         using var staged = new StagedFiles(disk, StagedPrefix);
         if (staged.List().FirstOrDefault(NodeFiles.IsWholeSnapshot) is { } snapshot)
         {
@@ -122,6 +126,9 @@ internal sealed class DirectoryChange : IDisposable
             disk.Rename(StagedPrefix + snapshot, snapshot);
         }
 
+        string[] pages = [.. staged.List().Where(static name => PageName.TryParse(name, out _))];
+        if (pages.Length > 0) disk.SyncDirectory();
+        foreach (string page in pages) disk.Rename(StagedPrefix + page, page);
         Unmark(disk, ChangeKind.Recover);
         return Encoding.UTF8.GetString(note);
     }

@@ -16,9 +16,11 @@ public sealed class InterruptedChangeTests : SnapshotDirectory
 
     private static readonly string[] OwnFiles = ["identity.pem", "node.toml", "snapshot-monday.snap", "wal-notes.txt"];
 
-    /// <summary>The old snapshot has the name that the new one gets.</summary>
+    /// <summary>The old snapshot and the old page have the names that those of a recover get.</summary>
     private static readonly string[] OldFiles =
         ["hard-state", "identity", "snapshot-0000000000000001.page", "snapshot-000000000000000a-0000000000000003.snap", "wal-0000000000000001.log"];
+
+    private static readonly string[] NewPages = ["snapshot-0000000000000001.page", "snapshot-0000000000000002.page"];
 
     private readonly byte[] _backup;
     private readonly SnapshotId _id;
@@ -37,7 +39,7 @@ public sealed class InterruptedChangeTests : SnapshotDirectory
         Run(change, undisturbed);
         string after = Contents(undisturbed);
         Assert.Equal(change == ChangeKind.Reset ? [] : [_backup], undisturbed.List().Where(name => name == OldFiles[3]).Select(undisturbed.Peek));
-        Assert.Equal(change == ChangeKind.Recover ? OldFiles.Select(name => Kept + name) : [], undisturbed.List().Except([.. OwnFiles, OldFiles[3]]));
+        Assert.Equal(change == ChangeKind.Recover ? [.. OldFiles.Select(name => Kept + name), .. NewPages] : [], undisturbed.List().Except([.. OwnFiles, OldFiles[3]]));
         Assert.Subset(undisturbed.List().ToHashSet(), OwnFiles.ToHashSet());
 
         int refusals = 0;
@@ -171,6 +173,13 @@ public sealed class InterruptedChangeTests : SnapshotDirectory
             DirectoryChange.BeginRecover(disk, staged =>
             {
                 BackupRestore.Write(source, _id, staged, new PieceCounter());
+                foreach (string page in NewPages)
+                {
+                    using IDiskFile file = staged.Create(page);
+                    file.Write(0, "new"u8);
+                    file.Sync();
+                }
+
                 return Note;
             });
         }

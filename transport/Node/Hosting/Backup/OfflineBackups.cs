@@ -1,10 +1,14 @@
 using DEngine.Core.StateMachine.Named;
 using DEngine.Engine;
+using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
+using DEngine.StateMachines;
 using DEngine.Storage.Backups;
 using DEngine.Storage.Backups.Salvaging;
 using DEngine.Storage.Directories;
 using DEngine.Storage.Disk;
+using DEngine.Storage.Pages;
+using DEngine.Storage.Snapshots;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -15,8 +19,11 @@ internal static partial class OfflineBackups
 {
     public const string EtcdAdvice = "Start an etcd on it, and run 'dengine import --from-etcd'";
 
-    /// <summary>A start writes the data a second time, into pages, and then needs the reserve of a full disk.</summary>
+    /// <summary>A start writes a whole snapshot's data a second time, into pages, and then needs the reserve of a full disk.</summary>
     private const long StartReserveBytes = 16 << 20;
+
+    /// <summary>A restore reads no value back.</summary>
+    private static readonly PageOptions Pages = new() { CacheBytes = 1 << 20 };
 
     /// <summary>Writes all that the directory of a stopped node holds as a backup. The other parameters are those of <see cref="StoppedDirectory.Read"/>.</summary>
     /// <returns>Why acknowledged entries may be missing; empty: none is.</returns>
@@ -39,7 +46,7 @@ internal static partial class OfflineBackups
     public static (SnapshotContent Content, string? Warning) Restore(OfflineDirectory target, Func<string> fetch, long bump, Action<double>? onProgress = null)
     {
         using DirectoryChange change = target.BeginRestore();
-        SnapshotContent content = Install(fetch(), target.Disk, bump, services: null, refusesUnusable: true, onProgress);
+        SnapshotContent content = Install(fetch(), target.Disk, bump, services: null, refusesUnusable: true, onProgress: onProgress);
         target.DeleteScratchFolder();
         change.Commit();
         return (content, WarningOfRoom(target));
@@ -57,7 +64,7 @@ internal static partial class OfflineBackups
         try
         {
             // Released programs can restore a whole backup that no node starts from, so that is only warned of.
-            content = await Task.Run(() => Install(copy.Name, target.Disk, bumpRevision, services, refusesUnusable: false), cancellationToken).ConfigureAwait(false);
+            content = await Task.Run(() => Install(copy.Name, target.Disk, bumpRevision, services, refusesUnusable: false, mayMove: true), cancellationToken).ConfigureAwait(false);
         }
         catch (RestoreRefusedException refused)
         {
@@ -87,18 +94,21 @@ internal static partial class OfflineBackups
     {
         string missing = target.Replace(staged =>
         {
+            if (PagedRecover.IsNeeded(target) && PagedRecover.TryStage(target, rootPassword) is { } shared) return shared;
             FileStream backup = target.CreateScratchFile("backup");
             string note;
             using (backup) note = StoppedDirectory.Read(target.FullPath, backup.Name, bytes => backup.Write(bytes.Span), rootPassword: rootPassword, isLocked: true);
             _ = Install(backup.Name, staged, bump: 0, services: null, refusesUnusable: false);
             return note;
         });
-        return target.FindSnapshot() is { } found ? (found.Last.Index, missing, WarningOfRoom(target))
+        return target.FindSnapshot() is { } found ? (found.Last.Index, missing, WarningOfRoom(target) ?? WarningOfOldFiles(target))
             : throw new IOException($"The recovered snapshot is missing from {target.FullPath}. The old files are in {target.KeptPath}: move them back, and recover again.");
     }
 
     /// <summary>Checks a backup, and writes it to a disk that has no files of a node. It reads the file twice.</summary>
-    private static SnapshotContent Install(string file, IDisk disk, long bump, EngineServices? services, bool refusesUnusable, Action<double>? onProgress = null)
+    /// <remarks>With <c>mayMove</c> the file is a temporary one on the same volume, which is used up in place of a copy if room is short.</remarks>
+    private static SnapshotContent Install(
+        string file, IDisk disk, long bump, EngineServices? services, bool refusesUnusable, bool mayMove = false, Action<double>? onProgress = null)
     {
         double bytesToRead = onProgress is null ? 0 : 2 * new FileInfo(file).Length;
         SnapshotContent content = SnapshotContent.Read(file, onProgress is null ? null : position => onProgress(position / bytesToRead));
@@ -109,9 +119,24 @@ internal static partial class OfflineBackups
         }
 
         if (RevisionBump.RefusalOf(bump, content.Verifier.Last.Index) is { } refusal) throw new RestoreRefusedException(RestoreRefusal.Bump, file, refusal);
-        using StateMachineSet machines = StoppedDirectory.MachinesForJudging(services);
+        SnapshotId id = content.Verifier.Id;
         using FileStream source = WatchedFile.Open(file, onProgress is null ? null : position => onProgress(0.5 + (position / bytesToRead)));
-        BackupRestore.Write(source, content.Verifier.Id, disk, machines, bump);
+        if (bump != 0 || !BackupRestore.NeedsPages(source, id, disk.FreeBytes - id.Bytes, Pages))
+        {
+            using StateMachineSet machines = StoppedDirectory.MachinesForJudging(services);
+            BackupRestore.Write(source, id, disk, machines, bump);
+        }
+        else if (mayMove && disk is RealDisk volume)
+        {
+            source.Dispose();
+            File.Move(file, Path.Combine(volume.DirectoryPath, SnapshotName.Part(id)));
+            BackupRestore.WriteAsPages(source: null, id, disk, Pages, new HostedMachines(services).Beside);
+        }
+        else
+        {
+            BackupRestore.WriteAsPages(source, id, disk, Pages, new HostedMachines(services).Beside);
+        }
+
         return content;
     }
 
@@ -122,6 +147,10 @@ internal static partial class OfflineBackups
             : $"the volume has {free >> 20} MiB left, and the node needs {needed >> 20} MiB beside the backup before it takes any write, even a deletion. "
                 + "Enlarge the volume before you start it";
     }
+
+    /// <summary>A recover leaves pages only on a volume that is short of room.</summary>
+    private static string? WarningOfOldFiles(OfflineDirectory target) => !target.Disk.List().Any(static name => PageName.TryParse(name, out _)) ? null
+        : $"room is short on this volume, and deleted keys may free none while {target.KeptPath} is there. Delete that folder as soon as the cluster runs";
 
     [LoggerMessage(810, LogLevel.Warning, "The backup is restored to {Directory}, but {Warning}")]
     private static partial void RestoredWithWarning(ILogger logger, string directory, string warning);

@@ -76,19 +76,19 @@ internal static class StoppedDirectory
         string Write(RealDisk copy, IStateMachine empty, DirectoryPages? pages, LostValueException? earlierFailure)
         {
             using StateMachineSet machines = new HostedMachines(services).Beside(empty);
-            var backup = new DirectoryBackup(copy, MachineRun.Id)
-            {
-                OtherLog = FasterLogStorage.IsIn(copy) ? (life, keep) => new FasterLogStorage(copy, new FasterLogOptions { LifeKnown = life, KeepEntry = keep }) : null,
-                OwnerOfOtherLog = FasterLogStorage.OwnerOf(copy),
-                RootPassword = password,
-                HasMachineNote = new MachineNote(MachineNote.Memory, WriteAheadLog.OwnerOf(copy)).IsThere,
-                Pages = pages,
-                EarlierFailure = earlierFailure,
-                Salvage = salvage,
-            };
-            string missing = backup.Write(machines, receive);
-            return copy.Exists(LostLogNote.Name) ? LostLogNote.What : missing;
+            return MissingIn(copy, BackupOf(copy, copy, pages, password, earlierFailure, salvage).Write(machines, receive));
         }
+    }
+
+    /// <inheritdoc cref="DirectoryBackup.WriteCheckpoint"/>
+    /// <param name="copy">Of the directory.</param>
+    /// <param name="fasterFiles">Has the copy's log, if that is on FASTER.</param>
+    /// <param name="pages">On the copy.</param>
+    /// <param name="rootPassword">Null: it stays as it is.</param>
+    public static (string Missing, string[] Files)? WriteCheckpoint(IDisk copy, RealDisk fasterFiles, DirectoryPages pages, PasswordHash? rootPassword)
+    {
+        using StateMachineSet machines = new HostedMachines(null).Beside(pages.Store);
+        return BackupOf(copy, fasterFiles, pages, rootPassword).WriteCheckpoint(machines) is var (missing, files) ? (MissingIn(copy, missing), files) : null;
     }
 
     /// <summary>It can be restored and counted in the memory of its keys, and neither read nor saved.</summary>
@@ -96,6 +96,21 @@ internal static class StoppedDirectory
 
     /// <summary>Judges a backup. The application's state machines that are not given pass as bytes.</summary>
     public static StateMachineSet MachinesForJudging(EngineServices? services = null) => new HostedMachines(services).Beside(StoreForJudging());
+
+    private static DirectoryBackup BackupOf(
+        IDisk copy, RealDisk fasterFiles, DirectoryPages? pages, PasswordHash? rootPassword, LostValueException? earlierFailure = null, Salvage? salvage = null) =>
+        new(copy, MachineRun.Id)
+        {
+            OtherLog = FasterLogStorage.IsIn(copy) ? (life, keep) => new FasterLogStorage(fasterFiles, new FasterLogOptions { LifeKnown = life, KeepEntry = keep }) : null,
+            OwnerOfOtherLog = FasterLogStorage.OwnerOf(copy),
+            RootPassword = rootPassword,
+            HasMachineNote = new MachineNote(MachineNote.Memory, WriteAheadLog.OwnerOf(copy)).IsThere,
+            Pages = pages,
+            EarlierFailure = earlierFailure,
+            Salvage = salvage,
+        };
+
+    private static string MissingIn(IDisk copy, string missing) => copy.Exists(LostLogNote.Name) ? LostLogNote.What : missing;
 
     /// <exception cref="IOException">The directory holds no files of a node, or a command has left it half changed.</exception>
     private static string[] FilesIn(string directory)

@@ -1,0 +1,72 @@
+using DEngine.Engine;
+using DEngine.Protocol.Access;
+using DEngine.Storage;
+using DEngine.Storage.Backups;
+using DEngine.Storage.Directories;
+using DEngine.Storage.Disk;
+using DEngine.Storage.Pages;
+
+namespace DEngine.Directories;
+
+/// <summary>
+/// A recover on a volume that has no room for copies of the data. It applies the log, and writes a checkpoint without members that names the node's own pages.
+/// Pages never change, so the old files and the new ones share them by hard links.
+/// </summary>
+internal static class PagedRecover
+{
+    /// <summary>The ordinary recover makes up to three copies of the directory, and the start after it a fourth.</summary>
+    private const int CopiesMax = 4;
+
+    /// <summary>Whether the directory has pages, and its volume may be too small for the ordinary recover.</summary>
+    public static bool IsNeeded(OfflineDirectory target)
+    {
+        string[] names = [.. target.Disk.List().Where(NodeFiles.Includes)];
+        return names.Any(static name => PageName.TryParse(name, out _)) && !OwnLog.IsIn(target.Disk)
+            && target.Disk.FreeBytes / CopiesMax < names.Sum(name => new FileInfo(Path.Combine(target.FullPath, name)).Length);
+    }
+
+    /// <summary>Writes the new files under their staged names, for <see cref="DirectoryChange.BeginRecover"/>. The node's files stay as they are.</summary>
+    /// <returns>Why acknowledged entries may be missing; empty: none is. Null: only the ordinary recover can do it, and nothing is staged.</returns>
+    public static string? TryStage(OfflineDirectory target, string? rootPassword)
+    {
+        PasswordHash? password = rootPassword is null ? null : StoreAuth.Hash(rootPassword, PasswordHash.DefaultIterations);
+        string[] names = [.. target.Disk.List().Where(NodeFiles.Includes)];
+        using var scratch = new ScratchFolder(Path.Combine(target.MakeScratchFolder(), "pages"));
+        using var own = new RealDisk(scratch.Path);
+        using var original = new ReadOnlyDisk(target.FullPath);
+
+        // FASTER uses its files from threads of its own, which the overlay does not allow.
+        foreach (string name in names.Where(IsOfFaster)) File.Copy(Path.Combine(target.FullPath, name), Path.Combine(scratch.Path, name));
+        using var copy = new OverlayDisk(original, names.Where(static name => !IsOfFaster(name)), own);
+        (string Missing, string[] Files)? written;
+        try
+        {
+            using DirectoryPages pages = DirectoryPages.WithoutCleaning(copy);
+            written = StoppedDirectory.WriteCheckpoint(copy, own, pages, password);
+        }
+        catch (LostValueException)
+        {
+            // An older snapshot or the log may still have the value.
+            return null;
+        }
+
+        foreach (string name in written?.Files ?? [])
+        {
+            string staged = Path.Combine(target.FullPath, DirectoryChange.StagedNameOf(name));
+            if (copy.OriginalOf(name) is not { } shared) File.Move(Path.Combine(scratch.Path, name), staged);
+            else if (!HardLink.TryMake(Path.Combine(target.FullPath, shared), staged)) CopyDurably(Path.Combine(target.FullPath, shared), staged);
+            target.Disk.Owner?.Take(staged);
+        }
+
+        return written?.Missing;
+    }
+
+    private static bool IsOfFaster(string name) => name.StartsWith("faster-log.", StringComparison.Ordinal);
+
+    private static void CopyDurably(string path, string newPath)
+    {
+        File.Copy(path, newPath);
+        using var file = new FileStream(newPath, FileMode.Open, FileAccess.Write);
+        file.Flush(flushToDisk: true);
+    }
+}
