@@ -296,7 +296,17 @@ public sealed partial class RaftNode
 
         // A newer state may take a save, which would make another peer begin again.
         if (_progress.HasCatchUpBeside(peer)) return;
-        peer.Renewal.RenewIfStalled(CommitIndex, StateBytes, _options.ElectionTimeoutMax * ShrunkStallTimeouts, TransferPatience, _now);
+        TimeSpan since = _now - peer.Renewal.StallMax(StateBytes, _options.ElectionTimeoutMax * ShrunkStallTimeouts, TransferPatience);
+        if (!peer.Renewal.HasStalledSince(since)) return;
+
+        // All peers share one offer. So it stays while any of them gets on, and is then replaced for all.
+        if (transfer.Offer is { } offer && offer == Offers.Current)
+        {
+            if (_progress.HasProgressOn(offer, since)) return;
+            Offers.Close();
+        }
+
+        peer.Renewal.Renew(CommitIndex, StateBytes, _now);
     }
 
     /// <summary>The index that a snapshot has to reach, so that the peer can go on from it.</summary>

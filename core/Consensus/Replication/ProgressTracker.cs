@@ -1,5 +1,6 @@
 using DEngine.Core.Members;
 using DEngine.Core.Raft;
+using DEngine.Core.Snapshots;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Replication;
@@ -138,6 +139,17 @@ internal sealed class ProgressTracker(NodeId self, RaftOptions options)
         foreach (PeerProgress peer in _peers)
         {
             if (peer != excepted && peer.CatchUp.IsUnderWay) return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>Whether any peer has got on with an offer since an instant.</summary>
+    public bool HasProgressOn(StateOffer offer, TimeSpan since)
+    {
+        foreach (PeerProgress peer in _peers)
+        {
+            if (peer.Transfer?.Offer == offer && peer.Renewal.HasMovedSince(since)) return true;
         }
 
         return false;

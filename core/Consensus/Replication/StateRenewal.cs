@@ -16,6 +16,9 @@ internal sealed class StateRenewal
     private long _stateBytes;
     private long _progress;
     private TimeSpan _stalledSince;
+
+    /// <summary>When the peer last made progress, or had taken all that the leader had sent; null: never.</summary>
+    private TimeSpan? _movedAt;
     private TimeSpan _renewedAt;
     private int _patienceGrowth = 1;
 
@@ -33,27 +36,34 @@ internal sealed class StateRenewal
         if (transfer is null && now - _renewedAt > patience) Index = 0;
         if (transfer is not { IsAsking: false }) _storeBytes = Math.Max(_storeBytes, storeBytes);
         if (!isAnswering || transfer is not { WaitsForPeer: true } || transfer.Progress > _progress) _stalledSince = now;
+        if (transfer?.Progress > _progress || (isAnswering && transfer is { IsAsking: false, WaitsForPeer: false })) _movedAt = now;
         (_progress, _stateBytes) = (transfer?.Progress ?? 0, transfer?.Snapshot.Bytes ?? 0);
     }
 
-    /// <summary>Asks for the present state if the transfer has stalled for long enough.</summary>
-    /// <param name="commitIndex">The leader's.</param>
+    /// <summary>So long the transfer may stall before it is renewed.</summary>
     /// <param name="storeBytes">The store's present size.</param>
     /// <param name="patienceIfShrunk">Short, because the store's size shows that a renewal is worth its cost.</param>
     /// <param name="patience">
     /// For any other change, such as a small deletion or one in the application's state machines. It doubles each time, so that a peer that is only slow gets
     /// the time that it needs.
     /// </param>
-    /// <param name="now">The instant of the pass.</param>
-    public void RenewIfStalled(long commitIndex, long storeBytes, TimeSpan patienceIfShrunk, TimeSpan patience, TimeSpan now)
+    public TimeSpan StallMax(long storeBytes, TimeSpan patienceIfShrunk, TimeSpan patience) => HasShrunk(storeBytes) ? patienceIfShrunk : patience * _patienceGrowth;
+
+    public bool HasStalledSince(TimeSpan instant) => _stalledSince < instant;
+
+    /// <summary>A silent peer has neither moved nor stalled.</summary>
+    public bool HasMovedSince(TimeSpan instant) => _movedAt >= instant;
+
+    /// <summary>Asks for the leader's present state.</summary>
+    public void Renew(long commitIndex, long storeBytes, TimeSpan now)
     {
-        // The state may be mostly the application's, beside which a compaction of a small store is nothing.
-        bool hasShrunk = _storeBytes - storeBytes > Math.Max(_storeBytes, _stateBytes) / ShrunkShare;
-        if (now - _stalledSince <= (hasShrunk ? patienceIfShrunk : patience * _patienceGrowth)) return;
-        if (!hasShrunk) _patienceGrowth = Math.Min(_patienceGrowth * 2, PatienceGrowthMax);
+        if (!HasShrunk(storeBytes)) _patienceGrowth = Math.Min(_patienceGrowth * 2, PatienceGrowthMax);
         (Index, _storeBytes, _renewedAt) = (commitIndex, storeBytes, now);
     }
 
     /// <summary>The peer needs no state.</summary>
     public void End() => (Index, _storeBytes, _patienceGrowth) = (0, 0, 1);
+
+    /// <summary>The state may be mostly the application's, beside which a compaction of a small store is nothing.</summary>
+    private bool HasShrunk(long storeBytes) => _storeBytes - storeBytes > Math.Max(_storeBytes, _stateBytes) / ShrunkShare;
 }

@@ -79,7 +79,7 @@ public sealed class StateRenewalTests
     private long Pass(int atMs, long storeBytes = 800, bool isAnswering = true, long commitIndex = CommitIndex)
     {
         _renewal.Watch(_transfer, isAnswering, storeBytes, Patience, Ms(atMs));
-        _renewal.RenewIfStalled(commitIndex, storeBytes, PatienceIfShrunk, Patience, Ms(atMs));
+        if (_renewal.HasStalledSince(Ms(atMs) - _renewal.StallMax(storeBytes, PatienceIfShrunk, Patience))) _renewal.Renew(commitIndex, storeBytes, Ms(atMs));
         return _renewal.Index;
     }
 }
