@@ -247,7 +247,12 @@ public sealed partial class RaftNode
         _sender.EndRead(now);
         if (Role != Role.Leader || read.Term != Term) return false;
         if (_progress.Find(read.Peer) is not { Transfer: { } transfer } peer || transfer.Snapshot != read.Snapshot) return false;
-        if (count == read.Length) return true;
+        if (count == read.Length)
+        {
+            if (count > 0) transfer.OnRead(read.Offset + count);
+            return true;
+        }
+
         if (read.Offer is not null && read.Offer == Offers.Current) Offers.Close();
         if (Snapshot != read.Snapshot) BeginTransfer(peer);
         return false;

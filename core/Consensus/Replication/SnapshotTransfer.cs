@@ -25,6 +25,9 @@ public sealed class SnapshotTransfer(SnapshotId snapshot)
     private TimeSpan _heardAt;
     private int _waitGrowth = 1;
     private long _sentEnd;
+
+    /// <summary>The end of the bytes that have left the leader. Those up to <see cref="_sentEnd"/> may still wait for its disk.</summary>
+    private long _readEnd;
     private long _repeatedFrom = -1;
     private bool _hasAskedSinceRepeat;
 
@@ -42,8 +45,8 @@ public sealed class SnapshotTransfer(SnapshotId snapshot)
     /// <summary>Rises while the peer confirms bytes, and while it builds the state from them.</summary>
     internal long Progress => Confirmed + RestoreSteps;
 
-    /// <summary>The peer has bytes to confirm, or the state to build. Otherwise the transfer waits for the leader, which may be serving other peers.</summary>
-    internal bool WaitsForPeer => _sentEnd > Confirmed || Confirmed == Snapshot.Bytes;
+    /// <summary>The peer has bytes to confirm, or the state to build. Otherwise the transfer waits for the leader, which may be reading, or serving other peers.</summary>
+    internal bool WaitsForPeer => _readEnd > Confirmed || Confirmed == Snapshot.Bytes;
 
     /// <summary>How fast the peer confirms bytes.</summary>
     internal RecentBytes Pace { get; } = new();
@@ -79,6 +82,9 @@ public sealed class SnapshotTransfer(SnapshotId snapshot)
         _sentEnd = Math.Max(_sentEnd, Next);
     }
 
+    /// <summary>The leader's disk has read the bytes before an offset, and they leave now.</summary>
+    internal void OnRead(long end) => _readEnd = Math.Max(_readEnd, end);
+
     /// <summary>The peer has so much of it. A report of less than before is a late one, unless it was asked for: then the peer has lost bytes.</summary>
     public void OnProgress(long nextOffset, TimeSpan now)
     {
@@ -113,7 +119,7 @@ public sealed class SnapshotTransfer(SnapshotId snapshot)
             (_repeatedFrom, _hasAskedSinceRepeat) = (offset, false);
         }
 
-        (Confirmed, Next, _sentEnd, _heardAt, IsAsking) = (offset, offset, offset, now, false);
+        (Confirmed, Next, _sentEnd, _readEnd, _heardAt, IsAsking) = (offset, offset, offset, offset, now, false);
     }
 
     private void Advance(long offset, TimeSpan now)

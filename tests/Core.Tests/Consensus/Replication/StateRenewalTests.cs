@@ -73,6 +73,7 @@ public sealed class StateRenewalTests
         Pass(atMs);
         _transfer.OnProgress(0, Ms(atMs));
         _transfer.OnSent(100);
+        _transfer.OnRead(100);
     }
 
     /// <returns>The index that the peer's state has to reach.</returns>
