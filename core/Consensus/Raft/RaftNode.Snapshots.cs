@@ -254,7 +254,9 @@ public sealed partial class RaftNode
         }
 
         if (read.Offer is not null && read.Offer == Offers.Current) Offers.Close();
-        if (Snapshot != read.Snapshot) BeginTransfer(peer);
+        if (Snapshot == read.Snapshot) return false;
+        if (transfer is { IsOfFile: true, Confirmed: > 0 }) Effects.Events.Add(new TransferRestarted(peer.Id, IsRoomShort));
+        BeginTransfer(peer);
         return false;
     }
 
@@ -281,6 +283,7 @@ public sealed partial class RaftNode
         Invariant.Holds(!Snapshot.IsNone || peer.Owed.Index > 0, "what was dropped is in a snapshot (K2)", peer.Next, Log.FirstIndex);
         bool isAnswering = _now - peer.HeardAt < _options.ElectionTimeoutMax;
         RenewStateIfStalled(peer, isAnswering);
+        if (IsOutrun(peer) && isAnswering) Effects.Events.Add(new TransferRestarted(peer.Id, IsRoomShort));
         bool goesOn = peer.Transfer is { } current && current.Snapshot.Last.Index >= StateNeededBy(peer) && (current.Offer is null || current.Offer == Offers.Current);
         if (!goesOn) BeginTransfer(peer);
         if (peer.Transfer is not { Offer: null })
@@ -293,6 +296,11 @@ public sealed partial class RaftNode
         while (_sender.TryBeginRead(transfer, _now, out long offset, out int length))
             Effects.Snapshots.Add(new SnapshotRequest.Read(peer.Id, Term, transfer.Snapshot, offset, length, transfer.InMemory) { Offer = transfer.Offer });
     }
+
+    /// <summary>Whether the log no longer goes on from the state that a peer is receiving, or has just received.</summary>
+    private bool IsOutrun(PeerProgress peer) => peer.Transfer is { } transfer
+        ? transfer.Confirmed > 0 && transfer.Snapshot.Last.Index < FirstIndexFor(peer) - 1
+        : peer.CatchUp.OnStateNeeded() && peer.Next < FirstIndexFor(peer);
 
     private void RenewStateIfStalled(PeerProgress peer, bool isAnswering)
     {

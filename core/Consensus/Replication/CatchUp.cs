@@ -12,6 +12,9 @@ internal sealed class CatchUp
     /// <summary>When the peer last made progress; null: it is not catching up.</summary>
     private TimeSpan? _progressAt;
 
+    /// <summary>The peer has the snapshot, and is getting the entries behind it.</summary>
+    private bool _hasSnapshot;
+
     public bool IsUnderWay => _progressAt is not null;
 
     /// <summary>Called in every pass of a leader, after it has sent to the peer.</summary>
@@ -23,8 +26,16 @@ internal sealed class CatchUp
     {
         long confirmed = peer.Transfer is { IsOfFile: true } transfer ? transfer.Progress : 0;
         if (confirmed > _confirmed || (IsUnderWay && peer.Match > _match)) _progressAt = now;
+        _hasSnapshot = peer.Transfer is null && IsUnderWay && (_hasSnapshot || peer.Match > _match);
         (_confirmed, _match) = (confirmed, peer.Match);
         bool hasAll = peer.State == ReplicationState.Replicate && peer.Next > commitIndex;
         if (hasAll || now - _progressAt > patience) _progressAt = null;
+    }
+
+    /// <summary>The peer needs a state. Returns whether it has just received one, and had not reached the end of the log yet.</summary>
+    public bool OnStateNeeded()
+    {
+        (bool hadSnapshot, _hasSnapshot) = (_hasSnapshot && IsUnderWay, false);
+        return hadSnapshot;
     }
 }

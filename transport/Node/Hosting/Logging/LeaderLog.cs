@@ -1,5 +1,6 @@
 using DEngine.Core.Elections;
 using DEngine.Core.Output;
+using DEngine.Core.Replication;
 using DEngine.Network;
 using DEngine.Protocol.Primitives;
 using DEngine.Threads;
@@ -7,7 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Engine;
 
-/// <summary>The log lines about a leader that cannot do its work, and gives way.</summary>
+/// <summary>The log lines about a leader that cannot do its work: it commits nothing, gives way, or cannot finish a transfer.</summary>
 internal sealed partial class LeaderLog(NodeId self, ILoggerFactory loggers)
 {
     private readonly ILogger _roles = loggers.CreateLogger(EngineLog.RolesCategory);
@@ -15,6 +16,7 @@ internal sealed partial class LeaderLog(NodeId self, ILoggerFactory loggers)
 
     /// <summary>A hand-over that fails is tried again and again.</summary>
     private readonly Throttle<(LeaderTrouble, long Term)> _handOvers = new(TimeSpan.FromMinutes(1));
+    private readonly Throttle<TransferRestarted> _restarts = new(TimeSpan.FromMinutes(1));
     private long _term;
     private volatile string? _whyStalled;
 
@@ -45,6 +47,12 @@ internal sealed partial class LeaderLog(NodeId self, ILoggerFactory loggers)
             case LeaderGivesWay { Successor: var successor, Trouble: var trouble } when _handOvers.IsDue((trouble, _term), _clock.Now, out _):
                 HandsOver(_roles, self.Value, successor.Value, Describe(trouble));
                 break;
+            case TransferRestarted restarted when _restarts.IsDue(restarted, _clock.Now, out _):
+                TransferRestarts(_roles, self.Value, restarted.Peer.Value, restarted.IsDiskShort
+                    ? "this node's disk is short of room, so it cannot keep the entries that follow that state. Free some space in its data directory"
+                    : "clients have written more during the transfer than the log may keep. If this repeats, raise max_bandwidth_mbps, or "
+                        + "max_log_bytes_before_snapshot and the node's memory, or pause the writers");
+                break;
         }
     }
 
@@ -69,4 +77,7 @@ internal sealed partial class LeaderLog(NodeId self, ILoggerFactory loggers)
 
     [LoggerMessage(215, LogLevel.Warning, "[Node {Node}] Hands leadership to node {Successor}: {Reason}")]
     private static partial void HandsOver(ILogger logger, uint node, uint successor, string reason);
+
+    [LoggerMessage(216, LogLevel.Warning, "[Node {Node}] The transfer of the state to node {Peer} begins again: {Reason}")]
+    private static partial void TransferRestarts(ILogger logger, uint node, uint peer, string reason);
 }

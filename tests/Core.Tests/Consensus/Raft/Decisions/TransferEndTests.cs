@@ -1,0 +1,87 @@
+using DEngine.Core.Replication;
+using DEngine.Core.Snapshots;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
+
+namespace DEngine.Core.Tests.Raft.Decisions;
+
+/// <summary>A leader begins a transfer again only for a cause, and says so if the cause is its own. n3 has 100 bytes of its snapshot.</summary>
+public sealed class TransferEndTests
+{
+    private readonly ScriptedRaft _leader;
+    private readonly SnapshotId _sent;
+    private readonly SnapshotRequest.Read[] _reads;
+
+    public TransferEndTests()
+    {
+        var policy = new SnapshotPolicy { RetainedEntries = 0, ChunkBytes = 100, WindowBytes = 200, LogBytesMax = 1000 };
+        _leader = Start(new() { Compacted = 3, Snapshots = policy }).Win().Sync().Accepted(2).From(3, new AppendRejected(3, 3, LogPosition.Origin, 0));
+        _sent = _leader.Raft.Snapshot;
+        Assert.True(_leader.Raft.MaySendSnapshot(Assert.IsType<SnapshotRequest.Read>(Assert.Single(_leader.Requests)), 0, _leader.Now));
+        _reads = [.. _leader.From(3, new SnapshotProgress(3, _sent, 100)).Requests.Cast<SnapshotRequest.Read>()];
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_follower_stalls_only_on_bytes_that_the_leader_has_read_and_sent(bool areSent)
+    {
+        foreach (SnapshotRequest.Read read in areSent ? _reads : []) Assert.True(_leader.Raft.MaySendSnapshot(read, read.Length, _leader.Now));
+
+        // The leader's patience is 40 s.
+        for (int second = 0; second < 50; second++)
+        {
+            _leader.Wait(1000).Raft.OnSnapshotReadGoesOn(_leader.Now);
+            _leader.Confirmed(3).Confirmed(2);
+        }
+
+        Assert.Equal(areSent ? null : _sent, _leader.Peer(3).Transfer?.Snapshot);
+    }
+
+    [Theory]
+    [InlineData(1, false, false)]
+    [InlineData(5000, false, true)]
+    [InlineData(1, true, true)]
+    public void A_leader_says_once_that_it_has_dropped_the_entries_behind_a_state_on_its_way(int written, bool isDiskShort, bool isDropped)
+    {
+        _leader.Raft.IsRoomShort = isDiskShort;
+        SaveAfter(written);
+
+        Assert.Equal(isDropped ? [new TransferRestarted(N3, isDiskShort)] : [], _leader.Events.OfType<TransferRestarted>());
+        Assert.Empty(_leader.Pass().Events.OfType<TransferRestarted>());
+    }
+
+    [Fact]
+    public void A_leader_says_that_it_has_deleted_the_file_on_its_way()
+    {
+        SaveAfter(1);
+
+        Assert.False(_leader.Raft.MaySendSnapshot(_reads[0], 0, _leader.Now));
+
+        Assert.Equal([new TransferRestarted(N3, IsDiskShort: false)], _leader.Pass().Events.OfType<TransferRestarted>());
+    }
+
+    [Fact]
+    public void A_leader_says_once_that_it_has_dropped_entries_that_a_follower_needs_behind_its_new_state()
+    {
+        // More than the leader sends without an answer.
+        for (int i = 0; i < 20; i++) _leader.Propose(100_000).Sync().Accepted(2);
+        _leader.From(3, new AppendAccepted(3, _sent.Last, 0));
+        Assert.Null(_leader.Peer(3).Transfer);
+
+        SaveAfter(1);
+
+        Assert.Equal([new TransferRestarted(N3, IsDiskShort: false)], _leader.Events.OfType<TransferRestarted>());
+        Assert.Empty(_leader.Pass().Events.OfType<TransferRestarted>());
+    }
+
+    private void SaveAfter(int writtenBytes)
+    {
+        _leader.Propose(writtenBytes).Sync().Accepted(2);
+        _leader.Raft.OnSnapshotSaved(new SnapshotId(_leader.Raft.Log.Last, 1000, 2), _leader.Now);
+        _leader.Raft.Compact(_leader.Raft.CommitIndex);
+        _leader.Pass();
+    }
+}
