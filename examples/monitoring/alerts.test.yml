@@ -86,6 +86,23 @@ tests:
           - { labels: '{alertname="DEngineDiskNearlyFull",instance="filling"}', value: 1 }
           - { labels: '{alertname="DEngineDiskNearlyFull",instance="small"}', value: 1 }
 
+  - name: A volume alerts when data and history fill half of it, and dead bytes do not count
+    interval: 1m
+    input_series:
+      - { series: 'dengine_disk_free_bytes{job="dengine",instance="half"}', values: '45e9x40' }
+      - { series: 'dengine_page_bytes{job="dengine",instance="half"}', values: '55e9x40' }
+      - { series: 'dengine_store_live_bytes{job="dengine",instance="half"}', values: '45e9x40' }
+      - { series: 'dengine_store_history_bytes{job="dengine",instance="half"}', values: '10e9x40' }
+      - { series: 'dengine_disk_free_bytes{job="dengine",instance="dead"}', values: '40e9x40' }
+      - { series: 'dengine_page_bytes{job="dengine",instance="dead"}', values: '60e9x40' }
+      - { series: 'dengine_store_live_bytes{job="dengine",instance="dead"}', values: '40e9x40' }
+      - { series: 'dengine_store_history_bytes{job="dengine",instance="dead"}', values: '0x40' }
+    promql_expr_test:
+      - eval_time: 35m
+        expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - { labels: '{alertname="DEngineDiskHalfFull",instance="half"}', value: 1 }
+
   - name: A store without a quota is never near it
     interval: 1m
     input_series:

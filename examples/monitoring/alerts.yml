@@ -80,6 +80,17 @@ groups:
           summary: "The disk of {{ $labels.instance }} has {{ $value | humanize1024 }}B free, which is little or does not last four hours."
           description: "Delete keys, or enlarge the volume."
 
+      # Dead bytes in pages count as free, because a new node has none.
+      - alert: DEngineDiskHalfFull
+        expr: >-
+          dengine_disk_free_bytes >= 0 and dengine_page_bytes > 0
+          and dengine_disk_free_bytes + dengine_page_bytes < 2 * (dengine_store_live_bytes + dengine_store_history_bytes)
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "The volume of {{ $labels.instance }} cannot hold its data twice."
+          description: "The node can still be replaced, but cannot take a state beside its own, and some restores do not fit. Enlarge the volume: see docs/operating/sizing.md."
+
       - alert: DEngineDiskFull
         expr: dengine_storage_full == 1
         labels: { severity: critical }
