@@ -63,7 +63,7 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
     /// <returns>Why acknowledged entries may be missing; empty: none is.</returns>
     /// <exception cref="LostValueException">The saved state or an entry needs a damaged value.</exception>
     /// <exception cref="IOException">The directory holds no data, or cannot be read.</exception>
-    public string Write(IStateMachine machine, Action<ReadOnlyMemory<byte>> receive) => Read(machine, (applier, level, _) =>
+    public string Write(IStateMachine machine, Action<ReadOnlyMemory<byte>> receive) => Read(machine, holdsLog: false, (applier, level, _) =>
     {
         using SnapshotCapture capture = applier.Capture(level: level);
         var writer = new BackupWriter(capture);
@@ -76,14 +76,15 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
     public (string Missing, string[] Files)? WriteCheckpoint(IStateMachine machine)
     {
         string[]? files = null;
-        string missing = Read(machine, (applier, level, snapshots) =>
+        string missing = Read(machine, holdsLog: true, (applier, level, snapshots) =>
             files = applier.Level >= FeatureLevel.Third ? Pages!.WriteCheckpoint(applier, level, snapshots) : null);
         return files is null ? null : (missing, files);
     }
 
     /// <param name="machine">Empty.</param>
+    /// <param name="holdsLog">The log's commands stay in memory, as at a start, and take no disk space.</param>
     /// <param name="save">Gets all that the copy holds, and its feature level.</param>
-    private string Read(IStateMachine machine, Action<Applier, FeatureLevel, PagedSnapshots> save)
+    private string Read(IStateMachine machine, bool holdsLog, Action<Applier, FeatureLevel, PagedSnapshots> save)
     {
         // Without a segment there is no log to open, and the snapshots are all that is left.
         if (!copy.List().Any(name => SegmentName.TryParse(name, out _) || SegmentName.TryParseAgain(name, out _))) copy.Delete(HardStateFile.Name);
@@ -96,8 +97,9 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
         bool isMixed = !owner.IsNone && !directory.Identity.IsNone && owner != directory.Identity;
         uint life = directory.InLog;
         using var payloads = new ScratchPayloads(copy);
-        using ILogStorage log = OtherLog?.Invoke(life, payloads.Keep)
-            ?? new WriteAheadLog(copy, Log with { Owner = owner, IsForReading = true, BootId = bootId, LifeKnown = life, KeepEntry = payloads.Keep });
+        Func<Entry, Entry> keep = holdsLog ? static entry => entry : payloads.Keep;
+        using ILogStorage log = OtherLog?.Invoke(life, keep)
+            ?? new WriteAheadLog(copy, Log with { Owner = owner, IsForReading = true, BootId = bootId, LifeKnown = life, KeepEntry = keep });
         using PagedSnapshots snapshots = Pages?.CreateSnapshots() ?? PagedSnapshots.ForReading(copy);
         if (Salvage is { LeavesKeysOut: true } salvage) snapshots.CheckpointLoader = (name, snapshot, restore) => salvage.Load(copy, name, snapshot, restore);
         NodeRecovery found = NodeRecovery.Read(log, snapshots, machine, Sessions);

@@ -1,24 +1,25 @@
 namespace DEngine.Storage.Disk;
 
-/// <summary>A copy of some files of a directory that takes no space until they are written to. The original files never change. One thread at a time.</summary>
+/// <summary>
+/// A copy of some files of a directory that takes no disk space. What is written to them stays in memory, so it suits the few changes that a start makes. The
+/// original files never change. One thread at a time.
+/// </summary>
 /// <param name="original">Only read. Stays the caller's.</param>
 /// <param name="names">Its files that are part of the copy.</param>
-/// <param name="own">Gets the new files and the changed ones, and has none of those names. Stays the caller's.</param>
+/// <param name="own">Gets the new files, and has none of those names. Stays the caller's.</param>
 internal sealed class OverlayDisk(IDisk original, IEnumerable<string> names, IDisk own) : IDisk
 {
-    private const int CopyBytes = 64 << 10;
-
-    /// <summary>The files that are still read from the original, by their present names.</summary>
-    private readonly Dictionary<string, Loan> _loans = names.ToDictionary(static name => name, static name => new Loan(name) { Name = name }, StringComparer.Ordinal);
+    /// <summary>The files of the original, by their present names.</summary>
+    private readonly Dictionary<string, Loan> _loans = names.ToDictionary(static name => name, static name => new Loan(name), StringComparer.Ordinal);
 
     public long FreeBytes => own.FreeBytes;
 
     /// <summary>The name of the original file that has this file's bytes; null: the file is new, or has been written to.</summary>
-    public string? OriginalOf(string name) => _loans.GetValueOrDefault(name)?.Original;
+    public string? OriginalOf(string name) => _loans.GetValueOrDefault(name) is { Length: null } loan ? loan.Original : null;
 
     public IDiskFile Create(string name) => _loans.ContainsKey(name) ? throw new IOException($"The file {name} exists already.") : own.Create(name);
 
-    public IDiskFile Open(string name) => _loans.TryGetValue(name, out Loan? loan) ? new BorrowedFile(this, loan, original.Open(loan.Original)) : own.Open(name);
+    public IDiskFile Open(string name) => _loans.TryGetValue(name, out Loan? loan) ? new BorrowedFile(loan, original.Open(loan.Original)) : own.Open(name);
 
     public bool Exists(string name) => _loans.ContainsKey(name) || own.Exists(name);
 
@@ -26,18 +27,18 @@ internal sealed class OverlayDisk(IDisk original, IEnumerable<string> names, IDi
     {
         if (_loans.Remove(oldName, out Loan? loan))
         {
-            Delete(newName);
-            (_loans[newName], loan.Name) = (loan, newName);
+            own.Delete(newName);
+            _loans[newName] = loan;
             return;
         }
 
         own.Rename(oldName, newName);
-        Forget(newName);
+        _loans.Remove(newName);
     }
 
     public void Delete(string name)
     {
-        Forget(name);
+        _loans.Remove(name);
         own.Delete(name);
     }
 
@@ -50,77 +51,54 @@ internal sealed class OverlayDisk(IDisk original, IEnumerable<string> names, IDi
         // Both disks stay the caller's.
     }
 
-    private void Forget(string name)
-    {
-        if (_loans.Remove(name, out Loan? loan)) loan.Name = null;
-    }
-
-    private IDiskFile Copy(Loan loan, IDiskFile source)
-    {
-        string name = loan.Name ?? throw new IOException($"The file {loan.Original} is written to after its deletion.");
-        IDiskFile copy = own.Create(name);
-        try
-        {
-            byte[] buffer = new byte[CopyBytes];
-            long offset = 0;
-            for (int count; (count = source.Read(offset, buffer)) > 0; offset += count) copy.Write(offset, buffer.AsSpan(0, count));
-        }
-        catch (IOException)
-        {
-            copy.Dispose();
-            own.Delete(name);
-            throw;
-        }
-
-        _loans.Remove(name);
-        return copy;
-    }
-
-    /// <summary>What the open handles of one original file share.</summary>
+    /// <summary>What the handles of one original file share.</summary>
     private sealed class Loan(string original)
     {
         public string Original => original;
 
-        /// <summary>Null: it has been deleted.</summary>
-        public string? Name { get; set; }
+        /// <summary>The oldest first.</summary>
+        public List<(long Offset, byte[] Bytes)> Writes { get; } = [];
 
-        /// <summary>Null: no handle has written to it.</summary>
-        public IDiskFile? Copy { get; set; }
-
-        public int Handles { get; set; }
+        /// <summary>Null: the file has not been changed.</summary>
+        public long? Length { get; set; }
     }
 
-    private sealed class BorrowedFile : IDiskFile
+    private sealed class BorrowedFile(Loan loan, IDiskFile source) : IDiskFile
     {
-        private readonly OverlayDisk _disk;
-        private readonly Loan _loan;
-        private readonly IDiskFile _source;
-        private bool _isDisposed;
+        public long Length => loan.Length ?? source.Length;
 
-        public BorrowedFile(OverlayDisk disk, Loan loan, IDiskFile source)
+        public int Read(long offset, Span<byte> buffer)
         {
-            (_disk, _loan, _source) = (disk, loan, source);
-            loan.Handles++;
+            if (loan.Length is not { } length) return source.Read(offset, buffer);
+            buffer = buffer[..(int)Math.Clamp(length - offset, 0, buffer.Length)];
+            buffer[source.Read(offset, buffer)..].Clear();
+            foreach ((long at, byte[] bytes) in loan.Writes)
+            {
+                (long start, long end) = (Math.Max(at, offset), Math.Min(at + bytes.Length, offset + buffer.Length));
+                if (start < end) bytes.AsSpan((int)(start - at), (int)(end - start)).CopyTo(buffer[(int)(start - offset)..]);
+            }
+
+            return buffer.Length;
         }
 
-        public long Length => (_loan.Copy ?? _source).Length;
-
-        private IDiskFile Writable => _loan.Copy ??= _disk.Copy(_loan, _source);
-
-        public int Read(long offset, Span<byte> buffer) => (_loan.Copy ?? _source).Read(offset, buffer);
-
-        public void Write(long offset, ReadOnlySpan<byte> bytes) => Writable.Write(offset, bytes);
-
-        public void SetLength(long length) => Writable.SetLength(length);
-
-        public void Sync() => _loan.Copy?.Sync();
-
-        public void Dispose()
+        public void Write(long offset, ReadOnlySpan<byte> bytes)
         {
-            if (_isDisposed) return;
-            _isDisposed = true;
-            _source.Dispose();
-            if (--_loan.Handles == 0) _loan.Copy?.Dispose();
+            loan.Writes.Add((offset, bytes.ToArray()));
+            loan.Length = Math.Max(Length, offset + bytes.Length);
         }
+
+        public void SetLength(long length)
+        {
+            // What is cut reads as zeros if the file grows again.
+            if (length < Length) Write(length, new byte[Length - length]);
+            loan.Length = length;
+        }
+
+        public void Sync()
+        {
+            // The changes are not meant to outlive the process.
+        }
+
+        public void Dispose() => source.Dispose();
     }
 }

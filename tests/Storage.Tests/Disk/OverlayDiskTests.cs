@@ -60,7 +60,20 @@ public sealed class OverlayDiskTests : IDisposable
         Assert.Equal(seen, Read("d"));
         Assert.Null(_copy.OriginalOf("d"));
         Assert.Equal([(byte)'a', 2, 3], _original.Peek("a"));
-        Assert.Equal((0, 0), (_original.OpenFiles, _own.OpenFiles));
+        Assert.Equal((0, 0), (_original.OpenFiles, _own.UsedBytes));
+    }
+
+    [Fact]
+    public void What_is_cut_off_or_skipped_reads_as_zeros()
+    {
+        using (IDiskFile file = _copy.Open("a"))
+        {
+            file.SetLength(1);
+            Assert.Equal([(byte)'a'], Read("a"));
+            file.Write(4, [7]);
+        }
+
+        Assert.Equal([(byte)'a', 0, 0, 0, 7], Read("a"));
     }
 
     private byte[] Read(string name)

@@ -123,11 +123,11 @@ internal sealed class NodeCondition(
     private DiskPressure Pressure => (DiskPressure)counters[NodeNumber.DiskPressure];
 
     private static string NoRoomForState =>
-        "The disk of this node has no room for the leader's state, which needs twice its size while it arrives. Make room: enlarge the volume, or delete keys at the leader.";
+        "The disk of this node has no room for the leader's state beside its own files. Make room: enlarge the volume, or delete keys at the leader.";
 
     private static string DiskFull =>
         "The disk of this node is full, and the reserve for deletions is used up. Make room on the volume of its data directory; it needs no restart. "
-        + "If the volume shows free space, check its inodes (df -i) and quotas. A node that starts from a backup needs twice its size.";
+        + "If the volume shows free space, check its inodes (df -i) and quotas. A node that starts from a whole copy of a backup needs twice its size.";
 
     private string? OfMajority
     {
