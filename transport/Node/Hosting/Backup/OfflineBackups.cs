@@ -22,6 +22,9 @@ internal static partial class OfflineBackups
     /// <summary>A start writes a whole snapshot's data a second time, into pages, and then needs the reserve of a full disk.</summary>
     private const long StartReserveBytes = 16 << 20;
 
+    /// <summary>A start from pages needs only the last reserve, which lets a full store be emptied.</summary>
+    private const long PagedStartReserveBytes = 2 << 20;
+
     /// <summary>A restore reads no value back.</summary>
     private static readonly PageOptions Pages = new() { CacheBytes = 1 << 20 };
 
@@ -142,14 +145,16 @@ internal static partial class OfflineBackups
 
     private static string? WarningOfRoom(OfflineDirectory target)
     {
-        (long free, long needed) = (target.Disk.FreeBytes, (target.FindSnapshot()?.Bytes ?? 0) + StartReserveBytes);
+        (long free, long needed) = (target.Disk.FreeBytes, (target.FindSnapshot()?.Bytes ?? 0) + (HasPages(target) ? PagedStartReserveBytes : StartReserveBytes));
         return free >= needed ? null
             : $"the volume has {free >> 20} MiB left, and the node needs {needed >> 20} MiB beside the backup before it takes any write, even a deletion. "
                 + "Enlarge the volume before you start it";
     }
 
-    /// <summary>A recover leaves pages only on a volume that is short of room.</summary>
-    private static string? WarningOfOldFiles(OfflineDirectory target) => !target.Disk.List().Any(static name => PageName.TryParse(name, out _)) ? null
+    /// <summary>A restore or a recover leaves pages only on a volume that is short of room.</summary>
+    private static bool HasPages(OfflineDirectory target) => target.Disk.List().Any(static name => PageName.TryParse(name, out _));
+
+    private static string? WarningOfOldFiles(OfflineDirectory target) => !HasPages(target) ? null
         : $"room is short on this volume, and deleted keys may free none while {target.KeptPath} is there. Delete that folder as soon as the cluster runs";
 
     [LoggerMessage(810, LogLevel.Warning, "The backup is restored to {Directory}, but {Warning}")]
