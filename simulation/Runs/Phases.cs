@@ -116,6 +116,7 @@ internal static class Phases
         world.RunUntil(world.Queue.Now + quiet, () => AtRest(world) && !LeftoverJudge.IsSnapshotDue(world, plan));
         string leftover = LeftoverJudge.FindLeftovers(world, plan);
         if (leftover.Length > 0) return leftover;
+        if (SpaceJudge.FindWaste(world, plan, quiet) is { Length: > 0 } waste) return waste;
         if (world.Administrators.FindOpen() is { Length: > 0 } open) return open;
         world.CheckAnswers();
         world.Divergence.JudgeEnd(world);
@@ -139,6 +140,7 @@ internal static class Phases
         if (plan.HasAddresses && OrderJudge.FindUndone(world, plan, quiet * 3) is { Length: > 0 } undone) return undone;
         world.States.JudgeEncoding();
         if (MembershipJudge.FindNoUpgrade(world, quiet) is { Length: > 0 } notUpgraded) return notUpgraded;
+        if (SpaceJudge.FindWasteAfterDeletions(world, plan, quiet) is { Length: > 0 } waste) return waste;
         if (JudgeOfArchive(world, plan)?.FindLag(quiet) is { Length: > 0 } lag) return lag;
         CompareDigests(world);
         JudgeCounters(world);

@@ -1,4 +1,5 @@
 using DEngine.Simulation.Invariants.Logs;
+using DEngine.Simulation.Invariants.Saves;
 using DEngine.Simulation.Scenarios.Steps;
 using DEngine.Storage.Wal;
 using DEngine.Testing.Disk;
@@ -47,6 +48,12 @@ internal sealed class DiskFaults : IDiskFaults
 
     /// <summary>Of the process that runs; null while it starts.</summary>
     public LogFileChecker? Files { get; set; }
+
+    /// <inheritdoc cref="Files"/>
+    public PowerCutChecker? Cuts { get; set; }
+
+    /// <inheritdoc cref="Files"/>
+    public SpareChecker? Spares { get; set; }
 
     /// <summary>What <see cref="TakeRefusal"/> would say.</summary>
     public bool HasRefused => _hasRefused;
@@ -100,6 +107,8 @@ internal sealed class DiskFaults : IDiskFaults
         DiskFault fault = Strike(operation);
         if (fault.Kind != DiskFaultKind.Full) Syncs?.Before(operation);
         Reads.Before(operation);
+        Cuts?.Before(operation);
+        if (fault.Kind != DiskFaultKind.Full) Spares?.Before(operation);
         Files?.Before(operation, isRefused: fault.Kind == DiskFaultKind.Full);
         return fault;
     }

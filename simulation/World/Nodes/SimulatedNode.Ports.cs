@@ -236,16 +236,17 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         SnapshotResult? result = _snapshots.FinishStep();
         Faults.Reads.EndStep(Id, result, _plan.Disk.PortionBytes);
         JudgeDiskStep();
+        Faults.Cuts!.Judge();
+        Faults.Spares!.OnStep(owesOlder: result is SnapshotResult.Saved { IsCheckpoint: true } && IsDiskAtEase && _plan.Disk.SnapshotsRetained > 1);
         if (result is null && pages.Except(Pages?.Store.Volume.Pages ?? []).Any(page => page.LiveCount > 0)) OnCleaning();
         if (result is SnapshotResult.ForStore done) _world.Contents.OnStoreJob(done.Job);
         if (result is SnapshotResult.Received) _world.OnMoment(this, Moment.Received);
         if (result is not SnapshotResult.Saved saved) return;
         Home.Checker.OnSnapshot(Position, Id, saved.Snapshot, isOwn: true);
         _world.Contents.OnSaved(Disk, saved.Snapshot);
-        bool isAtEase = !IsRotten && !Faults.HasFailedRead && !_hasBeenTight && _plan.Disk.CapacityBytes == long.MaxValue;
         bool hasOlder = !Running.Raft.Snapshot.IsNone && Running.Raft.Snapshot.Last != saved.Snapshot.Last;
         if (saved.IsCheckpoint) _world.Contents.OnCheckpoint(Pages!.Store.Engine.Keys.Rows);
-        if (isAtEase && hasOlder && !saved.IsCheckpoint && _plan.Disk.SnapshotsRetained > 1 && Disk.Shown().Count(name => name.EndsWith(".snap", StringComparison.Ordinal)) < 2)
+        if (IsDiskAtEase && hasOlder && !saved.IsCheckpoint && _plan.Disk.SnapshotsRetained > 1 && Disk.Shown().Count(name => name.EndsWith(".snap", StringComparison.Ordinal)) < 2)
             throw new ViolationException($"SNAP {Id} has room, and keeps no older snapshot to fall back on");
         _world.OnMoment(this, Moment.Saved);
         if (saved.Snapshot.Last.Index > Running.Raft.DurableIndex) _world.OnMoment(this, Moment.Outrun);
@@ -332,6 +333,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         if (batch.TruncateFrom <= log.Base.Index && batch.RestartsBehind == 0)
             throw new ViolationException($"DUR {Id} empties its log for the snapshot up to {log.Base}, and does not write down that it rests on one");
         disk.OnSubmitted(batch, log);
+        _retainedLog?.OnSubmitted(batch, () => Branch);
         if (batch.DropBefore is not null) _dropTicket = batch.Ticket;
         _conduct!.OnSubmitted(batch.Ticket);
         _worker.Submit(batch);
@@ -344,6 +346,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         if (request is SnapshotRequest.Save save) Home.Levels.OnSaving(Id, save.Capture);
         if (request is SnapshotRequest.Store store) Holdings.OnLent(store.Bytes);
         if (request is SnapshotRequest.Read read) _world.Limits.OnChunkAsked(Running, Position, read.Length, Now);
+        OnSnapshotRequest(request);
         _snapshots.Submit(request);
     }
 

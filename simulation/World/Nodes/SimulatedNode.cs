@@ -205,7 +205,7 @@ internal sealed partial class SimulatedNode
         _store = new OnceOnlyStore(Id, _plan.TreeFill, Pages);
         _conduct = null;
         Faults.Syncs = new SyncChecker(Id, _plan.Disk.PortionBytes);
-        Faults.Files = null;
+        (Faults.Files, Faults.Cuts, Faults.Spares, _retainedLog) = (null, null, null, null);
         _resume = new ResumeChecker(Id, Disk);
         bool wasAsStopped = IsAsStopped;
         DirectoryLife life = BeginOwnLife();
@@ -245,6 +245,7 @@ internal sealed partial class SimulatedNode
         };
         Node = new Node(start, ports, _draws.Of(Concern.Node, Position, Life), Now);
         Pages?.HasStarted = true;
+        WatchSaves(hasLostSnapshot: judge?.Harm.HasFlag(PastHarm.Snapshot) == true && recovery.Storage is { Recovery: RecoveryReason.Damaged, MayBeFilled: false });
         if (Node.Archive is not null) _world.Archive!.Checker.OnStarted(this);
         var reads = new ReadIndexChecker(Node, () => Home.States.Last, IsStillCommitted);
         _conduct = new ConductChecker(

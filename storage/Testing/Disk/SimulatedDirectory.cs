@@ -82,6 +82,18 @@ internal sealed class SimulatedDirectory
         return found;
     }
 
+    /// <summary>Every file that some loss of power would leave now, under each name that it could have.</summary>
+    public List<SurvivingFile> Survivors()
+    {
+        HashSet<string?> leaving = [.. _pending.Select(operation => operation.Inode is null ? operation.Name : operation.From)];
+        List<SurvivingFile> files = [.. _durable.Select(file => new SurvivingFile(file.Key, file.Value, !leaving.Contains(file.Key)))];
+        foreach ((string name, _, SimulatedInode? inode) in _pending)
+        {
+            if (inode is not null) files.Add(new SurvivingFile(name, inode, _durable.ContainsKey(name) && !leaving.Contains(name)));
+        }
+        return files;
+    }
+
     public SimulatedDirectory Copy()
     {
         var copy = new SimulatedDirectory();

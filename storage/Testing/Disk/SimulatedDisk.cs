@@ -198,6 +198,12 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
 
     internal long LengthOf(string file) => Find(file).Length;
 
+    /// <summary>A file to look at, without counting as an operation.</summary>
+    internal SimulatedInode InodeOf(string file) => Find(file);
+
+    /// <inheritdoc cref="SimulatedDirectory.Survivors"/>
+    internal List<SurvivingFile> Survivors() => _directory.Survivors();
+
     /// <summary>Names of all files, in ordinal order, without counting as an operation.</summary>
     public IReadOnlyList<string> Shown() => [.. _directory.Shown.Keys];
 

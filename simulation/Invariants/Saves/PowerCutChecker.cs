@@ -1,0 +1,59 @@
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Oracle;
+using DEngine.Testing.Disk;
+
+namespace DEngine.Simulation.Invariants.Saves;
+
+/// <summary>
+/// A loss of power at any instant of a save or a cleaning loses nothing (K5, K7). Chance seldom cuts the power between the two operations that matter, so this
+/// judges every outcome of a cut: each creation, rename and deletion that is not synced may have happened or not.
+/// </summary>
+/// <param name="node">For messages.</param>
+/// <param name="disk">Of one process that has started.</param>
+/// <param name="hitPages">The pages that a fault has struck.</param>
+/// <param name="snapshotIndex">The last entry of the snapshot on which the node's log rests; 0: there is none.</param>
+internal sealed class PowerCutChecker(NodeId node, SimulatedDisk disk, IReadOnlySet<long> hitPages, Func<long> snapshotIndex)
+{
+    private bool _hasChanged;
+
+    /// <summary>Only a sync takes an outcome away, so the instant before a sync stands for all instants since the last one.</summary>
+    public void Before(in DiskOperation operation)
+    {
+        if (operation.Kind is DiskOperationKind.Sync or DiskOperationKind.SyncDirectory) Judge();
+        _hasChanged |= operation.Kind is DiskOperationKind.Rename or DiskOperationKind.Delete
+            && operation.File.StartsWith("snapshot", StringComparison.Ordinal) && disk.Exists(operation.File);
+    }
+
+    /// <summary>A start takes the newest snapshot that it finds. Each that could be the newest has to be whole, and to reach the log.</summary>
+    public void Judge()
+    {
+        if (!_hasChanged) return;
+        _hasChanged = false;
+        List<SurvivingFile> files = disk.Survivors();
+        List<SurvivingFile> snapshots = files.FindAll(file => CheckpointFile.IsSnapshot(file.Name));
+        long certain = snapshots.Where(file => file.IsNameCertain).Select(file => CheckpointFile.IndexOf(file.Name)).Append(0).Max();
+        if (certain < snapshotIndex()) throw Lost($"with no snapshot beyond entry {certain}, and its log rests on one up to {snapshotIndex()}");
+
+        // A failed sync may have taken back the rename of a snapshot that was set aside. That one was damaged before.
+        foreach (SurvivingFile newest in snapshots.Where(file => CheckpointFile.IndexOf(file.Name) >= certain && !CheckpointFile.IsSetAside(file.Inode.Name)))
+        {
+            if (newest.Inode.HasUnsynced) throw Lost($"with a part of {newest.Name}");
+            JudgePages(newest, files);
+        }
+    }
+
+    private void JudgePages(SurvivingFile snapshot, List<SurvivingFile> files)
+    {
+        List<NamedPage> pages = CheckpointFile.Read(snapshot.Inode).Pages;
+        if (pages.Count == 0) return;
+        ILookup<string, SurvivingFile> byName = files.ToLookup(file => file.Name);
+        foreach (NamedPage page in pages.Where(page => !hitPages.Contains(page.Number)))
+        {
+            IEnumerable<SurvivingFile> left = byName[page.File];
+            if (!left.Any(file => file.IsNameCertain)) throw Lost($"with {snapshot.Name}, and without its {page.File}");
+            if (left.Any(file => file.Inode.HasUnsynced || file.Inode.Length < page.Bytes)) throw Lost($"with {snapshot.Name}, and with a part of its {page.File}");
+        }
+    }
+
+    private ViolationException Lost(string how) => new($"CUT a loss of power now could leave {node} {how}");
+}

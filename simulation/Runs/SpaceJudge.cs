@@ -1,0 +1,114 @@
+using DEngine.Core.Raft;
+using DEngine.Core.Replication;
+using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Invariants.Saves;
+using DEngine.Simulation.Model;
+using DEngine.Simulation.Oracle;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.Scenarios.Steps;
+using DEngine.Simulation.Workload;
+using DEngine.Simulation.World;
+using DEngine.Simulation.World.Nodes;
+using DEngine.Storage.Pages;
+
+namespace DEngine.Simulation.Runs;
+
+/// <summary>
+/// Deleted data gives its room back: in a cluster at peace the files of a paged store shrink by themselves to what the manual allows for the model's data and
+/// history (K8).
+/// </summary>
+internal static class SpaceJudge
+{
+    /// <summary>About what a version takes in a page beside its key and value.</summary>
+    private const int VersionBytes = 24;
+
+    private const int DeletionsMax = 16;
+
+    /// <summary>Between the numbers of the operations that a client draws.</summary>
+    private const long FirstOperation = 1_800_000;
+
+    /// <summary>Few workloads end with less data than they had, so a client deletes the largest values and compacts. The smallest stay, and hold on to their pages.</summary>
+    /// <inheritdoc cref="FindWaste(SimulatedWorld, RunPlan, TimeSpan)"/>
+    public static string FindWasteAfterDeletions(SimulatedWorld world, RunPlan plan, TimeSpan patience)
+    {
+        if (world.Clients is not [var client, ..] || plan.Pages.PageBytes == 0 || world.LeaderOr(-1) is not (>= 0 and var leader) || !world.Nodes[leader].Node!.Raft.HasCheckpoint) return "";
+        HashSet<string> written = [.. Enumerable.Range(0, plan.Workload.KeyCount).Select(number => WorkloadPlan.KeyOf(number))];
+        ModelRecord[] records = [.. world.States.At(world.States.LastIndex).Records.Values.Where(record => written.Contains(record.Key)).OrderByDescending(BytesOf)];
+        long number = FirstOperation;
+        foreach (ModelRecord record in records.Take(Math.Min(DeletionsMax, records.Length - (records.Length / 4))))
+            client.Begin(new OperationStep(client.Index, ++number, ClientFunction.Delete, record.Key));
+
+        client.Begin(OperationStep.OfStore(client.Index, ++number, StoreAction.CompactAll));
+        world.RunUntil(world.Queue.Now + patience, () => !client.IsBusy && Phases.AtRest(world));
+        return FindWaste(world, plan, patience);
+    }
+
+    /// <returns>What takes too much space, and stays; empty: nothing.</returns>
+    public static string FindWaste(SimulatedWorld world, RunPlan plan, TimeSpan patience)
+    {
+        long deadBytesMin = plan.Pages.ToOptions(plan.Disk, plan.TreeFill).DeadBytesMin;
+        TimeSpan end = world.Queue.Now + patience + plan.Node.Snapshots.RetryInterval;
+        for (TimeSpan at = world.Queue.Now; FindWaste(world, deadBytesMin) is { } waste; world.RunUntil(at += plan.Node.Raft.ElectionTimeoutMax))
+        {
+            if (at > end) return waste;
+        }
+
+        return "";
+    }
+
+    /// <summary>The bytes of the keys that exist after an entry, and of the versions that the changes from a revision on have replaced or deleted.</summary>
+    private static long BytesOfVersions(CommittedStates states, long index, long firstRevision)
+    {
+        ModelState state = states.At(index).Store;
+        long bytes = state.Records.Values.Sum(BytesOf);
+        for (long revision = Math.Min(firstRevision, state.CompactRevision); state.HasHistory && revision <= index; revision++)
+            bytes += states.At(revision).Store.Events.Sum(change => BytesOf(change.Previous) + (change.IsDeletion ? BytesOf(change.Record) : 0));
+        return bytes;
+    }
+
+    private static long BytesOf(ModelRecord? record) => record is null ? 0 : VersionBytes + record.Key.Length + record.Value.Length;
+
+    private static string? FindWaste(SimulatedWorld world, long deadBytesMin)
+    {
+        foreach (SimulatedNode node in world.Nodes)
+        {
+            if (!world.TakesPart(node) || node is not { Node.Raft: { } raft, Pages: not null, HasJudgedState: true }) continue;
+            if ((FindScratch(world, node, raft) ?? FindDeadBytes(node, raft, deadBytesMin)) is { } waste) return $"SPACE {node.Id} {waste}";
+        }
+
+        return null;
+    }
+
+    /// <summary>A backlog and an offer are for a peer that lacks entries or values.</summary>
+    private static string? FindScratch(SimulatedWorld world, SimulatedNode node, RaftNode raft)
+    {
+        if (!raft.IsLeader || node.Disk.Shown().FirstOrDefault(PageName.IsScratch) is not { } scratch) return null;
+        foreach (PeerProgress peer in raft.Peers)
+        {
+            if (peer.Match < raft.Log.LastIndex || world.Nodes[(int)peer.Id.Value - 1].MayMeetDamage) return null;
+        }
+
+        return $"keeps {scratch}, and no peer lacks anything";
+    }
+
+    private static string? FindDeadBytes(SimulatedNode node, RaftNode raft, long deadBytesMin)
+    {
+        // A page with a lost value cannot be cleaned.
+        if (node.HasLostValue || raft.IsRecovering || node.Disk.Shown().LastOrDefault(CheckpointFile.IsSnapshot) is not { } name) return null;
+        CheckpointFile newest = CheckpointFile.Read(node.Disk, name);
+        if (newest.FirstRevision == 0) return null;
+        long saved = BytesOfVersions(node.Branch, CheckpointFile.IndexOf(name), newest.FirstRevision);
+
+        // The manual's factor. Small values take a little more in a file than they count as, and the second term allows for that.
+        if (newest.PageBytes > (2 * saved) + (deadBytesMin * 5 / 4)) return $"keeps {newest.PageBytes} bytes of pages for {saved} bytes of data and history, in {name}";
+
+        long dropped = saved - BytesOfVersions(node.Branch, node.Node!.AppliedIndex, long.MaxValue);
+        if (dropped > node.Disk.LengthOf(name) + Math.Max(deadBytesMin, newest.PageBytes / 4))
+            return $"writes no checkpoint after {name}, although {dropped} of its {saved} bytes of data and history are gone";
+
+        // A crash, or a snapshot from the leader, may keep the older ones until the next checkpoint.
+        if (node.Life > 1 || node.SnapshotsReceived > 0 || node.IsRotten) return null;
+        long older = node.Disk.Shown().Where(CheckpointFile.IsSnapshot).SelectMany(other => CheckpointFile.Read(node.Disk, other).Pages).Except(newest.Pages).Sum(page => page.Bytes);
+        return older > SpareChecker.OlderBytesMax(newest, deadBytesMin) ? $"keeps {older} bytes of pages that only checkpoints before {name} need" : null;
+    }
+}

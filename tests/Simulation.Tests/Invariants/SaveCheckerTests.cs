@@ -1,0 +1,130 @@
+using DEngine.Core.Persistence;
+using DEngine.Simulation.Invariants.Saves;
+using DEngine.Simulation.Oracle;
+using DEngine.Simulation.Runs;
+using DEngine.Storage.Disk;
+using DEngine.Storage.Pages;
+using DEngine.Testing.Disk;
+using static DEngine.Simulation.Tests.Invariants.Stage;
+
+namespace DEngine.Simulation.Tests.Invariants;
+
+/// <summary>The tests do to the files of real checkpoints what no correct node would.</summary>
+public sealed class SaveCheckerTests
+{
+    private const string Saved = "wait 50ms; upgrade n1; c0 put x 1 length 2000; until c0 ok; snapshot n1; wait 100ms";
+    private const string SavedTwice = $"{Saved}; c0 put y 2 length 200; until c0 ok; snapshot n1; wait 100ms";
+    private const string Emptied = $"c0 put z 3; until c0 ok; {Saved}; c0 delete x; until c0 ok; c0 put y 2; until c0 ok; c0 store compactall; until c0 ok; wait 2s";
+
+    private static readonly string Page = PageName.Of(1);
+
+    [Theory]
+    [InlineData("sync the page, sync the directory", null)]
+    [InlineData("sync the page", "without its")]
+    [InlineData("sync the directory", "with a part of its")]
+    public void A_page_is_durable_before_its_checkpoint_gets_its_name(string syncs, string? lost)
+    {
+        SimulatedDisk saved = new Stage(Saved, "pages 128")[1].Disk;
+        string checkpoint = saved.Shown().Single(CheckpointFile.IsSnapshot);
+        var watcher = new Watcher();
+        using var disk = new SimulatedDisk(watcher);
+        watcher.Told = new PowerCutChecker(N1, disk, new HashSet<long>(), () => 0).Before;
+        foreach (NamedPage page in CheckpointFile.Read(saved, checkpoint).Pages) Write(disk, page.File, saved.Peek(page.File), syncs.Contains("page", StringComparison.Ordinal));
+        if (syncs.Contains("directory", StringComparison.Ordinal)) disk.SyncDirectory();
+        Write(disk, "snapshot-new", saved.Peek(checkpoint), isSynced: true);
+        disk.Rename("snapshot-new", checkpoint);
+
+        if (lost is null) disk.SyncDirectory();
+        else Red("CUT", lost, disk.SyncDirectory);
+    }
+
+    [Fact]
+    public void A_loss_of_power_leaves_the_snapshot_on_which_the_log_rests()
+    {
+        var node = new Stage(SavedTwice, "pages 128")[1];
+        string[] checkpoints = [.. node.Disk.Shown().Where(CheckpointFile.IsSnapshot)];
+        node.Disk.Delete(checkpoints[0]);
+        node.Faults.Cuts!.Judge();
+        node.Disk.Delete(checkpoints[1]);
+        Red("CUT", "its log rests on", node.Faults.Cuts.Judge);
+    }
+
+    [Fact]
+    public void A_checkpoint_that_is_set_aside_keeps_its_pages()
+    {
+        var node = new Stage(Saved, "pages 128")[1];
+        SpareChecker checker = node.Faults.Spares!;
+        string checkpoint = node.Disk.Shown().Single(CheckpointFile.IsSnapshot);
+        node.Disk.Rename(checkpoint, Path.ChangeExtension(checkpoint, "damaged"));
+        checker.OnStep(owesOlder: false);
+        node.Disk.Delete(Page);
+        Red("SPARE", $"has deleted its {Page}", () => checker.OnStep(owesOlder: false));
+    }
+
+    [Fact]
+    public void An_older_checkpoint_that_costs_little_stays()
+    {
+        var node = new Stage(SavedTwice, "pages 128")[1];
+        node.Disk.Delete(node.Disk.Shown().First(CheckpointFile.IsSnapshot));
+        Red("SPARE", "keeps no checkpoint before", () => node.Faults.Spares!.OnStep(owesOlder: true));
+    }
+
+    [Fact]
+    public void A_node_that_has_lost_its_snapshot_deletes_no_page_before_it_knows_a_leader()
+    {
+        var node = new Stage($"{Saved}; crash n2; crash n3; disk n1 loses newest snapshot for 10ms; wait 2s", "pages 128, retained-entries 0")[1];
+        Red("SPARE", "before it knows a leader", () => node.Disk.Delete(Page));
+    }
+
+    [Fact]
+    public void The_log_keeps_the_wanted_entries_before_its_snapshot()
+    {
+        var stage = new Stage("propose n1 x4; wait 9ms", "retained-entries 2");
+        RetainedLogChecker Wanting(int entries) => new(stage.Raft(1), entries, mayDropAll: () => false);
+        (RetainedLogChecker two, RetainedLogChecker three) = (Wanting(2), Wanting(3));
+        stage[1].SaveSnapshot();
+        stage.World.RunUntil(stage.World.Queue.Now + Ms(50));
+
+        two.OnSubmitted(new PersistBatch(), () => stage.World.States);
+        Red("SPARE", "keeps 2 entries", () => three.OnSubmitted(new PersistBatch(), () => stage.World.States));
+    }
+
+    [Fact]
+    public void Deleted_data_that_keeps_its_pages_is_found()
+    {
+        // Beside larger pages a node keeps more dead bytes than the judge is told.
+        static string Find(Stage stage) => SpaceJudge.FindWaste(stage.World, stage.Plan with { Pages = stage.Plan.Pages with { PageBytes = 128 } }, Ms(100));
+        Assert.Empty(Find(new Stage(Emptied, "pages 128")));
+        Red("SPACE", "writes no checkpoint", Find(new Stage(Emptied, "pages 4096")));
+        Red("SPACE", "bytes of pages for", Find(new Stage($"{Emptied}; snapshot n1; wait 100ms", "pages 4096")));
+    }
+
+    [Fact]
+    public void A_backlog_that_no_peer_needs_is_found()
+    {
+        var stage = new Stage(Saved, "pages 128");
+        Assert.Empty(SpaceJudge.FindWaste(stage.World, stage.Plan, Ms(100)));
+        stage[1].Disk.Create(PageName.Scratch("backlog", 7)).Dispose();
+        Red("SPACE", "no peer lacks anything", SpaceJudge.FindWaste(stage.World, stage.Plan, Ms(100)));
+    }
+
+    private static void Write(SimulatedDisk disk, string name, byte[] bytes, bool isSynced)
+    {
+        using IDiskFile file = disk.Create(name);
+        file.Write(0, bytes);
+        if (isSynced) file.Sync();
+    }
+
+    private sealed class Watcher : IDiskFaults
+    {
+        public delegate void Listener(in DiskOperation operation);
+
+        public Listener? Told { get; set; }
+
+        public DiskFault Before(in DiskOperation operation)
+        {
+            Told?.Invoke(operation);
+            return DiskFault.None;
+        }
+    }
+}
