@@ -43,6 +43,9 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
     /// <summary>The last index of the snapshot that is damaged and not yet replaced; null: there is none.</summary>
     private long? _damagedSnapshotIndex;
 
+    /// <summary>The paged store has asked for a checkpoint, and none has succeeded since. The store asks only once (K8).</summary>
+    private bool _isCleaningOwed;
+
     /// <summary>Null: the node has no key-value store.</summary>
     public required StoreKeeper? Store { private get; init; }
 
@@ -111,7 +114,7 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
 
     public void OnSaved(SnapshotResult.Saved saved, TimeSpan now)
     {
-        _running = null;
+        (_running, _isCleaningOwed) = (null, false);
         _ = Machines?.OnSaveEnded(isSaved: true);
         _appliedBytesAtSnapshot = _appliedBytesAtCapture;
         freeSpace.OnSaved(now);
@@ -153,7 +156,7 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
         long applied = applier.AppliedIndex, saved = raft.Snapshot.Last.Index;
         if (applied >= _damagedSnapshotIndex) return SaveReason.DamagedSnapshot;
         if (raft.DropDue > saved && applied >= raft.DropDue) return SaveReason.DamagedLog;
-        if (WritesCheckpoints) return !applier.LacksData && applied >= saved && Pages!.Store.WantsSave(CheckpointBytes) ? SaveReason.PageCleaning : null;
+        if (WritesCheckpoints) return !applier.LacksData && applied >= saved && (_isCleaningOwed || Pages!.Store.WantsSave(CheckpointBytes)) ? SaveReason.PageCleaning : null;
         if (raft.HasCheckpoint) return SaveReason.LeftoverCheckpoint;
         return raft.Offers.WantedIndex > saved && applied >= raft.Offers.WantedIndex ? SaveReason.PeerNeedsState : null;
     }
@@ -190,6 +193,7 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
         bool isCheckpoint = paged is not null && WritesCheckpoints;
         CapturePurpose purpose = isCheckpoint ? new CapturePurpose.Checkpoint() : new CapturePurpose.Snapshot();
         SnapshotCapture capture = applier.CaptureFor(purpose, raft.MembershipAt(applier.AppliedIndex));
+        _isCleaningOwed |= isCheckpoint && paged!.WantsSave(CheckpointBytes);
         IPageWriting? pages = paged?.BeginSave(CheckpointBytes);
         port.Submit(new SnapshotRequest.Save(capture, MayUseReserve: freeSpace.IsLow) { Pages = pages, Ages = isCheckpoint ? Store!.Ages.ToBytes() : default });
     }
