@@ -42,6 +42,10 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
     private VersionNotes? _notes = notes;
     private long _movedBytes;
 
+    /// <summary>Whether a save would clean some of a state's pages, on a disk that has room.</summary>
+    public static bool IsCleaningDue(PageVolume volume, PageOptions options) =>
+        volume.Pages.Where(page => !volume.HasLostIn(page)).Sum(static page => page.Bytes - page.LiveBytes) > DeadBytesMax(volume.Pages.Sum(static page => page.LiveBytes), options);
+
     public bool Step(bool isRoomShort)
     {
         if (_notes is { } taken)
@@ -67,6 +71,8 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
     public IEnumerable<byte[]> Manifest() => Pages.Manifest.Write(state.Changes.FirstRevision, volume.Pages, volume.Lost.LacksOnDisk);
 
     public void Dispose() => volume.Close();
+
+    private static long DeadBytesMax(long liveBytes, PageOptions options) => Math.Max(liveBytes / 16 * DeadShare, options.DeadBytesMin);
 
     private static double LiveShareOf(Page page) => (double)page.LiveBytes / page.Bytes;
 
@@ -137,7 +143,7 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
         IReadOnlyList<Page> pages = volume.Pages;
         int[] sound = [.. Enumerable.Range(0, pages.Count).Where(at => CanMove(pages[at]))];
         long live = pages.Sum(static page => page.LiveBytes), dead = sound.Sum(at => pages[at].Bytes - pages[at].LiveBytes);
-        if (dead > (isRoomShort ? Math.Min(live / 16 * DeadShareOnShortDisk, free / FreeShare) : Math.Max(live / 16 * DeadShare, files.Options.DeadBytesMin)))
+        if (dead > (isRoomShort ? Math.Min(live / 16 * DeadShareOnShortDisk, free / FreeShare) : DeadBytesMax(live, files.Options)))
         {
             bool IsSparse(Page page) => LiveShareOf(page) <= (double)live / (live + dead);
             int emptiest = sound.MinBy(at => (pages[at].LiveBytes > room || !IsSparse(pages[at]), LiveShareOf(pages[at])));

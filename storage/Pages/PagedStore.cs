@@ -137,6 +137,9 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
         PageVolume replaced = _volume;
         (Engine, _volume) = (built.Engine, built.TakeVolume());
         _changesAtSave = Engine.Keys.Changes.Count;
+
+        // A long cleaning takes several saves, and the last process may have ended between two (K8).
+        if (PageSave.IsCleaningDue(_volume, _files.Options)) _volume.WantsSave = true;
         Publish(appliedIndex);
         replaced.Close();
     }
