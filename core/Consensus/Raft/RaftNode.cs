@@ -165,7 +165,7 @@ public sealed partial class RaftNode
             else _gathering.EndPass(Effects.Persist, _now);
             StartRoundForNewReads();
             foreach (PeerProgress peer in Peers) SendAppends(peer);
-            foreach (PeerProgress peer in Peers) peer.CatchUp.Watch(peer, CommitIndex, TransferPatience, _now);
+            foreach (PeerProgress peer in Peers) peer.CatchUp.Watch(peer, _now - peer.HeardAt < _options.ElectionTimeoutMax, CommitIndex, TransferPatience, _now);
             SendCommitNotices();
             _progress.RemoveDeparted(_now, keepsWitnesses: !Effects.Outbox.IsEmpty);
             StepDownIfRemoved();

@@ -15,17 +15,25 @@ internal sealed class CatchUp
     /// <summary>The peer has the snapshot, and is getting the entries behind it.</summary>
     private bool _hasSnapshot;
 
+    /// <summary>The peer has been heard since it began to need a state.</summary>
+    private bool _hasBegun;
+
     public bool IsUnderWay => _progressAt is not null;
 
     /// <summary>Called in every pass of a leader, after it has sent to the peer.</summary>
     /// <param name="peer">The peer.</param>
+    /// <param name="isAnswering">A peer that is away holds no save up.</param>
     /// <param name="commitIndex">The leader's. No save drops an entry beyond it.</param>
     /// <param name="patience">So long a peer may make no progress. A peer that restarts within it can go on where it stopped.</param>
     /// <param name="now">The instant of the pass.</param>
-    public void Watch(PeerProgress peer, long commitIndex, TimeSpan patience, TimeSpan now)
+    public void Watch(PeerProgress peer, bool isAnswering, long commitIndex, TimeSpan patience, TimeSpan now)
     {
         long confirmed = peer.Transfer is { IsOfFile: true } transfer ? transfer.Progress : 0;
-        if (confirmed > _confirmed || (IsUnderWay && peer.Match > _match)) _progressAt = now;
+
+        // On a thin link the first confirmation may take longer than the next save. Only the first beginning counts, or a peer that takes nothing would stop all saves.
+        bool begins = !_hasBegun && isAnswering && peer.Transfer is { IsOfFile: true };
+        _hasBegun = peer.State == ReplicationState.Snapshot && (_hasBegun || begins);
+        if (begins || confirmed > _confirmed || (IsUnderWay && peer.Match > _match)) _progressAt = now;
         _hasSnapshot = peer.Transfer is null && IsUnderWay && (_hasSnapshot || peer.Match > _match);
         (_confirmed, _match) = (confirmed, peer.Match);
         bool hasAll = peer.State == ReplicationState.Replicate && peer.Next > commitIndex;

@@ -29,6 +29,10 @@ public sealed class HardshipTests
         Assert.Equal("passed", Simulator.Run(plan).Describe());
     }
 
+    /// <summary>The leader saves twice before the first chunk is confirmed.</summary>
+    [Fact]
+    public void A_transfer_on_a_thin_link_is_sent_once_though_saves_are_due_from_its_beginning() => Assert.Equal("passed", Simulator.Run(367).Describe());
+
     [Fact]
     public void A_drawn_hardship_can_be_written_as_a_scenario_and_replayed()
     {
