@@ -10,6 +10,9 @@ internal sealed class FailedReads
 
     public int Count => _places.Count;
 
+    /// <summary>Further failures are not noted.</summary>
+    public bool IsFull => Count >= LostValues.ListedMax;
+
     public IEnumerable<FailedRead> All => _places.All;
 
     /// <summary>Of some of them it is not known yet whether the error passes.</summary>
@@ -23,7 +26,7 @@ internal sealed class FailedReads
 
     public void Add(FailedRead failed)
     {
-        if (Count < LostValues.ListedMax && _places.TryAdd(failed.Key, failed)) HasUndecided = true;
+        if (!IsFull && _places.TryAdd(failed.Key, failed)) HasUndecided = true;
     }
 
     /// <summary>The value has been read, or its version has died.</summary>

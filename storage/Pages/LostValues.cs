@@ -18,12 +18,14 @@ internal sealed class LostValues
 
     public int Count => _lost.Count;
 
-    public long MendedBytes => _mended.All.Sum(static mended => Page.BytesOf(mended.Record));
+    /// <summary>Of the values that peers have given. The cache bounds those that come from memory.</summary>
+    public long MendedBytes => _mended.All.Where(static mended => mended.IsFromPeer).Sum(static mended => Page.BytesOf(mended.Record));
 
     public void Add(in Row record, Page page, string damage) => _ = _lost.TryAdd(record.Address, new Place(record, page, damage));
 
     /// <summary>Keeps a value that memory still has, and its page has not, until the page is written again.</summary>
-    public void AddMended(in Row record, Page page, ReadOnlySpan<byte> value) => _ = _mended.TryAdd(record.Address, new Place(record, page, Damage: "", value.ToArray()));
+    public void AddMended(in Row record, Page page, ReadOnlySpan<byte> value, bool isFromPeer = false) =>
+        _ = _mended.TryAdd(record.Address, new Place(record, page, Damage: "", value.ToArray(), isFromPeer));
 
     public bool Has(in Row record) => _lost.Find(record.Address) is not null;
 
@@ -36,7 +38,7 @@ internal sealed class LostValues
     public bool TryMend(in Row record, ReadOnlySpan<byte> value)
     {
         if (_lost.Find(record.Address) is not { } lost || !lost.Record.IsSameVersion(record)) return false;
-        AddMended(record, lost.Page, value);
+        AddMended(record, lost.Page, value, isFromPeer: true);
         Remove(record);
         return true;
     }
@@ -63,5 +65,5 @@ internal sealed class LostValues
 
     private static bool HasIn(AddressTable<Place> table, Page page) => table.Count > 0 && table.All.Any(place => place.Page == page);
 
-    private sealed record Place(Row Record, Page Page, string Damage, ReadOnlyMemory<byte> Value = default);
+    private sealed record Place(Row Record, Page Page, string Damage, ReadOnlyMemory<byte> Value = default, bool IsFromPeer = false);
 }

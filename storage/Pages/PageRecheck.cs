@@ -115,7 +115,7 @@ internal sealed class PageRecheck(PageFiles files, PagedStore store) : ReadReche
     }
 
     /// <returns>Null: the system has given the bytes. If they are wrong, the volume knows of the damage now.</returns>
-    private string? ErrorOf(Page page, in Row record) => _volume.TryVerify(page, record, files.Reads) ? _volume.Failed.Find(record)?.Error : null;
+    private string? ErrorOf(Page page, in Row record) => _volume.TryVerify(page, record, files.Reads, out string? refusal) ? refusal : null;
 
     private void SaveIfWhole(Page page)
     {

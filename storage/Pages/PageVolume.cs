@@ -82,8 +82,12 @@ internal sealed class PageVolume : IValueStore
     public ReadOnlyMemory<byte> LoadOnce(in Row row) => FindInMemory(row) ?? Read(row);
 
     /// <summary>For the scrub: false if a long value is wrong or missing in the file, and memory does not have it either.</summary>
-    public bool TryVerify(Page page, Row record, IPageReads reads)
+    public bool TryVerify(Page page, Row record, IPageReads reads) => TryVerify(page, record, reads, out _);
+
+    /// <summary>The same, with the system's error if it has refused the read.</summary>
+    public bool TryVerify(Page page, Row record, IPageReads reads, out string? refusal)
     {
+        refusal = null;
         try
         {
             // Readers may still have a file open that has lost its name.
@@ -96,6 +100,7 @@ internal sealed class PageVolume : IValueStore
         catch (StorageDamagedException failure) when (failure.IsReadFailure)
         {
             // Nothing has been learned about the value, and a recheck follows.
+            refusal = failure.Message;
             return true;
         }
 

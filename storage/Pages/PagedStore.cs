@@ -66,6 +66,8 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
 
     public bool HasFailedReads => _volume.Failed.Count > 0;
 
+    public bool HasUnnotedFailures => _volume.Failed.IsFull;
+
     public bool HasUndecidedReads => _volume.Failed.HasUndecided;
 
     public bool HasRoomToMend => _volume.Lost.MendedBytes < (long)MendedPagesMax * _files.Options.PageBytes;
@@ -160,6 +162,8 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
     public ValueFetch BeginFetch(Entry[] entries) => new(Open(), entries);
 
     public ReadRecheck BeginRecheck() => new PageRecheck(_files, this);
+
+    public bool MayBeReadAgain(in Row lost) => HasUnnotedFailures || _volume.Failed.Find(lost) is not null;
 
     public bool TryMend(in Row row, ReadOnlySpan<byte> value)
     {

@@ -11,6 +11,8 @@ internal static class PageAdvice
         "No other voter has the data. Put a sound copy of the file back, or restore the newest backup with 'dengine snapshot restore'. Without either, "
         + $"{NodeRecovery.SalvageAdvice} See docs/operating/recovery.md.";
 
+    public const string IfItMayPass = "The value is back as soon as the file can be read again, so check the volume first. If the error stays:";
+
     public const string ForPeers = $"The node takes the value from another member. If none has it, {ToGiveUpValue}.";
 
     public const string ForRunningLoneNode =

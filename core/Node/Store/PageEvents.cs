@@ -9,6 +9,9 @@ internal sealed record PagesDamaged(string? Damage, bool HasPeers) : NodeEvent
 {
     /// <summary>Of one such value.</summary>
     public ReadOnlyMemory<byte> Key { get; init; }
+
+    /// <summary>The system refuses to read it, and its bytes may be sound.</summary>
+    public bool MayPass { get; init; }
 }
 
 /// <summary>The system has refused to read a value that the next entry needs. The node applies nothing, and tries again until the read succeeds.</summary>

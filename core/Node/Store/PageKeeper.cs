@@ -23,6 +23,9 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
     /// <summary>In election timeouts: so long the damaged values may come back one by one, before the whole state is asked for.</summary>
     private const int RepairTimeouts = 2;
 
+    /// <summary>In election timeouts: so long a volume may refuse reads, before the node pays for a whole transfer or a restart.</summary>
+    private const int OutageTimeouts = 30;
+
     private readonly ValueRepair _repair = new(store, raft, sender, options.ElectionTimeoutMin);
     private readonly RecheckSchedule _rechecks = new(store, ports.Snapshots, options.ElectionTimeoutMin);
     private readonly Func<TreeView> _live = () => store.Engine.Keys.Live.Present;
@@ -45,6 +48,7 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
     private string? _toldDamage;
     private TimeSpan _nextTellAt;
     private bool _hasMendedDuringFetch;
+    private TimeSpan _damagedSince;
     private TimeSpan _damageEndedAt = TimeSpan.MinValue;
     private TimeSpan _nextWantAt;
     private TimeSpan _nextHandOverAt;
@@ -66,8 +70,9 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
 
     /// <summary>Whether a command may read a value that a lone node has lost, or has just failed to read. Once committed, it could stop that node for good.</summary>
     public bool NeedsLostValue(ReadOnlySpan<byte> payload) =>
-        (raft.IsStateDamaged || store.HasFailedReads) && !HasPeers && HeldValues.KeysReadBy(payload) is [_, ..] read && store.Lost.Concat(store.Unreadable).Any(
-            lost => read.Exists(keys => keys.Contains(lost.KeyBytes)) && store.Engine.Keys.Live.Find(lost.KeyBytes)?.Address == lost.Address);
+        (raft.IsStateDamaged || store.HasFailedReads) && !HasPeers && HeldValues.KeysReadBy(payload) is [_, ..] read
+        && (store.HasUnnotedFailures || store.Lost.Concat(store.Unreadable).Any(
+            lost => read.Exists(keys => keys.Contains(lost.KeyBytes)) && store.Engine.Keys.Live.Find(lost.KeyBytes)?.Address == lost.Address));
 
     /// <summary>After a run that has ended before an entry that <see cref="MayApply"/> has refused, and has been published.</summary>
     /// <param name="index">Of that entry.</param>
@@ -137,6 +142,7 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
         _rechecks.Tick(now);
         (Row Record, string Damage)? lost = store.FirstLost;
         string? damage = lost?.Damage;
+        bool mayPass = lost is { Record: var record } && store.MayBeReadAgain(record);
 
         // The state has been replaced, or the value could be read after all.
         if (damage is null || _stuckIn != store.Engine.Keys.Values) _stuckIn = null;
@@ -149,14 +155,15 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
         if (hasChanged || (damage != _toldDamage && now >= _nextTellAt))
         {
             (_toldDamage, _nextTellAt) = (damage, now + options.ElectionTimeoutMin);
-            ports.Observer.OnEvent(new PagesDamaged(damage, HasPeers) { Key = lost?.Record.Key.ToArray() });
+            ports.Observer.OnEvent(new PagesDamaged(damage, HasPeers) { Key = lost?.Record.Key.ToArray(), MayPass = mayPass });
         }
 
         if (damage is null) return;
-        if (!WritesCheckpoints) throw new StorageDamagedException($"{damage}. {PageAdvice.BelowThirdLevel}");
+        bool waits = mayPass && now < _damagedSince + (options.ElectionTimeoutMax * OutageTimeouts);
+        if (!WritesCheckpoints && !waits) throw new StorageDamagedException($"{damage}. {PageAdvice.BelowThirdLevel}");
         if (raft.Membership.Level < FeatureLevel.Third) return;
         _repair.Ask(now);
-        if (!raft.IsLeader) AskLeader(now);
+        if (!raft.IsLeader && !waits) AskLeader(now);
     }
 
     /// <summary>A peer waits for this state. If it stays unreadable here, another member has to lead and send its own.</summary>
@@ -190,6 +197,7 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
         // Damage that returns at once has not been mended.
         if (damage is not null && now >= _damageEndedAt + (options.ElectionTimeoutMax * RepairTimeouts)) _nextWantAt = now + (options.ElectionTimeoutMax * RepairTimeouts);
         if (damage is null) _damageEndedAt = now;
+        else _damagedSince = now;
         _repair.End();
     }
 

@@ -19,6 +19,9 @@ internal interface IPagedStore : IStore
     /// <summary>Whether <see cref="BeginRecheck"/> has anything to read.</summary>
     bool HasFailedReads { get; }
 
+    /// <summary>So many reads have failed that further ones are not listed.</summary>
+    bool HasUnnotedFailures { get; }
+
     /// <summary>Of some failed read it is not known yet whether its error passes.</summary>
     bool HasUndecidedReads { get; }
 
@@ -58,6 +61,9 @@ internal interface IPagedStore : IStore
     ValueFetch BeginFetch(Entry[] entries);
 
     ReadRecheck BeginRecheck();
+
+    /// <summary>Whether the system has refused to read a lost value. Nothing is known to be wrong with its bytes then.</summary>
+    bool MayBeReadAgain(in Row lost);
 
     /// <summary>Repairs a damaged value with a copy from a peer, whose digest the caller has checked. Its page is written again when it lacks no other value.</summary>
     /// <returns>False: that version is not lost.</returns>

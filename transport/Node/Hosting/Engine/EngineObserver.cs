@@ -74,7 +74,7 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
                 EngineLog.StateConfirmed(_engine, node, index);
                 break;
             case PagesDamaged { Damage: { } damage } pages:
-                EngineLog.PagesDamaged(_engine, node, damage, ShownKey(pages.Key.Span), AdviceFor(pages));
+                EngineLog.PagesDamaged(_engine, node, damage, ShownKey(pages.Key.Span), pages.MayPass ? $"{PageAdvice.IfItMayPass} {AdviceFor(pages)}" : AdviceFor(pages));
                 break;
             case PageUnreadable { IsForPeer: true } unsent:
                 ReadFailureLog.InTransfer(_engine, node, unsent.Failure);
