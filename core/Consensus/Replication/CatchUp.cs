@@ -15,7 +15,7 @@ internal sealed class CatchUp
     /// <summary>The peer has the snapshot, and is getting the entries behind it.</summary>
     private bool _hasSnapshot;
 
-    /// <summary>The peer has been heard since it began to need a state.</summary>
+    /// <summary>The wait for its first confirmation has begun, and it has not been away since.</summary>
     private bool _hasBegun;
 
     public bool IsUnderWay => _progressAt is not null;
@@ -30,9 +30,9 @@ internal sealed class CatchUp
     {
         long confirmed = peer.Transfer is { IsOfFile: true } transfer ? transfer.Progress : 0;
 
-        // On a thin link the first confirmation may take longer than the next save. Only the first beginning counts, or a peer that takes nothing would stop all saves.
+        // On a thin link the first confirmation may take longer than the next save. A later beginning does not count, or a peer that takes nothing would stop all saves.
         bool begins = !_hasBegun && isAnswering && peer.Transfer is { IsOfFile: true };
-        _hasBegun = peer.State == ReplicationState.Snapshot && (_hasBegun || begins);
+        _hasBegun = isAnswering && peer.State == ReplicationState.Snapshot && (_hasBegun || begins);
         if (begins || confirmed > _confirmed || (IsUnderWay && peer.Match > _match)) _progressAt = now;
         _hasSnapshot = peer.Transfer is null && IsUnderWay && (_hasSnapshot || peer.Match > _match);
         (_confirmed, _match) = (confirmed, peer.Match);

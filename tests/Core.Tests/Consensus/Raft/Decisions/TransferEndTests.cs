@@ -1,3 +1,4 @@
+using DEngine.Core.Raft;
 using DEngine.Core.Replication;
 using DEngine.Core.Snapshots;
 using DEngine.Protocol.Log;
@@ -17,7 +18,8 @@ public sealed class TransferEndTests
     public TransferEndTests()
     {
         var policy = new SnapshotPolicy { RetainedEntries = 0, ChunkBytes = 100, WindowBytes = 200, LogBytesMax = 1000 };
-        _leader = Start(new() { Compacted = 3, Snapshots = policy }).Win().Sync().Accepted(2).From(3, new AppendRejected(3, 3, LogPosition.Origin, 0));
+        var options = new RaftOptions { AppendEntriesMax = 1, InflightMessagesMax = 1 };
+        _leader = Start(new() { Compacted = 3, Snapshots = policy, Options = options }).Win().Sync().Accepted(2).From(3, new AppendRejected(3, 3, LogPosition.Origin, 0));
         _sent = _leader.Raft.Snapshot;
         Assert.True(_leader.Raft.MaySendSnapshot(Assert.IsType<SnapshotRequest.Read>(Assert.Single(_leader.Requests)), 0, _leader.Now));
         _reads = [.. _leader.From(3, new SnapshotProgress(3, _sent, 100)).Requests.Cast<SnapshotRequest.Read>()];
@@ -67,7 +69,7 @@ public sealed class TransferEndTests
     public void A_leader_says_once_that_it_has_dropped_entries_that_a_follower_needs_behind_its_new_state()
     {
         // More than the leader sends without an answer.
-        for (int i = 0; i < 20; i++) _leader.Propose(100_000).Sync().Accepted(2);
+        for (int i = 0; i < 5; i++) _leader.Propose(1000).Sync().Accepted(2);
         _leader.From(3, new AppendAccepted(3, _sent.Last, 0));
         Assert.Null(_leader.Peer(3).Transfer);
 
