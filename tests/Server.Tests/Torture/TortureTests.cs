@@ -16,7 +16,9 @@ public sealed class TortureTests(ITestOutputHelper output)
         Exception? failure = await run.RunAsync();
         Assert.True(failure is null, $"seed {plan.Seed}, history and logs in {run.Folder}: {failure}");
         Assert.InRange(run.Tally.SumOf(Tally.Faults), Nemesis.LanesOf(plan).Count(), long.MaxValue);
-        Assert.InRange(run.Tally.Judged, Load.Requests.Parts.Count(), long.MaxValue);
+
+        // The ending reads each part once, so these come from the load.
+        Assert.InRange(run.Tally.Judged, 3 * Load.Requests.Parts.Count(), long.MaxValue);
     }
 
     /// <summary>The run ends at its first wrong answer, which usually comes within seconds.</summary>

@@ -62,5 +62,7 @@ internal sealed class Script
 
     public void See(Row row, bool followsGap = false) => _history.See(row.Revision, [new Change(row.Key, row)], followsGap);
 
+    public void SeeAfterGap(long revision, Row row) => _history.See(revision, [new Change(row.Key, row)], followsGap: true);
+
     public void SeeDeleted(long revision, params string[] keys) => _history.See(revision, keys.Select(key => new Change(key, null)));
 }

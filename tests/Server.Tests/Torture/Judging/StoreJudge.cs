@@ -1,3 +1,4 @@
+using System.Text;
 using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Server.Tests.Torture.Judging;
@@ -64,8 +65,17 @@ internal sealed class StoreJudge(History history, Tally tally)
 
     private void Skip(Sighting sighting)
     {
-        foreach (long revision in _claims.Keys.Where(revision => revision <= sighting.Revision).ToArray()) _claims.Remove(revision);
-        _timeline.Add(new Moment(sighting.Revision, Model.Empty.With(sighting.Changes), null));
+        Model listed = Model.Empty.With(sighting.Changes);
+        foreach ((long revision, Call call) in _claims.Where(claim => claim.Key <= sighting.Revision).ToArray())
+        {
+            // Its key may have been written or deleted since, but it cannot be older.
+            if (call is { Kind: CallKind.Put, Request.Success: [PutOperation put] } && listed.Find(Encoding.UTF8.GetString(put.Key.Span)) is { } row && row.Revision < revision)
+                throw new WrongAnswerException("an acknowledged write is lost", call, $"its key at revision {revision} or later", $"{row}");
+            _claims.Remove(revision);
+            tally.Add(Tally.Unjudged, "answers");
+        }
+
+        _timeline.Add(new Moment(sighting.Revision, listed, null));
         tally.Add(Tally.Unjudged, "gaps in the watched history");
     }
 

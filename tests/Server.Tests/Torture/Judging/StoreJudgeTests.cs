@@ -150,6 +150,13 @@ public sealed class StoreJudgeTests
         script.Read(CallKind.Range, 5, isDoctored ? unseen : read);
     });
 
+    [Fact]
+    public void A_put_that_is_lost_in_a_gap_is_found() => Judge("an acknowledged write is lost", (script, isDoctored) =>
+    {
+        Row old = script.Put("a", 2), written = script.SendPut("a", 3, Outcome.Done, old);
+        script.SeeAfterGap(4, isDoctored ? old : written);
+    });
+
     private static void GrantWithKeys(Script script, params string[] keys)
     {
         script.Call(CallKind.Grant, Done, lease: Lease, seconds: 2);
