@@ -52,7 +52,7 @@ internal static partial class OfflineBackups
         SnapshotContent content = Install(fetch(), target.Disk, bump, services: null, refusesUnusable: true, onProgress: onProgress);
         target.DeleteScratchFolder();
         change.Commit();
-        return (content, WarningOfRoom(target));
+        return (content, WarningOfRoom(target) ?? WarningOfPages(target));
     }
 
     /// <summary>The same from a stream, for an application. It gets the exceptions of <see cref="EmbeddedEngine"/>'s restore, and warnings in its log.</summary>
@@ -85,7 +85,7 @@ internal static partial class OfflineBackups
         change.Commit();
         ILogger log = new ForgivingLoggers(services?.LoggerFactory ?? NullLoggerFactory.Instance).CreateLogger(EngineLog.EngineCategory);
         if (content.WhyNoStart is { } reason) RestoredWithWarning(log, target.FullPath, $"no node can start from it: {reason}");
-        if (WarningOfRoom(target) is { } warning) RestoredWithWarning(log, target.FullPath, warning);
+        if ((WarningOfRoom(target) ?? WarningOfPages(target)) is { } warning) RestoredWithWarning(log, target.FullPath, warning);
         return content.Verifier.Last.Index + bumpRevision;
     }
 
@@ -153,6 +153,10 @@ internal static partial class OfflineBackups
 
     /// <summary>A restore or a recover leaves pages only on a volume that is short of room.</summary>
     private static bool HasPages(OfflineDirectory target) => target.Disk.List().Any(static name => PageName.TryParse(name, out _));
+
+    /// <summary>A restore does not know the node's configuration.</summary>
+    private static string? WarningOfPages(OfflineDirectory target) => !HasPages(target) ? null
+        : "the volume cannot hold the data twice, which only the default store can do without. If the node has another state_machine, enlarge the volume before you start it";
 
     private static string? WarningOfOldFiles(OfflineDirectory target) => !HasPages(target) ? null
         : $"room is short on this volume, and deleted keys may free none while {target.KeptPath} is there. Delete that folder as soon as the cluster runs";

@@ -70,7 +70,7 @@ internal sealed class RecoverCommand(Terminal terminal)
         {
             return terminal.Fail(ExitCode.WrongUse, DirectoryChange.FindUnfinished(directory.Disk) is not null
                 ? $"the volume of {path} is full. Nothing is lost: free some room, and run recover again"
-                : $"the volume of {path} has no room for a copy of the data, and nothing was changed. Free as much as the log takes, or without pages "
+                : $"the volume of {path} has no room for a copy of the data, and nothing was changed. Free as much as the log takes; or, if that is not enough, "
                     + $"three times what the whole directory takes. Or run 'dengine snapshot save FILE --data-dir {path}' with FILE on another volume, and restore that. "
                     + "'dengine reset' frees this volume for 'dengine snapshot restore FILE': see docs/operating/sizing.md for what it has to hold");
         }
