@@ -24,6 +24,9 @@ internal enum Quantity : byte
 
     /// <summary>States of a leader that have taken the place of a node's own.</summary>
     Transfers,
+
+    /// <summary>Those that became pages and a checkpoint, because the disk could not hold them twice.</summary>
+    StatesKeptAsPages,
     MemberChanges,
 
     /// <summary>Passes in which a witness has learned that entries are committed.</summary>

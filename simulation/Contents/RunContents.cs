@@ -28,8 +28,11 @@ internal sealed class RunContents
 
     public void Add(Quantity quantity)
     {
-        if (!_isSettled || quantity is Quantity.AcceptedLosses or Quantity.Abandonments or Quantity.FrozenFollowers or Quantity.RestoredPoints or Quantity.ArchiveGaps)
+        if (!_isSettled || quantity is Quantity.AcceptedLosses or Quantity.Abandonments or Quantity.FrozenFollowers or Quantity.RestoredPoints or Quantity.ArchiveGaps
+            or Quantity.StatesKeptAsPages)
+        {
             _counts[(int)quantity]++;
+        }
     }
 
     public void Reach(Quantity quantity, long value) => _counts[(int)quantity] = Math.Max(this[quantity], value);

@@ -76,10 +76,10 @@ internal sealed class StartReportJudge(NodeId node, DiskTruth before, PastHarm h
         if (after.BytesBehindEnd > 0 && !after.EndsInRecycled) throw Wrong($"leaves {after.BytesBehindEnd} bytes behind the end of its log");
         if (after.Copy is not { } copy) return;
         bool mayBeFilled = copy.Standing is VoteCopy.MayBeFilled or VoteCopy.MayBeFilledInMemory;
-        bool isTrue = copy.Vote == report.HardState && copy.Committed >= report.Committed && (mayBeFilled || !report.MayBeFilled)
+        bool isTrue = copy.Vote == found.HardState && copy.Committed >= report.Committed && (mayBeFilled || !report.MayBeFilled)
             && (!copy.SaysWhole || report.Recovery == RecoveryReason.None) && (report.Recovery != RecoveryReason.None || copy.SaysWhole)
             && (after.Log is not [.., var last] || copy.Reach <= last.Address + last.Length);
-        if (!isTrue) throw Wrong($"starts with {report.HardState}, recovery {report.Recovery}, and leaves a copy that says {copy}");
+        if (!isTrue) throw Wrong($"starts with {found.HardState}, recovery {report.Recovery}, and leaves a copy that says {copy}");
     }
 
     private ViolationException Wrong(string what) => new($"ROT {node} {what}. Damaged: {before}");

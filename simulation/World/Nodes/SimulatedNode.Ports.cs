@@ -275,6 +275,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         // What it does not take over it has not promised anything about.
         if (result is SnapshotResult.Received received && Running.Raft.Snapshot == (received.Restore.KeptAs.IsNone ? received.Snapshot : received.Restore.KeptAs))
             Home.Checker.OnSnapshot(Position, Id, received.Snapshot, isOwn: false);
+        if (result is SnapshotResult.Received { Restore.KeptAs.IsNone: false }) _world.Contents.Add(Quantity.StatesKeptAsPages);
         bool isMended = wasDamaged && Pages!.Store.Damage is null && result is SnapshotResult.Received;
         if (isMended) _world.Contents.Add(Quantity.MendedStates);
         if ((Running.AppliedIndex != applied || isMended) && !HasGoneWrong && !LacksData) JudgeRestored();
