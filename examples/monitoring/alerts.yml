@@ -120,7 +120,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} cannot read a value, and no peer has given it back."
-          description: "Its log names the file. Check the disk; on a lone node restore the backup."
+          description: "Its log names the file and the key. Check the disk, and see docs/operating/recovery.md."
 
       - alert: DEngineConnectionsNearlyUsed
         expr: dengine_client_connections / dengine_client_connections_max > 0.9
@@ -142,7 +142,7 @@ groups:
         expr: increase(dengine_scrub_damage_total[1h]) > 0 or increase(dengine_scrub_repairs_total[1h]) > 0
         labels: { severity: warning }
         annotations:
-          summary: "The disk of {{ $labels.instance }} has returned wrong data."
+          summary: "The disk of {{ $labels.instance }} has returned wrong data, or cannot read a part of a page."
           description: "Check the disk, and replace it if this returns."
 
       - alert: DEngineDamageAtStart
