@@ -40,6 +40,18 @@ internal sealed class SimulatedInode(string name)
         return count;
     }
 
+    /// <summary>Whether the platter has what is shown. It may still have damage whose repair is not synced, for that loses nothing that was there.</summary>
+    public bool IsOnPlatter()
+    {
+        if (!HasUnsynced) return true;
+        if (_durableLength != Length) return false;
+        (byte[] durable, byte[] shown) = (new byte[Length], new byte[Length]);
+        _durable.Read(0, durable);
+        _shown.Read(0, shown);
+        foreach (long at in _durable.Flips.Keys.Where(at => at < Length)) durable[at] = shown[at];
+        return durable.AsSpan().SequenceEqual(shown);
+    }
+
     public void Write(long offset, ReadOnlySpan<byte> bytes)
     {
         if (bytes.IsEmpty) return;

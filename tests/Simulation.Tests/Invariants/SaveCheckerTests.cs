@@ -50,6 +50,19 @@ public sealed class SaveCheckerTests
     }
 
     [Fact]
+    public void A_repair_that_is_not_synced_loses_nothing()
+    {
+        var node = new Stage(SavedTwice, "pages 128")[1];
+        string[] checkpoints = [.. node.Disk.Shown().Where(CheckpointFile.IsSnapshot)];
+        byte sound = node.Disk.Peek(checkpoints[1])[40];
+        node.Disk.FlipBit(checkpoints[1], 40, 0);
+        using (IDiskFile file = node.Disk.Open(checkpoints[1])) file.Write(40, [sound]);
+        node.Disk.Delete(checkpoints[0]);
+
+        Assert.Null(Record.Exception(node.Faults.Cuts!.Judge));
+    }
+
+    [Fact]
     public void A_checkpoint_that_is_set_aside_keeps_its_pages()
     {
         var node = new Stage(Saved, "pages 128")[1];
