@@ -438,6 +438,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
     void INodeObserver.OnEvent(NodeEvent happened)
     {
+        // A start applies the committed entries before the checkers of its conduct exist, and may fail to read a value for one.
+        if (_conduct is null && happened is PageUnreadable) return;
         _conduct!.OnEvent(happened);
         _administration!.OnEvent(happened);
         if (happened is MembershipEvent claim) ClaimChecker.OnEvent(_world, this, claim);

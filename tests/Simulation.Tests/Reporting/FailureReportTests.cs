@@ -35,7 +35,7 @@ public sealed class FailureReportTests
         FailureShrinker.Write(output, 7, scenario);
         string file = output.ToString().TrimEnd().Split("same way: ")[^1];
         Assert.Equal(scenario, File.ReadAllText(file));
-        Directory.Delete(Path.GetDirectoryName(file), recursive: true);
+        Directory.Delete(Path.GetDirectoryName(file)!, recursive: true);
     }
 
     private static Ending Crash() => throw new InvalidOperationException("a bug");

@@ -80,6 +80,10 @@ public sealed partial class ReportPageTests
         return page.ToString();
     }
 
+    [Fact]
+    public void A_run_with_an_archive_has_a_page() =>
+        Assert.Contains("<html", PageOf(PlainPlan.Create() with { IsForming = true, Archive = new ArchivePlan(IsOn: true, Faults: 0) }), StringComparison.Ordinal);
+
     private static string PageOf(ulong seed) => PageOf(RunPlan.Draw(seed));
 
     private static (int Code, string Output, string Error) Command(params string[] arguments)
