@@ -31,7 +31,9 @@ public sealed class WorkloadTests
         for (ulong seed = 1; seed <= 40 && seen <= 100; seed++)
         {
             RunPlan plan = RunPlan.Draw(seed);
-            plan = plan with { Workload = plan.Workload.With(ClientFunction.Append, 20) };
+
+            // A leader cannot size an append, which is a command of the simulator's own.
+            plan = plan with { Workload = plan.Workload.With(ClientFunction.Append, 20), Node = plan.Node with { Memory = null } };
             RunResult result = Simulator.Run(plan);
             Assert.False(result.IsFailure, result.ToString());
             seen += result.History.Events.Count(e => e is { Type: HistoryEventType.Ok, Function: HistoryFunction.Read } && e.Value.Text.Count(c => c == ';') > 3);
