@@ -3,7 +3,8 @@ using DEngine.Network.Service;
 namespace DEngine.Engine;
 
 /// <summary>Judges whether the node serves, and says why not. Any thread.</summary>
-internal sealed class NodeReadiness(NodeContext context, ClusterView view, StoreService service, NodeCondition condition, SlowDiskLog slowDisk, StopState stop)
+internal sealed class NodeReadiness(
+    NodeContext context, ClusterView view, StoreService service, NodeCondition condition, EngineObserver observer, SlowDiskLog slowDisk, StopState stop)
 {
     /// <summary>Probes give up after a second, as a rule.</summary>
     private static readonly TimeSpan ProbePatience = TimeSpan.FromMilliseconds(600);
@@ -16,10 +17,17 @@ internal sealed class NodeReadiness(NodeContext context, ClusterView view, Store
     private volatile Task<EngineStatus>? _probedStatus;
 
     /// <summary>Why this node is not ready, as far as it knows without asking another.</summary>
-    public string? KnownProblem => condition.WhyNotReady;
+    public string? KnownProblem => condition.WhyNotReady ?? WhyHalted;
+
+    /// <summary>Why a state machine keeps this node from being ready, although its store may serve; null: none does.</summary>
+    public string? WhyHalted => observer.LoneHalt is { } halt ? context.Advise(halt.Describe()) : null;
 
     /// <inheritdoc cref="EmbeddedEngine.GetReadinessAsync"/>
-    public async Task<Readiness> GetReadinessAsync(CancellationToken cancellationToken)
+    public async Task<Readiness> GetReadinessAsync(CancellationToken cancellationToken) =>
+        WithHalts(await GetStoreReadinessAsync(cancellationToken).ConfigureAwait(false));
+
+    /// <summary>Whether the node is ready, apart from the application's state machines.</summary>
+    public async Task<Readiness> GetStoreReadinessAsync(CancellationToken cancellationToken)
     {
         Readiness readiness = await JudgeReadinessAsync(ProbePatience, cancellationToken).ConfigureAwait(false);
         if (readiness.IsReady || stop.IsStopping || view.Standing != EngineStatus.MemberStanding) return readiness;
@@ -37,7 +45,15 @@ internal sealed class NodeReadiness(NodeContext context, ClusterView view, Store
     }
 
     /// <inheritdoc cref="EmbeddedEngine.WaitReadyAsync"/>
-    public async Task<LeaderInfo> WaitReadyAsync(CancellationToken cancellationToken)
+    public Task<LeaderInfo> WaitReadyAsync(CancellationToken cancellationToken) => WaitAsync(mindsHalts: true, cancellationToken);
+
+    /// <summary>Waits until the node is ready, apart from the application's state machines.</summary>
+    public Task<LeaderInfo> WaitStoreReadyAsync(CancellationToken cancellationToken) => WaitAsync(mindsHalts: false, cancellationToken);
+
+    /// <summary>The halts come last: only a node that has caught up has applied what may halt it.</summary>
+    private Readiness WithHalts(Readiness ofStore) => ofStore.IsReady && WhyHalted is { } reason ? new Readiness(null, reason) : ofStore;
+
+    private async Task<LeaderInfo> WaitAsync(bool mindsHalts, CancellationToken cancellationToken)
     {
         string? reason = null;
         try
@@ -45,6 +61,7 @@ internal sealed class NodeReadiness(NodeContext context, ClusterView view, Store
             while (true)
             {
                 Readiness readiness = await JudgeReadinessAsync(CatchUpPatience, cancellationToken).ConfigureAwait(false);
+                if (mindsHalts) readiness = WithHalts(readiness);
                 if (readiness.IsReady) return readiness.Leader;
                 if (stop.IsStopping) throw new NotReadyException(NodeCondition.Stopped);
                 reason = readiness.Reason;
