@@ -21,4 +21,10 @@ internal sealed class HeartbeatTimer(TimeSpan interval)
         if (Deadline <= now) Deadline = now + interval;
         Invariant.Holds(Deadline > now, "the next heartbeat lies ahead (S4)", Deadline, now);
     }
+
+    /// <summary>The next heartbeat is due at this instant at the latest.</summary>
+    public void Hasten(TimeSpan latest)
+    {
+        if (latest < Deadline) Deadline = latest;
+    }
 }
