@@ -10,8 +10,22 @@ internal sealed class Tenure
     /// <summary>The rest of the timeout is for clocks that drift and timers that fire late.</summary>
     private const double Share = 0.75;
 
+    /// <summary>A peer may name any timeout, and must not keep its leader busy with rounds.</summary>
+    private static readonly TimeSpan RenewalIntervalMin = TimeSpan.FromMilliseconds(1);
+
     private TimeSpan _from;
     private TimeSpan _until;
+
+    /// <summary>
+    /// The time between rounds that keeps a tenure unbroken. A node's own settings hold its heartbeats below half of its timeout, but not of another member's:
+    /// beside a timeout of 1 s, heartbeats at 1 s would renew a tenure of 750 ms. They go every 250 ms then.
+    /// </summary>
+    /// <param name="shortestTimeout">Among the members; zero: it is not known, and there is no tenure.</param>
+    /// <param name="heartbeatInterval">Of this node.</param>
+    /// <returns>Null: the heartbeats are frequent enough.</returns>
+    public static TimeSpan? RenewalInterval(TimeSpan shortestTimeout, TimeSpan heartbeatInterval) =>
+        shortestTimeout <= TimeSpan.Zero || heartbeatInterval < shortestTimeout / 2 ? null
+        : shortestTimeout / 4 > RenewalIntervalMin ? shortestTimeout / 4 : RenewalIntervalMin;
 
     public void Begin(TimeSpan electedAt, TimeSpan electionTimeout) => (_from, _until) = (electedAt + electionTimeout, electedAt);
 

@@ -96,6 +96,7 @@ public sealed partial class RaftNode
         HandOverIfOthersHaveRoom();
         BroadcastHeartbeat();
         _heartbeat.Advance(_now);
+        if (Tenure.RenewalInterval(ShortestProtection, _options.HeartbeatInterval) is { } interval) _heartbeat.Hasten(_now + interval);
     }
 
     /// <summary>When the disk was given what it has done nothing about since, be it to write or to read.</summary>

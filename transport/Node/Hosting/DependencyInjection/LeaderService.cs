@@ -55,8 +55,8 @@ internal sealed class LeaderService(LeaderTenures tenures, string name, Func<lon
         using CancellationTokenRegistration stopping = stoppingToken.Register(tenure.Cancel);
         try
         {
-            if (await RenewAsync(tenure, term: null).ConfigureAwait(false) is not { } term || !tenures.Services.TryAdd(over.Task)) return null;
-            Task kept = KeepAsync(tenure, term).AsTask();
+            if (await RenewAsync(tenure, term: null).ConfigureAwait(false) is not var (term, left) || !tenures.Services.TryAdd(over.Task)) return null;
+            Task kept = KeepAsync(tenure, term, left).AsTask();
             Task ended = LeaderRuns.RunUntilAsync(kept, ending => run(term, ending)).AsTask();
             await kept.ConfigureAwait(false);
             await ended.WaitAsync(stopTimeout, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -73,22 +73,26 @@ internal sealed class LeaderService(LeaderTenures tenures, string name, Func<lon
     }
 
     /// <summary>Renews a tenure until it is over.</summary>
-    private async Call<bool> KeepAsync(CancellationTokenSource tenure, long term)
+    private async Call<bool> KeepAsync(CancellationTokenSource tenure, long term, TimeSpan left)
     {
-        while (await Call.After(Task.Delay(Pause, TimerThread.Shared, tenure.Token)))
+        while (await Call.After(Task.Delay(PauseWithin(left), TimerThread.Shared, tenure.Token)))
         {
-            if (await RenewAsync(tenure, term) is null) break;
+            if (await RenewAsync(tenure, term) is not { } held) break;
+            left = held.Left;
         }
 
         return true;
     }
 
-    /// <returns>The term; null: there is no tenure, or it is of another term than the one that is named.</returns>
-    private async Call<long?> RenewAsync(CancellationTokenSource tenure, long? term)
+    /// <summary>Another member's election timeout may make the tenure shorter than this node's own pause.</summary>
+    private TimeSpan PauseWithin(TimeSpan left) => TimeSpan.FromMilliseconds(Math.Clamp(left.TotalMilliseconds / 4, 1, Pause.TotalMilliseconds));
+
+    /// <returns>Null: there is no tenure, or it is of another term than the one that is named.</returns>
+    private async Call<(long Term, TimeSpan Left)?> RenewAsync(CancellationTokenSource tenure, long? term)
     {
         if (await tenures.RenewServiceAsync(this, tenure.Token) is not { } held || held.Term != (term ?? held.Term)) return null;
         tenure.CancelAfter(held.Left);
-        return held.Term;
+        return held;
     }
 
     /// <summary>No second instance starts beside one that hangs. So this node gives leadership away whenever the service is due here, until that one ends.</summary>

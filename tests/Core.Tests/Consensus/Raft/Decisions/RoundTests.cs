@@ -1,4 +1,5 @@
 using DEngine.Core.Members;
+using DEngine.Core.Raft;
 using DEngine.Core.Reads;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Messages;
@@ -104,8 +105,41 @@ public sealed class RoundTests
         Assert.Equal(node.Now + Ms(tenureMs), node.Raft.TenureUntil(node.Now));
     }
 
+    [Theory]
+    [InlineData(1000, 250)]
+    [InlineData(2000, 500)]
+    [InlineData(2001, 1000)]
+    [InlineData(5000, 1000)]
+    public void A_tenure_has_no_gap_beside_a_member_with_a_shorter_timeout_and_others_cost_no_more_heartbeats(uint protectsMs, int intervalMs)
+    {
+        ScriptedRaft node = TunedBeside(protectsMs);
+        for (int beat = 0; beat < 10; beat++)
+        {
+            Assert.Equal(node.Now + Ms(intervalMs), node.Raft.NextDeadline);
+            Assert.NotNull(node.Wait(intervalMs).Tick().Raft.TenureUntil(node.Now));
+            node.Confirmed(2);
+        }
+    }
+
+    [Theory]
+    [InlineData(0, 1000)]
+    [InlineData(1, 1)]
+    public void No_timeout_that_a_peer_names_keeps_the_leader_beating_without_a_pause(uint protectsMs, int intervalMs)
+    {
+        ScriptedRaft node = TunedBeside(protectsMs);
+        Assert.Equal(node.Now + Ms(intervalMs), node.Raft.NextDeadline);
+    }
+
     [Fact]
     public void A_round_that_was_never_started_has_no_start() => Assert.False(new ConfirmationRounds(4).TryGetStart(0, out _));
+
+    /// <summary>A leader with a heartbeat of 1 s and a timeout of 5 s, just after a heartbeat in its tenure.</summary>
+    private static ScriptedRaft TunedBeside(uint protectsMs)
+    {
+        var tuned = new RaftOptions { HeartbeatInterval = Ms(1000), ElectionTimeoutMin = Ms(5000), ElectionTimeoutMax = Ms(10_000) };
+        return Leading(new() { AreNamed = true, Options = tuned })
+            .Greeted(3, new DirectoryStamp(DirectoryOf(3), FirstLife, Formed, ProtectsMs: protectsMs)).Wait(5000).Tick().Confirmed(2);
+    }
 
     private static ScriptedRaft Read(ScriptedRaft node)
     {
