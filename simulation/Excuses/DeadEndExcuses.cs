@@ -40,6 +40,10 @@ internal sealed class DeadEndExcuses(SimulatedWorld world)
     private bool AreTooManyVotersWiped =>
         world.Checker.PossibleMemberships.Any(members => members.Voters.ToArray().Any(voter => !world.IsIntact(voter, members))) && !Nodes.Any(CanBeElected);
 
+    /// <summary>Damage has taken the whole log of every node that is left. They would form the cluster anew, which needs the voter that is away (Z4).</summary>
+    private bool HaveAllLostTheirLogs => Nodes.Any(node => !world.TakesPart(node)) && Nodes.Where(world.TakesPart)
+        .All(node => node.Node is { Raft: { IsRecovering: true, Membership.IsInitial: true, Log.LastIndex: 0 } } && node.Durable.Losses > 0);
+
     private bool HasNoSoundState =>
         Nodes.Where(node => node is { Node.Raft.IsRecovering: false, LacksData: false } && world.TakesPart(node) && world.Members.IsVoter(node.Id)
             && !IsTooFarBehind(node)).ToArray() is [_, ..] whole
@@ -54,7 +58,7 @@ internal sealed class DeadEndExcuses(SimulatedWorld world)
         world.Excuses.Take(Excuse.NoQuorumOfDisks, LacksQuorumOfDisks) ? "the nodes that can start are no quorum"
         : world.Excuses.WrongStates.ExcusesUndecided() ? "a wrong state has spread, and the others are no quorum"
         : world.Excuses.Take(Excuse.OnlyWitnessLeft, makesNoProgress && IsOnlyWitnessLeft) ? "the servers that have what a witness has seen are gone"
-        : world.Excuses.Take(Excuse.VotersWiped, AreTooManyVotersWiped) ? "voters have lost their directories, and the others can elect no leader"
+        : world.Excuses.Take(Excuse.VotersWiped, AreTooManyVotersWiped || HaveAllLostTheirLogs) ? "voters have lost their directories, and the others can elect no leader"
         : world.Excuses.Take(Excuse.NoSoundState, HasNoSoundState) ? "every node that could lead has lost a value that no other has"
         : null;
 

@@ -19,7 +19,7 @@ internal sealed class TraceWriter(TextWriter output) : IWorldWatcher
 
     public void OnStep(TimeSpan now, Step step)
     {
-        if (ShowsClients || step is not OperationStep) Write(now, $"> {StepWriter.Write(step)}");
+        if (ShowsClients || step is not (OperationStep or ThreadReadStep)) Write(now, $"> {StepWriter.Write(step)}");
     }
 
     public void OnNode(TimeSpan now, SimulatedNode node, EventKind happened)
