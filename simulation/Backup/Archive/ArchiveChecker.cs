@@ -26,6 +26,9 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
     /// <summary>Entries that a node was entitled to drop before the archive had them.</summary>
     private readonly HashSet<long> _forfeited = [];
     private readonly HashSet<ArchiveHistory> _histories = [];
+
+    /// <summary>What leaders have left out before a new history, because the entry behind the listed runs was forfeited. No file records such a gap.</summary>
+    private readonly List<(long FirstIndex, long LastIndex)> _skipped = [];
     private List<Stretch> _present = [];
 
     /// <summary>What the archive would restore if nothing were ever deleted.</summary>
@@ -50,7 +53,10 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
         world.Checker.Check(node.Position, running);
         Seen seen = SeenOf(node);
         if (job is ArchiveJob.Survey) seen.HasFoundBranch = archive.Files.Any(file => file.History.IsOf(running.Raft.Membership.History));
-        if (job is ArchiveJob.Full full && _histories.Add(full.History)) world.Contents.Add(Quantity.ArchiveHistories);
+        if (job is ArchiveJob.Survey) seen.LastListed = _lastLogged;
+        if (job is not ArchiveJob.Full full || !_histories.Add(full.History)) return;
+        world.Contents.Add(Quantity.ArchiveHistories);
+        if (_lastForfeited > seen.LastListed) _skipped.Add((seen.LastListed + 1, full.Point.Index));
     }
 
     /// <summary>A job has written or deleted files.</summary>
@@ -113,9 +119,10 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
             long unlogged = missing;
             while (isHole && unlogged > 1 && !_forfeited.Contains(unlogged) && !HasRunWith(unlogged - 1, reached)) unlogged--;
 
-            // The runs of a deposed leader may have filled the beginning of a gap.
+            // The runs of a deposed leader may have filled the beginning of a gap, or of what a new history has skipped.
             ArchiveFile[] gaps = [.. archive.Copy!.Files.Where(file => file.Kind == ArchiveFileKind.Gap && file.FirstIndex <= missing && missing <= file.Last.Index)];
-            if (isHole && !_forfeited.Contains(unlogged) && !gaps.Any(gap => _forfeited.Any(index => index >= gap.FirstIndex && index <= missing)))
+            bool isSkipped = _skipped.Exists(skipped => skipped.FirstIndex <= missing && missing <= skipped.LastIndex);
+            if (isHole && !isSkipped && !_forfeited.Contains(unlogged) && !gaps.Any(gap => _forfeited.Any(index => index >= gap.FirstIndex && index <= missing)))
                 throw new ViolationException($"ARC revisions {missing} to {stretch.FirstIndex - 1} were never archived, although no node had a reason to drop them");
             bool hasLaterRun = archive.Copy.Files.Any(file => file.Kind == ArchiveFileKind.Run && file.History == reached && file.FirstIndex > missing);
             if (isHole && hasLaterRun && gaps.Length == 0)
@@ -185,5 +192,8 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
 
         /// <summary>False: when its last listing began, the archive had no file of its branch.</summary>
         public bool HasFoundBranch { get; set; } = true;
+
+        /// <summary>Where the runs and gaps ended when its last listing began; a listing may miss what lands later.</summary>
+        public long LastListed { get; set; }
     }
 }

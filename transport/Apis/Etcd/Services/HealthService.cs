@@ -4,16 +4,13 @@ using ServingStatus = Grpc.Health.V1.HealthCheckResponse.Types.ServingStatus;
 
 namespace DEngine.Etcd.Services;
 
-/// <summary>
-/// gRPC's health check. As in etcd it does not depend on a leader, so that a probe does not restart the nodes of a cluster that has lost its majority. It fails
-/// while a halted state machine keeps the node from being ready.
-/// </summary>
+/// <summary>gRPC's health check. As in etcd it does not depend on a leader, so that a probe does not restart the nodes of a cluster that has lost its majority.</summary>
 internal sealed class HealthService(EtcdNode node) : Health.HealthBase
 {
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(250);
 
     private ServingStatus Current =>
-        node.Handle.Parts is { View.HasStopped: false, Readiness.WhyHalted: null } && !node.Stopping.IsCancellationRequested ? ServingStatus.Serving : ServingStatus.NotServing;
+        node.Handle.Parts is { View.HasStopped: false } && !node.Stopping.IsCancellationRequested ? ServingStatus.Serving : ServingStatus.NotServing;
 
     public override Task<HealthCheckResponse> Check(HealthCheckRequest request, ServerCallContext context) => request.Service.Length == 0
         ? Task.FromResult(new HealthCheckResponse { Status = Current })

@@ -38,7 +38,7 @@ internal sealed class WatchService(EtcdNode node) : Watch.WatchBase
         waiting.CancelAfter(patience);
         try
         {
-            await readiness.WaitStoreReadyAsync(waiting.Token).ConfigureAwait(false);
+            await readiness.WaitReadyAsync(waiting.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && !node.Stopping.IsCancellationRequested)
         {
