@@ -112,8 +112,12 @@ public sealed partial class RaftNode
     internal void OnStateWanted(NodeId from, in StateWanted wanted, TimeSpan now)
     {
         AdvanceTo(now);
-        if (!HasCommittedInTerm || wanted.Term != Term || IsStateDamaged) return;
-        if (_progress.Find(from) is { IsWitness: false, Transfer: null } peer && MayPause(from)) peer.Owed.Begin(CommitIndex, _now);
+        if (!HasCommittedInTerm || wanted.Term != Term || IsStateDamaged || _progress.Find(from) is not { IsWitness: false } peer) return;
+
+        // A peer answers no heartbeat until it has stored this term, and a full disk may have no room for that before the state has replaced the log.
+        peer.HeardAt = _now;
+        if (peer.Transfer is { } transfer) transfer.AskIfSilent(_now, _snapshots.Patience);
+        else if (MayPause(from)) peer.Owed.Begin(CommitIndex, _now);
     }
 
     /// <summary>Whether commits go on without a peer, or never could: then the pause for its repair cannot be put off to a better time.</summary>

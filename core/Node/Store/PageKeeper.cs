@@ -62,6 +62,9 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
     /// <summary>The next entry cannot be applied before values have been read, or the state has been replaced.</summary>
     public bool IsWaiting => _fetch is not null || _fetchAgainAt is not null || _stuckIn == store.Engine.Keys.Values;
 
+    /// <summary>A value that the next entry needs could not be read. Unlike <see cref="IsWaiting"/>, this also holds between two attempts.</summary>
+    public bool LacksValueForEntry => applier.AppliedIndex < _failedIndex;
+
     /// <summary>Another member could lead, and give this one its state.</summary>
     private bool HasPeers => raft.Membership.Voters.ToArray().Any(voter => voter != raft.Id && !raft.Membership.IsWitness(voter));
 
@@ -185,7 +188,7 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
 
     private void TellWait()
     {
-        ValueWait wait = applier.AppliedIndex >= _failedIndex ? ValueWait.None : raft.IsStateDamaged && !HasPeers ? ValueWait.ForOperator : ValueWait.ForRepair;
+        ValueWait wait = !LacksValueForEntry ? ValueWait.None : raft.IsStateDamaged && !HasPeers ? ValueWait.ForOperator : ValueWait.ForRepair;
 
         // A value that a peer has given back needs no further fetch, which would end the count.
         if (wait == ValueWait.None) _failedFetches = 0;

@@ -40,6 +40,9 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
     /// <summary>The part of the leader's snapshot that did not fit. It counts until a later part is stored, or the transfer ends.</summary>
     private SnapshotResult.Stored? _refusedPart;
 
+    /// <summary>The next entry lacks a value, so no save can drop the log. The log then leaves room for the leader's state, if that fits at all.</summary>
+    private bool _keepsRoomForState;
+
     /// <summary>As last measured; null: the disk has not said.</summary>
     public long? Bytes => _freeBytes == long.MaxValue ? null : _freeBytes;
 
@@ -62,8 +65,11 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
 
     private bool IsIncomingRefused => applier.AppliedIndex <= _refusedPart?.Snapshot.Last.Index;
 
-    /// <summary>The most that the next save takes. A state grows by no more than the log's bytes, but pages also get kept values and tombstones.</summary>
-    private long NextSnapshotBytes => raft.Snapshot.Bytes + pages switch
+    /// <summary>
+    /// The most that the next save takes, or the leader's state in its place. A state grows by no more than the log's bytes, but pages also get kept values and
+    /// tombstones.
+    /// </summary>
+    private long NextSnapshotBytes => raft.Snapshot.Bytes + (_keepsRoomForState ? raft.StateBytes : 0) + pages switch
     {
         null => raft.Log.Bytes,
         { WritesCheckpoints: true } => Math.Max(pages.Store.UnwrittenBytes, raft.Log.Bytes),
@@ -123,13 +129,18 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
         batch.IsOfStore = store is not null;
 
         // Half of the reserve is for puts that a leader has admitted, whose disk may be a little less full than this one.
-        if (applier.AppliedIndex > raft.Snapshot.Last.Index) batch.LeavesFree = (NextSnapshotBytes + KeptFreeBytes) / 2;
+        if (applier.AppliedIndex > raft.Snapshot.Last.Index || _keepsRoomForState) batch.LeavesFree = (NextSnapshotBytes + KeptFreeBytes) / 2;
         else batch.LeavesFree = raft.Snapshot.IsNone ? NextSnapshotBytes / 2 : raft.Snapshot.Bytes;
         batch.IsBesideSnapshot = isSaving;
     }
 
     /// <summary>Tells Raft whether free space is low, in which case it keeps as little log as it can.</summary>
-    public void Tick() => raft.IsRoomShort = _policy.IsEnabled && IsLow;
+    public void Tick()
+    {
+        // Once the room is kept it stays so, because the state itself takes it as it arrives.
+        _keepsRoomForState = pages is { LacksValueForEntry: true } && (_keepsRoomForState || _freeBytes > raft.StateBytes);
+        raft.IsRoomShort = _policy.IsEnabled && IsLow;
+    }
 
     public void OnMeasured(long freeBytes) => _freeBytes = freeBytes;
 
