@@ -112,12 +112,24 @@ public sealed partial class RaftNode
     internal void OnStateWanted(NodeId from, in StateWanted wanted, TimeSpan now)
     {
         AdvanceTo(now);
-        if (!HasCommittedInTerm || wanted.Term != Term || IsStateDamaged || _progress.Find(from) is not { IsWitness: false } peer) return;
+        if (wanted.Term == Term && _progress.Find(from) is { } peer) OnWaitingPeerHeard(peer, needsState: true);
+    }
 
-        // A peer answers no heartbeat until it has stored this term, and a full disk may have no room for that before the state has replaced the log.
+    /// <summary>A member says that its disk is full. If it has long answered nothing else, only a state in place of its log can make room there.</summary>
+    internal void OnPeerDiskFull(NodeId from, TimeSpan now)
+    {
+        AdvanceTo(now);
+        if (IsLeader && _progress.Find(from) is { IsReplaced: false, IsAbandoned: false } peer)
+            OnWaitingPeerHeard(peer, needsState: now - peer.LastContact > TransferPatience);
+    }
+
+    /// <summary>A peer answers no heartbeat until it has stored this term, which on a full disk may have to wait for a state to replace the log.</summary>
+    private void OnWaitingPeerHeard(PeerProgress peer, bool needsState)
+    {
+        if (!HasCommittedInTerm || IsStateDamaged || peer.IsWitness) return;
         peer.HeardAt = _now;
         if (peer.Transfer is { } transfer) transfer.AskIfSilent(_now, _snapshots.Patience);
-        else if (MayPause(from)) peer.Owed.Begin(CommitIndex, _now);
+        else if (needsState && MayPause(peer.Id)) peer.Owed.Begin(CommitIndex, _now);
     }
 
     /// <summary>Whether commits go on without a peer, or never could: then the pause for its repair cannot be put off to a better time.</summary>

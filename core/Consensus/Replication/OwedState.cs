@@ -1,8 +1,8 @@
 namespace DEngine.Core.Replication;
 
 /// <summary>
-/// What a leader owes a peer whose state is damaged (K6). The peer gets no entries meanwhile, though its log is sound. So a transfer that does not get on, as to
-/// a full disk, is given up, and the peer gets entries for as long before the next attempt.
+/// What a leader owes a peer whose state is damaged (K6), or whose full disk keeps it from answering. The peer gets no entries meanwhile, though its log is
+/// sound. So a transfer that does not get on, as to a full disk, is given up, and the peer gets entries for as long before the next attempt.
 /// </summary>
 internal sealed class OwedState
 {

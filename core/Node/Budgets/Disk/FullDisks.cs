@@ -42,6 +42,7 @@ internal sealed class FullDisks(RaftNode raft, INetwork network, MessageSender s
         }
 
         _full.Add((from, now + (electionTimeout * 1.5)));
+        raft.OnPeerDiskFull(from, now);
     }
 
     /// <summary>At the end of a pass.</summary>
