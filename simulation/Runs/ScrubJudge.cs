@@ -21,7 +21,10 @@ internal static class ScrubJudge
         TimeSpan bound = (limits.Interval + TimeSpan.FromSeconds(pass)) * 5;
         if (rotten.Length == 0) return FindSkipped(world, bound);
         if (!world.RunUntil(world.Queue.Now + bound, () => Array.TrueForAll(rotten, node => node.HasScrubbed)))
-            return $"LIVE the scrub has not been over everything within {bound.TotalSeconds:F3} s";
+        {
+            IEnumerable<string> late = rotten.Where(node => !node.HasScrubbed).Select(node => $"{node.Id}");
+            return $"LIVE the scrub of {string.Join(", ", late)} has not been over everything within {bound.TotalSeconds:F3} s: {Phases.Describe(world)}";
+        }
 
         // A snapshot may be on its way that is to take the place of what was found.
         world.RunUntil(world.Queue.Now + (plan.Node.Raft.ElectionTimeoutMax * 40));

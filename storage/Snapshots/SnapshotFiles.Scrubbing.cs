@@ -13,9 +13,13 @@ namespace DEngine.Storage.Snapshots;
 /// </content>
 public sealed partial class SnapshotFiles
 {
+    /// <summary>A busy node may write snapshots faster than they are read. A pass takes only so many more than it began with, or it would never get to the pages.</summary>
+    private const int FurtherScrubsMax = 3;
+
     private readonly HashSet<LogPosition> _damaged = [];
     private ScrubbedSnapshot? _scrubbed;
     private long _scrubbedThrough;
+    private int _scrubsLeft;
 
     /// <inheritdoc/>
     public ScrubStep Scrub(int bytesMax)
@@ -48,9 +52,12 @@ public sealed partial class SnapshotFiles
     /// <summary>Opens the next snapshot, in order of index; false when there is none any more.</summary>
     private bool TryBeginScrub()
     {
-        foreach (LogPosition last in List())
+        List<LogPosition> kept = List();
+        if (_scrubbedThrough == 0) _scrubsLeft = kept.Count + FurtherScrubsMax;
+        foreach (LogPosition last in kept)
         {
             if (last.Index <= _scrubbedThrough || _damaged.Contains(last)) continue;
+            if (_scrubsLeft-- == 0) break;
             _scrubbedThrough = last.Index;
             try
             {

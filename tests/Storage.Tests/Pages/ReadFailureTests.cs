@@ -250,6 +250,21 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
         Assert.Equal([2, 6], node.Store.Lost.Select(static lost => (int)lost.KeyBytes[0]).Order());
     }
 
+    [Fact]
+    public void The_scrub_gets_to_the_pages_of_a_node_that_saves_faster_than_it_reads()
+    {
+        using var node = new Storages(_disk);
+        Wear(StoredBytes, StoredBytes);
+        for (long index = Entries + 1; index < Entries + 50 && !node.Store.HasFailedReads; index++)
+        {
+            _ = node.Snapshots.Scrub(1 << 20);
+            _ = node.Applier.Apply(SnapshotHarness.Put(1, index, [200], [1]) with { Stamp = new EntryStamp(TimeSpan.Zero, FeatureLevel.Third) }, out _);
+            node.Save();
+        }
+
+        Assert.True(node.Store.HasFailedReads);
+    }
+
     /// <summary>Each reader comes to the value of key 2.</summary>
     private static void Read(Storages node, string reader)
     {
