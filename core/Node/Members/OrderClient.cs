@@ -57,6 +57,9 @@ internal sealed class OrderClient(RaftNode raft, RaftOptions options, AddressBoo
         // An answer without a look at the token says nothing of another copy of the request.
         order.MayHaveActed |= order.Token != 0 && answer.Status is OrderStatus.Begun or OrderStatus.Expired or OrderStatus.NoLeader;
         (order.RequestId, order.Token, order.Answer, order.NextAt) = (null, response.Token, answer, now + (options.HeartbeatInterval / 2));
+
+        // An answer that has waited while this process stood still does not keep the order beyond its deadline.
+        if (now >= order.Deadline) order.NextAt = now;
         if (answer.IsFinal)
         {
             End(order, now);

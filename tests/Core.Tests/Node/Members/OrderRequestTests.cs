@@ -165,6 +165,18 @@ public sealed class OrderRequestTests
         Assert.Empty(carrier.Own.Told<JoinFailed>());
     }
 
+    [Fact]
+    public void An_answer_that_comes_after_the_deadline_does_not_keep_the_order()
+    {
+        var carrier = Carrier.Following();
+        PendingOrder order = carrier.Add(deadlineMs: 500);
+        carrier.Tick(0);
+        carrier.Own.Pass(Ms(600));
+        carrier.Answer(N2, 50, OrderStatus.Confirming, token: 9);
+        carrier.Tick(0);
+        Assert.NotNull(order.Result);
+    }
+
     private sealed class Carrier
     {
         public Carrier(ScriptedRaft own)
