@@ -285,8 +285,13 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
             found ??= halt;
         }
 
+        if (found is not null && AreMostVotersHalted()) found = null;
         if (found != _loneHalt) set.Tell(new LoneHaltChanged(_loneHalt = found));
     }
+
+    /// <summary>The member that still runs may only lag, or halt another state machine. Halts must not leave a sound store without a ready node.</summary>
+    private bool AreMostVotersHalted() =>
+        raft.Membership.IsQuorum(voter => voter == raft.Id || set.Replicas.ToArray().Any(replica => replica.Record.Halts.ContainsKey(voter.Value)));
 
     /// <summary>Adds to this node's announcement what only programs of feature level 0.4 can read: its defaults, and which state machines lack memory.</summary>
     private void RenewProgram()

@@ -74,6 +74,15 @@ public sealed class RolloutTests
     }
 
     [Fact]
+    public async Task Halts_never_take_a_majority_out_of_service()
+    {
+        await using EngineCluster cluster = await StartAsync(version: 2);
+        for (int node = 2; node <= 3; node++) await InstallAsync(cluster, node, () => new Till(version: 1));
+        await UntilHaltedAsync(cluster, count: 2);
+        await UntilAllAreReadyAsync(cluster);
+    }
+
+    [Fact]
     public async Task A_test_cluster_finds_its_leader_beside_a_node_that_halts_alone()
     {
         static EngineServices Release(int version) => new() { StateMachines = { ["till"] = () => new Till(version) } };
@@ -114,7 +123,7 @@ public sealed class RolloutTests
     }
 
     private static async Task UntilAllAreReadyAsync(EngineCluster cluster) =>
-        await Task.WhenAll(cluster.Running.Select(engine => engine.WaitReadyAsync())).WaitAsync(Waiting.Limit);
+        await Task.WhenAll(cluster.Running.Select(engine => Waiting.UntilAsync(async () => (await engine.GetReadinessAsync()).IsReady)));
 
     private static Task UntilHaltedAsync(EngineCluster cluster, int count) => Task.WhenAll(cluster.Running.Select(engine =>
         Waiting.UntilAsync(async () => (await engine.GetStateMachinesAsync()).Single().Members.Count(member => member.HaltedAt is not null) == count)));

@@ -19,8 +19,10 @@ public sealed class RolloutProbeTests
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri($"http://{cluster.Endpoints[2]}") };
         foreach (string path in new[] { "/readyz", "/replica", "/health" }) Assert.Equal(HttpStatusCode.ServiceUnavailable, await StatusOfAsync(path));
         foreach (string path in new[] { "/healthz", "/livez" }) Assert.Equal(HttpStatusCode.OK, await StatusOfAsync(path));
-        Assert.Equal(ServingStatus.NotServing, await AskGrpcAsync(cluster.Endpoints[2]));
-        Assert.Equal(ServingStatus.Serving, await AskGrpcAsync(cluster.Endpoints[0]));
+        Assert.Equal(ServingStatus.Serving, await AskGrpcAsync(cluster.Endpoints[2]));
+
+        // An application that waits at its start goes on, and serves its store.
+        await old.WaitReadyAsync().WaitAsync(Waiting.Limit);
 
         async Task<HttpStatusCode> StatusOfAsync(string path)
         {

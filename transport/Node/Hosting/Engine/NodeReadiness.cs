@@ -20,11 +20,15 @@ internal sealed class NodeReadiness(
     public string? KnownProblem => condition.WhyNotReady ?? WhyHalted;
 
     /// <summary>Why a state machine keeps this node from being ready, although its store may serve; null: none does.</summary>
-    public string? WhyHalted => observer.LoneHalt is { } halt ? context.Advise(halt.Describe()) : null;
+    private string? WhyHalted => observer.LoneHalt is { } halt ? context.Advise(halt.Describe()) : null;
 
     /// <inheritdoc cref="EmbeddedEngine.GetReadinessAsync"/>
-    public async Task<Readiness> GetReadinessAsync(CancellationToken cancellationToken) =>
-        WithHalts(await GetStoreReadinessAsync(cancellationToken).ConfigureAwait(false));
+    public async Task<Readiness> GetReadinessAsync(CancellationToken cancellationToken)
+    {
+        // The halts come last: only a node that has caught up has applied what may halt it.
+        Readiness ofStore = await GetStoreReadinessAsync(cancellationToken).ConfigureAwait(false);
+        return ofStore.IsReady && WhyHalted is { } reason ? new Readiness(null, reason) : ofStore;
+    }
 
     /// <summary>Whether the node is ready, apart from the application's state machines.</summary>
     public async Task<Readiness> GetStoreReadinessAsync(CancellationToken cancellationToken)
@@ -45,15 +49,7 @@ internal sealed class NodeReadiness(
     }
 
     /// <inheritdoc cref="EmbeddedEngine.WaitReadyAsync"/>
-    public Task<LeaderInfo> WaitReadyAsync(CancellationToken cancellationToken) => WaitAsync(mindsHalts: true, cancellationToken);
-
-    /// <summary>Waits until the node is ready, apart from the application's state machines.</summary>
-    public Task<LeaderInfo> WaitStoreReadyAsync(CancellationToken cancellationToken) => WaitAsync(mindsHalts: false, cancellationToken);
-
-    /// <summary>The halts come last: only a node that has caught up has applied what may halt it.</summary>
-    private Readiness WithHalts(Readiness ofStore) => ofStore.IsReady && WhyHalted is { } reason ? new Readiness(null, reason) : ofStore;
-
-    private async Task<LeaderInfo> WaitAsync(bool mindsHalts, CancellationToken cancellationToken)
+    public async Task<LeaderInfo> WaitReadyAsync(CancellationToken cancellationToken)
     {
         string? reason = null;
         try
@@ -61,7 +57,6 @@ internal sealed class NodeReadiness(
             while (true)
             {
                 Readiness readiness = await JudgeReadinessAsync(CatchUpPatience, cancellationToken).ConfigureAwait(false);
-                if (mindsHalts) readiness = WithHalts(readiness);
                 if (readiness.IsReady) return readiness.Leader;
                 if (stop.IsStopping) throw new NotReadyException(NodeCondition.Stopped);
                 reason = readiness.Reason;
