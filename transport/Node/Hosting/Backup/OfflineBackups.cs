@@ -1,3 +1,4 @@
+using DEngine.Core.Persistence;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Engine;
 using DEngine.Protocol.Log;
@@ -97,12 +98,23 @@ internal static partial class OfflineBackups
     {
         string missing = target.Replace(staged =>
         {
-            if (PagedRecover.IsNeeded(target) && PagedRecover.TryStage(target, rootPassword) is { } shared) return shared;
-            FileStream backup = target.CreateScratchFile("backup");
-            string note;
-            using (backup) note = StoppedDirectory.Read(target.FullPath, backup.Name, bytes => backup.Write(bytes.Span), rootPassword: rootPassword, isLocked: true);
-            _ = Install(backup.Name, staged, bump: 0, services: null, refusesUnusable: false);
-            return note;
+            LostValueException? damage = null;
+            if (PagedRecover.IsNeeded(target) && PagedRecover.TryStage(target, rootPassword, out damage) is { } shared) return shared;
+            try
+            {
+                FileStream backup = target.CreateScratchFile("backup");
+                string note;
+                using (backup) note = StoppedDirectory.Read(target.FullPath, backup.Name, bytes => backup.Write(bytes.Span), rootPassword: rootPassword, isLocked: true);
+                _ = Install(backup.Name, staged, bump: 0, services: null, refusesUnusable: false);
+                return note;
+            }
+            catch (IOException full) when (damage is not null && (full is DiskFullException || RealDisk.IsFull(full)))
+            {
+                // More room may not help, and the advice for a full volume would have the operator empty what may be the last copy.
+                throw new InvalidDataException(
+                    $"{damage.Message}. The volume has no room to look for that value in older files. Nothing was changed: keep the directory. Recover another node, or run "
+                    + $"'dengine snapshot save FILE --data-dir {target.FullPath}' with FILE on another volume, which names the key if the value is lost.");
+            }
         });
         return target.FindSnapshot() is { } found ? (found.Last.Index, missing, WarningOfRoom(target) ?? WarningOfOldFiles(target))
             : throw new IOException($"The recovered snapshot is missing from {target.FullPath}. The old files are in {target.KeptPath}: move them back, and recover again.");

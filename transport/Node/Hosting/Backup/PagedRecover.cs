@@ -27,8 +27,9 @@ internal static class PagedRecover
 
     /// <summary>Writes the new files under their staged names, for <see cref="DirectoryChange.BeginRecover"/>. The node's files stay as they are.</summary>
     /// <returns>Why acknowledged entries may be missing; empty: none is. Null: only the ordinary recover can do it, and nothing is staged.</returns>
-    public static string? TryStage(OfflineDirectory target, string? rootPassword)
+    public static string? TryStage(OfflineDirectory target, string? rootPassword, out LostValueException? damage)
     {
+        damage = null;
         PasswordHash? password = rootPassword is null ? null : StoreAuth.Hash(rootPassword, PasswordHash.DefaultIterations);
         string[] names = [.. target.Disk.List().Where(NodeFiles.Includes)];
         using var scratch = new ScratchFolder(Path.Combine(target.MakeScratchFolder(), "pages"));
@@ -44,9 +45,10 @@ internal static class PagedRecover
             using DirectoryPages pages = DirectoryPages.WithoutCleaning(copy);
             written = StoppedDirectory.WriteCheckpoint(copy, own, pages, password);
         }
-        catch (LostValueException)
+        catch (LostValueException lost)
         {
             // An older snapshot or the log may still have the value.
+            damage = lost;
             return null;
         }
 

@@ -46,7 +46,7 @@ internal sealed class NodeCondition(
     /// <summary>Why a follower that is behind will not catch up by itself; null: it knows no reason.</summary>
     public string? WhyBehind => Pressure != DiskPressure.NoRoomForState && !metrics.IsStorageFull ? null
         : "The disk of this node has no room for what its leader sends. Make room on the volume of its data directory; it needs no restart. "
-            + $"Or, if the volume has room for twice the data, {ToReplace}.";
+            + $"Or, if the volume has room for the data once, {ToReplace}.";
 
     /// <summary>Why a loss cannot be accepted here.</summary>
     public string WhyNoLossToAccept => Advise(OfStanding(counters.Standing) is { } standing

@@ -45,6 +45,10 @@ internal sealed class RecoverCommand(Terminal terminal)
         {
             return terminal.Fail(refused.ExitCode, refused.Message);
         }
+        catch (StorageDamagedException unreadable) when (unreadable.IsReadFailure)
+        {
+            return terminal.Fail(ExitCode.WrongUse, $"{unreadable.Message} If the error stays, recover another node, or salvage this one: see docs/operating/recovery.md");
+        }
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException or InvalidDataException or InvalidRequestException)
         {
             return terminal.Fail(ExitCode.WrongUse, failed.Message);
@@ -60,7 +64,7 @@ internal sealed class RecoverCommand(Terminal terminal)
             (long last, string missing, string? warning) = OfflineBackups.Recover(directory, rootPassword);
             terminal.Out.WriteLine(
                 $"{path} begins a new cluster with everything up to entry {last}; the old files are kept in {directory.KeptPath}. Start the node. "
-                + "The others join it as learners, on empty directories");
+                + "The others join it as learners, on empty directories. The new cluster has the newest feature level of the program that starts it first");
             if (warning is not null) terminal.Warn(warning);
             if (wasBegun && rootPassword is not null)
                 terminal.Warn("this has finished an interrupted recover, so root's password is the one that was given then, or the old one if none was");
