@@ -54,9 +54,20 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
         Seen seen = SeenOf(node);
         if (job is ArchiveJob.Survey) seen.HasFoundBranch = archive.Files.Any(file => file.History.IsOf(running.Raft.Membership.History));
         if (job is ArchiveJob.Survey) seen.LastListed = _lastLogged;
+
+        // A run may have landed without this leader's knowledge, so the entries behind its own tip count, unless a listing has shown it more.
+        if (job is ArchiveJob.Gap { Previous.Index: var tip } && seen.Heard.Term == job.Begun.Term && tip >= seen.Heard.LastListed && tip < _lastForfeited)
+            _forfeited.Add(tip + 1);
         if (job is not ArchiveJob.Full full || !_histories.Add(full.History)) return;
         world.Contents.Add(Quantity.ArchiveHistories);
         if (_lastForfeited > seen.LastListed) _skipped.Add((seen.LastListed + 1, full.Point.Index));
+    }
+
+    /// <summary>A job has come back to the life of the node that submitted it.</summary>
+    public void OnAnswered(SimulatedNode node, ArchiveJob job)
+    {
+        Seen seen = SeenOf(node);
+        if (job is ArchiveJob.Survey { Failure: null }) seen.Heard = (job.Begun.Term, seen.LastListed);
     }
 
     /// <summary>A job has written or deleted files.</summary>
@@ -119,7 +130,7 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
             long unlogged = missing;
             while (isHole && unlogged > 1 && !_forfeited.Contains(unlogged) && !HasRunWith(unlogged - 1, reached)) unlogged--;
 
-            // The runs of a deposed leader may have filled the beginning of a gap, or of what a new history has skipped.
+            // A run that the leader did not know of may have filled the beginning of a gap, or of what a new history has skipped.
             ArchiveFile[] gaps = [.. archive.Copy!.Files.Where(file => file.Kind == ArchiveFileKind.Gap && file.FirstIndex <= missing && missing <= file.Last.Index)];
             bool isSkipped = _skipped.Exists(skipped => skipped.FirstIndex <= missing && missing <= skipped.LastIndex);
             if (isHole && !isSkipped && !_forfeited.Contains(unlogged) && !gaps.Any(gap => _forfeited.Any(index => index >= gap.FirstIndex && index <= missing)))
@@ -195,5 +206,8 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
 
         /// <summary>Where the runs and gaps ended when its last listing began; a listing may miss what lands later.</summary>
         public long LastListed { get; set; }
+
+        /// <summary>Of the last listing whose result it has received.</summary>
+        public (long Term, long LastListed) Heard { get; set; }
     }
 }
