@@ -91,7 +91,9 @@ internal sealed class BackupShelf(SimulatedWorld world, RunPlan plan)
         var backup = new Backup(node.Id, file.WrittenSpan.ToArray(), world.Checker.EntriesThrough(verifier.Last));
         if (warning.Length == 0 && verifier.Last < owed)
             throw new ViolationException($"BAK the backup of the directory of {node.Id} ends at {verifier.Last} without a warning; the node has acknowledged {owed}");
-        if (warning.Length == 0 && node.Durable.IsIncomplete)
+
+        // A snapshot that has just arrived can join the log that was set aside, so the directory may be whole before its running node is (Y4).
+        if (warning.Length == 0 && node.Durable.IsIncomplete && node.Durable.HasLostBeyond(verifier.Last))
             throw new ViolationException($"BAK {node.Id} has not got back what it has lost, and the backup of its directory comes without a warning");
         _taken.Add(() => backup);
         world.Contents.Add(Quantity.DirectoryBackups);

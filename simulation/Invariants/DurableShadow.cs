@@ -78,6 +78,9 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
     /// <summary>It held the entry once, and it may have been counted for it before any node knew that it does not any more.</summary>
     public bool HasLost(LogPosition position) => _lost.Contains(position);
 
+    /// <summary>At one of its losses it held an entry that is newer than <paramref name="last"/>, in its log or in a snapshot.</summary>
+    public bool HasLostBeyond(LogPosition last) => _lost.Any(position => position > last);
+
     /// <summary>It has been given the entry since its node started, incomplete as it is and before it took part again.</summary>
     public bool HasRegained(LogPosition position) => IsIncomplete && _regained.Contains(position);
 
