@@ -130,7 +130,7 @@ public sealed partial class Node
 
     private void SaveIfDue()
     {
-        _freeSpace.Tick();
+        _freeSpace.Tick(_now);
         _offers?.Tick(_now);
         _saves.Tick(_now);
     }

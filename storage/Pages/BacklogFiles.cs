@@ -22,7 +22,9 @@ internal sealed class BacklogFiles(IDisk disk, PageOptions options) : IBacklogFi
         _bytes.ResetWrittenCount();
         var fields = new FieldWriter(_bytes);
         foreach (Entry entry in entries) fields.Number(entry.Term).Number(entry.Index).Byte((byte)entry.Kind).Number((long)entry.Stamp.Value).Bytes(entry.Payload.Span);
-        if (disk.FreeBytes - options.ReserveBytes < 2L * _bytes.WrittenCount) return;
+
+        // New data is refused only near the reserve, so the last entries before a refusal need a part of it.
+        if (disk.FreeBytes - (options.ReserveBytes / 2) < 2L * _bytes.WrittenCount) return;
         try
         {
             using IDiskFile file = disk.Create(NameOf(block));

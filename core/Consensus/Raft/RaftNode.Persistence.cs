@@ -31,6 +31,9 @@ public sealed partial class RaftNode
     /// <summary>Room is short: nothing of the log is kept that the newest snapshot covers.</summary>
     public bool IsRoomShort { get; set; }
 
+    /// <summary>False: the disk needs the room of a backlog to free itself.</summary>
+    internal bool HasRoomForBacklog { get; set; } = true;
+
     /// <summary>Highest index up to which this node's own log is durable.</summary>
     public long DurableIndex => _tickets.DurableIndex;
 

@@ -20,6 +20,12 @@ public sealed partial class RaftNode
     /// <summary>The slowest that a sound node reads or builds a state.</summary>
     private const long StateBytesPerSecondMin = 10 << 20;
 
+    /// <summary>On a short disk, a backlog of up to one part in so many of the reserve is kept for any peer.</summary>
+    private const int SmallBacklogShare = 6;
+
+    /// <summary>For so many election timeouts a short disk keeps a larger backlog for a peer that makes no progress.</summary>
+    private const int ShortDiskStallTimeouts = 2;
+
     private readonly SnapshotPolicy _snapshots;
     private readonly LogCompaction _compaction;
     private readonly SnapshotSender _sender;
@@ -59,7 +65,12 @@ public sealed partial class RaftNode
     internal bool HasCatchUp => IsLeader && _progress.HasCatchUp;
 
     /// <summary>So long a sound peer may show no progress with a state. One of release 0.3.0 reports nothing while it builds the state.</summary>
-    private TimeSpan TransferPatience => (_options.ElectionTimeoutMax * OfferSilenceTimeouts) + TimeSpan.FromSeconds(StateBytes / StateBytesPerSecondMin);
+    private TimeSpan TransferPatience => (_options.ElectionTimeoutMax * OfferSilenceTimeouts) + StateBuildTime;
+
+    private TimeSpan StateBuildTime => TimeSpan.FromSeconds(StateBytes / StateBytesPerSecondMin);
+
+    /// <summary>Whether the backlog, with all that the log may add to it, costs no room that new data needs.</summary>
+    private bool IsBacklogHarmless => !IsRoomShort || (!IsStorageFull && Backlog.Bytes + Log.Bytes <= _snapshots.ReserveBytes / SmallBacklogShare);
 
     /// <summary>A snapshot of this node's own state is durable: what it covers need not be kept.</summary>
     public void OnSnapshotSaved(SnapshotId snapshot, TimeSpan now)
@@ -91,22 +102,30 @@ public sealed partial class RaftNode
         Backlog.Limit(_progress.IsCatchingUp(Log.FirstIndex, _now) ? Math.Max(StateBytes, _snapshots.LogBytesMax) * LogCompaction.GrowthForTransfer : StateBytes);
     }
 
-    /// <summary>No peer that the backlog can still help needs an entry up to this one.</summary>
+    /// <summary>
+    /// No peer that the backlog can still help needs an entry up to this one. A backlog that takes the room of new data is kept only for peers that make
+    /// progress, so that refusals end.
+    /// </summary>
     private long BacklogNeededAfter()
     {
-        if (!IsLeader || IsRoomShort || Backlog.Files is null) return long.MaxValue;
-        long needed = Offers.Current?.Last.Index ?? long.MaxValue;
+        if (!IsLeader || !HasRoomForBacklog || Backlog.Files is null) return long.MaxValue;
+        long offered = Offers.Current?.Last.Index ?? long.MaxValue;
+        long needed = IsBacklogHarmless ? offered : long.MaxValue;
         foreach (PeerProgress peer in Peers)
         {
-            if (peer.IsWitness || peer.IsReplaced || peer.IsAbandoned) continue;
+            if (peer.IsWitness || peer.IsReplaced || peer.IsAbandoned || !(IsBacklogHarmless || IsMakingProgress(peer))) continue;
 
             // Of a peer that this leader has not heard, it knows only that it has nothing of this term.
             long held = peer.Transfer?.Snapshot.Last.Index ?? (peer.Match > 0 ? peer.Match : peer.Next - 1);
             if (held >= Backlog.Base.Index) needed = Math.Min(needed, peer.Transfer is null ? peer.Match : held);
+            else needed = Math.Min(needed, offered);
         }
 
         return needed;
     }
+
+    private bool IsMakingProgress(PeerProgress peer) =>
+        _now - peer.CatchUp.AdvancedAt <= (_options.ElectionTimeoutMax * ShortDiskStallTimeouts) + StateBuildTime;
 
     /// <summary>A member's pages are damaged. A leader whose own are cannot help, and goes on sending entries.</summary>
     internal void OnStateWanted(NodeId from, in StateWanted wanted, TimeSpan now)

@@ -8,6 +8,7 @@ internal sealed class CatchUp
 {
     private long _confirmed;
     private long _match;
+    private long _transferProgress;
 
     /// <summary>When the peer last made progress; null: it is not catching up.</summary>
     private TimeSpan? _progressAt;
@@ -20,6 +21,9 @@ internal sealed class CatchUp
 
     public bool IsUnderWay => _progressAt is not null;
 
+    /// <summary>When the peer last took entries or got closer to any state, also to an offered one; null: it has not.</summary>
+    public TimeSpan? AdvancedAt { get; private set; }
+
     /// <summary>Called in every pass of a leader, after it has sent to the peer.</summary>
     /// <param name="peer">The peer.</param>
     /// <param name="isAnswering">A peer that is away holds no save up.</param>
@@ -28,6 +32,8 @@ internal sealed class CatchUp
     /// <param name="now">The instant of the pass.</param>
     public void Watch(PeerProgress peer, bool isAnswering, long commitIndex, TimeSpan patience, TimeSpan now)
     {
+        if (peer.Match > _match || peer.TransferProgress > _transferProgress) AdvancedAt = now;
+        _transferProgress = peer.TransferProgress;
         long confirmed = peer.Transfer is { IsOfFile: true } transfer ? transfer.Progress : 0;
 
         // On a thin link the first confirmation may take longer than the next save. A later beginning does not count, or a peer that takes nothing would stop all saves.

@@ -26,6 +26,9 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
     /// <summary>The cut entries of so many leaders in a row fit on a disk.</summary>
     private const int CutTermsMax = 2;
 
+    /// <summary>A save on a short disk waits until it frees one part in so many of the space that is left for new data.</summary>
+    private const int FreedShareMin = 32;
+
     private const long HistoryShareOfReserve = 12, HistoryShareOfDisk = 16, PagedHistoryShareOfDisk = 4;
 
     private readonly SnapshotPolicy _policy = options.Snapshots;
@@ -117,9 +120,13 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
         return CutTermsMax * _uncommitted.Bytes;
     }
 
-    /// <summary>Whether a save frees more than a quarter of what it writes, or new data would be refused before the log has grown that far.</summary>
+    /// <summary>
+    /// Whether a save frees more than a quarter of what it writes, or new data would be refused before the log has grown that far. A save that frees next to
+    /// nothing waits while the disk takes new data, or every write would cause one.
+    /// </summary>
     /// <param name="freedBytes">The bytes of log that the save would let the node drop.</param>
-    public bool IsSaveWorthwhile(long freedBytes) => freedBytes * 4 > raft.Snapshot.Bytes || freedBytes > _freeBytes - _policy.ReserveBytes - KeptFreeBytes;
+    public bool IsSaveWorthwhile(long freedBytes) => (IsExhausted || freedBytes * FreedShareMin > _freeBytes - KeptFreeBytes)
+        && (freedBytes * 4 > raft.Snapshot.Bytes || freedBytes > _freeBytes - _policy.ReserveBytes - KeptFreeBytes);
 
     /// <summary>Tells the log how much space it has to leave free when it writes this batch.</summary>
     public void SetLimits(PersistBatch batch, bool isSaving)
@@ -134,12 +141,13 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
         batch.IsBesideSnapshot = isSaving;
     }
 
-    /// <summary>Tells Raft whether free space is low, in which case it keeps as little log as it can.</summary>
-    public void Tick()
+    /// <summary>Tells Raft whether free space is low, in which case it keeps as little log as it can, and whether a backlog still fits.</summary>
+    public void Tick(TimeSpan now)
     {
         // Once the room is kept it stays so, because the state itself takes it as it arrives.
         _keepsRoomForState = pages is { LacksValueForEntry: true } && (_keepsRoomForState || _freeBytes > raft.StateBytes);
         raft.IsRoomShort = _policy.IsEnabled && IsLow;
+        raft.HasRoomForBacklog = !raft.IsRoomShort || CanFreeItself(now);
     }
 
     public void OnMeasured(long freeBytes) => _freeBytes = freeBytes;
@@ -158,6 +166,10 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
     }
 
     public void OnTransferEnded() => _refusedPart = null;
+
+    /// <summary>Whether the next checkpoint and one step of cleaning fit, which is what a store with pages needs to give space back.</summary>
+    private bool CanFreeItself(TimeSpan now) =>
+        pages is { WritesCheckpoints: true } && BytesWithoutSave(now) >= raft.Snapshot.Bytes + pages.Store.UnwrittenBytes + pages.Store.CleaningBytes;
 
     /// <summary>The free space, counting as free what the last save has taken: the save returns that space when it replaces the older snapshot.</summary>
     private long BytesWithoutSave(TimeSpan now) =>
