@@ -96,28 +96,35 @@ internal static partial class OfflineBackups
     /// <returns>The index of the backup's last entry, and why acknowledged entries may be missing; empty: none is.</returns>
     public static (long LastIndex, string Missing, string? Warning) Recover(OfflineDirectory target, string? rootPassword)
     {
-        string missing = target.Replace(staged =>
-        {
-            LostValueException? damage = null;
-            if (PagedRecover.IsNeeded(target) && PagedRecover.TryStage(target, rootPassword, out damage) is { } shared) return shared;
-            try
-            {
-                FileStream backup = target.CreateScratchFile("backup");
-                string note;
-                using (backup) note = StoppedDirectory.Read(target.FullPath, backup.Name, bytes => backup.Write(bytes.Span), rootPassword: rootPassword, isLocked: true);
-                _ = Install(backup.Name, staged, bump: 0, services: null, refusesUnusable: false);
-                return note;
-            }
-            catch (IOException full) when (damage is not null && (full is DiskFullException || RealDisk.IsFull(full)))
-            {
-                // More room may not help, and the advice for a full volume would have the operator empty what may be the last copy.
-                throw new InvalidDataException(
-                    $"{damage.Message}. The volume has no room to look for that value in older files. Nothing was changed: keep the directory. Recover another node, or run "
-                    + $"'dengine snapshot save FILE --data-dir {target.FullPath}' with FILE on another volume, which names the key if the value is lost.");
-            }
-        });
+        string missing = target.Replace(staged => StageRecover(target, staged, rootPassword));
         return target.FindSnapshot() is { } found ? (found.Last.Index, missing, WarningOfRoom(target) ?? WarningOfOldFiles(target))
             : throw new IOException($"The recovered snapshot is missing from {target.FullPath}. The old files are in {target.KeptPath}: move them back, and recover again.");
+    }
+
+    /// <returns>Why acknowledged entries may be missing; empty: none is.</returns>
+    private static string StageRecover(OfflineDirectory target, IDisk staged, string? rootPassword)
+    {
+        LostValueException? damage = null;
+        try
+        {
+            if (PagedRecover.IsNeeded(target) && PagedRecover.TryStage(target, rootPassword, out damage) is { } shared) return shared;
+            FileStream backup = target.CreateScratchFile("backup");
+            string note;
+            using (backup) note = StoppedDirectory.Read(target.FullPath, backup.Name, bytes => backup.Write(bytes.Span), rootPassword: rootPassword, isLocked: true);
+            _ = Install(backup.Name, staged, bump: 0, services: null, refusesUnusable: false);
+            return note;
+        }
+        catch (StorageDamagedException unreadable) when (unreadable.IsReadFailure)
+        {
+            throw new IOException($"{unreadable.Message} If the error stays, recover another node, or salvage this one: see docs/operating/recovery.md.", unreadable);
+        }
+        catch (IOException full) when (damage is not null && (full is DiskFullException || RealDisk.IsFull(full)))
+        {
+            // More room may not help, and the advice for a full volume would have the operator empty what may be the last copy.
+            throw new InvalidDataException(
+                $"{damage.Message}. The volume has no room to look for that value in older files. Nothing was changed: keep the directory. Recover another node, or run "
+                + $"'dengine snapshot save FILE --data-dir {target.FullPath}' with FILE on another volume, which names the key if the value is lost.");
+        }
     }
 
     /// <summary>Checks a backup, and writes it to a disk that has no files of a node. It reads the file twice.</summary>

@@ -45,10 +45,6 @@ internal sealed class RecoverCommand(Terminal terminal)
         {
             return terminal.Fail(refused.ExitCode, refused.Message);
         }
-        catch (StorageDamagedException unreadable) when (unreadable.IsReadFailure)
-        {
-            return terminal.Fail(ExitCode.WrongUse, $"{unreadable.Message} If the error stays, recover another node, or salvage this one: see docs/operating/recovery.md");
-        }
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException or InvalidDataException or InvalidRequestException)
         {
             return terminal.Fail(ExitCode.WrongUse, failed.Message);
