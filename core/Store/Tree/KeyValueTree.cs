@@ -24,6 +24,7 @@ internal class KeyValueTree<TSteps>(NodeFill fill, RowStore rows)
     private long _heldStamp;
 
     /// <summary>Null: no published node is written.</summary>
+    private readonly int _notesMax = fill.Limits.Of(StepLimit.ViewNotes, TreeView.NotesMax);
     private TreeView? _published;
     internal TreeNode Root { get; private set; } = KeyValueTree.Empty;
 
@@ -36,7 +37,7 @@ internal class KeyValueTree<TSteps>(NodeFill fill, RowStore rows)
     internal TreeView Present => new(Root, rows.Table);
 
     /// <summary>Ends the writer's ownership of every node made so far.</summary>
-    internal TreeView Freeze() => new(Root, rows.Table, rows.NextAddress, _stamp++, fill.Limits.Of(StepLimit.ViewNotes, TreeView.NotesMax));
+    internal TreeView Freeze() => new(Root, rows.Table, rows.NextAddress, _stamp++);
 
     /// <summary>Allows slots in published nodes to be replaced.</summary>
     /// <param name="view">From the last <see cref="Freeze"/>. No reader can come to hold the view before it any more.</param>
@@ -77,7 +78,7 @@ internal class KeyValueTree<TSteps>(NodeFill fill, RowStore rows)
         slot.Leaf.Replace(slot.Found, address);
     }
 
-    private bool MayOverwrite(TreeNode node) => node.Stamp > _heldStamp && _published?.TakesNote(rows.NextAddress) == true;
+    private bool MayOverwrite(TreeNode node) => node.Stamp > _heldStamp && _published?.TakesNote(rows.NextAddress, _notesMax) == true;
 
     /// <summary>The node itself if the writer owns it; else a copy that it owns.</summary>
     private TreeNode Own(TreeNode node)

@@ -9,8 +9,7 @@ namespace DEngine.Core.StateMachine.KeyValue;
 /// <param name="rows">Has the versions that it names.</param>
 /// <param name="nextAddress">Versions that are made later have this address or a higher one.</param>
 /// <param name="stamp">Nodes that are made later have a higher one.</param>
-/// <param name="notesMax">The simulator lowers it.</param>
-internal sealed class TreeView(TreeNode root, SlabTable rows, long nextAddress = long.MaxValue, long stamp = long.MaxValue, int notesMax = TreeView.NotesMax)
+internal sealed class TreeView(TreeNode root, SlabTable rows, long nextAddress = long.MaxValue, long stamp = long.MaxValue)
 {
     /// <summary>Bounds the notes of a view, and the search of a reader that meets a later leaf.</summary>
     public const int NotesMax = 1024;
@@ -34,7 +33,7 @@ internal sealed class TreeView(TreeNode root, SlabTable rows, long nextAddress =
     public long Stamp => stamp;
 
     /// <summary>Whether the writer may replace one more slot, before it makes the version with this address.</summary>
-    public bool TakesNote(long address) => address - nextAddress < notesMax && (_newestLeafNote?.Count ?? 0) < notesMax;
+    public bool TakesNote(long address, int notesMax = NotesMax) => address - nextAddress < notesMax && (_newestLeafNote?.Count ?? 0) < notesMax;
 
     /// <summary>The writer's thread, before the slot is replaced.</summary>
     public void Note(long written, long replaced)
