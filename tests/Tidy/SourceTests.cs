@@ -51,6 +51,7 @@ public sealed partial class SourceTests
             new Excepted("storage/Disk/DirectoryLock.cs", "the lock of its directory"),
             new Excepted("storage/Disk/PrivateFiles.cs", "who may look into what it makes"),
             new Excepted("storage/Disk/FileOwner.cs", "the owner of a file, which .NET neither tells nor sets"),
+            new Excepted("storage/Disk/HardLink.cs", "a second name of a file, which .NET does not make"),
             new Excepted("storage/Disk/UnixLock.cs", "the system's lock, which .NET does not always ask for"),
             new Excepted("storage/Disk/DurableFile.cs", "the sync of a file"),
             new Excepted("storage/Disk/WindowsVolume.cs", "the free space of a directory, which .NET knows only by drive letters"),

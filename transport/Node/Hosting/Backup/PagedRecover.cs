@@ -69,6 +69,6 @@ internal static class PagedRecover
     {
         File.Copy(path, newPath);
         using var file = new FileStream(newPath, FileMode.Open, FileAccess.Write);
-        file.Flush(flushToDisk: true);
+        DurableFile.Sync(file.SafeFileHandle, newPath);
     }
 }
