@@ -32,7 +32,6 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
 
     private readonly Dictionary<Replica, Care> _cares = [];
     private readonly Action<NodeEvent> _observer = ports.Observer.OnEvent;
-    private readonly Predicate<NodeId> _isConnected = ports.Network.IsConnected;
     private Announcement _program = new(raft.Incarnation.Starts, set.Program);
     private Announcement? _announced;
     private TimeSpan _announceAt;
@@ -41,9 +40,6 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     private bool _isSnapshotOwed;
     private TimeSpan _nextTickAt;
     private TimeSpan _handOverAt = TimeSpan.MaxValue;
-    private bool _isStartAnnounced;
-    private TimeSpan? _connectedBy;
-    private LoneHalt? _loneHalt;
 
     public StateMachineSet Set => set;
 
@@ -213,7 +209,6 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
             }
         }
 
-        TellLoneHalt(now);
         set.TellEvents(_observer);
     }
 
@@ -270,28 +265,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     private static bool MayBeLarge(Replica replica, long heapBytes) => replica.IsBeingSized || IsLarge(replica, heapBytes);
 
     private Care CareOf(Replica replica) => _cares.TryGetValue(replica, out Care? care) ? care : _cares[replica] = new Care(
-        new MachineGate(set, replica, raft, ports.Network, options), new StateTransfer(replica, raft, sender, ports.Network, options), new HaltWatch(replica, Patience));
-
-    /// <summary>It is told before the reads of the pass are answered, so a probe that has caught up finds it.</summary>
-    private void TellLoneHalt(TimeSpan now)
-    {
-        // A node that has just started may reach its leader before the only member that runs the state machine.
-        if (!raft.Leader.IsNone) _connectedBy ??= now + Patience;
-        Predicate<NodeId> mayBeUp = now >= _connectedBy ? _isConnected : static _ => true;
-        LoneHalt? found = null;
-        foreach (Replica replica in set.Replicas)
-        {
-            LoneHalt? halt = CareOf(replica).Watch.Judge(set.Registry, raft.Id, _isStartAnnounced, mayBeUp, now);
-            found ??= halt;
-        }
-
-        if (found is not null && AreMostVotersHalted()) found = null;
-        if (found != _loneHalt) set.Tell(new LoneHaltChanged(_loneHalt = found));
-    }
-
-    /// <summary>The member that still runs may only lag, or halt another state machine. Halts must not leave a sound store without a ready node.</summary>
-    private bool AreMostVotersHalted() =>
-        raft.Membership.IsQuorum(voter => voter == raft.Id || set.Replicas.ToArray().Any(replica => replica.Record.Halts.ContainsKey(voter.Value)));
+        new MachineGate(set, replica, raft, ports.Network, options), new StateTransfer(replica, raft, sender, ports.Network, options));
 
     /// <summary>Adds to this node's announcement what only programs of feature level 0.4 can read: its defaults, and which state machines lack memory.</summary>
     private void RenewProgram()
@@ -315,7 +289,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         Announcement? logged = set.Registry.Programs.GetValueOrDefault(raft.Id.Value);
         if (logged is not null && (ReferenceEquals(logged, _announced) || logged.IsSameAs(_program)))
         {
-            (_announced, _announcements, _isStartAnnounced) = (logged, 0, true);
+            (_announced, _announcements) = (logged, 0);
         }
         else if (now >= _announceAt)
         {
@@ -377,13 +351,11 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         _handOverAt = now + (!successor.IsNone && raft.TransferLeadership(successor, now) ? 10 * Patience : options.Raft.HeartbeatInterval);
     }
 
-    private sealed class Care(MachineGate gate, StateTransfer transfer, HaltWatch watch)
+    private sealed class Care(MachineGate gate, StateTransfer transfer)
     {
         public MachineGate Gate => gate;
 
         public StateTransfer Transfer => transfer;
-
-        public HaltWatch Watch => watch;
 
         public MachineControl? Said { get; set; }
 
