@@ -50,6 +50,13 @@ public sealed class BackupShelfTests
         NodeRecovery found = NodeRecovery.Read(log, snapshots, new KeyValueStore(), _stage.Plan.Node.Sessions);
         _stage[2].Durable.OnRecovered(N2, found);
         Take();
+
+        // The node holds one more entry, and loses it again.
+        long last = found.Log.LastIndex;
+        found.Log.Append(found.Log[last] with { Position = found.Log.Last with { Index = last + 1 } });
+        _stage[2].Durable.OnSubmitted(BatchOf(found.Log[last + 1]), found.Log);
+        _stage[2].Durable.OnRecovered(N2, found);
+        found.Log.TruncateFrom(last + 1);
         _stage[2].Durable.OnRecovered(N2, found with { Storage = found.Storage with { Recovery = RecoveryReason.Damaged } });
         Red("BAK", "has not got back what it has lost", Take);
     }

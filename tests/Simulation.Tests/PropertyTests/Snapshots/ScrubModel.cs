@@ -9,6 +9,7 @@ internal sealed class ScrubModel(TroubledDisk disk, DirectoryModel directory, Sc
 {
     private KeptFile? _file;
     private int _offset;
+    private long _newestAtBegin;
     private TimeSpan _passBegan = start + limits.Interval;
 
     public TimeSpan NextAt { get; private set; } = start + limits.Interval;
@@ -19,6 +20,10 @@ internal sealed class ScrubModel(TroubledDisk disk, DirectoryModel directory, Sc
         {
             long done = _file?.Offer.Index ?? 0;
             (_file, _offset) = (directory.Whole.Values.FirstOrDefault(file => file.Offer.Index > done && !file.IsKnownDamaged), 0);
+            if (done == 0) _newestAtBegin = directory.Whole.Values.LastOrDefault()?.Offer.Index ?? 0;
+
+            // Snapshots that are younger than the pass may wait for the next one.
+            if (step.EndsPass && _file?.Offer.Index > _newestAtBegin) _file = null;
             Promise.Holds(_file is null || disk.HasDroppedCache, "the scrub reads from the device");
         }
 
