@@ -40,7 +40,9 @@ public sealed class ServiceOnFullDiskTests
 
         string filler = Path.Combine(volume, "filler");
         await File.WriteAllBytesAsync(filler, new byte[new DriveInfo(volume).AvailableFreeSpace - (2 << 20)]);
-        await Waiting.UntilAsync(async () => await RefusalAsync(engine.Client.PutAsync("key", "value")) is not null);
+
+        // A put that is admitted before the node has measured again waits for room, and is not refused.
+        await Waiting.UntilAsync(() => engine.Metrics.RefusesGrowth);
         string?[] refusals =
         [
             await RefusalAsync(client.PutAsync("key", "value")),
