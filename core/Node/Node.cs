@@ -180,6 +180,10 @@ public sealed partial class Node
     /// <remarks>For tests and the simulator; <see cref="Digest"/> is what nodes compare.</remarks>
     public ulong ComputeDigest() => _applier.ComputeDigest();
 
+    /// <summary>The cluster's time at an instant, never before that of an applied entry, and what those entries have recorded of the date.</summary>
+    internal (TimeSpan Time, Replication.RecordedDate? Date) TimesAt(TimeSpan now) =>
+        (new TimeSpan(Math.Max(_raft.ClusterTimeAt(now).Ticks, _applier.Time.Ticks)), _applier.Date);
+
     /// <summary>
     /// Set by the owner of the disk: there is no room for more. While set, a leader refuses new data (StorageFull) and everything else goes on.
     /// </summary>

@@ -51,7 +51,8 @@ internal sealed class CommandType(string name, MessageFormat format, MessageForm
 /// <param name="format">Of the query.</param>
 /// <param name="result">Of its result.</param>
 /// <param name="run">Answers a query from the published state, on any thread. It throws what the application's code throws.</param>
-internal sealed class QueryType(string name, MessageFormat format, MessageFormat result, Func<object, object?> run) : MessageType(name, MessageRole.Query, format, result)
+internal sealed class QueryType(string name, MessageFormat format, MessageFormat result, Func<object, QueryContext, object?> run)
+    : MessageType(name, MessageRole.Query, format, result)
 {
-    public Func<object, object?> Run => run;
+    public Func<object, QueryContext, object?> Run => run;
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Json;
@@ -100,10 +101,20 @@ public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescr
         where TQuery : IQuery<TResult>
     {
         ArgumentNullException.ThrowIfNull(handler);
+        return AddQuery<TQuery, TResult>((state, query, _) => handler(state, query));
+    }
+
+    /// <summary>Adds a query that needs to know its caller or the time.</summary>
+    /// <param name="handler">Gives the result.</param>
+    [OverloadResolutionPriority(-1)]
+    protected MessageRegistration AddQuery<TQuery, TResult>(Func<TState, TQuery, QueryContext, TResult> handler)
+        where TQuery : IQuery<TResult>
+    {
+        ArgumentNullException.ThrowIfNull(handler);
         CheckIsNew();
         return new MessageRegistration(_service.Messages.Add(new QueryType(
             NamePrefix.OfMessage(typeof(TQuery)), _service.FormatOf<TQuery>(JsonStrictness.Message), _service.FormatOf<TResult>(JsonStrictness.Loose),
-            query => handler(State, (TQuery)query))));
+            (query, context) => _service.Query((TQuery)query, context, handler))));
     }
 
     /// <summary>Adds a type of event, so that it can be exposed. Handlers and readers in the nodes' own processes get all events anyway.</summary>

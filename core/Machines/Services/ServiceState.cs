@@ -59,6 +59,13 @@ internal sealed class ServiceState<TState> : ServiceCore
         }
     }
 
+    /// <summary>Runs a query on the published state. Any thread.</summary>
+    public TResult Query<TQuery, TResult>(TQuery query, in QueryContext context, Func<TState, TQuery, QueryContext, TResult> handler)
+    {
+        Version published = _published;
+        return handler(published.State, query, context.NotBefore(published.Time));
+    }
+
     /// <summary>Runs the application's hook. No caller could be told of a failure, so what the hook throws halts the state machine.</summary>
     public void OnVersionRaised(int previousVersion, in ApplyContext context, Func<TState, int, ApplyContext, TState> hook) =>
         _ = Change(context, previousVersion, (state, previous, context) => (hook(state, previous, context), []));
@@ -104,10 +111,14 @@ internal sealed class ServiceState<TState> : ServiceCore
 
         // The state of a JsonStateMachine may be null, as it could in every release.
         if (next is null && Unnamed is null) throw new InvalidOperationException("The handler has returned null as the state.");
-        _applied = new Version(next, _scope.Data, _applied.Restores);
+        _applied = new Version(next, _scope.Data, _applied.Restores) { Time = context.Time };
         return reply;
     }
 
     /// <summary>One reference, so that a reader never sees half of a state that is a struct, or a state without its events.</summary>
-    private sealed record Version(TState State, ServiceData Data, int Restores);
+    private sealed record Version(TState State, ServiceData Data, int Restores)
+    {
+        /// <summary>Of the last command since the state was restored.</summary>
+        public TimeSpan Time { get; init; }
+    }
 }

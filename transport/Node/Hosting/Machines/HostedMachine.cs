@@ -49,6 +49,9 @@ internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObse
 
     public bool HasEnded => _hasEnded;
 
+    /// <summary>The <see cref="ServiceCore.Restores"/> after which the node's clock is known to have been published.</summary>
+    public int ClockedRestores { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>Another object after each change, so that a reader sees whether the state machine has served throughout its query.</summary>
     public Standing Now => _standing;
 

@@ -1,4 +1,6 @@
+using DEngine.Core.Nodes;
 using DEngine.Engine;
+using DEngine.Runtime.EventLoop;
 
 namespace DEngine.StateMachines;
 
@@ -21,6 +23,32 @@ internal sealed class MachineReader(NodeContext context, LoopCalls loop)
             }
 
             await WaitOutOutageAsync(machine, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Like <see cref="ReadPublishedAsync"/>, for a query of a service, which is told the time.</summary>
+    public async ValueTask<TResult> QueryAsync<TResult>(
+        HostedMachine machine, PublishedClock clock, Func<QueryContext, TResult> query, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            // A snapshot can take the state far ahead of the clock, which is otherwise published only at the end of that pass.
+            int restores = machine.Service!.Restores;
+            if (machine.ClockedRestores != restores) machine.ClockedRestores = await loop.AskAsync(PublishClock, cancellationToken).ConfigureAwait(false);
+            TResult result = await ReadPublishedAsync(machine, Run, cancellationToken).ConfigureAwait(false);
+            if (machine.Service.Restores == restores) return result;
+        }
+
+        TResult Run()
+        {
+            (TimeSpan time, DateTimeOffset date) = clock.Read();
+            return query(new QueryContext { Time = time, UtcNow = date });
+        }
+
+        int PublishClock(Node node, TimeSpan _)
+        {
+            clock.Update(node, context.Clock.Now);
+            return machine.Service.Restores;
         }
     }
 

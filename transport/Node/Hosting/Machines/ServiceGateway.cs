@@ -164,12 +164,12 @@ internal sealed class ServiceGateway(
     private static InvalidRequestException Unknown(ServiceCore service, string message, in RequestContext context) =>
         new(service.Messages.DescribeUnknown(message, context.IsRemote), ErrorCodes.NotFound) { IsConfidential = true };
 
-    private static ReadOnlyMemory<byte> Run(QueryType type, object query)
+    private static ReadOnlyMemory<byte> Run(QueryType type, object query, QueryContext context)
     {
         byte[] result;
         try
         {
-            result = type.Answer!.WritePlain(type.Run(query));
+            result = type.Answer!.WritePlain(type.Run(query, context));
         }
         catch (Exception thrown)
         {
@@ -222,7 +222,9 @@ internal sealed class ServiceGateway(
         if (machine.Service!.Messages.Find(read.Message) is not QueryType type || (context.IsRemote && !type.IsExposed)) throw Unknown(machine.Service, read.Message, context);
         ServiceErrors.CheckLength(type.Name, read.Json.Length, node.Options.Limits.MaxValueBytes);
         object query = ReadPlain(type, read.Json.Span);
-        return new ServiceAnswer.Result(await reader.ReadPublishedAsync(machine, () => Run(type, query), cancellationToken).ConfigureAwait(false));
+        string? caller = Access.State is { IsEnabled: true } rights ? context.Caller.UserIn(rights)?.Name : null;
+        return new ServiceAnswer.Result(await reader
+            .QueryAsync(machine, store.Loop.ClusterClock, now => Run(type, query, now with { Caller = caller }), cancellationToken).ConfigureAwait(false));
     }
 
     private async Task<EventPage> ReadEventsAsync(RequestContext context, ServiceRead read, CancellationToken cancellationToken)

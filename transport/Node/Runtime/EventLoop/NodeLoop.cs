@@ -95,10 +95,15 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
         _body = new LoopBody(_node, replies, new LoopPorts(this, _inbox, ports.Network, ports.Observer, ArrayPool<byte>.Shared), options.PassItemsMax);
         _thread = NodeThread.Create($"dengine-loop-{start.Id.Value}", Run);
         Counters.Update(_node);
+        ClusterClock = new PublishedClock(_clock);
+        ClusterClock.Update(_node, _clock.Now);
     }
 
     /// <summary>Numbers about the node, for any thread.</summary>
     public LoopCounters Counters { get; } = new();
+
+    /// <summary>The cluster's time and date, for any thread.</summary>
+    internal PublishedClock ClusterClock { get; }
 
     /// <summary>Told what has held the loop up for half an election timeout, on the loop or on the pool. Set it before <see cref="Start"/>.</summary>
     internal Action<LoopStall>? OnStall { get; set; }
@@ -215,7 +220,9 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
                 heap?.OnPass(_body.PassBeganAt);
                 watch?.OnPass(_body.PassBeganAt);
                 Counters.Update(_node);
-                _stalls.OnPass(_body.PassDueAt, _body.PassBeganAt, _clock.Now);
+                TimeSpan endedAt = _clock.Now;
+                ClusterClock.Update(_node, endedAt);
+                _stalls.OnPass(_body.PassDueAt, _body.PassBeganAt, endedAt);
             }
         }
 #pragma warning disable CA1031 // Whatever it was: the node stops, and callers are answered.
