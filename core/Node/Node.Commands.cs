@@ -83,7 +83,8 @@ public sealed partial class Node
 
     private void ExecuteNow(ReplyTarget target, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan waited, TimeSpan now)
     {
-        if (RefusalOf(kind, payload.Span, waited) is { } refusal) Refuse(target, refusal);
+        string? sender = Machines?.Feeds.SenderOf(payload);
+        if (RefusalOf(kind, payload.Span, waited, sender) is { } refusal) Refuse(target, refusal);
         else if (_raft.IsLeader) Propose(target, kind, payload, now);
         else Forward(target, kind, payload.Span, now);
     }
@@ -104,7 +105,7 @@ public sealed partial class Node
         {
             Answer(target, CommandStatus.Unknown, default);
         }
-        else if (RefusalOf(kind, payload, waited) is not { } refusal)
+        else if (RefusalOf(kind, payload, waited, sender: null) is not { } refusal)
         {
             Propose(target, kind, payload.ToArray(), now);
             if (copy == ForwardedCopy.Later) _copies.OnLaterCopyProposed(_raft.Log.LastIndex);
@@ -122,7 +123,7 @@ public sealed partial class Node
     }
 
     /// <summary>Why a command is not taken; null: it is. What cannot reach the leader, or a majority, is kept back while its outcome is certain.</summary>
-    private Refusal? RefusalOf(EntryKind kind, ReadOnlySpan<byte> payload, TimeSpan waited)
+    private Refusal? RefusalOf(EntryKind kind, ReadOnlySpan<byte> payload, TimeSpan waited, string? sender)
     {
         if (_stopping || IsInDoubt) return Refusal.NoLeader;
         if (IsFull(payload)) return Refusal.TooManyWrites;
@@ -130,7 +131,7 @@ public sealed partial class Node
 
         // The client asks again, and is told the cause as soon as its node has caught up.
         if (IsStrangersSession(kind, payload)) return Refusal.NoLeader;
-        Refusal? refusal = RefusalByDisk(kind, payload) ?? RefusalByMachines(payload) ?? RefusalByBacklog(payload, waited)
+        Refusal? refusal = RefusalByDisk(kind, payload) ?? RefusalByMachines(payload, sender) ?? RefusalByBacklog(payload, waited)
             ?? RefusalByLevel(payload) ?? _timer.RefusalOf(_applier, payload);
         if (refusal is not null) return InRollout(refusal, payload);
         if (!_raft.TakesProposals || !IsConnectedToQuorum) return Refusal.NoLeader;

@@ -3,6 +3,7 @@ using DEngine.Core.Nodes.Machines;
 using DEngine.Core.Persistence;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Named;
+using DEngine.Core.StateMachine.Services;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
@@ -18,10 +19,13 @@ public sealed partial class Node
     /// <summary>Null: the node's state machine is no <see cref="StateMachineSet"/>.</summary>
     internal MachineKeeper? Machines { get; }
 
-    private Refusal? RefusalByMachines(ReadOnlySpan<byte> payload)
+    /// <summary>What state machines would be told of an entry that is proposed at an instant.</summary>
+    internal ServiceTime ServiceTimeAt(TimeSpan now) => TimesAt(now) is var (time, date) ? new(time, date?.DateMsAt(time) ?? 0) : default;
+
+    private Refusal? RefusalByMachines(ReadOnlySpan<byte> payload, string? sender)
     {
         if (Machines is null || !SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)) return null;
-        return Machines.RefusalOf(_machineHolder!.PartOf(envelope.Command), _now);
+        return Machines.RefusalOf(_machineHolder!.PartOf(envelope.Command), _now, sender);
     }
 
     private Refusal InRollout(Refusal refusal, ReadOnlySpan<byte> payload) => Machines is not null && SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)
@@ -71,6 +75,6 @@ public sealed partial class Node
         Machines.Tick(_applier.Applied, now);
         if (Machines.Set.Replicas.IsEmpty) return;
         bool mayPropose = _raft.IsLeader && !_stopping && !IsInDoubt && !_applier.LacksData && !_freeSpace.BlocksGrowth(PendingWriteBytes) && !IsOutgrown;
-        _services!.Tick(_applier.Applied, mayPropose, _machineHolder!.SkippedTime, now);
+        _services!.Tick(_applier.Applied, mayPropose, ServiceTimeAt(now).Add(_machineHolder!.SkippedTime), now);
     }
 }

@@ -90,7 +90,7 @@ internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<ISt
             _emitted.Clear();
             events.Flush();
             if (_service is not null) Events.OnApplied(_service.Applied.Events, entry as ServiceCommand.Configure);
-            PendingTimer? fired = entry is ServiceCommand.Fire ? _service!.Fired : null;
+            KeptCommand? fired = entry is ServiceCommand.Fire ? _service!.Ran : null;
             if (fired is not null) command = CallText.Write(fired);
             var taken = new ReferenceStep(step.Context, command ?? [], reply.WrittenSpan.ToArray(), [.. _emitted], DigestOf(machine));
             if (command is not null) Judge(taken, fired, storedBefore);
@@ -128,7 +128,7 @@ internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<ISt
         else (machine as IVersionedStateMachine)?.OnVersionRaised(step.PreviousVersion, context);
     }
 
-    private void Judge(ReferenceStep taken, PendingTimer? fired, int storedBefore)
+    private void Judge(ReferenceStep taken, KeptCommand? fired, int storedBefore)
     {
         byte[] reply = fired is { Message: "" } ? CallText.AsJsonMachineReply(taken.Reply) : taken.Reply;
         Applied<IStateMachine, byte[], byte[]> applied = new(taken.Context, taken.Command, reply, machine)

@@ -63,7 +63,7 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMa
     public StateMachineSet Set => _set;
 
     /// <summary>While timers may not fire, the leader is told a time at which the next one is still hours away. The stamps of a run stay far below a day.</summary>
-    public TimeSpan SkippedTime => _books is { TimersMayFire: false } && (_own as IServiceHolder)?.Service.Applied.Timers.Earliest is { } next
+    public TimeSpan SkippedTime => _books is { TimersMayFire: false } && (_own as IServiceHolder)?.Service.Applied.Timers.Delayed is [var next, ..]
         ? next.Due - TimeSpan.FromDays(1)
         : _clock.SkippedBefore(_published + 1);
 

@@ -86,6 +86,9 @@ internal static class RefusalErrors
             RefusalCause.EventBound =>
                 $"The events of \"{machine}\" have reached their bound of {refusal.Limit} bytes, because the handler {subject} has not handled {refusal.Amount} of "
                 + $"them. {NothingWritten}. `dengine machine show {machine}` says how to go on.",
+            RefusalCause.FedMachineFull =>
+                $"The handlers of \"{machine}\" send commands to \"{subject}\", which has reached its bound of events or of memory. {NothingWritten}. "
+                + $"`dengine machine show {subject}` says how to go on.",
             RefusalCause.IdempotencyKeys =>
                 $"The idempotency keys of the last minute have taken the {refusal.Limit} bytes that \"{machine}\" keeps for them. Try again later.",
             RefusalCause.UnknownService =>

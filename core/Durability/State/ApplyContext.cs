@@ -10,7 +10,8 @@ namespace DEngine.Core.StateMachine;
 
 /// <summary>
 /// What a state machine may know of a command's entry, and what it may do beside changing its state. It is the same on every node. Valid during
-/// <see cref="IStateMachine.Apply"/> only. The date, random numbers, timers and typed events need feature level 0.4, and throw below it.
+/// <see cref="IStateMachine.Apply"/> only. The date, random numbers, timers and typed events need feature level 0.4, calls and dated timers 0.5.
+/// They throw below that.
 /// </summary>
 /// <param name="Index">Of the entry; strictly increasing, with gaps.</param>
 /// <param name="Term">Of the leader that appended it.</param>
@@ -37,7 +38,7 @@ public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan T
     /// <exception cref="InvalidOperationException">The entry has no date.</exception>
     public DateTimeOffset UtcNow
     {
-        get => DateMs != 0 ? DateTimeOffset.FromUnixTimeMilliseconds(DateMs) : throw NeedsFourthLevel(nameof(UtcNow));
+        get => DateMs != 0 ? DateTimeOffset.FromUnixTimeMilliseconds(DateMs) : throw (IsBelow(FeatureLevel.Fourth) ? Needs(FeatureLevel.Fourth, nameof(UtcNow)) : LacksDate(nameof(UtcNow)));
         init => DateMs = value.ToUnixTimeMilliseconds();
     }
 #pragma warning restore RS0030
@@ -53,6 +54,9 @@ public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan T
     /// has written others in their place, in the same history but a later term.
     /// </summary>
     internal ulong Origin => History + ((ulong)(Term - 1) * 0x9E37_79B9_7F4A_7C15);
+
+    /// <summary>A caller has sent the command, and is told if it throws.</summary>
+    internal bool HasSender { get; init; }
 
     /// <summary>Null: events go nowhere.</summary>
     internal EventBuffer? Events { get; init; }
@@ -78,7 +82,7 @@ public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan T
 
     /// <summary>Sets a timer, which applies a command once after a delay of <see cref="Time"/>. It is never early, and outlives failovers, restarts and restores.</summary>
     /// <param name="key">Replaces the timer that has this key. At most 1,024 bytes.</param>
-    /// <param name="delay">Zero or less: as soon as possible.</param>
+    /// <param name="delay">Zero or less: as soon as possible. <see cref="TimeSpan.MaxValue"/>: never. A caller's command is refused <see cref="Timeout.InfiniteTimeSpan"/>.</param>
     /// <param name="command">One of this state machine's. At most 256 KiB as JSON.</param>
     public void Schedule(string key, TimeSpan delay, object command)
     {
@@ -87,7 +91,46 @@ public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan T
         ScopeFor(nameof(Schedule)).Schedule(this, key, delay, command);
     }
 
-    /// <summary>Cancels a timer. False: none with this key is pending.</summary>
+#pragma warning disable RS0030 // The date is an argument, and no clock is read.
+    /// <summary>Sets a timer, which applies a command once when <see cref="UtcNow"/> has reached a date, however long the cluster was away before.</summary>
+    /// <param name="key">Replaces the timer that has this key, dated or not. At most 1,024 bytes.</param>
+    /// <param name="date">In the past: as soon as possible. <see cref="DateTimeOffset.MaxValue"/>: never.</param>
+    /// <param name="command">One of this state machine's. At most 256 KiB as JSON.</param>
+    public void ScheduleAt(string key, DateTimeOffset date, object command)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        ArgumentNullException.ThrowIfNull(command);
+        CommandScope scope = ScopeFor(nameof(ScheduleAt), FeatureLevel.Fifth);
+        if (DateMs == 0) throw LacksDate(nameof(UtcNow));
+        scope.ScheduleAt(this, key, date.ToUnixTimeMilliseconds() + (date.UtcTicks % TimeSpan.TicksPerMillisecond > 0 ? 1 : 0), command);
+    }
+#pragma warning restore RS0030
+
+    /// <summary>
+    /// Asks the outside world. The host's handler makes the request until it has an outcome, and the service gets that once, through failovers and restarts. See
+    /// docs/guides/calls.md.
+    /// </summary>
+    /// <param name="key">
+    /// The other system recognises a repeat by it. Take it from the caller's command, and never from a counter, <see cref="Index"/> or <see cref="NewGuid"/>, which
+    /// a restore changes. At most 1,024 bytes.
+    /// </param>
+    /// <param name="request">Of a type that the service has added with <c>AddCall</c>. At most 256 KiB as JSON.</param>
+    /// <exception cref="InvalidOperationException">A call with this key is pending.</exception>
+    public void Call<TAnswer>(string key, ICall<TAnswer> request)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        ArgumentNullException.ThrowIfNull(request);
+        ScopeFor(nameof(Call), FeatureLevel.Fifth).Call(this, key, request);
+    }
+
+    /// <summary>Whether a call with this key has been made, and the service has not taken its result yet.</summary>
+    public bool IsCallPending(string key)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        return ScopeFor(nameof(IsCallPending)).Data.HasCall(key);
+    }
+
+    /// <summary>Cancels a timer, also one that has failed and is kept for a retry. False: none with this key is pending.</summary>
     public bool CancelTimer(string key)
     {
         ArgumentNullException.ThrowIfNull(key);
@@ -119,12 +162,18 @@ public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan T
     public double NextRandom() => ScopeFor(nameof(NextRandom)).RandomOf(this).NextDouble();
 
     /// <summary>A context that a test has made by hand has no level.</summary>
-    private CommandScope ScopeFor(string member) => Level < FeatureLevel.Fourth && Level != FeatureLevel.None ? throw NeedsFourthLevel(member)
-        : Scope ?? throw new InvalidOperationException($"{member} works only in a context that the engine has made. Test it with MachineSimulation or EmbeddedTestCluster.");
+    private bool IsBelow(FeatureLevel level) => Level < level && Level != FeatureLevel.None;
 
-    private InvalidOperationException NeedsFourthLevel(string member) => new(Level < FeatureLevel.Fourth && Level != FeatureLevel.None
-        ? $"{member} needs feature level {FeatureLevel.Fourth}, and entry {Index} was written at {Level}. Update every node, then say `dengine upgrade` (UpgradeAsync)."
-        : $"{member} is not known, because entry {Index} has no date. A RawNode needs RawNodeOptions.WallClock for one, and a test sets {member} in its context.");
+    private CommandScope ScopeFor(string member) => ScopeFor(member, FeatureLevel.Fourth);
+
+    private CommandScope ScopeFor(string member, FeatureLevel level) => IsBelow(level) ? throw Needs(level, member) : Scope
+        ?? throw new InvalidOperationException($"{member} works only in a context that the engine has made. Test it with ServiceTest, MachineSimulation or EmbeddedTestCluster.");
+
+    private InvalidOperationException Needs(FeatureLevel level, string member) =>
+        new($"{member} needs feature level {level}, and entry {Index} was written at {Level}. Update every node, then say `dengine upgrade` (UpgradeAsync).");
+
+    private InvalidOperationException LacksDate(string member) =>
+        new($"{member} is not known, because entry {Index} has no date. A RawNode needs RawNodeOptions.WallClock for one, and a test sets {member} in its context.");
 
     /// <summary>The compiler's own would read <see cref="UtcNow"/>, which may throw.</summary>
     private bool PrintMembers(StringBuilder builder)

@@ -126,7 +126,7 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
             return;
         }
 
-        CommandOutcome outcome = _service.Run(context, Decode(command), _handler);
+        CommandOutcome outcome = _service.Run(context with { HasSender = true }, Decode(command), _handler);
 
         // Nodes compare their replies, and the text of an exception may differ between two versions of .NET.
         reply.Write(outcome.Failure is { } failure ? [Failed, .. Encoding.UTF8.GetBytes(failure.GetType().Name)] : outcome.Reply);

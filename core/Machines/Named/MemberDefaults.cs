@@ -31,6 +31,7 @@ internal sealed class MemberDefaults
         Add("state", state);
         if (service.Unnamed is { } command) Add("command", command.Format.Contract);
         foreach (MessageType message in service.Messages.All.Where(message => message.Role != MessageRole.Query)) Add(message.Name, message.Format.Contract);
+        foreach (CallType call in service.Messages.All.OfType<CallType>()) Add(CallType.AnswerNameOf(call.Name), call.Answer!.Contract);
         Declared = MachineCode.NoDefaults.AddRange(_members.Where(member => member.Value is not null).Select(member => KeyValuePair.Create(member.Key, member.Value!)));
     }
 

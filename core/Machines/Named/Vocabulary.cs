@@ -65,7 +65,8 @@ internal sealed class Vocabulary
     public string? FindIn(ServiceCommand.Call call, Predicate<string> isSought) =>
         WordOf(call) is var word && isSought(word) ? word : FindIn(call.Json.Span, call.Message, isSought);
 
-    private string? FindIn(ReadOnlySpan<byte> command, string owner, Predicate<string> isSought)
+    /// <summary>The same for a message whose name is the owner of its words.</summary>
+    public string? FindIn(ReadOnlySpan<byte> command, string owner, Predicate<string> isSought)
     {
         try
         {

@@ -7,6 +7,7 @@ internal enum RecentKind : byte
 
     /// <summary>The version was raised, which runs the application's hook.</summary>
     Version,
+    CallResult,
 }
 
 internal enum RecentOutcome : byte

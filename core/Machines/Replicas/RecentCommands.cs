@@ -51,11 +51,13 @@ internal sealed class RecentCommands
                 call.Key.Set(TakeField(ref bytes));
                 call.Command.Set(TakeField(ref bytes));
                 break;
-            case StepKind.Service when bytes is [(byte)ServiceCommandKind.Fire] && service?.Applied.Timers.Earliest is { } due && due.IsDueAt(step.Context.Time):
-                Slot timer = Begin(step, RecentKind.Timer);
-                timer.Message.Append(due.Message);
-                timer.Key.Append(due.Key);
-                timer.Command.Set(due.Json);
+            case StepKind.Service when ServiceCommand.IsForKept(bytes) && ServiceCommand.TryRead(step.Bytes) is var entry and not ServiceCommand.Resolve { IsRetry: false }
+                && service?.Applied.KeptFor(entry, ServiceTime.Of(step.Context)) is { } kept:
+                Slot slot = Begin(step, kept.IsTimer ? RecentKind.Timer : RecentKind.CallResult);
+                slot.Message.Append(kept.Message);
+                slot.Key.Append(kept.Key);
+                if (kept.IsTimer || kept.Outcome == CallOutcome.Answered) slot.Command.Set(kept.IsTimer ? kept.Json : kept.Body.Span);
+                else slot.Command.Append(kept.Outcome == CallOutcome.Failed ? $"failed: {Encoding.UTF8.GetString(kept.Body.Span)}" : "given up");
                 break;
             case StepKind.Version:
                 _ = Begin(step, RecentKind.Version);

@@ -6,12 +6,15 @@ using DEngine.Protocol.Services;
 namespace DEngine.Core.StateMachine.Services;
 
 /// <summary>
-/// What one command has drawn, scheduled and emitted through its <see cref="ApplyContext"/>. The state machine takes <see cref="Data"/> over only if the command
+/// What one command has drawn, scheduled, called and emitted through its <see cref="ApplyContext"/>. The state machine takes <see cref="Data"/> over only if the command
 /// returns, so a command that throws schedules and emits nothing. One instance serves command after command, on the loop.
 /// </summary>
 /// <param name="service">Null: the state machine is the application's own <see cref="IStateMachine"/>, which has no timers and no stored events.</param>
 internal sealed class CommandScope(ServiceCore? service)
 {
+    /// <summary>The value of <see cref="Timeout.InfiniteTimeSpan"/>.</summary>
+    public static readonly TimeSpan Infinite = TimeSpan.FromMilliseconds(-1);
+
     private DeterministicRandom _random;
     private bool _isSeeded;
 
@@ -34,19 +37,36 @@ internal sealed class CommandScope(ServiceCore? service)
 
     public void Schedule(in ApplyContext context, string key, TimeSpan delay, object command)
     {
-        CheckKey(key);
-        CommandType type = ServiceFor(context).TimerTypeOf(command);
-        byte[] json = Write(type, command, "command of the timer", context);
-        TimeSpan due = delay > TimeSpan.MaxValue - context.Time ? TimeSpan.MaxValue : delay > TimeSpan.Zero ? context.Time + delay : context.Time;
-        Data = Data with { Timers = Data.Timers.With(key, due, type.Name, json), Digest = Chain(key, json, due.Ticks) };
+        // A timer runs 1 ms after its time, so there a difference of two times often has this value by chance.
+        if (delay == Infinite && context.Level >= FeatureLevel.Fifth && context.HasSender)
+            throw new ArgumentOutOfRangeException(nameof(delay), "A timer cannot wait for Timeout.InfiniteTimeSpan. Call CancelTimer, or pass TimeSpan.MaxValue.");
+        Set(context, key, ServiceTime.After(context.Time, delay), command, isDated: false);
     }
+
+    /// <param name="context">Of the command.</param>
+    /// <param name="key">Of the timer.</param>
+    /// <param name="dateMs">In milliseconds since 1970.</param>
+    /// <param name="command">Of the timer.</param>
+    public void ScheduleAt(in ApplyContext context, string key, long dateMs, object command) =>
+        Set(context, key, TimeSpan.FromMilliseconds(Math.Max(dateMs, context.DateMs)), command, isDated: true);
 
     public bool Cancel(in ApplyContext context, string key)
     {
         _ = ServiceFor(context);
-        if (Data.Timers.Find(key) is not { } timer) return false;
-        Data = Data with { Timers = Data.Timers.Without(timer), Digest = Chain(key, [], -1) };
-        return true;
+        bool isPending = Data.Timers.Find(key) is not null;
+        if (isPending || Data.FailedTimers.Has(key)) Data = Data.WithoutTimer(key) with { Digest = Chain(key, [], -1) };
+        return isPending;
+    }
+
+    public void Call(in ApplyContext context, string key, object request)
+    {
+        CheckKey(key, "call");
+        CallType type = ServiceFor(context).Messages.Find(request.GetType()) as CallType
+            ?? throw new ArgumentException($"The service cannot make a {request.GetType().Name}. Add it with AddCall in the constructor of a ReplicatedService.", nameof(request));
+        if (Data.HasCall(key)) throw new InvalidOperationException($"A call with the key \"{key}\" is pending. Ask {nameof(ApplyContext.IsCallPending)} first, or use another key.");
+        byte[] json = Write(type, request, "request", context);
+        var call = new PendingCall(new CallId(key, context.Index, context.Origin), ServiceTime.Of(context), type.Name, json);
+        Data = Data with { PendingCalls = Data.PendingCalls.With(call), Digest = Chain($"{type.Name}:{key}", json, -3) };
     }
 
     public void Emit<TEvent>(in ApplyContext context, TEvent emitted)
@@ -57,19 +77,30 @@ internal sealed class CommandScope(ServiceCore? service)
         Data = Data with { Events = Data.Events.With(type.Name, json, context), Digest = Chain(type.Name, json, -2) };
     }
 
-    private static void CheckKey(string key)
+    private static void CheckKey(string key, string of)
     {
-        if (!ServiceCommand.IsKey(key)) throw new ArgumentException($"The key of a timer is 1 to {ServiceCommand.KeyBytesMax} bytes of valid Unicode.", nameof(key));
+        if (!ServiceCommand.IsKey(key)) throw new ArgumentException($"The key of a {of} is 1 to {ServiceCommand.KeyBytesMax} bytes of valid Unicode.", nameof(key));
     }
 
-    private static byte[] Write(MessageType type, object message, string what, in ApplyContext context) =>
-        type.Format.Write(message, what, isStrict: context.Version > 0) is var json && json.Length <= StoredEvent.JsonBytesMax ? json
-        : throw new NotSupportedException($"The {what} has {json.Length} bytes as JSON; at most {StoredEvent.JsonBytesMax} are allowed.");
+    private static byte[] Write(MessageType type, object message, string what, in ApplyContext context) => type.Format.WriteKept(message, what, isStrict: context.Version > 0);
+
+    private void Set(in ApplyContext context, string key, TimeSpan due, object command, bool isDated)
+    {
+        CheckKey(key, "timer");
+        CommandType type = ServiceFor(context).TimerTypeOf(command);
+        byte[] json = Write(type, command, "command of the timer", context);
+        Data = Data with
+        {
+            Timers = Data.Timers.With(key, due, type.Name, json, isDated),
+            FailedTimers = Data.FailedTimers.Without(key),
+            Digest = Chain(key, json, isDated ? -due.Ticks : due.Ticks),
+        };
+    }
 
     /// <summary>A timer that nothing would fire is refused. A context that a test has made by hand has no level, and may set one.</summary>
     private ServiceCore ServiceFor(in ApplyContext context) => service is not null && (service.IsAdopted || context.Level == FeatureLevel.None) ? service
         : throw new NotSupportedException(
-            "Timers and stored events need a ReplicatedService or a JsonStateMachine that is itself registered under a name, and not wrapped in another state machine.");
+            "Timers, calls and stored events need a ReplicatedService or a JsonStateMachine that is itself registered under a name, and not wrapped in another state machine.");
 
     private ulong Chain(string name, ReadOnlySpan<byte> json, long number)
     {

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using DEngine.Core.StateMachine.Json;
+using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Services;
 
@@ -21,6 +22,11 @@ internal abstract class MessageFormat
     /// <param name="isStrict">Values that may differ between machines are refused.</param>
     /// <exception cref="NotSupportedException">It would not come back the same on every node. The message names the member.</exception>
     public abstract byte[] Write(object? message, string what, bool isStrict = true);
+
+    /// <summary>Like <see cref="Write"/>, for what the engine keeps beside the state: an event, a timer's command, a request or an answer.</summary>
+    /// <exception cref="NotSupportedException">It is too long, or would not come back the same on every node.</exception>
+    public byte[] WriteKept(object? message, string what, bool isStrict) => Write(message, what, isStrict) is var json && json.Length <= StoredEvent.JsonBytesMax ? json
+        : throw new NotSupportedException($"The {what} has {json.Length} bytes as JSON; at most {StoredEvent.JsonBytesMax} are allowed.");
 
     /// <summary>Reads the stored form, or what a native client has written.</summary>
     /// <exception cref="InvalidDataException">The JSON does not fit the type. The inner exception says why.</exception>

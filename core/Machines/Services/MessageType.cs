@@ -8,6 +8,9 @@ internal enum MessageRole : byte
     Timer,
     Query,
     Event,
+
+    /// <summary>A request to the outside world.</summary>
+    Call,
 }
 
 /// <summary>One type of message that a state machine knows.</summary>

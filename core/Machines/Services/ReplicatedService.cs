@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
+using System.Text;
 using System.Text.Json;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Json;
@@ -48,8 +49,9 @@ public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescr
 
     uint IDescribedStateMachine.Shape => _service.Shape;
 
-    Vocabulary IDescribedStateMachine.Commands =>
-        _commands ??= new Vocabulary(_service.Messages.All.OfType<CommandType>().Select(static type => (type.Name, type.Format.Contract)));
+    Vocabulary IDescribedStateMachine.Commands => _commands ??= new Vocabulary(
+        _service.Messages.All.OfType<CommandType>().Select(static type => (type.Name, type.Format.Contract))
+            .Concat(_service.Messages.All.OfType<CallType>().Select(static type => (CallType.AnswerNameOf(type.Name), type.Answer!.Contract))));
 
     /// <summary>Bytes that are proposed without a name of a message are refused.</summary>
     bool IStateMachine.CanApply(ReadOnlySpan<byte> command) => false;
@@ -86,13 +88,34 @@ public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescr
         }));
     }
 
-    /// <summary>Adds a command that only <see cref="ApplyContext.Schedule"/> can run. No caller can send it.</summary>
+    /// <summary>Adds a command that only a timer can run. No caller can send it. If its handler throws, the timer is kept for an operator to retry.</summary>
     /// <param name="handler">Gives the next state.</param>
     protected void AddTimer<TCommand>(Func<TState, TCommand, ApplyContext, TState> handler)
         where TCommand : notnull
     {
         ArgumentNullException.ThrowIfNull(handler);
         _ = Add<TCommand>(replies: null, (state, command, context) => (handler(state, command, context), []));
+    }
+
+    /// <summary>Adds a type of call to the outside world, which commands make with <see cref="ApplyContext.Call"/>. See docs/guides/calls.md.</summary>
+    /// <param name="onResult">Gets the request and how it has ended, once, and gives the next state. If it throws, the result is kept for an operator to retry.</param>
+    protected CallRegistration AddCall<TRequest, TAnswer>(Func<TState, TRequest, CallResult<TAnswer>, ApplyContext, TState> onResult)
+        where TRequest : ICall<TAnswer>
+    {
+        ArgumentNullException.ThrowIfNull(onResult);
+        CheckIsNew();
+        MessageFormat<TRequest> requests = _service.FormatOf<TRequest>(JsonStrictness.Message);
+        MessageFormat<TAnswer> answers = _service.FormatOf<TAnswer>(JsonStrictness.Message);
+        return new CallRegistration(_service.Messages.Add(new CallType(NamePrefix.OfMessage(typeof(TRequest)), requests, answers, Run)));
+
+        CommandOutcome Run(KeptCommand ended, in ApplyContext context)
+        {
+            TRequest request = requests.Stored.Read(ended.Json, "The request of a call");
+            var result = new CallResult<TAnswer>(
+                ended.Key, ended.Outcome!.Value, ended.Outcome == CallOutcome.Answered ? answers.Stored.Read(ended.Body.Span, "The answer to a call") : default!,
+                ended.Outcome == CallOutcome.Failed ? Encoding.UTF8.GetString(ended.Body.Span) : null);
+            return _service.Run(context, request, (state, request, context) => (onResult(state, request, result, context), []));
+        }
     }
 
     /// <summary>Adds a query. Its handler runs on one node, beside the loop thread, and writes nothing to the log.</summary>

@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Json;
 using DEngine.Core.StateMachine.Json;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Services;
 
@@ -36,6 +37,12 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
     /// <summary>Is called when <see cref="Published"/> has other events than before. It must not block. The host sets it before the node starts.</summary>
     public Action? OnEventsPublished { get; set; }
 
+    /// <summary>The same for its pending calls.</summary>
+    public Action? OnCallsPublished { get; set; }
+
+    /// <summary>The bound of <see cref="ServiceData.FailedTimers"/>. It is part of feature level 0.5, because all replicas must drop alike. The simulator makes it small.</summary>
+    public long FailedTimerBytesMax { get; set; } = 16 << 20;
+
     /// <summary>The handlers and the bound of events that this program wants in the log. The host sets it before the node starts.</summary>
     public ServiceCommand.Configure Setup { get; set; } = new(EventLog.DefaultBytesMax, []);
 
@@ -48,8 +55,8 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
     /// <summary>How often the state has been replaced. Afterwards the same number may belong to another event. Any thread.</summary>
     public abstract int Restores { get; }
 
-    /// <summary>The timer that the last <see cref="ServiceCommand"/> has fired; null: none.</summary>
-    public PendingTimer? Fired { get; private set; }
+    /// <summary>The timer or the result that the last <see cref="ServiceCommand"/> has run; null: none.</summary>
+    public KeptCommand? Ran { get; private set; }
 
     /// <summary>The one type of command of a <see cref="JsonStateMachine{TState, TCommand, TReply}"/>; null in a service.</summary>
     public CommandType? Unnamed { get; set; }
@@ -102,17 +109,22 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
     /// <exception cref="InvalidDataException">Another version of the application has written the command, and this one cannot read it (U1).</exception>
     public void Apply(in ApplyContext context, ReadOnlyMemory<byte> body, IBufferWriter<byte> reply)
     {
-        Fired = null;
-        switch (ServiceCommand.TryRead(body))
+        Ran = null;
+        ServiceCommand? entry = ServiceCommand.TryRead(body);
+        switch (entry)
         {
             case ServiceCommand.Call { IdempotencyKey: "" } call:
-                Answer(CommandNamed(call.Message).Run(call.Json.Span, context), reply);
+                Answer(CommandNamed(call.Message).Run(call.Json.Span, context with { HasSender = true }), reply);
                 return;
             case ServiceCommand.Call call:
-                ApplyOnce(context, call, reply);
+                ApplyOnce(context with { HasSender = true }, call, reply);
                 return;
-            case ServiceCommand.Fire when TakeDueTimer(context) is { } timer:
-                Answer(CommandNamed(timer.Message).Run(timer.Json, context), reply);
+            case ServiceCommand.Fire or ServiceCommand.EndCall or ServiceCommand.Resolve when Take(entry, context) is { } kept:
+                if (entry is ServiceCommand.Resolve { IsRetry: false }) break;
+                Answer(Run(kept, context), reply);
+                return;
+            case ServiceCommand.EndCall or ServiceCommand.Resolve:
+                ServiceReply.Write(reply, ServiceStatus.Ok, ServiceCommand.TooLate);
                 return;
             case ServiceCommand.Configure setup:
                 Replace(Applied.Events.With(setup));
@@ -131,10 +143,24 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
         ServiceReply.Write(reply, ServiceStatus.Ok, []);
     }
 
-    /// <summary>An operator has left this entry out. Its timer is used up all the same, or the next entry would halt the state machine again (U10).</summary>
-    public void Skip(in ApplyContext context, ReadOnlyMemory<byte> body)
+    /// <summary>An operator has left this entry out. Its timer or call is used up all the same, or the next entry would halt the state machine again (U10).</summary>
+    public void Skip(in ApplyContext context, ReadOnlyMemory<byte> body) => _ = Take(ServiceCommand.TryRead(body), context);
+
+    /// <summary>Why this program could not run a timer or a result, and would halt on it; null: it can. Any thread.</summary>
+    [SuppressMessage("Design", "CA1031", Justification = "The constructors of the application's messages may throw anything.")]
+    public string? ObstacleTo(KeptCommand kept)
     {
-        if (ServiceCommand.TryRead(body) is ServiceCommand.Fire) _ = TakeDueTimer(context);
+        try
+        {
+            MessageType type = kept.IsTimer ? CommandNamed(kept.Message) : CallNamed(kept.Message);
+            _ = type.Format.Read(kept.Json);
+            if (kept.Outcome == CallOutcome.Answered) _ = type.Answer!.Read(kept.Body.Span);
+            return null;
+        }
+        catch (Exception unfit) when (unfit is not OutOfMemoryException)
+        {
+            return unfit.Message;
+        }
     }
 
     /// <exception cref="ArgumentException">The state machine has no such command.</exception>
@@ -174,6 +200,9 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
     private CommandType CommandNamed(string name) => (name.Length == 0 ? Unnamed : Messages.Find(name) as CommandType)
         ?? throw new InvalidDataException($"The log has the command \"{name}\", for which this program has no handler. Nothing is lost: run a version that has one.");
 
+    private CallType CallNamed(string name) => Messages.Find(name) as CallType
+        ?? throw new InvalidDataException($"The log has a call \"{name}\", which this program has not added. Nothing is lost: run a version that has it.");
+
     /// <summary>A command that has thrown is not remembered: it has changed nothing, so a repeat may run it again.</summary>
     private void ApplyOnce(in ApplyContext context, ServiceCommand.Call call, IBufferWriter<byte> reply)
     {
@@ -198,11 +227,21 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
         Answer(outcome, reply);
     }
 
-    private PendingTimer? TakeDueTimer(in ApplyContext context)
+    private KeptCommand? Take(ServiceCommand? entry, in ApplyContext context)
     {
-        if (Applied.Timers.Earliest is not { } timer || !timer.IsDueAt(context.Time)) return null;
-        Applied = Applied with { Timers = Applied.Timers.Without(timer) };
-        return Fired = timer;
+        if (Applied.KeptFor(entry, ServiceTime.Of(context)) is not { } kept) return null;
+        Applied = Applied.Without(kept);
+        return kept;
+    }
+
+    /// <summary>No caller would learn that the command has thrown, so it is kept then (U13).</summary>
+    private CommandOutcome Run(KeptCommand kept, in ApplyContext context)
+    {
+        Ran = kept;
+        CommandOutcome outcome = kept.IsTimer ? CommandNamed(kept.Message).Run(kept.Json, context) : CallNamed(kept.Message).Run(kept, context);
+        if (outcome.Failure is { } failure && context.Level >= FeatureLevel.Fifth)
+            Applied = Applied.With(new FailedCommand(context.Index, context.DateMs, failure.GetType().Name, kept), FailedTimerBytesMax);
+        return outcome;
     }
 
     private void Replace(EventLog events)

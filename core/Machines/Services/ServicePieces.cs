@@ -12,6 +12,12 @@ internal enum ServicePiece : byte
     Timers = 3,
     Events = 4,
     Calls = 5,
+
+    // From feature level 0.5 on.
+    DatedTimers = 6,
+    PendingCalls = 7,
+    Failed = 8,
+    DroppedTimers = 9,
 }
 
 /// <summary>The pieces of a JSON state, followed by those of its <see cref="ServiceData"/>.</summary>
@@ -35,9 +41,13 @@ internal sealed class ServiceCapture(IStateCapture state, ServiceData data, int 
 
     private static IEnumerable<byte[]> PiecesOf(ServiceData data, int pieceBytes) =>
         Split(ServicePiece.Header, [data], Write, pieceBytes)
-            .Concat(Split(ServicePiece.Timers, data.Timers.All, Write, pieceBytes))
+            .Concat(Split(ServicePiece.Timers, data.Timers.Delayed, Write, pieceBytes))
             .Concat(Split(ServicePiece.Events, data.Events.Events, Write, pieceBytes))
-            .Concat(Split(ServicePiece.Calls, data.Calls.All, Write, pieceBytes));
+            .Concat(Split(ServicePiece.Calls, data.Calls.All, Write, pieceBytes))
+            .Concat(Split(ServicePiece.DatedTimers, data.Timers.Dated, Write, pieceBytes))
+            .Concat(Split(ServicePiece.PendingCalls, data.PendingCalls.All, Write, pieceBytes))
+            .Concat(Split(ServicePiece.Failed, data.FailedTimers.All.Concat(data.FailedResults.All), Write, pieceBytes))
+            .Concat(Split<long>(ServicePiece.DroppedTimers, data.DroppedTimers == 0 ? [] : [data.DroppedTimers], static (writer, count) => writer.Write(count), pieceBytes));
 
     private static IEnumerable<byte[]> Split<T>(ServicePiece kind, IEnumerable<T> items, Action<BinaryWriter, T> write, int pieceBytes)
     {
@@ -78,6 +88,30 @@ internal sealed class ServiceCapture(IStateCapture state, ServiceData data, int 
         writer.WriteBlock(timer.Json);
     }
 
+    private static void Write(BinaryWriter writer, PendingCall call)
+    {
+        writer.Write(call.Id.Key);
+        writer.Write(call.Id.Index);
+        writer.Write(call.Id.Origin);
+        writer.Write(call.MadeAt.Elapsed.Ticks);
+        writer.Write(call.MadeAt.DateMs);
+        writer.Write(call.Message);
+        writer.WriteBlock(call.Json);
+    }
+
+    private static void Write(BinaryWriter writer, FailedCommand failed)
+    {
+        writer.Write(failed.Index);
+        writer.Write(failed.DateMs);
+        writer.Write(failed.Error);
+        writer.Write(failed.Command.Key);
+        writer.Write(failed.Command.Message);
+        writer.WriteBlock(failed.Command.Json);
+        writer.Write(failed.Command.IsTimer);
+        if (failed.Command.Outcome is { } outcome) writer.Write((byte)outcome);
+        writer.WriteBlock(failed.Command.Body.Span);
+    }
+
     private static void Write(BinaryWriter writer, StoredEvent stored)
     {
         writer.Write(stored.Position.History);
@@ -107,7 +141,7 @@ internal sealed class ServiceRestore<TState>(JsonRestore<TState> state) : IState
 
     public void Read(ReadOnlySpan<byte> piece)
     {
-        if (piece is not [>= (byte)ServicePiece.Header and <= (byte)ServicePiece.Calls and var kind, ..])
+        if (piece is not [>= (byte)ServicePiece.Header and <= (byte)ServicePiece.DroppedTimers and var kind, ..])
         {
             state.Read(piece);
             return;
@@ -127,10 +161,22 @@ internal sealed class ServiceRestore<TState>(JsonRestore<TState> state) : IState
     {
         ServicePiece.Header when data.IsBlank => ReadHeader(reader),
         _ when data.IsBlank => throw Fields.Unreadable(),
-        ServicePiece.Timers => data with
+        ServicePiece.Timers or ServicePiece.DatedTimers => data with
         {
-            Timers = data.Timers.Restored(new(reader.ReadString(), new TimeSpan(reader.ReadInt64()), reader.ReadInt64(), reader.ReadString(), reader.ReadBlock())),
+            Timers = data.Timers.Restored(new(
+                reader.ReadString(), new TimeSpan(reader.ReadInt64()), reader.ReadInt64(), reader.ReadString(), reader.ReadBlock(), kind == ServicePiece.DatedTimers)),
         },
+        ServicePiece.PendingCalls => data with
+        {
+            PendingCalls = data.PendingCalls.With(new(
+                new CallId(reader.ReadString(), reader.ReadInt64(), reader.ReadUInt64()), new ServiceTime(new TimeSpan(reader.ReadInt64()), reader.ReadInt64()),
+                reader.ReadName(), reader.ReadBlock())),
+        },
+        ServicePiece.Failed => data.With(
+            new FailedCommand(reader.ReadInt64(), reader.ReadInt64(), reader.ReadString(), new KeptCommand(
+                reader.ReadString(), reader.ReadString(), reader.ReadBlock(), reader.ReadBoolean() ? null : reader.ReadEnum<CallOutcome>(), reader.ReadBlock())),
+            timerBytesMax: long.MaxValue),
+        ServicePiece.DroppedTimers => data with { DroppedTimers = reader.ReadInt64() },
         ServicePiece.Events => data with
         {
             Events = data.Events.Restored(new(

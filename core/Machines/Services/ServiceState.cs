@@ -72,9 +72,10 @@ internal sealed class ServiceState<TState> : ServiceCore
 
     public void Publish()
     {
-        EventLog before = _published.Data.Events;
+        ServiceData before = _published.Data;
         _published = _applied;
-        if (!ReferenceEquals(before, _applied.Data.Events)) OnEventsPublished?.Invoke();
+        if (!ReferenceEquals(before.Events, _applied.Data.Events)) OnEventsPublished?.Invoke();
+        if (!ReferenceEquals(before.PendingCalls, _applied.Data.PendingCalls)) OnCallsPublished?.Invoke();
     }
 
     /// <param name="pieceBytes">Of each piece but the last.</param>

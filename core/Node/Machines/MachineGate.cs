@@ -12,10 +12,11 @@ using DEngine.Protocol.Services;
 namespace DEngine.Core.Nodes.Machines;
 
 /// <summary>Keeps a command out of the log unless every member can apply it (U7).</summary>
-internal sealed class MachineGate(StateMachineSet set, Replica replica, RaftNode raft, INetwork network, NodeOptions options)
+internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceFeeds feeds, RaftNode raft, INetwork network, NodeOptions options)
 {
     /// <summary>This program's words that the cluster's version or a member lacks, with the reason to refuse each.</summary>
     private readonly Dictionary<string, Refusal> _unknown = new(StringComparer.Ordinal);
+    private readonly MachineRoom _room = new(set, replica, feeds, raft, network, options);
     private int _changes = -1;
     private int _version;
     private TimeSpan? _waitsUntil;
@@ -24,17 +25,20 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, RaftNode
 
     /// <param name="command">Without its prefix.</param>
     /// <param name="isOfService">It is the body of a <see cref="ServiceCommand"/>.</param>
+    /// <param name="isOfHandler">A handler on this node sends it, of whichever state machine.</param>
     /// <param name="now">The instant of the attempt.</param>
-    public Refusal? RefusalOf(ReadOnlySpan<byte> command, bool isOfService, TimeSpan now)
+    public Refusal? RefusalOf(ReadOnlySpan<byte> command, bool isOfService, bool isOfHandler, TimeSpan now)
     {
         if (replica.Code is not { } code) return Refuse(RefusalCause.MachineMissing, mayPass: replica.Record.IsUsed);
         if ((OfHalt(now) ?? OfMembers(now)) is { } refusal) return refusal;
 
-        // A handler's progress is what makes room, and it needs the handler's commands. So only callers' commands are held back.
-        if (isOfService && !ServiceCommand.IsCall(command)) return null;
-        bool needsRoom = !(isOfService && ServiceCommand.IsCallOfHandler(command));
-        if (needsRoom && code.Service is { } service && OfRoom(service, command, isOfService, now) is { } ofRoom) return ofRoom;
-        if (needsRoom && OfMemory(code, command, isOfService, now) is { } ofMemory) return ofMemory;
+        // A handler's progress is what makes room, and it needs the handler's commands. So only callers' commands are held back (U14).
+        bool isOfNode = isOfService && !ServiceCommand.IsCall(command);
+        if (!isOfNode && raft.IsLeader && raft.Membership.Level >= FeatureLevel.Fourth && code.Service is { } service && !service.Applied.Events.Has(service.Setup))
+            return Refuse(RefusalCause.HandlersUnregistered, mayPass: true);
+        bool isOfCaller = !isOfNode && !isOfHandler && !(isOfService && ServiceCommand.IsCallOfHandler(command));
+        if (isOfCaller && _room.RefusalOfGrowth(now) is { } ofGrowth && !code.Shrinks(command, isOfService)) return ofGrowth;
+        if (isOfCaller && isOfService && OfKeys(code.Service, command, now) is { } ofKeys) return ofKeys;
         if (_changes != set.Changes) Refresh(code);
         if (_unknown.Count > 0 && UnknownWordIn(code.Commands!, command, isOfService) is { } word) return _unknown[word];
         if (code.Commands is null && !isOfService && code.Version > _version && code.CanApply(command, out int needed) && needed > _version)
@@ -45,6 +49,9 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, RaftNode
     /// <summary>Whether the leader may propose its own entries for the state machine.</summary>
     public bool IsOpen(TimeSpan now) => (OfHalt(now) ?? OfMembers(now)) is null;
 
+    /// <inheritdoc cref="MachineRoom"/>
+    public MachineRoom Room => _room;
+
     /// <summary>Whether a voter may still break the tie between replicas that differ.</summary>
     public bool MayBeDecided => replica.Record.Comparison is { DisputedIndex: > 0 } comparison
         && Array.Exists(set.Registry.Voters, voter => comparison.Awaits(voter) && Runs(voter));
@@ -52,45 +59,27 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, RaftNode
     /// <summary>Whether a member is in reach, and has not said that its replica is halted.</summary>
     private bool Runs(NodeId member) => member == raft.Id ? replica.IsRunning : network.IsConnected(member) && !replica.Record.Halts.ContainsKey(member.Value);
 
-    /// <summary>A member that is gone keeps nothing, and must not stop the others.</summary>
-    private bool IsHeard(NodeId member, TimeSpan now) =>
-        raft.IsLeader ? now - raft.ProgressOf(member)?.HeardAt < 3 * options.Raft.ElectionTimeoutMax : network.IsConnected(member);
-
     /// <param name="cause">Of the refusal.</param>
     /// <param name="mayPass">The obstacle may go without an operator, so the command is worth another attempt.</param>
     private Refusal Refuse(RefusalCause cause, bool mayPass = false) => new(mayPass ? CommandStatus.NoLeader : CommandStatus.Malformed, cause) { Machine = Name };
 
     private Refusal Halted(string reason, bool mayPass) => Refuse(RefusalCause.Halted, mayPass) with { Subject = reason };
 
-    private static ServiceCommand.Call? CallIn(ReadOnlySpan<byte> body) => ServiceCommand.TryRead(body.ToArray()) as ServiceCommand.Call;
-
-    private string? UnknownWordIn(Vocabulary words, ReadOnlySpan<byte> command, bool isOfService) =>
-        !isOfService ? words.FindIn(command, _unknown.ContainsKey) : CallIn(command) is { } call ? words.FindIn(call, _unknown.ContainsKey) : null;
-
-    private Refusal? OfRoom(ServiceCore service, ReadOnlySpan<byte> command, bool isOfService, TimeSpan now)
+    /// <summary>An answer comes from the leader's handler, whose code may be newer than a member's, so its words are judged as a caller's are.</summary>
+    private string? UnknownWordIn(Vocabulary words, ReadOnlySpan<byte> command, bool isOfService)
     {
-        ServiceData data = service.Applied;
-        if (raft.IsLeader && raft.Membership.Level >= FeatureLevel.Fourth && !data.Events.Has(service.Setup))
-            return Refuse(RefusalCause.HandlersUnregistered, mayPass: true);
-        if (data.Events.Blocker is { } handler)
-            return new(CommandStatus.StorageFull, RefusalCause.EventBound) { Machine = Name, Subject = $"{handler.Id}", Amount = handler.Pending, Limit = data.Events.BytesMax };
-        if (!isOfService || !data.Calls.IsFullAt(raft.ClusterTimeAt(now)) || CallIn(command) is not { IdempotencyKey: not "" }) return null;
-        return new(CommandStatus.Overloaded, RefusalCause.IdempotencyKeys) { Machine = Name, Limit = RememberedCalls.BytesMax };
-    }
-
-    /// <summary>Members announce a full heap in the log, so every node knows the reason. As for the store, only the voters in reach count.</summary>
-    private Refusal? OfMemory(NamedStateMachine code, ReadOnlySpan<byte> command, bool isOfService, TimeSpan now)
-    {
-        foreach (NodeId voter in set.Registry.Voters)
+        if (!isOfService) return words.FindIn(command, _unknown.ContainsKey);
+        return ServiceCommand.TryRead(command.ToArray()) switch
         {
-            if (set.Registry.CodeOf(voter, Name) is not { Shortage: { HeapBytes: > 0 } shortage } || (voter != raft.Id && !IsHeard(voter, now))) continue;
-            if (code.Shrinks(command, isOfService)) return null;
-            if (!shortage.IsCertain) return Refuse(RefusalCause.HeapBeingMeasured, mayPass: true).At(voter);
-            return new(CommandStatus.StorageFull, RefusalCause.HeapFull) { Machine = Name, Node = voter, Limit = shortage.HeapBytes };
-        }
-
-        return null;
+            ServiceCommand.Call call => words.FindIn(call, _unknown.ContainsKey),
+            ServiceCommand.EndCall { Outcome: CallOutcome.Answered } end => words.FindIn(end.Body.Span, CallType.AnswerNameOf(end.Message), _unknown.ContainsKey),
+            _ => null,
+        };
     }
+
+    private Refusal? OfKeys(ServiceCore? service, ReadOnlySpan<byte> command, TimeSpan now) =>
+        service?.Applied.Calls.IsFullAt(raft.ClusterTimeAt(now)) == true && ServiceCommand.TryRead(command.ToArray()) is ServiceCommand.Call { IdempotencyKey: not "" }
+            ? new(CommandStatus.Overloaded, RefusalCause.IdempotencyKeys) { Machine = Name, Limit = RememberedCalls.BytesMax } : null;
 
     private Refusal? OfHalt(TimeSpan now)
     {
@@ -103,7 +92,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, RaftNode
         foreach ((uint node, MachineRecord.Halt halt) in replica.Record.Halts)
         {
             var member = new NodeId(node);
-            if (member != raft.Id && replica.Record.Bytes - halt.SinceBytes > bytesMax && IsHeard(member, now))
+            if (member != raft.Id && replica.Record.Bytes - halt.SinceBytes > bytesMax && _room.IsHeard(member, now))
                 return Halted($"{halt.Fault.Describe(Name, member)} It keeps {bytesMax} bytes of commands, and no more are taken.", mayPass: false);
         }
 

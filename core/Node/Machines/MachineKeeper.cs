@@ -27,9 +27,6 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     /// <summary>Hashing a state takes at most this part of the snapshots' thread's time.</summary>
     private const int StateCheckShare = 10;
 
-    /// <summary>A state of this part of the heap can fill it: a small number takes 2 bytes as JSON, and some 50 in an immutable collection.</summary>
-    private const int LargeStateShare = 64;
-
     private readonly Dictionary<Replica, Care> _cares = [];
     private readonly Action<NodeEvent> _observer = ports.Observer.OnEvent;
     private Announcement _program = new(raft.Incarnation.Starts, set.Program);
@@ -42,6 +39,8 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     private TimeSpan _handOverAt = TimeSpan.MaxValue;
 
     public StateMachineSet Set => set;
+
+    public ServiceFeeds Feeds { get; } = new();
 
     /// <summary>The limit of the heap while that is nearly used up; else 0. The host measures it.</summary>
     public long FullHeapBytes
@@ -148,7 +147,10 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     }
 
     /// <summary>Why the leader would not take a command; null: it would, as far as this node knows.</summary>
-    public Refusal? RefusalOf(ReadOnlySpan<byte> command, TimeSpan now)
+    /// <param name="command">Without its session.</param>
+    /// <param name="now">The instant of the attempt.</param>
+    /// <param name="sender">See <see cref="ServiceFeeds.SenderOf"/>.</param>
+    public Refusal? RefusalOf(ReadOnlySpan<byte> command, TimeSpan now, string? sender = null)
     {
         bool isOfService = ServiceCommand.TryFind(command, out command);
         if (isOfService && raft.Membership.Level < FeatureLevel.Fourth) return Refusal.ServicesNeedUpgrade;
@@ -156,7 +158,8 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         if (raft.IsLeader && (_appliedTerm != raft.Term || !set.IsIsolating) && raft.Membership.Level >= FeatureLevel.Second)
             return Refusal.LeaderCatchingUp;
         command = command[replica.Prefix.Length..];
-        if (!set.IsIsolating || GateOf(replica).RefusalOf(command, isOfService, now) is not { } refusal) return null;
+        if (sender is not null && set.Find(sender) is { } source) Feeds.Add(source, replica, set.Replicas);
+        if (!set.IsIsolating || GateOf(replica).RefusalOf(command, isOfService, isOfHandler: sender is not null, now) is not { } refusal) return null;
 
         // A caller learns nothing about a service through a command that it cannot send.
         return isOfService && replica.Code is { } code && ServiceCommand.TryRead(command.ToArray()) is ServiceCommand.Call call
@@ -260,12 +263,12 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     }
 
     /// <summary>A smaller state is never refused for memory that the rest of the application takes.</summary>
-    private static bool IsLarge(Replica replica, long heapBytes) => replica.Code?.Bytes >= heapBytes / LargeStateShare;
+    private static bool IsLarge(Replica replica, long heapBytes) => replica.Code?.Bytes >= heapBytes / MachineRoom.LargeStateShare;
 
     private static bool MayBeLarge(Replica replica, long heapBytes) => replica.IsBeingSized || IsLarge(replica, heapBytes);
 
     private Care CareOf(Replica replica) => _cares.TryGetValue(replica, out Care? care) ? care : _cares[replica] = new Care(
-        new MachineGate(set, replica, raft, ports.Network, options), new StateTransfer(replica, raft, sender, ports.Network, options));
+        new MachineGate(set, replica, Feeds, raft, ports.Network, options), new StateTransfer(replica, raft, sender, ports.Network, options));
 
     /// <summary>Adds to this node's announcement what only programs of feature level 0.4 can read: its defaults, and which state machines lack memory.</summary>
     private void RenewProgram()

@@ -10,8 +10,8 @@ using DEngine.Protocol.Services;
 namespace DEngine.Core.Nodes.Machines;
 
 /// <summary>
-/// As leader it proposes one entry for each timer that is due (U10), and enters this program's event handlers into the log. It proposes in rounds, the next when
-/// the last is applied. A round passes the limits of waiting commands, or an overloaded cluster would fire no timers.
+/// As leader it proposes one entry for each timer that is due (U10) and each call that is given up, and enters this program's event handlers into the log. It
+/// proposes in rounds, the next when the last is applied. A round passes the limits of waiting commands, or an overloaded cluster would fire no timers.
 /// </summary>
 internal sealed class ServiceKeeper(MachineKeeper machines, RaftNode raft, MachineTimer timer, StepLimits limits)
 {
@@ -22,15 +22,15 @@ internal sealed class ServiceKeeper(MachineKeeper machines, RaftNode raft, Machi
 
     private LogPosition _proposed;
 
-    /// <summary>When the next timer is due; null: never, or this node does not fire it.</summary>
+    /// <summary>When the next entry is due; null: never, or this node does not propose it.</summary>
     public TimeSpan? NextDeadline { get; private set; }
 
     /// <summary>At the end of a pass.</summary>
     /// <param name="applied">The newest entry that the state machines have.</param>
     /// <param name="mayPropose">The node is not stopping, trusts its state, and has room for more.</param>
-    /// <param name="skipped">Time that the simulator has added to what state machines are told.</param>
+    /// <param name="time">What state machines would be told of an entry that is proposed now.</param>
     /// <param name="now">The instant of the pass.</param>
-    public void Tick(LogPosition applied, bool mayPropose, TimeSpan skipped, TimeSpan now)
+    public void Tick(LogPosition applied, bool mayPropose, ServiceTime time, TimeSpan now)
     {
         NextDeadline = null;
         if (!mayPropose || !raft.TakesProposals || raft.Membership.Level < FeatureLevel.Fourth) return;
@@ -39,30 +39,32 @@ internal sealed class ServiceKeeper(MachineKeeper machines, RaftNode raft, Machi
         {
             if (replica.Code?.Service is not { } service || !replica.IsRunning) continue;
             bool isSetUp = service.Applied.Events.Has(service.Setup);
-            if ((isSetUp && service.Applied.Timers.Count == 0) || !machines.GateOf(replica).IsOpen(now)) continue;
+            if (isSetUp && service.Applied is { Timers.Count: 0, PendingCalls.Count: 0 }) continue;
+            MachineGate gate = machines.GateOf(replica);
+            if (!gate.IsOpen(now)) continue;
 
             // Timers wait for the handlers, which would else miss their events.
-            if (isSetUp) FireDue(replica, service.Applied.Timers, raft.ClusterTimeAt(now) + skipped, now);
-            else Propose(PayloadOf(replica, service.Setup), now);
+            if (!isSetUp) Propose(PayloadOf(replica, service.Setup), now);
+            else if (!gate.Room.HasLongQueue) ProposeDue(replica, new DueEntries(service, time, WithTimers: !gate.Room.HoldsTimers(now)), now);
         }
     }
 
     private static ReadOnlyMemory<byte> PayloadOf(Replica replica, ServiceCommand command) => command.Encode(replica.Prefix).Fill(0, 0, 0);
 
-    private void FireDue(Replica replica, TimerSet timers, TimeSpan time, TimeSpan now)
+    private void ProposeDue(Replica replica, DueEntries due, TimeSpan now)
     {
-        PendingTimer earliest = timers.Earliest!;
-        if (!earliest.IsDueAt(time))
+        if (due.Left is not { } left) return;
+        if (left > TimeSpan.Zero)
         {
             // A day is far enough, and keeps the sum in range.
-            TimeSpan dueAt = now + TimeSpan.FromTicks(Math.Min((earliest.Due - time).Ticks, TimeSpan.TicksPerDay) + TimeSpan.TicksPerMillisecond);
+            TimeSpan dueAt = now + TimeSpan.FromTicks(Math.Min(left.Ticks, TimeSpan.TicksPerDay));
             if (!(NextDeadline < dueAt)) NextDeadline = dueAt;
             return;
         }
 
-        ReadOnlyMemory<byte> payload = PayloadOf(replica, new ServiceCommand.Fire());
-        int round = limits.Of(StepLimit.FiredTimers, RoundEntriesOf(timer.CostOf(payload.Span)));
-        for (int left = timers.CountDue(time, round); left > 0; left--) Propose(payload, now);
+        ReadOnlyMemory<byte> fire = PayloadOf(replica, new ServiceCommand.Fire());
+        foreach (ServiceCommand entry in due.Take(limits.Of(StepLimit.FiredTimers, RoundEntriesOf(timer.CostOf(fire.Span)))))
+            Propose(entry is ServiceCommand.Fire ? fire : PayloadOf(replica, entry), now);
     }
 
     /// <summary>A round takes about one slice to apply, so that other writes wait no longer behind it.</summary>

@@ -16,7 +16,12 @@ public interface IQuery<TResult>;
 [SuppressMessage("Design", "CA1040", Justification = "It tells a stored event from the bytes that only local watchers get.")]
 public interface IEvent;
 
-/// <summary>Names a command, a query or an event in the log and on the wire. Without it, the name is that of the type, which must then never be renamed.</summary>
+/// <summary>A request that a service makes to the outside world. See docs/guides/calls.md.</summary>
+/// <typeparam name="TAnswer">What the outside world answers.</typeparam>
+[SuppressMessage("Design", "CA1040", Justification = "It ties a request to the type of its answer.")]
+public interface ICall<TAnswer>;
+
+/// <summary>Names a command, a query, a call or an event in the log and on the wire. Without it, the name is that of the type, which must then never be renamed.</summary>
 /// <param name="name">1 to 64 ASCII letters, digits, '_', '-' and '.'.</param>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Struct, Inherited = false)]
 public sealed class MessageNameAttribute(string name) : Attribute

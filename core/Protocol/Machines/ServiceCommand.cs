@@ -22,6 +22,10 @@ internal enum ServiceCommandKind : byte
 
     /// <summary>A local call by a handler of the service's own events.</summary>
     HandlerCall = 7,
+
+    // From feature level 0.5 on.
+    EndCall = 8,
+    Resolve = 9,
 }
 
 /// <summary>
@@ -30,12 +34,15 @@ internal enum ServiceCommandKind : byte
 /// </summary>
 internal abstract record ServiceCommand
 {
-    /// <summary>Of an idempotency key, and of the key of a timer, in UTF-8.</summary>
+    /// <summary>Of an idempotency key, and of the key of a timer or a call, in UTF-8.</summary>
     public const int KeyBytesMax = 1024;
 
     public const int HandlersMax = 256;
 
     private const byte First = 12;
+
+    /// <summary>The body of the reply to an entry whose call has ended already, or whose failed command is gone.</summary>
+    public static ReadOnlySpan<byte> TooLate => "too late"u8;
 
     protected abstract ServiceCommandKind Kind { get; }
 
@@ -60,6 +67,9 @@ internal abstract record ServiceCommand
     /// <inheritdoc cref="Call.IsOfHandler"/>
     public static bool IsCallOfHandler(ReadOnlySpan<byte> body) => body is [(byte)ServiceCommandKind.HandlerCall, ..];
 
+    /// <summary>Whether a body may run a command that the service has kept: that of a timer, or the result of a call.</summary>
+    public static bool IsForKept(ReadOnlySpan<byte> body) => body is [(byte)ServiceCommandKind.Fire or (byte)ServiceCommandKind.EndCall or (byte)ServiceCommandKind.Resolve, ..];
+
     /// <summary>Whether a text can be a key: it is not empty, not too long, and comes back from UTF-8 unchanged.</summary>
     public static bool IsKey(string key) =>
         key.Length > 0 && Utf8.FromUtf16(key, stackalloc byte[KeyBytesMax], out _, out _, replaceInvalidSequences: false) == OperationStatus.Done;
@@ -79,6 +89,9 @@ internal abstract record ServiceCommand
             ServiceCommandKind.Configure => new Configure(fields.Number(min: 1), fields.List(HandlersMax, static fields => new HandlerId(ReadText(fields), ReadText(fields)))),
             ServiceCommandKind.Handled => new Handled(ReadText(fields), fields.Number(min: 0)),
             ServiceCommandKind.RemoveHandler => new RemoveHandler(ReadText(fields)),
+            ServiceCommandKind.EndCall => new EndCall(
+                ReadText(fields), new CallId(ReadText(fields), fields.Number(min: 0), (ulong)fields.Number()), (CallOutcome)fields.Byte((byte)CallOutcome.Unknown), fields.Bytes()),
+            ServiceCommandKind.Resolve => new Resolve(fields.Number(min: 0), fields.Flags(1)[0]),
             _ => null,
         };
         return fields.IsComplete && (read is not Call call || NamePrefix.IsValid(call.Message)) ? read : null;
@@ -93,6 +106,8 @@ internal abstract record ServiceCommand
         Write(new FieldWriter(bytes).Byte((byte)Kind));
         return CommandBuffer.Copy(bytes.WrittenSpan);
     }
+
+    public byte[] EncodeBody() => Encode([]).Span[1..].ToArray();
 
     protected abstract void Write(FieldWriter fields);
 
@@ -130,6 +145,28 @@ internal abstract record ServiceCommand
         }
     }
 
+    /// <summary>Gives the service the outcome of a call, if that call is still pending.</summary>
+    /// <param name="Message">The name of its request.</param>
+    /// <param name="Id">Of the call.</param>
+    /// <param name="Outcome">How it has ended.</param>
+    /// <param name="Body">The answer as JSON, or why it has failed as UTF-8.</param>
+    internal sealed record EndCall(string Message, CallId Id, CallOutcome Outcome, ReadOnlyMemory<byte> Body) : ServiceCommand
+    {
+        protected override ServiceCommandKind Kind => ServiceCommandKind.EndCall;
+
+        protected override void Write(FieldWriter fields) => WriteText(WriteText(fields, Message), Id.Key).Numbers(Id.Index, (long)Id.Origin).Byte((byte)Outcome).Bytes(Body.Span);
+    }
+
+    /// <summary>An operator's order about a timer or a call's result whose command has thrown.</summary>
+    /// <param name="Index">Of the entry at which it has thrown.</param>
+    /// <param name="IsRetry">It runs again. False: it is dropped.</param>
+    internal sealed record Resolve(long Index, bool IsRetry) : ServiceCommand
+    {
+        protected override ServiceCommandKind Kind => ServiceCommandKind.Resolve;
+
+        protected override void Write(FieldWriter fields) => fields.Number(Index).Flags(IsRetry);
+    }
+
     /// <summary>Sets the bound of stored events, and adds the handlers that are new. It removes none.</summary>
     internal sealed record Configure(long EventBytesMax, HandlerId[] Handlers) : ServiceCommand
     {
@@ -160,6 +197,16 @@ internal abstract record ServiceCommand
 
         protected override void Write(FieldWriter fields) => WriteText(fields, Handler);
     }
+}
+
+/// <summary>Names one call to the outside world. A key may be used again, and after a restore an index may, so an answer names all three.</summary>
+/// <param name="Key">The service's.</param>
+/// <param name="Index">Of the entry that has made the call.</param>
+/// <param name="Origin">The history and the term of that entry.</param>
+internal readonly record struct CallId(string Key, long Index, ulong Origin)
+{
+    /// <summary>Is before every call.</summary>
+    public static CallId First { get; } = new("", 0, 0);
 }
 
 /// <summary>One handler of one type of event. A class that handles two types has two positions.</summary>

@@ -28,6 +28,9 @@ internal readonly record struct ServiceReply(ServiceStatus Status, ReadOnlyMemor
 
     public string Text => Encoding.UTF8.GetString(Body.Span);
 
+    /// <summary>See <see cref="ServiceCommand.TooLate"/>.</summary>
+    public bool IsTooLate => Status == ServiceStatus.Ok && Body.Span.SequenceEqual(ServiceCommand.TooLate);
+
     /// <summary>Null: the store has answered. Either the caller's rights were lacking, or the leader runs a release without services.</summary>
     public static ServiceReply? TryRead(ReadOnlyMemory<byte> bytes) =>
         bytes.Span is [Mark, <= (byte)ServiceStatus.KeyReused and var status, ..] ? new ServiceReply((ServiceStatus)status, bytes[HeaderSize..]) : null;

@@ -92,4 +92,7 @@ internal enum RefusalCause : byte
 
     /// <summary>The leader cannot read the command, and the node runs newer code that may. The subject says what the leader could not read, if that is known.</summary>
     LeaderOutdated = 29,
+
+    /// <summary>The state machine's handlers feed the one in the subject, which has reached its bound of events or fills a heap.</summary>
+    FedMachineFull = 30,
 }

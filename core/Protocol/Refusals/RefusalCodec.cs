@@ -64,7 +64,7 @@ internal static class RefusalCodec
     /// <summary>What a node or a client of a release before 0.5 gets in place of a reply. Any reply but a stated refusal stays as it is.</summary>
     public static ReadOnlySpan<byte> ForRelease(CommandStatus status, ReadOnlySpan<byte> reply) => !IsStated(status, reply) ? reply : (RefusalCause)reply[1] switch
     {
-        RefusalCause.MemoryInUse or RefusalCause.MemoryBudget or RefusalCause.HeapFull or RefusalCause.EventBound => MemoryWord,
+        RefusalCause.MemoryInUse or RefusalCause.MemoryBudget or RefusalCause.HeapFull or RefusalCause.EventBound or RefusalCause.FedMachineFull => MemoryWord,
         RefusalCause.LargeDeletion => DeletionWord,
         _ => default,
     };

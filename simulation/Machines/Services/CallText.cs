@@ -17,7 +17,7 @@ internal static class CallText
         [.. Encoding.UTF8.GetBytes(call.IdempotencyKey.Length == 0 ? $"{call.Message}:" : $"{call.Message}/{call.IdempotencyKey}:"), .. call.Json.Span.TrimEnd(Blanks)];
 
     /// <summary>The command of a timer, in the form in which callers send commands to its state machine. A JSON state machine's ends in a checksum.</summary>
-    public static byte[] Write(PendingTimer timer)
+    public static byte[] Write(KeptCommand timer)
     {
         if (timer.Message.Length > 0) return Write(new ServiceCommand.Call(timer.Message, "", timer.Json, IsRemote: false));
         byte[] command = [.. timer.Json, 0, 0, 0, 0];

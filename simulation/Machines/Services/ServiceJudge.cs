@@ -29,9 +29,9 @@ internal static class ServiceJudge
         {
             SkipToLastTimer(world, turn, patience);
             TimeSpan time = books.Time;
-            while (books.Timers.Earliest is { } timer && timer.IsDueAt(time))
+            while (books.Timers.Delayed is [var timer, ..] && timer.Due < time)
             {
-                if (!world.RunUntil(world.Queue.Now + patience, () => !ReferenceEquals(books.Timers.Earliest, timer)))
+                if (!world.RunUntil(world.Queue.Now + patience, () => !ReferenceEquals(books.Timers.Find(timer.Key), timer)))
                     return $"LIVE a timer does not fire (U10): {timer.Key} was due at {timer.Due}, and it is {time}: {Phases.Describe(world)}";
             }
         }
@@ -52,7 +52,7 @@ internal static class ServiceJudge
     {
         MachineBooks books = world.Machine!;
         TimeSpan now = books.Time, reach = now + books.Own.TimeSkipMax;
-        if (world.Clients is not [var client, ..] || books.Timers.All.LastOrDefault(timer => timer.IsDueAt(reach)) is not { } last || last.IsDueAt(now)) return;
+        if (world.Clients is not [var client, ..] || books.Timers.Delayed.LastOrDefault(timer => timer.Due < reach) is not { } last || last.Due < now) return;
         TimeSpan skip = TimeSpan.FromMilliseconds((long)(last.Due - now).TotalMilliseconds + 1);
         client.Begin(new OperationStep(client.Index, FirstOperation + turn, ClientFunction.Add, WorkloadPlan.CounterOf(0)) { TimeSkip = skip });
         world.RunUntil(world.Queue.Now + patience, () => !client.IsBusy);

@@ -17,9 +17,9 @@ public sealed partial class EmbeddedEngine
     public Task<IReadOnlyList<StateMachineStatus>> GetStateMachinesAsync(CancellationToken cancellationToken = default) =>
         Parts.MachineOrders.GetStateMachinesAsync(cancellationToken);
 
-    /// <summary>A state machine as this node holds it: the start of its state, its timers, its events and their handlers. It works while it is halted too.</summary>
+    /// <summary>A state machine as this node holds it: the start of its state, its timers, calls, events and handlers. It works while it is halted too.</summary>
     /// <param name="name">Of the state machine.</param>
-    /// <param name="timersMax">So many timers are listed; all are counted.</param>
+    /// <param name="timersMax">So many timers are listed, and as many calls and failures; all are counted.</param>
     /// <param name="cancellationToken">Stops the waiting.</param>
     /// <exception cref="InvalidRequestException">There is no state machine of that name.</exception>
     public Task<StateMachineDetails> GetStateMachineAsync(string name, int timersMax = 10, CancellationToken cancellationToken = default) =>
@@ -93,4 +93,33 @@ public sealed partial class EmbeddedEngine
     /// <exception cref="StateMachineHaltedException">The state machine has halted. Nothing has happened.</exception>
     public Task<bool> RemoveEventHandlerAsync(string name, string handler, CancellationToken cancellationToken = default) =>
         Parts.HandlerOrders.RemoveEventHandlerAsync(by: null, name, handler, cancellationToken);
+
+    /// <summary>Ends a pending call as <see cref="CallOutcome.Unknown"/>, and cancels its attempt. At any node.</summary>
+    /// <param name="name">Of the service.</param>
+    /// <param name="key">Of the call.</param>
+    /// <param name="cancellationToken">Stops the waiting.</param>
+    /// <returns>False: no call with this key is pending, and nothing has happened.</returns>
+    /// <exception cref="InvalidRequestException">There is no such service, or its code lacks that type of call. Nothing has happened.</exception>
+    /// <exception cref="StateMachineHaltedException">The service has halted. Nothing has happened.</exception>
+    public Task<bool> GiveUpCallAsync(string name, string key, CancellationToken cancellationToken = default) =>
+        Parts.KeptOrders.GiveUpCallAsync(by: null, name, key, cancellationToken);
+
+    /// <summary>Runs a timer, or the result of a call, whose command has thrown, once more with today's code and state. At any node; may be repeated.</summary>
+    /// <param name="name">Of the state machine.</param>
+    /// <param name="index">See <see cref="StateMachineFailure.Index"/>. Null: all that are kept, the oldest first.</param>
+    /// <param name="cancellationToken">Stops the waiting.</param>
+    /// <exception cref="InvalidRequestException">There is no such state machine, or its code can no longer read one of the commands.</exception>
+    /// <exception cref="StateMachineHaltedException">The state machine has halted. Nothing has happened.</exception>
+    public Task<RetryFailedResult> RetryFailedAsync(string name, long? index = null, CancellationToken cancellationToken = default) =>
+        Parts.KeptOrders.RetryFailedAsync(by: null, name, index, cancellationToken);
+
+    /// <summary>Forgets a timer, or the result of a call, whose command has thrown. The state machine never gets it. At any node; may be repeated.</summary>
+    /// <param name="name">Of the state machine.</param>
+    /// <param name="index">See <see cref="StateMachineFailure.Index"/>. Null: all that are kept.</param>
+    /// <param name="cancellationToken">Stops the waiting.</param>
+    /// <returns>How many were dropped.</returns>
+    /// <exception cref="InvalidRequestException">There is no such state machine. Nothing has happened.</exception>
+    /// <exception cref="StateMachineHaltedException">The state machine has halted. Nothing has happened.</exception>
+    public Task<int> DropFailedAsync(string name, long? index, CancellationToken cancellationToken = default) =>
+        Parts.KeptOrders.DropFailedAsync(by: null, name, index, cancellationToken);
 }

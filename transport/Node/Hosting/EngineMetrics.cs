@@ -150,7 +150,7 @@ public sealed partial class EngineMetrics : IDisposable
     public long HaltedStateMachines => Of(NodeNumber.HaltedStateMachines);
 
     /// <summary>While this node leads: how many event handlers keep failing, hang, or are missing from its program. Its log says which, and what to do.</summary>
-    public int StuckEventHandlers => _handlers?.Problems.Count() ?? 0;
+    public int StuckEventHandlers => _handlers?.StuckEvents.Count() ?? 0;
 
     /// <summary>How often this node and another were found to differ, since the start.</summary>
     public long StateDifferences => Interlocked.Read(ref _stateDifferences);
@@ -261,7 +261,7 @@ public sealed partial class EngineMetrics : IDisposable
         _handlers = handlers;
         _ = _meter.CreateObservableGauge(
             "dengine_stuck_event_handlers", () => StuckEventHandlers, null, "At the leader: event handlers that keep failing, hang, or are missing from its program");
-        ServiceInstruments.AddTo(_meter, handlers.Machines);
+        ServiceInstruments.AddTo(_meter, handlers);
     }
 
     /// <summary>By consistency; the node's service counts.</summary>

@@ -22,6 +22,9 @@ public sealed record EngineServices
     /// <summary>The handlers and the bound of stored events, by the name of their state machine. See docs/guides/services.md.</summary>
     public IDictionary<string, StoredEventOptions> Events { get; init; } = new Dictionary<string, StoredEventOptions>();
 
+    /// <summary>The handlers of calls to the outside world, by the name of their service. See docs/guides/calls.md.</summary>
+    public IDictionary<string, CallHandlers> Calls { get; init; } = new Dictionary<string, CallHandlers>();
+
     /// <summary>A host sets it to its <see cref="LeaderServiceOptions.StopTimeout"/>.</summary>
     internal TimeSpan HandlerStopTimeout { get; init; } = new LeaderServiceOptions().StopTimeout;
 

@@ -10,8 +10,6 @@ namespace DEngine.Core.StateMachine.Services;
 /// <param name="id">Of the handler.</param>
 internal sealed class HandlerCursor(ServiceCore service, HandlerId id)
 {
-    private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(100), PauseMax = TimeSpan.FromSeconds(30);
-
     private readonly string _name = id.ToString();
     private int _restores = service.Restores;
     private long _handled;
@@ -38,12 +36,7 @@ internal sealed class HandlerCursor(ServiceCore service, HandlerId id)
 
     public void OnHandled() => (_handled, Failures) = (Math.Max(_handled, _current), 0);
 
-    /// <summary>The pause doubles with each failure.</summary>
-    public void OnFailed(TimeSpan now)
-    {
-        TimeSpan pause = PauseMin * (1 << Math.Min(Failures++, 16));
-        RetryAt = now + (pause < PauseMax ? pause : PauseMax);
-    }
+    public void OnFailed(TimeSpan now) => RetryAt = now + RetryPauses.Default.After(++Failures);
 
     /// <summary>Null: the log does not have the handler yet.</summary>
     private HandlerPosition? Recorded(out EventLog events)

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using DEngine;
+using DEngine.Calls;
 using DEngine.DependencyInjection;
 using DEngine.Events;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -26,9 +27,7 @@ public sealed class DEngineServiceBuilder
         where TEvent : IEvent
         where THandler : class, IEventHandler<TEvent>
     {
-        Services.TryAddScoped<THandler>();
-        Services.TryAddScoped(_ => new Leadership());
-        Services.TryAddSingleton(provider => new ServiceFences(provider));
+        AddScoped<THandler>();
         Services.AddSingleton(new EventRegistration(Name, (events, root) => events.Add(new HandlerRegistration<TEvent>(name ?? typeof(THandler).Name, CallIn(root)))));
         return this;
 
@@ -40,6 +39,31 @@ public sealed class DEngineServiceBuilder
         };
     }
 
+    /// <summary>
+    /// Adds the handler for one type of call to the outside world: see docs/guides/calls.md. Each attempt has a scope of its own, as each event has for an event
+    /// handler.
+    /// </summary>
+    /// <param name="concurrency">See <see cref="CallHandlerOptions.Concurrency"/>.</param>
+    public DEngineServiceBuilder AddCallHandler<TRequest, [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
+        int concurrency = CallHandlerOptions.DefaultConcurrency)
+        where THandler : class, ICallHandler<TRequest> => AddCallHandler<TRequest, THandler>(new CallHandlerOptions { Concurrency = concurrency });
+
+    /// <summary>The same with pauses and a timeout of your own.</summary>
+    /// <param name="options">How the calls are made.</param>
+    public DEngineServiceBuilder AddCallHandler<TRequest, [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(CallHandlerOptions options)
+        where THandler : class, ICallHandler<TRequest>
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        AddScoped<THandler>();
+        Services.AddSingleton(new CallHandlerRegistration(Name, root => new CallBinding(typeof(TRequest), options, async (request, attempt, term, cancellationToken) =>
+        {
+            AsyncServiceScope scope = LeaderRuns.CreateScope(root, new Fence(term));
+            await using (scope.ConfigureAwait(false))
+                return await scope.ServiceProvider.GetRequiredService<THandler>().CallUntypedAsync((TRequest)request, attempt, cancellationToken).ConfigureAwait(false);
+        })));
+        return this;
+    }
+
     /// <summary>Changes how the service's events are kept, such as their bound: <c>events => events.BytesMax = 64 &lt;&lt; 20</c>.</summary>
     /// <param name="configure">Runs when the engine starts.</param>
     public DEngineServiceBuilder ConfigureEvents(Action<StoredEventOptions> configure)
@@ -47,5 +71,13 @@ public sealed class DEngineServiceBuilder
         ArgumentNullException.ThrowIfNull(configure);
         Services.AddSingleton(new EventRegistration(Name, (events, _) => configure(events)));
         return this;
+    }
+
+    private void AddScoped<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>()
+        where THandler : class
+    {
+        Services.TryAddScoped<THandler>();
+        Services.TryAddScoped(_ => new Leadership());
+        Services.TryAddSingleton(provider => new ServiceFences(provider));
     }
 }

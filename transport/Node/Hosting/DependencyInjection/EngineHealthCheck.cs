@@ -4,7 +4,7 @@ namespace DEngine.DependencyInjection;
 
 /// <summary>
 /// Healthy while this node is ready, see <see cref="EmbeddedEngine.GetReadinessAsync(CancellationToken)"/>, and no leader service hangs. Degraded while a state
-/// machine is halted, an event handler is stuck, or the archive is late.
+/// machine is halted, a handler is stuck, a timer or a call's result has failed, or the archive is late.
 /// </summary>
 internal sealed class EngineHealthCheck(EngineHost host) : IHealthCheck
 {

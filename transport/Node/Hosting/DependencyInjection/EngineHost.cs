@@ -112,7 +112,11 @@ internal sealed class EngineHost(IServiceProvider provider) : IHostedLifecycleSe
             registered.Configure(events[registered.Machine], provider);
         }
 
-        given = given with { HttpApi = given.HttpApi ?? provider.GetService<DEngine.Engine.HttpApiFactory>(), Events = events, HandlerStopTimeout = StopTimeout };
+        Dictionary<string, CallHandlers> calls = given.Calls.ToDictionary(named => named.Key, named => named.Value.Copy());
+        foreach (CallHandlerRegistration registered in provider.GetServices<CallHandlerRegistration>())
+            calls[registered.Machine] = calls.GetValueOrDefault(registered.Machine, new()).With(registered.Bind(provider));
+
+        given = given with { Calls = calls, HttpApi = given.HttpApi ?? provider.GetService<DEngine.Engine.HttpApiFactory>(), Events = events, HandlerStopTimeout = StopTimeout };
         given = given with { OpenS3 = given.OpenS3 ?? provider.GetService<Func<string, DEngine.Storage.Archive.IArchive>>() };
         return given with { LoggerFactory = given.LoggerFactory ?? provider.GetService<ILoggerFactory>(), StateMachines = machines };
     }
@@ -124,6 +128,9 @@ internal sealed record MachineRegistration(
     [param: DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)]
     [property: DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)]
     Type Type);
+
+/// <summary>A handler that the application has added to the calls of a service.</summary>
+internal sealed record CallHandlerRegistration(string Machine, Func<IServiceProvider, DEngine.Calls.CallBinding> Bind);
 
 /// <summary>A handler or an option that the application has added to the events of a state machine.</summary>
 /// <param name="Machine">Its name.</param>

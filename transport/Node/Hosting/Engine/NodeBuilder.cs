@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using DEngine.Archive;
+using DEngine.Calls;
 using DEngine.Configuration;
 using DEngine.Core.Members;
 using DEngine.Core.Nodes;
@@ -127,7 +128,8 @@ internal sealed class NodeBuilder
             MachineOrders = machineOrders,
             Inspector = new MachineInspector(calls, logins, handlers),
             Handlers = handlers,
-            HandlerOrders = new HandlerOrders(_context, service, calls, handlers),
+            HandlerOrders = new HandlerOrders(_context, new ServiceOrders(service, calls, handlers)),
+            KeptOrders = new KeptOrders(new ServiceOrders(service, calls, handlers)),
             Tenures = tenures,
             Backups = new NodeBackups(_context, service, calls, _storage, _fatal) { Archive = archive },
             Stop = _stop,

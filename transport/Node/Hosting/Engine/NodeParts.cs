@@ -1,3 +1,4 @@
+using DEngine.Calls;
 using DEngine.Events;
 using DEngine.StateMachines;
 using DEngine.Store;
@@ -30,6 +31,8 @@ internal sealed class NodeParts
     public required NodeHandlers Handlers { get; init; }
 
     public required HandlerOrders HandlerOrders { get; init; }
+
+    public required KeptOrders KeptOrders { get; init; }
 
     public required LeaderTenures Tenures { get; init; }
 

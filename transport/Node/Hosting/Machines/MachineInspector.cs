@@ -17,7 +17,7 @@ internal sealed class MachineInspector(LoopCalls loop, NodeLogins logins, NodeHa
     {
         ArgumentOutOfRangeException.ThrowIfNegative(timersMax);
         (MachineView view, bool isCurrent) = await InspectAsync(caller, name, "machine show", ViewOf, cancellationToken).ConfigureAwait(false);
-        return view.Describe(isCurrent, timersMax, handler => (handlers.IsLeading ? handlers.LastFailureOf(name, handler) : null, handlers.ProblemOf(name, handler) is not null));
+        return view.Describe(isCurrent, timersMax, handlers);
     }
 
     public async Task<RecentLog> GetRecentLogAsync(Caller caller, string name, CancellationToken cancellationToken) =>
@@ -31,7 +31,7 @@ internal sealed class MachineInspector(LoopCalls loop, NodeLogins logins, NodeHa
     }
 
     private static MachineView ViewOf(Replica replica, Node node, TimeSpan now) =>
-        new(replica, MachineOrders.StatusOf(replica, node), node.AppliedIndex, node.Raft.ClusterTimeAt(now));
+        new(replica, MachineOrders.StatusOf(replica, node), node.AppliedIndex, node.ServiceTimeAt(now));
 
     /// <summary>Admits a caller, and looks at a replica on the loop. Without the right to inspect, only a caller who may take a backup gets in.</summary>
     private async Task<(T Found, bool IsCurrent)> InspectAsync<T>(

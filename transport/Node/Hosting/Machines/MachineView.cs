@@ -1,4 +1,5 @@
 using System.Buffers;
+using DEngine.Calls;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Core.StateMachine.Services;
@@ -19,7 +20,8 @@ internal sealed class MachineView
 
     private readonly StateMachineStatus _status;
     private readonly long _appliedIndex;
-    private readonly TimeSpan _time;
+    private readonly long _bytes;
+    private readonly ServiceTime _time;
 
     /// <summary>Null: there is no state to show.</summary>
     private readonly ServiceData? _data;
@@ -30,10 +32,10 @@ internal sealed class MachineView
     /// <param name="replica">Is not kept.</param>
     /// <param name="status">Of the replica.</param>
     /// <param name="appliedIndex">Of the node.</param>
-    /// <param name="time">The cluster's elapsed time, by which timers are due.</param>
-    public MachineView(Replica replica, StateMachineStatus status, long appliedIndex, TimeSpan time)
+    /// <param name="time">By which timers are due.</param>
+    public MachineView(Replica replica, StateMachineStatus status, long appliedIndex, ServiceTime time)
     {
-        (_status, _appliedIndex, _time) = (status, appliedIndex, time);
+        (_status, _appliedIndex, _bytes, _time) = (status, appliedIndex, replica.Code?.Bytes ?? 0, time);
 
         // These halts leave an initial or outdated state in memory, which must not pass for the cluster's.
         if (replica.Code is null || (!replica.IsRunning && replica.Fault?.Kind is null or HaltKind.Restore or HaltKind.Outdated))
@@ -45,19 +47,27 @@ internal sealed class MachineView
     }
 
     /// <param name="isCurrent">See <see cref="StateMachineDetails.IsCurrent"/>.</param>
-    /// <param name="timersMax">So many timers are listed.</param>
-    /// <param name="healthOf">What this node knows of a handler beside the log, by its name.</param>
-    public StateMachineDetails Describe(bool isCurrent, int timersMax, Func<string, (HandlerFailure? Failure, bool IsStuck)> healthOf)
+    /// <param name="timersMax">So many timers are listed, and as many calls and failures.</param>
+    /// <param name="handlers">Have what this node knows of a handler beside the log.</param>
+    public StateMachineDetails Describe(bool isCurrent, int timersMax, NodeHandlers handlers)
     {
-        var details = new StateMachineDetails { Status = _status, AppliedIndex = _appliedIndex, IsCurrent = isCurrent, StateProblem = _whyNoState };
+        var details = new StateMachineDetails { Status = _status, AppliedIndex = _appliedIndex, IsCurrent = isCurrent, StateProblem = _whyNoState, Bytes = _bytes };
         if (_data is not { Timers: var timers, Events: var log }) return details;
+        (string name, MachineCalls calls) = (_status.Name, handlers.Find(_status.Name)!.Calls);
         details = details with
         {
             TimerCount = timers.Count,
-            Timers = new PrintableList<StateMachineTimer>(timers.All.Take(timersMax).Select(
-                timer => new StateMachineTimer(timer.Key, timer.Due - _time, timer.Message is "" ? null : timer.Message, Cut(timer.Json)))),
+            Timers = new PrintableList<StateMachineTimer>(timers.InOrderAt(_time).Take(timersMax).Select(Describe)),
             Events = log.Events.IsEmpty ? new(0, null, null, 0, log.BytesMax) : new(log.Events.Count, log.Events[0].Position, log.Newest, log.Bytes, log.BytesMax),
-            Handlers = new PrintableList<EventHandlerProgress>(log.Handlers.Select(handler => Describe(handler, log, healthOf(handler.Id.ToString())))),
+            Handlers = new PrintableList<EventHandlerProgress>(log.Handlers.Select(handler => Describe(
+                handler, log, (handlers.IsLeading ? handlers.LastFailureOf(name, $"{handler.Id}") : null, handlers.ProblemOf(name, $"{handler.Id}") is not null)))),
+            CallHandlers = new PrintableList<CallHandlerProgress>(calls.Messages.Select(message => new CallHandlerProgress(
+                message, _data.PendingCalls.CountOf(message), calls.RunnerOf(message) is not null, handlers.IsLeading ? calls.ProblemOf(message) : null))),
+            Calls = new PrintableList<StateMachineCall>(_data.PendingCalls.OldestOfEach().SelectMany(oldest => _data.PendingCalls.Of(oldest.Message).Take(timersMax))
+                .OrderBy(static call => call.Id.Index).Take(timersMax).Select(call => Describe(call, handlers.IsLeading ? calls.RunnerOf(call.Message) : null))),
+            FailedCount = _data.FailedTimers.Count + _data.FailedResults.Count,
+            Failed = new PrintableList<StateMachineFailure>(_data.Failed.Take(timersMax).Select(Describe)),
+            DroppedTimers = _data.DroppedTimers,
         };
         try
         {
@@ -91,7 +101,35 @@ internal sealed class MachineView
         await destination.WriteAsync(piece.WrittenMemory, cancellationToken).ConfigureAwait(false);
     }
 
+    /// <summary>The last date is rounded up like any other, and so lies beyond what the type holds.</summary>
+    public static DateTimeOffset DateOf(PendingTimer dated) =>
+        dated.Due < DateTimeOffset.MaxValue - DateTimeOffset.UnixEpoch ? DateTimeOffset.UnixEpoch + dated.Due : DateTimeOffset.MaxValue;
+
     private static ByteExcerpt Cut(ReadOnlyMemory<byte> json) => new(json[..Math.Min(json.Length, RecentCommands.CommandBytesMax)].ToArray(), json.Length);
+
+    private static StateMachineFailure Describe(FailedCommand failed) => new()
+    {
+        Index = failed.Index,
+        Date = DateTimeOffset.FromUnixTimeMilliseconds(failed.DateMs),
+        Key = failed.Command.Key,
+        Message = failed.Command.Message is "" ? null : failed.Command.Message,
+        Command = Cut(failed.Command.Json),
+        Outcome = failed.Command.Outcome,
+        Answer = failed.Command.Body.IsEmpty ? null : Cut(failed.Command.Body),
+        Error = failed.Error,
+    };
+
+    private StateMachineTimer Describe(PendingTimer timer) =>
+        new(timer.Key, timer.IsDated ? timer.LeftAt(_time) : timer.Due - _time.Elapsed, timer.Message is "" ? null : timer.Message, Cut(timer.Json))
+        {
+            Date = timer.IsDated ? DateOf(timer) : null,
+        };
+
+    private StateMachineCall Describe(PendingCall call, CallRunner? runner)
+    {
+        (int failures, string? last) = runner?.FailuresOf(call.Id) ?? default;
+        return new StateMachineCall(call.Id.Key, call.Message, Cut(call.Json), _time.Elapsed - call.MadeAt.Elapsed) { Failures = failures, LastFailure = last };
+    }
 
     /// <summary>Tells a state that cannot be written from a destination that cannot, which throws the same type.</summary>
     private IEnumerable<ReadOnlyMemory<byte>> Parts()

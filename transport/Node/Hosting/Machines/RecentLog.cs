@@ -24,6 +24,7 @@ internal sealed record RecentLog(IReadOnlyList<StateMachineCommand> Commands, st
             RecentKind.Command => StateMachineCommandKind.Command,
             RecentKind.Timer => StateMachineCommandKind.Timer,
             RecentKind.Version => StateMachineCommandKind.Version,
+            RecentKind.CallResult => StateMachineCommandKind.CallResult,
             _ => throw new InvariantViolationException($"unknown kind {command.Kind}"),
         },
         Message = command.Message is "" ? null : command.Message,

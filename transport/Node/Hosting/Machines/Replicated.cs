@@ -1,5 +1,6 @@
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Named;
+using DEngine.Events;
 using DEngine.Network.Requests;
 using DEngine.Network.Service;
 using DEngine.Protocol.Client;
@@ -29,7 +30,7 @@ internal sealed class Replicated<TMachine>(
         byte[] kept;
         try
         {
-            kept = await service.ExecuteAsync(context, buffer, _reply, cancellationToken).ConfigureAwait(false);
+            kept = await service.ExecuteAsync(context, buffer, HandlerFlow.Machine is { } sender ? _reply with { Sender = sender } : _reply, cancellationToken).ConfigureAwait(false);
         }
         catch (DEngineException refused) when (refused.UnexplainedOutcome is { } outcome and not OperationOutcome.Overloaded)
         {

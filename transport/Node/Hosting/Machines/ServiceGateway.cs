@@ -3,6 +3,7 @@ using System.Text.Json;
 using DEngine.Core.Service;
 using DEngine.Core.StateMachine.Services;
 using DEngine.Engine;
+using DEngine.Events;
 using DEngine.Network.Access;
 using DEngine.Network.Requests;
 using DEngine.Network.Service;
@@ -66,7 +67,7 @@ internal sealed class ServiceGateway(
     {
         HostedMachine machine = Find(service, context);
         ServiceErrors.CheckLength(call.Message, call.Json.Length, node.Options.Limits.MaxValueBytes);
-        var form = new ReplyForm<byte[]>(static reply => reply.ToArray()) { Machine = service, IsRemoteCall = call.IsRemote };
+        var form = new ReplyForm<byte[]>(static reply => reply.ToArray()) { Machine = service, IsRemoteCall = call.IsRemote, Sender = call.IsRemote ? null : HandlerFlow.Machine };
         byte[] answer;
         try
         {

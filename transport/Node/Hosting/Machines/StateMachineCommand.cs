@@ -11,6 +11,9 @@ public enum StateMachineCommandKind
 
     /// <summary>The version was raised, which runs <c>OnVersionRaised</c>.</summary>
     Version,
+
+    /// <summary>A call to the outside world has ended. The command is its answer, or says that it has failed or was given up.</summary>
+    CallResult,
 }
 
 /// <summary>What came of a <see cref="StateMachineCommand"/>.</summary>
@@ -47,7 +50,7 @@ public sealed record StateMachineCommand
     /// <summary>The name of a service's command; null in other state machines.</summary>
     public string? Message { get; init; }
 
-    /// <summary>The first 128 bytes of the timer's key, or of the caller's idempotency key; null: it has none.</summary>
+    /// <summary>The first 128 bytes of the key of the timer or the call, or of the caller's idempotency key; null: it has none.</summary>
     public string? Key { get; init; }
 
     /// <summary>Its first 512 bytes: JSON, or the bytes of the application's own <c>IStateMachine</c>. Null for the raise of a version.</summary>

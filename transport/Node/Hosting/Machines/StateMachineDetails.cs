@@ -31,6 +31,24 @@ public sealed record StateMachineDetails
 
     /// <summary>The event handlers that the log knows.</summary>
     public IReadOnlyList<EventHandlerProgress> Handlers { get; init; } = [];
+
+    /// <summary>The bytes of its state with its timers, calls and events, when this node last saved or compared it; 0: it has not yet.</summary>
+    public long Bytes { get; init; }
+
+    /// <summary>Each type of call that the service has, with the number that are pending.</summary>
+    public IReadOnlyList<CallHandlerProgress> CallHandlers { get; init; } = [];
+
+    /// <summary>The oldest pending calls. As many are listed as timers.</summary>
+    public IReadOnlyList<StateMachineCall> Calls { get; init; } = [];
+
+    /// <summary>How many timers and results of calls have failed, and wait for an operator.</summary>
+    public int FailedCount { get; init; }
+
+    /// <summary>The oldest of those. As many are listed as timers.</summary>
+    public IReadOnlyList<StateMachineFailure> Failed { get; init; } = [];
+
+    /// <summary>How many failed timers have ever been dropped because too many were kept.</summary>
+    public long DroppedTimers { get; init; }
 }
 
 /// <summary>A timer that has not fired yet.</summary>
@@ -38,7 +56,11 @@ public sealed record StateMachineDetails
 /// <param name="TimeLeft">Negative if it is overdue.</param>
 /// <param name="Message">The name of its command; null in a JSON state machine.</param>
 /// <param name="Command">As JSON.</param>
-public sealed record StateMachineTimer(string Key, TimeSpan TimeLeft, string? Message, ByteExcerpt Command);
+public sealed record StateMachineTimer(string Key, TimeSpan TimeLeft, string? Message, ByteExcerpt Command)
+{
+    /// <summary>At which it fires; null: it was set with a delay.</summary>
+    public DateTimeOffset? Date { get; init; }
+}
 
 /// <summary>The events that a state machine keeps.</summary>
 /// <param name="Count">How many they are.</param>

@@ -24,6 +24,9 @@ internal sealed record ReplyForm<T>(Func<ReadOnlySpan<byte>, T> Read)
     /// <summary>The command is a call of a service from the network.</summary>
     public bool IsRemoteCall { get; init; }
 
+    /// <summary>The state machine whose handler sends the command; null: a caller does.</summary>
+    public string? Sender { get; init; }
+
     /// <summary>Whether the command needs a right. Those that only the embedding application can send to its state machines need none.</summary>
     public bool IsJudged => Machine is null || IsRemoteCall;
 }
@@ -54,6 +57,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
         if (form.Machine is not null) Span?.SetTag("dengine.state_machine", form.Machine);
         else if (Span is { IsAllDataRequested: true }) Span.SetTag(EngineActivities.OperationTag, RequestSummary.Of(command.Span).Operation);
 
+        if (form.Sender is { } sender) service.Loop.MarkAsHandlers(command, sender);
         Exception? error = CancellationToken.IsCancellationRequested ? new OperationCanceledException(CancellationToken)
             : service.Errors.Refusal() ?? RequestErrors.Of(service.Loop.TrySubmitFenced(this, command, _startedAt + service.Errors.Timeout, context.Fence));
         if (error is null)

@@ -1,6 +1,7 @@
 using DEngine.Core.EventLoop;
 using DEngine.Core.Nodes;
 using DEngine.Core.Raft;
+using DEngine.Protocol.Client;
 using DEngine.Threads;
 
 namespace DEngine.Runtime.EventLoop;
@@ -30,6 +31,9 @@ public sealed partial class NodeLoop
             }
         }
     }
+
+    /// <summary>Says of a command, before it is submitted, that a handler of a state machine sends it.</summary>
+    internal void MarkAsHandlers(CommandBuffer command, string machine) => _node.Machines?.Feeds.Mark(command.Payload, machine);
 
     /// <inheritdoc cref="RaftNode.OnServiceEnded"/>
     internal void PostServiceEnded(object service) => _inbox.Post(InboxItem.Action((node, _) => node?.Raft.OnServiceEnded(service)));

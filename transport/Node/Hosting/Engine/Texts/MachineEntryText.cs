@@ -27,6 +27,8 @@ internal readonly record struct MachineEntryText(string Summary, ReadOnlyMemory<
                 new($"configures {name}: {setup.EventBytesMax} bytes of events, handlers [{string.Join(", ", setup.Handlers.AsEnumerable())}]"),
             ServiceCommand.Handled progress => new($"{progress.Handler} of {name} is past event {progress.Number}"),
             ServiceCommand.RemoveHandler removal => new($"removes the handler {removal.Handler} of {name}"),
+            ServiceCommand.EndCall end => new($"ends a call {end.Message} of {name} as {end.Outcome}", end.Outcome == CallOutcome.Answered ? end.Body : default),
+            ServiceCommand.Resolve order => new($"{(order.IsRetry ? "retries" : "drops")} what has failed in {name} at entry {order.Index}"),
             _ => unknown,
         };
     }

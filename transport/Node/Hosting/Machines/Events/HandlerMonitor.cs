@@ -8,11 +8,6 @@ namespace DEngine.Events;
 /// <summary>What the log, the health check and the metrics say about one handler on this node. Its runner writes, and any thread reads.</summary>
 internal sealed partial class HandlerMonitor(string machine, HandlerId id, uint node, ILogger log)
 {
-    /// <summary>Fewer failures in a row are usual when another system restarts.</summary>
-    private const int StuckFailures = 5;
-
-    private const int ErrorLengthMax = 1000;
-
     private static readonly TimeSpan WarningPause = TimeSpan.FromMinutes(1);
 
     private readonly MonotonicClock _clock = new();
@@ -41,11 +36,9 @@ internal sealed partial class HandlerMonitor(string machine, HandlerId id, uint 
 
     public void OnFailed(int attempts, Exception failure)
     {
-        string message = failure.Message ?? "";
-        _lastFailure = new HandlerFailure(
-            _current!.Value, attempts, $"{failure.GetType().Name}: {message[..Math.Min(message.Length, ErrorLengthMax)]}", TimeProvider.System.GetUtcNow());
+        _lastFailure = new HandlerFailure(_current!.Value, attempts, HandlerFailure.TextOf(failure), TimeProvider.System.GetUtcNow());
         Interlocked.Increment(ref _failures);
-        if (attempts >= StuckFailures && _problem is null) OnStuck($"keeps failing with {failure.GetType().Name}", failure);
+        if (attempts >= RetryPauses.StuckFailures && _problem is null) OnStuck($"keeps failing with {failure.GetType().Name}", failure);
         else if (_clock.Now >= _quietUntil) Failed(log, failure, node, id, machine, _current.Value, attempts);
         else return;
         _quietUntil = _clock.Now + WarningPause;

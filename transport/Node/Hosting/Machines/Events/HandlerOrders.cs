@@ -1,14 +1,12 @@
-using DEngine.Core.StateMachine.Replicas;
 using DEngine.Core.StateMachine.Services;
 using DEngine.Engine;
 using DEngine.Network.Access;
-using DEngine.Network.Service;
 using DEngine.Protocol.Services;
 
 namespace DEngine.Events;
 
 /// <summary>An operator's orders about an event handler that is stuck: see docs/guides/services.md. Any thread.</summary>
-internal sealed class HandlerOrders(NodeContext context, StoreService service, LoopCalls loop, NodeHandlers handlers)
+internal sealed class HandlerOrders(NodeContext context, ServiceOrders orders)
 {
     /// <summary>How long a skip waits for the log to record the events that were handled just before the stuck one.</summary>
     private static readonly TimeSpan ProgressPatience = TimeSpan.FromSeconds(1);
@@ -18,7 +16,7 @@ internal sealed class HandlerOrders(NodeContext context, StoreService service, L
         ArgumentNullException.ThrowIfNull(handler);
         for (TimeSpan until = context.Clock.Now + ProgressPatience; ; await Task.Delay(LoopCalls.Pause, cancellationToken).ConfigureAwait(false))
         {
-            EventLog events = await ReadEventLogAsync(by, name, cancellationToken).ConfigureAwait(false);
+            EventLog events = (await orders.ReadAsync(by, name, cancellationToken).ConfigureAwait(false)).Events;
             HandlerPosition known = FindHandler(events, name, handler) ?? throw new InvalidRequestException(
                 $"The log has no such event handler of \"{name}\". It has: [{string.Join(", ", events.Handlers.Select(other => other.Id))}].")
             { IsConfidential = true };
@@ -32,7 +30,7 @@ internal sealed class HandlerOrders(NodeContext context, StoreService service, L
             StoredEvent next = events.After(known.Handled).First(known.Needs);
             if (next.Position == named.Position)
             {
-                await OrderForHandlerAsync(name, new ServiceCommand.Handled(known.Id.ToString(), position.Number), cancellationToken).ConfigureAwait(false);
+                _ = await orders.SendAsync(name, [new ServiceCommand.Handled(known.Id.ToString(), position.Number)], cancellationToken).ConfigureAwait(false);
                 return true;
             }
 
@@ -44,8 +42,8 @@ internal sealed class HandlerOrders(NodeContext context, StoreService service, L
     public async Task<bool> RemoveEventHandlerAsync(Administrator? by, string name, string handler, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(handler);
-        if (FindHandler(await ReadEventLogAsync(by, name, cancellationToken).ConfigureAwait(false), name, handler) is not { } known) return false;
-        await OrderForHandlerAsync(name, new ServiceCommand.RemoveHandler(known.Id.ToString()), cancellationToken).ConfigureAwait(false);
+        if (FindHandler((await orders.ReadAsync(by, name, cancellationToken).ConfigureAwait(false)).Events, name, handler) is not { } known) return false;
+        _ = await orders.SendAsync(name, [new ServiceCommand.RemoveHandler(known.Id.ToString())], cancellationToken).ConfigureAwait(false);
         return true;
     }
 
@@ -58,25 +56,4 @@ internal sealed class HandlerOrders(NodeContext context, StoreService service, L
                 $"\"{name}\" has several handlers of that name. Name one of: [{string.Join(", ", several.Select(known => known.Id))}].")
             { IsConfidential = true },
         };
-
-    private async Task OrderForHandlerAsync(string name, ServiceCommand order, CancellationToken cancellationToken)
-    {
-        await HandlerEntries.WriteAsync(service, name, order, term: 0, cancellationToken).ConfigureAwait(false);
-
-        // So that the caller's next request at this node meets the effect.
-        await ((Task)service.CatchUpAsync(cancellationToken).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
-
-    /// <summary>With all that was committed when this was called.</summary>
-    private async Task<EventLog> ReadEventLogAsync(Administrator? by, string name, CancellationToken cancellationToken)
-    {
-        ArgumentNullException.ThrowIfNull(name);
-        _ = await service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
-        (EventLog? events, string? outage) = await loop.AskAsync(by, (node, _) => Read(node.Machines!.Set.Find(name)), cancellationToken).ConfigureAwait(false);
-        if (events is not null) return outage is null ? events : throw new StateMachineHaltedException(outage);
-        string names = string.Join(", ", handlers.Machines.Select(machine => machine.Name));
-        throw new InvalidRequestException($"This node has no state machine of that name with stored events. It has: [{names}].") { IsConfidential = true };
-
-        static (EventLog?, string?) Read(Replica? replica) => (replica?.Code?.Service?.Applied.Events, replica?.Outage);
-    }
 }

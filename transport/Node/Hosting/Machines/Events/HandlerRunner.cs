@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using DEngine.Core.StateMachine.Services;
 using DEngine.Engine;
 using DEngine.Network.Service;
@@ -12,11 +11,9 @@ namespace DEngine.Events;
 /// Runs one handler while this node has a tenure. A <see cref="HandlerCursor"/> decides (U11); this class makes the calls, and writes their progress into the log
 /// beside them. The cursor outlives a tenure, so a node that leads again repeats nothing that it has handled.
 /// </summary>
-internal sealed class HandlerRunner
+internal sealed class HandlerRunner : IHandlerRunner
 {
     private const ConfigureAwaitOptions Quietly = ConfigureAwaitOptions.SuppressThrowing;
-
-    private static readonly TimeSpan PauseAfterFailedWrite = TimeSpan.FromMilliseconds(250);
 
     private readonly Lock _gate = new();
     private readonly MonotonicClock _clock = new();
@@ -44,12 +41,11 @@ internal sealed class HandlerRunner
 
     private TimeSpan StopTimeout => _leaderServices.StopTimeout;
 
-    /// <summary>Completes when the tenure is over, the last call has ended, and its progress is in the log or cannot get there.</summary>
-    public async Task RunAsync(StoreService service, long term, CancellationToken tenure)
+    public async Task RunAsync(HandlerRun run)
     {
         using var giveUp = new CancellationTokenSource();
-        Task handling = HandleAllAsync(term, tenure);
-        Task recording = RecordAsync(service, handling, term, giveUp.Token);
+        Task handling = HandleAllAsync(run.Term, run.Tenure);
+        Task recording = RecordAsync(run.Service, handling, run.Term, giveUp.Token);
         await handling.ConfigureAwait(Quietly);
         _progressed.Set();
 
@@ -71,7 +67,7 @@ internal sealed class HandlerRunner
             }
 
             if (next is null) await changed.WaitAsync(tenure).ConfigureAwait(Quietly);
-            else if (pause > TimeSpan.Zero) await changed.WaitAsync(WholeMilliseconds(pause), tenure).ConfigureAwait(Quietly);
+            else if (pause > TimeSpan.Zero) await changed.WaitAsync(HandlerRun.WholeMilliseconds(pause), tenure).ConfigureAwait(Quietly);
             else await HandleAsync(next, failures + 1, term, tenure).ConfigureAwait(false);
         }
     }
@@ -87,9 +83,7 @@ internal sealed class HandlerRunner
         };
         using var cancel = CancellationTokenSource.CreateLinkedTokenSource(tenure);
         CancellationToken token = cancel.Token;
-
-        // A task of its own, so that a handler that blocks can be reported and skipped too.
-        Task<Exception?> call = Task.Run(() => CallAsync(stored, context, term, token), CancellationToken.None);
+        Task<Exception?> call = HandlerFlow.RunAsync(_machine.Name, () => _call(stored, context, term, token));
         if (!await WaitWhileCurrentAsync(call, stored).ConfigureAwait(false))
         {
             await Task.WhenAll(cancel.CancelAsync(), call).WaitAsync(StopTimeout, CancellationToken.None).ConfigureAwait(Quietly);
@@ -107,22 +101,6 @@ internal sealed class HandlerRunner
         }
     }
 
-    /// <returns>What the handler has thrown; null: it has succeeded.</returns>
-    [SuppressMessage("Design", "CA1031", Justification = "No fault of the application's code may end the node.")]
-    private async Task<Exception?> CallAsync(StoredEvent stored, EventContext context, long term, CancellationToken cancellationToken)
-    {
-        try
-        {
-            using var flow = new HandlerFlow(_machine.Name);
-            await _call(stored, context, term, cancellationToken).ConfigureAwait(false);
-            return null;
-        }
-        catch (Exception failure)
-        {
-            return failure;
-        }
-    }
-
     /// <returns>Whether the call has ended. False: its event has been skipped, or the next leader has handled it.</returns>
     private async Task<bool> WaitWhileCurrentAsync(Task call, StoredEvent stored)
     {
@@ -136,7 +114,7 @@ internal sealed class HandlerRunner
 
             TimeSpan left = stuckAt - _clock.Now;
             if (left <= TimeSpan.Zero) Monitor.OnSlow(_stuckAfter);
-            await ((Task)Task.WhenAny(call, changed).WaitAsync(left > TimeSpan.Zero ? WholeMilliseconds(left) : Timeout.InfiniteTimeSpan)).ConfigureAwait(Quietly);
+            await ((Task)Task.WhenAny(call, changed).WaitAsync(left > TimeSpan.Zero ? HandlerRun.WholeMilliseconds(left) : Timeout.InfiniteTimeSpan)).ConfigureAwait(Quietly);
         }
 
         return true;
@@ -156,7 +134,7 @@ internal sealed class HandlerRunner
             }
             else if (!await TryWriteAsync(service, progress, term, giveUp).ConfigureAwait(false))
             {
-                await handling.WaitAsync(PauseAfterFailedWrite, CancellationToken.None).ConfigureAwait(Quietly);
+                await handling.WaitAsync(HandlerRun.PauseAfterFailedWrite, CancellationToken.None).ConfigureAwait(Quietly);
             }
         }
     }
@@ -165,15 +143,11 @@ internal sealed class HandlerRunner
     {
         try
         {
-            await HandlerEntries.WriteAsync(service, _machine.Name, progress, term, giveUp).ConfigureAwait(false);
-            return true;
+            return (await HandlerEntries.SendAsync(service, _machine.Name, progress, term, giveUp).ConfigureAwait(false)).Status == ServiceStatus.Ok;
         }
         catch (Exception failure) when (failure is DEngineException or OperationCanceledException)
         {
             return false;
         }
     }
-
-    /// <summary>Rounds up. A timer cuts off the rest, and would end at once again and again.</summary>
-    private static TimeSpan WholeMilliseconds(TimeSpan time) => TimeSpan.FromMilliseconds(Math.Ceiling(time.TotalMilliseconds));
 }

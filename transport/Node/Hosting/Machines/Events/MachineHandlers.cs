@@ -1,3 +1,4 @@
+using DEngine.Calls;
 using DEngine.Core.StateMachine.Services;
 using DEngine.Engine;
 using DEngine.Protocol.Services;
@@ -14,6 +15,7 @@ internal sealed class MachineHandlers
         (Name, Service) = (machine.Name, machine.Service!);
         Runners = [.. options.Handlers.Select(handler => new HandlerRunner(context, leaderServices, machine, handler, options.StuckAfter))];
         Service.Setup = new ServiceCommand.Configure(options.BytesMax, [.. Runners.Select(runner => runner.Id)]);
+        Calls = new MachineCalls(context, leaderServices, machine, context.Services.Calls.TryGetValue(Name, out CallHandlers? given) ? given : null);
     }
 
     public string Name { get; }
@@ -21,6 +23,14 @@ internal sealed class MachineHandlers
     public ServiceCore Service { get; }
 
     public IReadOnlyList<HandlerRunner> Runners { get; }
+
+    public MachineCalls Calls { get; }
+
+    /// <summary>What has thrown and waits for an operator; null: nothing.</summary>
+    public string? ProblemOfFailed => Service.Published is var data && data.FailedTimers.Count + data.FailedResults.Count > 0
+        ? $"\"{Name}\" keeps failed commands: {data.FailedTimers.Count} of timers, and {data.FailedResults.Count} with the result of a call. `dengine machine show {Name}` "
+            + $"lists them. Mend the code and say `dengine machine retry {Name} --all` (RetryFailedAsync), or drop them (DropFailedAsync)."
+        : null;
 
     /// <summary>The handlers that the log has.</summary>
     public IReadOnlyList<HandlerPosition> Recorded => Service.Published.Events.Handlers;

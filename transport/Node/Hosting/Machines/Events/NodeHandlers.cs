@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Events;
 
-/// <summary>All event handlers of one node. Together they are one leader service, so they start, end and hold up a hand-over as those do. Any thread.</summary>
+/// <summary>All handlers of one node, of events and of calls. Together they are one leader service, so they start, end and hold up a hand-over as those do. Any thread.</summary>
 internal sealed partial class NodeHandlers
 {
     private readonly NodeContext _context;
@@ -24,10 +24,10 @@ internal sealed partial class NodeHandlers
             .. machines.All.Where(hosted => hosted.Service is not null)
                 .Select(hosted => new MachineHandlers(context, leaderServices, hosted, services.Events.TryGetValue(hosted.Name, out StoredEventOptions? given) ? given : new())),
         ];
-        if (services.Events.Keys.FirstOrDefault(name => Find(name) is null) is { } unknown)
+        if (services.Events.Keys.Concat(services.Calls.Keys).FirstOrDefault(name => Find(name) is null) is { } unknown)
         {
-            throw new InvalidOperationException($"There are options or handlers for the events of \"{unknown}\", but no ReplicatedService or JsonStateMachine has that name. "
-                + $"This engine has: [{string.Join(", ", Machines.Select(machine => machine.Name))}].");
+            throw new InvalidOperationException($"There are options or handlers for the {(services.Events.ContainsKey(unknown) ? "events" : "calls")} of \"{unknown}\", but no "
+                + $"ReplicatedService or JsonStateMachine has that name. This engine has: [{string.Join(", ", Machines.Select(machine => machine.Name))}].");
         }
     }
 
@@ -37,8 +37,14 @@ internal sealed partial class NodeHandlers
     /// <summary>Handlers run only on the leader.</summary>
     public bool IsLeading => _board.Current.Leader?.NodeId == _context.NodeId;
 
-    /// <summary>One text for each handler that is stuck. Only the leader has any.</summary>
-    public IEnumerable<string> Problems => IsLeading ? Machines.SelectMany(machine => machine.Recorded.Select(machine.ProblemOf)).OfType<string>() : [];
+    /// <summary>One text for each event handler that is stuck. Only the leader has any.</summary>
+    public IEnumerable<string> StuckEvents => AtLeader(static machine => machine.Recorded.Select(machine.ProblemOf));
+
+    /// <summary>The same for each type of call.</summary>
+    public IEnumerable<string> StuckCalls => AtLeader(static machine => machine.Calls.Messages.Select(machine.Calls.ProblemOf));
+
+    /// <summary>All that waits for an operator. Only the leader has any.</summary>
+    public IEnumerable<string> Problems => StuckEvents.Concat(StuckCalls).Concat(AtLeader(static machine => [machine.ProblemOfFailed]));
 
     public MachineHandlers? Find(string name) => Machines.FirstOrDefault(machine => machine.Name == name);
 
@@ -57,13 +63,16 @@ internal sealed partial class NodeHandlers
     public void Start(StoreService service, LeaderTenures tenures, Action<Exception> onFatal)
     {
         if (Machines.Count > 0) _ = VitalTask.RunAsync(() => LogMissingAsync(service), onFatal);
-        HandlerRunner[] runners = [.. Machines.SelectMany(machine => machine.Runners)];
+        IHandlerRunner[] runners = [.. Machines.SelectMany(machine => machine.Runners), .. Machines.SelectMany(machine => machine.Calls.Runners)];
         if (runners.Length == 0) return;
         var leading = new LeaderService(tenures, "EventHandlers", RunAsync, _context.Services.HandlerStopTimeout);
         _ = VitalTask.RunAsync(() => leading.RunAsync(CancellationToken.None), onFatal);
 
-        Task RunAsync(long term, CancellationToken tenure) => Task.WhenAll(runners.Select(runner => VitalTask.RunAsync(() => runner.RunAsync(service, term, tenure), onFatal)));
+        Task RunAsync(long term, CancellationToken tenure) =>
+            Task.WhenAll(runners.Select(runner => VitalTask.RunAsync(() => runner.RunAsync(new HandlerRun(service, term, onFatal, tenure)), onFatal)));
     }
+
+    private IEnumerable<string> AtLeader(Func<MachineHandlers, IEnumerable<string?>> problemsOf) => IsLeading ? Machines.SelectMany(problemsOf).OfType<string>() : [];
 
     /// <summary>Only a leader adds handlers to the log, so one look at the start of each term finds all that its program lacks.</summary>
     private async Task LogMissingAsync(StoreService service)
@@ -76,6 +85,8 @@ internal sealed partial class NodeHandlers
             {
                 foreach (HandlerPosition handler in machine.Recorded.Where(handler => machine.MonitorOf(handler.Id) is null))
                     Missing(_context.Log, _context.NodeId, machine.ProblemOf(handler));
+                foreach (string lacking in machine.Calls.Messages.Where(message => machine.Calls.RunnerOf(message) is null).Select(machine.Calls.Lacks))
+                    Missing(_context.Log, _context.NodeId, lacking);
             }
         }
     }

@@ -4,11 +4,12 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Events;
 
-/// <summary>The metrics of timers, stored events and handlers. They are read from the published state when a listener asks.</summary>
+/// <summary>The metrics of timers, calls, stored events and handlers. They are read from the published state when a listener asks.</summary>
 internal static class ServiceInstruments
 {
-    public static void AddTo(Meter meter, IReadOnlyList<MachineHandlers> machines)
+    public static void AddTo(Meter meter, NodeHandlers handlers)
     {
+        IReadOnlyList<MachineHandlers> machines = handlers.Machines;
         if (machines.Count == 0) return;
         _ = meter.CreateObservableGauge("dengine_pending_timers", () => OfEach(static data => data.Timers.Count), null, "Timers that have not fired yet");
         _ = meter.CreateObservableGauge("dengine_stored_events_bytes", () => OfEach(static data => data.Events.Bytes), "By", "Size of the events that are kept");
@@ -22,6 +23,25 @@ internal static class ServiceInstruments
             "dengine_handler_failures_total",
             () => machines.SelectMany(machine => machine.Runners.Select(runner => Of(machine, runner.Id, runner.Monitor.Failures))),
             null, "Calls of a handler that have thrown on this node");
+        _ = meter.CreateObservableGauge("dengine_failed_timers", () => OfEach(static data => data.FailedTimers.Count), null, "Timers that have thrown, and wait for an operator");
+        _ = meter.CreateObservableCounter(
+            "dengine_dropped_timers_total", () => OfEach(static data => data.DroppedTimers), null, "Failed timers that were dropped because too many were kept");
+        _ = meter.CreateObservableGauge(
+            "dengine_failed_call_results", () => OfEach(static data => data.FailedResults.Count), null, "Results of calls on which the service has thrown; they wait for an operator");
+        _ = meter.CreateObservableGauge(
+            "dengine_pending_calls", () => OfCalls(static (machine, call) => machine.Service.Published.PendingCalls.CountOf(call)), null, "Calls that have not ended yet");
+        _ = meter.CreateObservableGauge(
+            "dengine_stuck_call_handlers", () => OfCalls((machine, call) => handlers.IsLeading && machine.Calls.ProblemOf(call) is not null ? 1 : 0),
+            null, "At the leader: 1 if a call of this type keeps failing or hangs, or the program lacks its handler");
+        _ = meter.CreateObservableCounter(
+            "dengine_call_failures_total", () => OfCalls(static (machine, call) => machine.Calls.RunnerOf(call)?.Monitor.Failures ?? 0),
+            null, "Attempts at calls that have failed on this node");
+        _ = meter.CreateObservableCounter(
+            "dengine_late_call_outcomes_total", () => OfCalls(static (machine, call) => machine.Calls.RunnerOf(call)?.Monitor.Late ?? 0),
+            null, "Outcomes that a handler on this node had when their call had ended already");
+
+        IEnumerable<Measurement<long>> OfCalls(Func<MachineHandlers, string, long> read) => machines.SelectMany(machine =>
+            machine.Calls.Messages.Select(call => new Measurement<long>(read(machine, call), TagOf(machine), new KeyValuePair<string, object?>("call", call))));
 
         IEnumerable<Measurement<long>> OfEach(Func<ServiceData, long> read) =>
             machines.Select(machine => new Measurement<long>(read(machine.Service.Published), TagOf(machine)));

@@ -149,7 +149,7 @@ internal sealed class ReleaseComparison : IDisposable
         return step.Step.Kind != StepKind.Begin && (long)_uncompared.Count * StateBytesPerStep >= _today.Bytes ? CompareStates() : null;
 
         static bool IsApplications(in MachineStep step) =>
-            step.Kind == StepKind.Command || (step.Kind == StepKind.Service && (step.Bytes.Span is [(byte)ServiceCommandKind.Fire] || ServiceCommand.IsCall(step.Bytes.Span)));
+            step.Kind == StepKind.Command || (step.Kind == StepKind.Service && (ServiceCommand.IsForKept(step.Bytes.Span) || ServiceCommand.IsCall(step.Bytes.Span)));
     }
 
     /// <summary>Holds today's code against what a majority of the cluster has recorded.</summary>

@@ -65,7 +65,7 @@ internal sealed class ReplayedCode : IStateMachineObserver, IDisposable
         : _kind == StepKind.Service && ServiceReply.TryRead(_reply.WrittenMemory) is { } reply ? reply.Status == ServiceStatus.Ok ? reply.Body : Encoding.UTF8.GetBytes($"{reply.Status}")
         : NamedStateMachine.TryReadReply(_reply.WrittenMemory, out ReadOnlyMemory<byte> own) ? own : default;
 
-    /// <summary>Covers all timers that were set or cancelled, and all stored events.</summary>
+    /// <summary>Covers all timers that were set or cancelled, all calls and all stored events.</summary>
     public ulong DataDigest => Data.Digest;
 
     private ServiceData Data => _code.Service?.Applied ?? ServiceData.Blank;
@@ -115,10 +115,11 @@ internal sealed class ReplayedCode : IStateMachineObserver, IDisposable
     public string DescribeEvents() =>
         Join(Data.Events.After(_dataBefore.Events.Newest.Number).Select(static stored => $"{stored.Name} {Encoding.UTF8.GetString(stored.Json.Span)}"), "emits no event");
 
-    /// <summary>What the last step has done to them.</summary>
+    /// <summary>What the last step has done to timers, and the calls that it has made.</summary>
     public string DescribeTimers() => Join(
-        Data.Timers.All.Except(_dataBefore.Timers.All).Select(static timer => $"sets \"{timer.Key}\" for {timer.Due:c}: {timer.Message} {Encoding.UTF8.GetString(timer.Json)}")
-            .Concat(_dataBefore.Timers.All.Where(timer => Data.Timers.Find(timer.Key) is null).Select(static timer => $"ends \"{timer.Key}\"")),
+        TimersOf(Data).Except(TimersOf(_dataBefore)).Select(static timer => $"sets \"{timer.Key}\" for {DueOf(timer)}: {timer.Message} {Encoding.UTF8.GetString(timer.Json)}")
+            .Concat(TimersOf(_dataBefore).Where(timer => Data.Timers.Find(timer.Key) is null).Select(static timer => $"ends \"{timer.Key}\""))
+            .Concat(Data.PendingCalls.All.Where(call => call.Id.Index == Index).Select(static call => $"calls \"{call.Id.Key}\": {call.Message} {Encoding.UTF8.GetString(call.Json)}")),
         "changes no timer");
 
     public void Dispose() => _set.Dispose();
@@ -132,6 +133,10 @@ internal sealed class ReplayedCode : IStateMachineObserver, IDisposable
     }
 
     void IStateMachineObserver.OnFailed(long index, Exception failure) => Thrown = failure;
+
+    private static IEnumerable<PendingTimer> TimersOf(ServiceData data) => data.Timers.Delayed.Concat(data.Timers.Dated);
+
+    private static string DueOf(PendingTimer timer) => timer.IsDated ? $"{MachineView.DateOf(timer):O}" : $"{timer.Due:c}";
 
     private static string Join(IEnumerable<string> parts, string none) => string.Join("; ", parts.DefaultIfEmpty(none));
 

@@ -1,0 +1,9 @@
+namespace DEngine;
+
+/// <summary>
+/// Thrown by an <see cref="ICallHandler{TRequest, TAnswer}"/> to say that a call has certainly not happened, and that no repeat would help. The service gets
+/// <see cref="CallOutcome.Failed"/> with the message.
+/// </summary>
+/// <param name="message">Its first 1,000 characters go into the log.</param>
+/// <param name="innerException">Stays in this process.</param>
+public sealed class CallFailedException(string message, Exception? innerException = null) : Exception(message, innerException);

@@ -1,0 +1,70 @@
+using DEngine.Core.StateMachine.Services;
+using DEngine.Protocol.Services;
+using DEngine.Threads;
+using Microsoft.Extensions.Logging;
+
+namespace DEngine.Calls;
+
+/// <summary>What the log and the metrics say about one type of call on this node. Any thread.</summary>
+internal sealed partial class CallMonitor(string machine, string message, uint node, ILogger log)
+{
+    private static readonly TimeSpan WarningPause = TimeSpan.FromMinutes(1);
+
+    private readonly Lock _gate = new();
+    private readonly MonotonicClock _clock = new();
+    private TimeSpan _warnAt;
+    private TimeSpan _alarmAt;
+    private long _failures;
+    private long _late;
+
+    /// <summary>Attempts since the node's start.</summary>
+    public long Failures => Interlocked.Read(ref _failures);
+
+    /// <summary>Outcomes that have come after their call had ended, since the node's start.</summary>
+    public long Late => Interlocked.Read(ref _late);
+
+    /// <param name="call">Is stuck.</param>
+    /// <param name="how">A clause, such as "keeps failing".</param>
+    public string ProblemOf(PendingCall call, string how) =>
+        $"The call {message} {Show(call.Id.Key)} of \"{machine}\" {how}. Other calls go on, and `dengine machine show {machine}` lists those that wait. "
+        + $"Mend the cause, or give that call up: `dengine machine give-up {machine} KEY` (GiveUpCallAsync).";
+
+    public void OnFailed(PendingCall call, int attempt, Exception failure)
+    {
+        Interlocked.Increment(ref _failures);
+        bool isStuck = attempt >= RetryPauses.StuckFailures;
+        lock (_gate)
+        {
+            ref TimeSpan quietUntil = ref isStuck ? ref _alarmAt : ref _warnAt;
+            if (_clock.Now < quietUntil) return;
+            quietUntil = _clock.Now + WarningPause;
+        }
+
+        (string key, string problem) = (Show(call.Id.Key), ProblemOf(call, $"keeps failing with {failure.GetType().Name}"));
+        if (isStuck) Stuck(log, failure, node, problem);
+        else Failed(log, failure, node, message, key, machine, attempt);
+    }
+
+    /// <summary>Each is logged, because it may be the only trace of something that has happened after the service gave it up.</summary>
+    public void OnLate(ServiceCommand.EndCall end)
+    {
+        Interlocked.Increment(ref _late);
+        string key = Show(end.Id.Key);
+        CameLate(log, node, message, key, machine, end.Outcome);
+    }
+
+    /// <summary>A key is a caller's text. It is shown whole, because an operator has to look it up in the other system.</summary>
+    private static string Show(string key) => $"\"{string.Concat(key.Select(static sign => sign is >= ' ' and <= '~' || char.IsLetter(sign) ? $"{sign}" : $"\\u{(int)sign:x4}"))}\"";
+
+    [LoggerMessage(725, LogLevel.Warning,
+        "[Node {Node}] The call {Message} {Key} of \"{Machine}\" has failed (attempt {Attempt}), and is tried again. This is said once a minute at most")]
+    private static partial void Failed(ILogger logger, Exception failure, uint node, string message, string key, string machine, int attempt);
+
+    [LoggerMessage(726, LogLevel.Error, "[Node {Node}] {Problem}")]
+    private static partial void Stuck(ILogger logger, Exception failure, uint node, string problem);
+
+    [LoggerMessage(727, LogLevel.Warning,
+        "[Node {Node}] The call {Message} {Key} of \"{Machine}\" had ended already when its outcome {Outcome} came, so the service does not get that. It was given up, "
+        + "or another leader has made it too")]
+    private static partial void CameLate(ILogger logger, uint node, string message, string key, string machine, CallOutcome outcome);
+}

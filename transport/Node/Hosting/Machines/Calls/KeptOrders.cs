@@ -1,0 +1,48 @@
+using DEngine.Core.StateMachine.Services;
+using DEngine.Events;
+using DEngine.Network.Access;
+using DEngine.Protocol.Services;
+
+namespace DEngine.Calls;
+
+/// <summary>An operator's orders about a pending call, and about timers and results that have failed: see docs/guides/calls.md. Any thread.</summary>
+internal sealed class KeptOrders(ServiceOrders orders)
+{
+    /// <summary>So many orders are on their way at once.</summary>
+    private const int Batch = 64;
+
+    public async Task<bool> GiveUpCallAsync(Administrator? by, string name, string key, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        return (await orders.ReadAsync(by, name, cancellationToken).ConfigureAwait(false)).PendingCalls.Find(key) is { } call
+            && await SendAsync(name, [call.EndAs(CallOutcome.Unknown)], cancellationToken).ConfigureAwait(false) != default;
+    }
+
+    public Task<RetryFailedResult> RetryFailedAsync(Administrator? by, string name, long? index, CancellationToken cancellationToken) =>
+        ResolveAsync(by, name, index, isRetry: true, cancellationToken);
+
+    public async Task<int> DropFailedAsync(Administrator? by, string name, long? index, CancellationToken cancellationToken) =>
+        (await ResolveAsync(by, name, index, isRetry: false, cancellationToken).ConfigureAwait(false)).Succeeded;
+
+    private async Task<RetryFailedResult> ResolveAsync(Administrator? by, string name, long? index, bool isRetry, CancellationToken cancellationToken)
+    {
+        ServiceData data = await orders.ReadAsync(by, name, cancellationToken).ConfigureAwait(false);
+        IEnumerable<FailedCommand> named = index is null ? data.Failed : data.FindFailed(index.Value) is { } one ? [one] : [];
+        return await SendAsync(name, named.Select(failed => new ServiceCommand.Resolve(failed.Index, isRetry)), cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task<RetryFailedResult> SendAsync(string name, IEnumerable<ServiceCommand> entries, CancellationToken cancellationToken)
+    {
+        (int succeeded, int failed) = (0, 0);
+        foreach (ServiceCommand[] batch in entries.Chunk(Batch))
+        {
+            foreach (ServiceReply reply in await orders.SendAsync(name, batch, cancellationToken).ConfigureAwait(false))
+            {
+                if (reply.Status == ServiceStatus.Failed) failed++;
+                else if (!reply.IsTooLate) succeeded++;
+            }
+        }
+
+        return new RetryFailedResult(succeeded, failed);
+    }
+}

@@ -1,0 +1,36 @@
+using DEngine.Core.StateMachine.Replicas;
+using DEngine.Core.StateMachine.Services;
+using DEngine.Engine;
+using DEngine.Network.Access;
+using DEngine.Network.Service;
+using DEngine.Protocol.Services;
+
+namespace DEngine.Events;
+
+/// <summary>The two steps of an operator's order to a service: a look at what the log has, and entries that change it. Any thread.</summary>
+internal sealed class ServiceOrders(StoreService service, LoopCalls loop, NodeHandlers handlers)
+{
+    /// <summary>With all that was committed when this was called.</summary>
+    public async Task<ServiceData> ReadAsync(Administrator? by, string name, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        _ = await service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+        (ServiceData? data, string? outage) = await loop.AskAsync(by, (node, _) => Read(node.Machines!.Set.Find(name)), cancellationToken).ConfigureAwait(false);
+        if (data is not null) return outage is null ? data : throw new StateMachineHaltedException(outage);
+        string names = string.Join(", ", handlers.Machines.Select(machine => machine.Name));
+        throw new InvalidRequestException($"This node has no state machine of that name with stored events. It has: [{names}].") { IsConfidential = true };
+
+        static (ServiceData?, string?) Read(Replica? replica) => (replica?.Code?.Service?.Applied, replica?.Outage);
+    }
+
+    /// <exception cref="DEngineException">One has not taken effect, or may not have.</exception>
+    public async Task<ServiceReply[]> SendAsync(string name, IEnumerable<ServiceCommand> entries, CancellationToken cancellationToken)
+    {
+        ServiceReply[] replies = await Task.WhenAll(entries.Select(entry => HandlerEntries.SendAsync(service, name, entry, term: 0, cancellationToken))).ConfigureAwait(false);
+        if (Array.FindIndex(replies, static reply => reply.Status == ServiceStatus.Deferred) is >= 0 and var halted) throw new UnknownOutcomeException(replies[halted].Text);
+
+        // So that the caller's next request at this node meets the effect.
+        await ((Task)service.CatchUpAsync(cancellationToken).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return replies;
+    }
+}
