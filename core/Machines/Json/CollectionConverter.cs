@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Json;
 
@@ -9,12 +10,8 @@ namespace DEngine.Core.StateMachine.Json;
 /// <see cref="JsonRules.IsOrdinal"/>, a first item names it.
 /// </summary>
 internal abstract class CollectionConverter<TCollection, TItem> : JsonConverter<TCollection>, ICollectionConverter
-    where TCollection : IEnumerable<TItem>
+    where TCollection : notnull
 {
-    // No key is written so: escapes are in upper case. A program of level 0.1 refuses the lone surrogate, so it cannot take these for keys.
-    private const string OrdinalMark = @"\udc00ordinal";
-    private const string CultureMark = @"\udc00culture";
-
     public virtual Type ValueType => typeof(TItem);
 
     public virtual bool IsDictionary => false;
@@ -45,7 +42,7 @@ internal abstract class CollectionConverter<TCollection, TItem> : JsonConverter<
         }
 
         WriteStart(writer, value, isFirst: true);
-        foreach (TItem item in value) WriteItem(writer, item, options);
+        foreach (TItem item in ItemsOf(value)) WriteItem(writer, item, options);
         WriteEnd(writer);
     }
 
@@ -54,13 +51,12 @@ internal abstract class CollectionConverter<TCollection, TItem> : JsonConverter<
 
     protected abstract TCollection Append(TCollection collection, List<TItem> items);
 
+    protected virtual IEnumerable<TItem> ItemsOf(TCollection collection) => (IEnumerable<TItem>)collection;
+
     protected virtual bool HasMoreThan(TCollection collection, int count) => ((IReadOnlyCollection<TItem>)collection).Count > count;
 
     /// <summary>Its comparer, if its keys are strings.</summary>
     protected virtual IComparer<string>? OrderOf(TCollection collection) => null;
-
-    /// <summary>No items, and the same comparers.</summary>
-    protected virtual TCollection Clear(TCollection collection) => Empty(null);
 
     protected virtual bool Precedes(TCollection collection, TItem first, TItem second) => true;
 
@@ -69,16 +65,17 @@ internal abstract class CollectionConverter<TCollection, TItem> : JsonConverter<
 
     protected virtual TItem ReadItem(ref Utf8JsonReader reader, JsonSerializerOptions options) => JsonSerializer.Deserialize(ref reader, options.InfoOf<TItem>())!;
 
-    private static bool IsFull(Utf8JsonWriter writer) => writer.BytesCommitted + writer.BytesPending >= DocumentWriter.BatchBytes;
-
-    private static string? MarkOf(IComparer<string> order, JsonScope scope)
+    /// <summary>The first item that names an order; null: none is written.</summary>
+    protected virtual string? MarkOf(IComparer<string> order, JsonScope scope)
     {
         bool isOrdinal = StringComparer.Ordinal.Equals(order), isDefault = order == Comparer<string>.Default;
         scope.HasOrdinalKeys |= isOrdinal;
         scope.HasDefaultKeys |= isDefault;
-        if (scope.Rules.IsOrdinal) return isDefault && !scope.Rules.IsInvariant ? CultureMark : null;
-        return isOrdinal ? OrdinalMark : null;
+        if (scope.Rules.IsOrdinal) return isDefault && !scope.Rules.IsInvariant ? ExactText.CultureMark : null;
+        return isOrdinal ? ExactText.OrdinalMark : null;
     }
+
+    private static bool IsFull(Utf8JsonWriter writer) => writer.BytesCommitted + writer.BytesPending >= DocumentWriter.BatchBytes;
 
     private void WriteStart(Utf8JsonWriter writer, TCollection collection, bool isFirst)
     {
@@ -103,9 +100,9 @@ internal abstract class CollectionConverter<TCollection, TItem> : JsonConverter<
         bool isOrdinal = JsonScope.Current is { Rules.IsOrdinal: true };
         while (reader.Read() && reader.TokenType is not (JsonTokenType.EndArray or JsonTokenType.EndObject))
         {
-            if (items.Count == 0 && reader.ValueIsEscaped && (Is(reader.ValueSpan, OrdinalMark) || Is(reader.ValueSpan, CultureMark)))
+            if (items.Count == 0 && ExactText.IsMark(reader))
             {
-                isOrdinal = Is(reader.ValueSpan, OrdinalMark);
+                isOrdinal = Ascii.Equals(reader.ValueSpan, ExactText.OrdinalMark);
                 if (IsDictionary) reader.Read();
             }
             else
@@ -115,8 +112,6 @@ internal abstract class CollectionConverter<TCollection, TItem> : JsonConverter<
         }
 
         return Empty(isOrdinal ? StringComparer.Ordinal : null);
-
-        static bool Is(ReadOnlySpan<byte> raw, string mark) => Ascii.Equals(raw, mark);
     }
 
     private sealed class BatchWriter : IBatchWriter
@@ -131,7 +126,7 @@ internal abstract class CollectionConverter<TCollection, TItem> : JsonConverter<
 
         public BatchWriter(CollectionConverter<TCollection, TItem> converter, TCollection collection, JsonSerializerOptions options)
         {
-            (_converter, _collection, _options, _rest) = (converter, collection, options, collection.GetEnumerator());
+            (_converter, _collection, _options, _rest) = (converter, collection, options, converter.ItemsOf(collection).GetEnumerator());
             IsDone = !_rest.MoveNext();
         }
 
@@ -161,7 +156,7 @@ internal abstract class CollectionConverter<TCollection, TItem> : JsonConverter<
         {
             _read.Clear();
             TCollection empty = _converter.ReadItems(ref reader, _read, _options);
-            if (_batches == 1 && comparison.OfValues(_converter.Clear(_collection), empty) is { } ofComparers) return ofComparers;
+            if (_batches == 1 && comparison.OfComparers(_collection, empty) is { } ofComparers) return ofComparers;
             for (int i = 0; i < _written.Count; i++)
             {
                 if (comparison.OfItems(_written[i], _read[i]) is { } difference) return difference;

@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Json;
 
@@ -14,12 +15,15 @@ internal static class CollectionConverters
     public static bool Knows(Type collection) => DefinitionFor(collection) is not null;
 
     /// <summary>Null: the serializer's own converter stays, so the collection is not streamed and has the default comparer.</summary>
+    /// <param name="collection">Under the application's options.</param>
+    /// <param name="isNative">Acts as Native AOT does, which has no code for a type argument that is a struct.</param>
     [UnconditionalSuppressMessage("Trimming", "IL2055", Justification = "The converters ask nothing of their type arguments.")]
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Missing code is caught.")]
-    public static JsonConverter? For(JsonTypeInfo collection)
+    public static JsonConverter? For(JsonTypeInfo collection, bool isNative)
     {
         if (collection.Kind == JsonTypeInfoKind.None || DefinitionFor(collection.Type) is not { } definition) return null;
         if (collection.KeyType is { } key && collection.Options.GetTypeInfo(key).Converter.Type != key) return null;
+        if (isNative && Array.Exists(collection.Type.GenericTypeArguments, static argument => argument.IsValueType)) return Boxed(collection.Type);
         try
         {
             return (JsonConverter?)Activator.CreateInstance(definition.MakeGenericType(collection.Type.GenericTypeArguments));
@@ -27,9 +31,12 @@ internal static class CollectionConverters
         catch (NotSupportedException)
         {
             // A program that was compiled ahead of time has no code for these type arguments.
-            return null;
+            return Boxed(collection.Type);
         }
     }
+
+    /// <summary>Only string keys have an order that is not the default.</summary>
+    private static BoxedDictionaryConverter? Boxed(Type collection) => TextDictionaries.Includes(collection) ? new(collection) : null;
 
     [return: DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)]
     private static Type? DefinitionFor(Type collection)
@@ -80,8 +87,6 @@ internal static class CollectionConverters
 
         protected override IComparer<string>? OrderOf(ImmutableSortedSet<T> collection) => (collection as ImmutableSortedSet<string>)?.KeyComparer;
 
-        protected override ImmutableSortedSet<T> Clear(ImmutableSortedSet<T> collection) => collection.Clear();
-
         protected override bool Precedes(ImmutableSortedSet<T> collection, T first, T second) => collection.KeyComparer.Compare(first, second) < 0;
     }
 
@@ -100,8 +105,6 @@ internal static class CollectionConverters
 
         protected override IComparer<string>? OrderOf(ImmutableSortedDictionary<TKey, TValue> collection) =>
             (collection as ImmutableSortedDictionary<string, TValue>)?.KeyComparer;
-
-        protected override ImmutableSortedDictionary<TKey, TValue> Clear(ImmutableSortedDictionary<TKey, TValue> collection) => collection.Clear();
 
         protected override bool Precedes(ImmutableSortedDictionary<TKey, TValue> collection, KeyValuePair<TKey, TValue> first, KeyValuePair<TKey, TValue> second) =>
             collection.KeyComparer.Compare(first.Key, second.Key) < 0;

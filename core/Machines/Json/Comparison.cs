@@ -20,20 +20,24 @@ internal sealed class Comparison(string root, JsonRules? rules, List<Hole>? hole
         + "ImmutableSortedDictionary or ImmutableSortedSet with StringComparer.Ordinal; in place of a tuple, "
         + "use a record whose CompareTo calls string.CompareOrdinal";
 
+    private const string LostOrdinal = "may be restored in the order of the culture under Native AOT. Declare a version, which makes all string keys ordinal";
+
     private const string RandomOrder =
         "has another order in each process. Use ImmutableSortedDictionary or ImmutableSortedSet, with StringComparer.Ordinal for strings";
 
     /// <summary>From the root to what is being compared; null stands for an item.</summary>
-    private readonly List<FieldInfo?> _path = [];
+    private readonly List<StoredMember?> _path = [];
+
+    private readonly StoredMembers _members = rules?.Members ?? StoredMembers.OfRuntime;
 
     /// <summary>The items are what <c>root</c> names.</summary>
     public bool IsRootAnItem { get; init; }
 
     /// <summary>The field that holds the root.</summary>
-    public FieldInfo? RootMember { get; init; }
+    public StoredMember? RootMember { get; init; }
 
     /// <summary>Whether two values that are equal also behave alike: 0.00 prints otherwise than 0, and 1 / -0.0 is not 1 / 0.0.</summary>
-    public static bool IsIdentical(object? one, object? other) => (one, other) switch
+    public static bool IsIdentical(object? one, object? other, StoredMembers members) => (one, other) switch
     {
         (decimal a, decimal b) => a.Scale == b.Scale && decimal.IsNegative(a) == decimal.IsNegative(b),
         (double a, double b) => a != 0 || double.IsNegative(a) == double.IsNegative(b),
@@ -41,8 +45,7 @@ internal sealed class Comparison(string root, JsonRules? rules, List<Hole>? hole
         (Half a, Half b) => a != Half.Zero || Half.IsNegative(a) == Half.IsNegative(b),
         (DateTime a, DateTime b) => a.Kind == b.Kind,
         (DateTimeOffset a, DateTimeOffset b) => a.Offset == b.Offset,
-        (ValueType and not IConvertible, ValueType) when TypeFacts.Of(one.GetType()) is { IsPlain: false } facts =>
-            HasIdenticalFields(facts, one, other),
+        (ValueType and not IConvertible, ValueType) when !TypeFacts.Of(one.GetType()).IsPlain => HasIdenticalFields(one, other, members),
         _ => true,
     };
 
@@ -63,11 +66,10 @@ internal sealed class Comparison(string root, JsonRules? rules, List<Hole>? hole
         Type type = written.GetType();
         if (type != read.GetType())
             return At($"is a {TypeFacts.NameOf(type)} and comes back as a {TypeFacts.NameOf(read.GetType())}. Name it in a [JsonDerivedType] of that type");
-        TypeFacts facts = TypeFacts.Of(type);
-        if (facts.IsPlain) return written is JsonElement or ReadOnlyMemory<byte> or Memory<byte> ? null : OfPlainValues(written, read);
-        foreach (FieldInfo field in facts.Fields)
+        if (TypeFacts.Of(type).IsPlain) return written is JsonElement or ReadOnlyMemory<byte> or Memory<byte> ? null : OfPlainValues(written, read);
+        foreach (StoredMember field in _members.Of(type))
         {
-            if (Inside(field, field.GetValue(written), field.GetValue(read)) is { } difference) return difference;
+            if (Inside(field, field.ValueIn(written), field.ValueIn(read)) is { } difference) return difference;
         }
 
         return null;
@@ -76,12 +78,15 @@ internal sealed class Comparison(string root, JsonRules? rules, List<Hole>? hole
     /// <summary>Compares two items of the collection at the root.</summary>
     public string? OfItems(object? written, object? read) => IsRootAnItem ? OfValues(written, read) : Inside(null, written, read);
 
+    /// <summary>Compares how two collections order their items, and not the items.</summary>
+    public string? OfComparers(object written, object read) => (rules is null ? null : FindUnportableOrder(written, rules)) ?? FindLostComparer(written, read);
+
     public string OutOfOrder() => At("comes back in another order. Its comparer must be the same on every thread: use StringComparer.Ordinal for strings");
 
-    private static bool HasIdenticalFields(TypeFacts facts, object one, object other) =>
-        Array.TrueForAll(facts.Fields, field => Equals(field.GetValue(one), field.GetValue(other)) && IsIdentical(field.GetValue(one), field.GetValue(other)));
+    private static bool HasIdenticalFields(object one, object other, StoredMembers members) => Array.TrueForAll(members.Of(one.GetType()),
+        field => Equals(field.ValueIn(one), field.ValueIn(other)) && IsIdentical(field.ValueIn(one), field.ValueIn(other), members));
 
-    private string? Inside(FieldInfo? field, object? written, object? read)
+    private string? Inside(StoredMember? field, object? written, object? read)
     {
         _path.Add(field);
         try
@@ -98,20 +103,36 @@ internal sealed class Comparison(string root, JsonRules? rules, List<Hole>? hole
     {
         if (written is DateTime { Kind: DateTimeKind.Local } && Unportable(LocalTime) is { } local) return local;
         if (!written.Equals(read)) return At(rules is null && written is string ? $"{Changed}; a string must be valid Unicode at feature level 0.1" : Changed);
-        return IsIdentical(written, read) ? null : Unportable(Inexact);
+        return IsIdentical(written, read, _members) ? null : Unportable(Inexact);
+    }
+
+    private string? FindLostComparer(object written, object read)
+    {
+        foreach (PropertyInfo comparer in written.GetType() == read.GetType() ? TypeFacts.Of(written.GetType()).Comparers : [])
+        {
+            (object? own, object? restored) = (comparer.GetValue(written), comparer.GetValue(read));
+            if (IsSameComparer(comparer, own, restored)) continue;
+            if (rules is { IsNative: true, IsReleased: false } && BoxedDictionaryConverter.IsNeededFor(written.GetType()))
+            {
+                // The stored order of the keys may fit both comparers. The default one has been reported by FindUnportableOrder.
+                if (own == Comparer<string>.Default) continue;
+                if (StringComparer.Ordinal.Equals(own) && !rules.IsStrict && !rules.IsOrdinal)
+                {
+                    if (!rules.IsInvariant) _ = Unportable(LostOrdinal);
+                    continue;
+                }
+            }
+
+            return At("loses its comparer. Use the default one, or StringComparer.Ordinal in an ImmutableSortedDictionary or ImmutableSortedSet"
+                + (rules is null ? ". At feature level 0.1 a reply keeps ordinal keys only if the initial state has them" : ""));
+        }
+
+        return null;
     }
 
     private string? OfCollections(IEnumerable written, IEnumerable read)
     {
-        foreach (PropertyInfo comparer in written.GetType() == read.GetType() ? TypeFacts.Of(written.GetType()).Comparers : [])
-        {
-            if (!IsSameComparer(comparer, comparer.GetValue(written), comparer.GetValue(read)))
-            {
-                return At("loses its comparer. Use the default one, or StringComparer.Ordinal in an ImmutableSortedDictionary or ImmutableSortedSet"
-                    + (rules is null ? ". At feature level 0.1 a reply keeps ordinal keys only if the initial state has them" : ""));
-            }
-        }
-
+        if (FindLostComparer(written, read) is { } lost) return lost;
         IEnumerator others = read.GetEnumerator();
         foreach (object? item in written)
         {
@@ -134,6 +155,7 @@ internal sealed class Comparison(string root, JsonRules? rules, List<Hole>? hole
     {
         TypeFacts facts = TypeFacts.Of(collection.GetType());
         if (facts.HasRandomOrder) return Unportable(RandomOrder);
+        if (known.AcceptsBoxedOrder && BoxedDictionaryConverter.IsNeededFor(collection.GetType())) return null;
         bool isDefault = !known.IsInvariant && facts.TextOrder?.GetValue(collection)?.GetType().BaseType is { IsGenericType: true } kind
             && kind.GetGenericTypeDefinition() == typeof(Comparer<>);
         return isDefault ? Unportable(CultureOrder) : null;
@@ -157,14 +179,15 @@ internal sealed class Comparison(string root, JsonRules? rules, List<Hole>? hole
     {
         if (rules is null) return null;
         if (rules.IsStrict) return At(cause);
-        if (rules.Warnings.IsFirst(Member() ?? (object)root, cause)) rules.Warnings.Add($"{At(cause)}. A state machine that declares a version refuses this.");
+        if (rules.Warnings.IsFirst(Member() ?? (object)root, cause))
+            rules.Warnings.Add(rules.IsNative ? $"{At(cause)}." : $"{At(cause)}. A state machine that declares a version refuses this.");
         return null;
     }
 
     /// <summary>The innermost field that the application has declared.</summary>
-    private FieldInfo? Member() => _path.FindLast(static field => field is not null && field.DeclaringType!.Assembly != typeof(object).Assembly) ?? RootMember;
+    private StoredMember? Member() => _path.FindLast(static field => field is not null && field.Owner.Assembly != typeof(object).Assembly) ?? RootMember;
 
-    private string Path() => root + string.Concat(_path.Select(field => field is null ? "[]" : $".{TypeFacts.NameOf(field)}"));
+    private string Path() => root + string.Concat(_path.Select(field => field is null ? "[]" : $".{field.Name}"));
 
     private string At(string what) => $"{Path()} {what}";
 }

@@ -4,7 +4,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
-using System.Text.RegularExpressions;
+using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Json;
 
@@ -43,10 +43,6 @@ internal static class ExactConverters
         else writer.WriteStringValue(text);
     }
 
-    /// <summary>The reader refuses a lone surrogate. The escapes of JSON are among those of regular expressions.</summary>
-    private static string ReadText(ref Utf8JsonReader reader) =>
-        reader.ValueIsEscaped && reader.ValueSpan.IndexOf("\\uD"u8) >= 0 ? Regex.Unescape(Encoding.UTF8.GetString(reader.ValueSpan)) : reader.GetString()!;
-
     /// <summary>The writer takes a raw value, but no raw name. So this fills the bytes of an encoded text of the same length.</summary>
     public static JsonEncodedText Verbatim(string ascii)
     {
@@ -57,9 +53,9 @@ internal static class ExactConverters
 
     private sealed class Strings : JsonConverter<string>
     {
-        public override string Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => ReadText(ref reader);
+        public override string Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => ExactText.Read(ref reader);
 
-        public override string ReadAsPropertyName(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => ReadText(ref reader);
+        public override string ReadAsPropertyName(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => ExactText.Read(ref reader);
 
         public override void Write(Utf8JsonWriter writer, string value, JsonSerializerOptions options) => WriteText(writer, value);
 
@@ -73,7 +69,7 @@ internal static class ExactConverters
     private sealed class Chars : JsonConverter<char>
     {
         public override char Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-            ReadText(ref reader) is [var only] ? only : throw new JsonException();
+            ExactText.Read(ref reader) is [var only] ? only : throw new JsonException();
 
         public override char ReadAsPropertyName(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
             Read(ref reader, typeToConvert, options);

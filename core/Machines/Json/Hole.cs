@@ -1,6 +1,5 @@
 using System.Buffers.Text;
 using System.Globalization;
-using System.Reflection;
 using System.Text;
 using System.Text.Json;
 
@@ -33,7 +32,7 @@ internal sealed class Hole(ICollectionConverter converter, object collection)
     public string? Path { get; set; }
 
     /// <summary>The innermost field of the application on that path.</summary>
-    public FieldInfo? Member { get; set; }
+    public StoredMember? Member { get; set; }
 
     public static byte[] Placeholder(int index) => Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"\"{Prefix}{index}\""));
 

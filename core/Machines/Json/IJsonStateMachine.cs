@@ -5,8 +5,6 @@ namespace DEngine.Core.StateMachine.Json;
 /// <summary>What a host needs of a <see cref="JsonStateMachine{TState, TCommand, TReply}"/> whose types it does not know.</summary>
 internal interface IJsonStateMachine
 {
-    JsonWarnings Warnings { get; }
-
     /// <summary>The application overrides <c>OnVersionRaised</c>.</summary>
     bool HasOwnHook { get; }
 

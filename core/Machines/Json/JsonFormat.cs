@@ -12,15 +12,16 @@ internal sealed record JsonFormat<T>
 {
     /// <summary>By <see cref="JsonStrictness"/>.</summary>
     private static readonly Lazy<(JsonTypeInfo<T>, JsonTypeInfo<T>)>[] ByReflection =
-        Array.ConvertAll(Enum.GetValues<JsonStrictness>(), static strictness => new Lazy<(JsonTypeInfo<T>, JsonTypeInfo<T>)>(() => Resolve(JsonOptions.For(null, strictness))));
+        Array.ConvertAll(Enum.GetValues<JsonStrictness>(),
+            static strictness => new Lazy<(JsonTypeInfo<T>, JsonTypeInfo<T>)>(() => Resolve(null, strictness, isNative: false)));
 
     /// <param name="options">Null: by reflection.</param>
     /// <param name="rules">For values that may differ between machines.</param>
     /// <param name="strictness">What a document must have.</param>
     public JsonFormat(JsonSerializerOptions? options, JsonRules rules, JsonStrictness strictness = JsonStrictness.Loose)
     {
-        (First, Exact) = options is null ? ByReflection[(int)strictness].Value : Resolve(JsonOptions.For(options, strictness));
-        Rules = rules;
+        (First, Exact) = options is null && !rules.ActsNative ? ByReflection[(int)strictness].Value : Resolve(options, strictness, rules.ActsNative);
+        Rules = rules with { Members = StoredMembers.For(Exact.Options, rules.ActsNative) };
     }
 
     /// <summary>As programs of feature level 0.1 write it.</summary>
@@ -30,8 +31,13 @@ internal sealed record JsonFormat<T>
 
     public JsonRules Rules { get; init; }
 
+    /// <summary>
+    /// Native AOT has hidden local times and default comparers from release 0.4, so a stored state may hold them. A native program saves those with a warning.
+    /// </summary>
+    private JsonRules SnapshotRules => Rules.IsNative ? Rules with { IsStrict = false } : Rules;
+
     /// <exception cref="NotSupportedException">It would not come back the same on every node. The message names the member.</exception>
-    public byte[] WriteCommand(T command, FeatureLevel level) => Write(command, "command", level, Rules);
+    public byte[] WriteCommand(T command, FeatureLevel level) => Write(command, "command", level, RulesOf(Rules.IsStrict, level));
 
     /// <summary>Nodes compare replies byte for byte, also those that they compute again from the log. So the entry alone decides how one is written.</summary>
     /// <param name="reply">Of <c>Apply</c>.</param>
@@ -40,7 +46,7 @@ internal sealed record JsonFormat<T>
     /// <exception cref="NotSupportedException">It would not come back the same on every node. The message names the member.</exception>
     public byte[] WriteReply(T reply, FeatureLevel level, bool isStrict)
     {
-        JsonRules rules = RulesOf(isStrict);
+        JsonRules rules = RulesOf(isStrict, level);
         if (level >= FeatureLevel.Second) return Write(reply, "reply", level, rules);
         try
         {
@@ -55,12 +61,25 @@ internal sealed record JsonFormat<T>
 
     /// <summary>Like <see cref="WriteReply"/>, for what exists only from feature level 0.4 on.</summary>
     /// <exception cref="NotSupportedException">It would not come back the same on every node. The message names the member.</exception>
-    public byte[] WriteStored(T value, string what, bool isStrict) => Write(value, what, FeatureLevel.Fourth, RulesOf(isStrict));
+    public byte[] WriteStored(T value, string what, FeatureLevel level, bool isStrict) =>
+        Write(value, what, FeatureLevel.Fourth, RulesOf(isStrict, level));
 
+    /// <param name="document">A message.</param>
+    /// <param name="what">Its name in errors.</param>
+    /// <param name="level">Of the entry that is being applied; null: no replicated state depends on the result.</param>
     /// <exception cref="InvalidDataException">It does not fit the type.</exception>
-    public T Read(ReadOnlySpan<byte> document, string what)
+    public T Read(ReadOnlySpan<byte> document, string what, FeatureLevel? level = null)
     {
-        using (new JsonScope(Rules).Enter()) return StateShape.Read(document, Exact, what);
+        var scope = new JsonScope(RulesOf(Rules.IsStrict, level ?? FeatureLevel.Newest)) { IsMessage = true };
+        using (scope.Enter()) return StateShape.Read(document, Exact, what);
+    }
+
+    /// <summary>A message as an entry of this level would write it, however it is spelled. Nothing is checked.</summary>
+    /// <exception cref="InvalidDataException">It does not fit the type.</exception>
+    public byte[] Normalize(ReadOnlySpan<byte> document, FeatureLevel level)
+    {
+        T message = Read(document, "A message", level);
+        using (new JsonScope(RulesOf(Rules.IsStrict, level)).Enter()) return JsonSerializer.SerializeToUtf8Bytes(message, Exact);
     }
 
     /// <summary>Whether a program of a level can read a document that this one can. The node that wrote it may not have known the level yet.</summary>
@@ -88,7 +107,7 @@ internal sealed record JsonFormat<T>
     /// <param name="level">Of the cluster: every member must be able to read the snapshot.</param>
     /// <param name="isChecked">False gives the same pieces without reading them back: for a digest, never for a snapshot.</param>
     public JsonCapture Capture(T state, int pieceBytes, FeatureLevel level, bool isChecked = true) =>
-        new(DocumentWriter.Write(state, Exact, Rules, isChecked), pieceBytes, level);
+        new(DocumentWriter.Write(state, Exact, SnapshotRules, isChecked), pieceBytes, level);
 
     /// <summary>What of this machine may show in a state without a version: the culture in the order of string keys, and the zone in local times.</summary>
     public string Circumstances()
@@ -100,6 +119,14 @@ internal sealed record JsonFormat<T>
         return $"{order} {(hasTimes ? TimeZoneInfo.Local.Id : "")}";
     }
 
+    /// <summary>
+    /// Not empty if a native program of release 0.4 may save the same history as other bytes. That release sorts some dictionaries anew when it restores them,
+    /// and leaves out a struct that only equals its default. The two programs must then not compare the hashes of their states.
+    /// </summary>
+    public string NativeDifference() => Rules.IsNative && JsonOptions.PartsOf(First).Exists(part =>
+        part is { Kind: JsonTypeInfoKind.Object, Type.IsValueType: true }
+            || (!Rules.IsInvariant && BoxedDictionaryConverter.IsNeededFor(part.Type))) ? " native" : "";
+
     public ulong ComputeDigest(T state)
     {
         var hash = new XxHash3();
@@ -107,13 +134,20 @@ internal sealed record JsonFormat<T>
         return hash.GetCurrentHashAsUInt64();
     }
 
-    private static (JsonTypeInfo<T> First, JsonTypeInfo<T> Exact) Resolve(JsonSerializerOptions given)
+    private static (JsonTypeInfo<T> First, JsonTypeInfo<T> Exact) Resolve(JsonSerializerOptions? options, JsonStrictness strictness, bool isNative)
     {
+        JsonSerializerOptions given = JsonOptions.For(options, strictness);
         JsonTypeInfo<T> first = JsonOptions.Strict(given).InfoOf<T>();
-        return (first, JsonOptions.Exact(given, first).InfoOf<T>());
+        JsonSerializerOptions exact = JsonOptions.Exact(given, first, isNative);
+        return (first, (strictness == JsonStrictness.Whole ? JsonOptions.ForBatches(exact) : exact).InfoOf<T>());
     }
 
-    private JsonRules RulesOf(bool isStrict) => isStrict == Rules.IsStrict ? Rules : Rules with { IsStrict = isStrict };
+    private JsonRules RulesOf(bool isStrict, FeatureLevel level)
+    {
+        if (!Rules.IsNative) return isStrict == Rules.IsStrict ? Rules : Rules with { IsStrict = isStrict };
+        return level >= FeatureLevel.Fifth ? Rules with { IsStrict = isStrict, AcceptsBoxedOrder = true }
+            : Rules with { IsStrict = isStrict, IsReleased = true, Members = Rules.Members.FieldsOnly };
+    }
 
     private byte[] Write(T value, string what, FeatureLevel level, JsonRules rules)
     {
@@ -131,7 +165,8 @@ internal static class JsonFormat
     public static JsonFormat<T> OfState<T>(T initial, JsonSerializerOptions? options, JsonRules rules)
     {
         var format = new JsonFormat<T>(options, rules, rules.IsStrict ? JsonStrictness.Whole : JsonStrictness.Loose);
-        StateShape.Check(format.First);
+        rules = format.Rules;
+        StateShape.Check(format.First, rules);
         var seen = new JsonScope(rules);
         using (seen.Enter()) _ = RoundTrip.Write(initial, format.Exact, "state", rules);
         return format with { Rules = rules with { IsOrdinal = rules.IsStrict || (seen.HasOrdinalKeys && !seen.HasDefaultKeys) } };

@@ -46,6 +46,17 @@ internal static class JsonOptions
         return options;
     }
 
+    /// <summary>
+    /// The serializer also counts the bracket of a batch, and a plain value, as levels. With room for these two, the reader alone bounds the depth of a state,
+    /// and that bound does not depend on where batches end.
+    /// </summary>
+    public static JsonSerializerOptions ForBatches(JsonSerializerOptions exact)
+    {
+        var options = new JsonSerializerOptions(exact) { MaxDepth = RoundTrip.DepthMax + 2 };
+        options.MakeReadOnly();
+        return options;
+    }
+
     public static JsonTypeInfo<T> InfoOf<T>(this JsonSerializerOptions options) => (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
 
     /// <summary>The same options, but nothing that was written is ignored, and every number can be written. Feature level 0.1 writes its replies so.</summary>
@@ -54,13 +65,15 @@ internal static class JsonOptions
     /// <summary>Like <see cref="Strict"/>, but values that are equal and not the same stay apart, and collections can be streamed.</summary>
     /// <param name="given">Its converters take precedence.</param>
     /// <param name="root">What is to be written, under the strict options.</param>
-    public static JsonSerializerOptions Exact(JsonSerializerOptions given, JsonTypeInfo root)
+    /// <param name="isNative">See <see cref="JsonRules.ActsNative"/>.</param>
+    public static JsonSerializerOptions Exact(JsonSerializerOptions given, JsonTypeInfo root, bool isNative)
     {
         // A converter of ours would lose references between values, and the number handling of a property.
         List<JsonTypeInfo> types = given.ReferenceHandler is null ? PartsOf(root) : [];
         HashSet<Type> handled = [.. types.SelectMany(type =>
             type.Properties.Where(property => (property.NumberHandling ?? type.NumberHandling) is not null).Select(property => Unwrap(property.PropertyType)))];
-        IEnumerable<JsonConverter?> collections = types.Where(type => !(handled.Contains(type.Type) && MayHoldNumbers(type))).Select(CollectionConverters.For);
+        IEnumerable<JsonConverter?> collections = types.Where(type => !(handled.Contains(type.Type) && MayHoldNumbers(type)))
+            .Select(type => CollectionConverters.For(type, isNative));
         return Derive(given, isExact: true, [.. ExactConverters.All, .. collections.OfType<JsonConverter>()]);
 
         static bool MayHoldNumbers(JsonTypeInfo type) => type.ElementType is { } item && (item.IsValueType || item == typeof(object));
@@ -108,12 +121,16 @@ internal static class JsonOptions
 
     public static Type Unwrap(Type type) => Nullable.GetUnderlyingType(type) ?? type;
 
+    private static bool IsIdentical(object? one, object? other) =>
+        Comparison.IsIdentical(one, other, JsonScope.Current?.Rules.Members ?? StoredMembers.OfRuntime);
+
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = CheckedAtStart)]
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = CheckedAtStart)]
     private static JsonSerializerOptions Derive(JsonSerializerOptions given, bool isExact, JsonConverter[] converters)
     {
         var options = new JsonSerializerOptions(given) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow, MaxDepth = RoundTrip.DepthMax };
-        options.TypeInfoResolver = (given.TypeInfoResolver ?? new DefaultJsonTypeInfoResolver()).WithAddedModifier(type => ServiceJson.LeaveOutDefaults(type, isExact ? Comparison.IsIdentical : null));
+        options.TypeInfoResolver = (given.TypeInfoResolver ?? new DefaultJsonTypeInfoResolver())
+            .WithAddedModifier(type => ServiceJson.LeaveOutDefaults(type, isExact ? IsIdentical : null));
         options.NumberHandling |= JsonNumberHandling.AllowNamedFloatingPointLiterals;
         foreach (JsonConverter converter in converters) options.Converters.Add(converter);
         options.MakeReadOnly();

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 
 namespace DEngine.Core.StateMachine.Json;
 
@@ -12,4 +13,20 @@ internal sealed record JsonRules(JsonWarnings Warnings, bool IsStrict)
 
     /// <summary>Globalization is invariant, so the default comparer is ordinal. Every culture's own order has "a" before "B".</summary>
     public bool IsInvariant { get; init; } = CultureInfo.InvariantCulture.CompareInfo.Compare("a", "B") > 0;
+
+    /// <summary>For tests on the runtime: reflection shows no fields, and has no code for a struct as a type argument, as under Native AOT.</summary>
+    public bool ActsNative { get; init; }
+
+    public bool IsNative => ActsNative || !RuntimeFeature.IsDynamicCodeSupported;
+
+    /// <summary>The document belongs to an entry below level 0.5, so a native program reads and judges it as release 0.4 does.</summary>
+    public bool IsReleased { get; init; }
+
+    /// <summary>
+    /// The default comparer of a <see cref="BoxedDictionaryConverter"/>'s dictionary is no fault. A replica that has restored it may have the ordinal one.
+    /// </summary>
+    public bool AcceptsBoxedOrder { get; init; }
+
+    /// <summary>What is compared of a value that has been read back.</summary>
+    public StoredMembers Members { get; init; } = StoredMembers.OfRuntime;
 }

@@ -21,6 +21,9 @@ internal sealed class JsonScope(JsonRules rules)
     /// <summary>A collection of more items is large.</summary>
     public int InlineItemsMax { get; init; }
 
+    /// <summary>A message is being read, so the order in which its sender has written keys means nothing.</summary>
+    public bool IsMessage { get; init; }
+
     /// <summary>A lone surrogate or the name of an order was written. Feature level 0.1 has neither.</summary>
     public bool NeedsSecondLevel { get; set; }
 

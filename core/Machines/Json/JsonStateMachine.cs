@@ -49,7 +49,8 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
         _replyJson = new JsonFormat<TReply>(json, _service.Format.Rules);
         _handler = ApplyAndWriteReply;
         _service.Unnamed = new CommandType("", new MessageFormat<TCommand>(_commandJson, json), new MessageFormat<TReply>(_replyJson, json),
-            (ReadOnlySpan<byte> command, in ApplyContext context) => _service.Run(context, _commandJson.Read(command, "The command of a timer"), _handler));
+            (ReadOnlySpan<byte> command, in ApplyContext context) =>
+                _service.Run(context, _commandJson.Read(command, "The command of a timer", context.Level), _handler));
     }
 
     /// <summary>The newest published state of this node. Any thread.</summary>
@@ -69,8 +70,6 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
     ulong IStateMachine.StateDigest => _service.Applied.Digest;
 
     ServiceCore IServiceHolder.Service => _service;
-
-    JsonWarnings IJsonStateMachine.Warnings => _service.Format.Rules.Warnings;
 
     /// <inheritdoc cref="IJsonStateMachine.Level"/>
     internal FeatureLevel Level { get; set; } = FeatureLevel.Second;
@@ -126,7 +125,7 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
             return;
         }
 
-        CommandOutcome outcome = _service.Run(context with { HasSender = true }, Decode(command), _handler);
+        CommandOutcome outcome = _service.Run(context with { HasSender = true }, Decode(command, context.Level), _handler);
 
         // Nodes compare their replies, and the text of an exception may differ between two versions of .NET.
         reply.Write(outcome.Failure is { } failure ? [Failed, .. Encoding.UTF8.GetBytes(failure.GetType().Name)] : outcome.Reply);
@@ -153,7 +152,8 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
 
     MemberDefaults IDescribedStateMachine.FindDefaults() => new(_service.Format.First, _service);
 
-    internal TCommand Decode(ReadOnlySpan<byte> command) => _commandJson.Read(command[..^sizeof(uint)], "A command in the log");
+    internal TCommand Decode(ReadOnlySpan<byte> command, FeatureLevel? level = null) =>
+        _commandJson.Read(command[..^sizeof(uint)], "A command in the log", level ?? Level);
 
     /// <summary>
     /// Computes the next state and the reply, from the arguments alone. It runs on the loop thread of every node, and again after a restart. If it throws, the

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace DEngine.Core.StateMachine.Json;
 
-/// <summary>What a state machine without a version does that a declared version would refuse: one warning for each member and cause. Any thread.</summary>
+/// <summary>Warnings about a state machine's types and values: one for each member and cause. Any thread.</summary>
 internal sealed class JsonWarnings
 {
     private readonly ConcurrentDictionary<(object Member, string Cause), bool> _seen = new();

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Json;
 
@@ -9,7 +10,7 @@ namespace DEngine.Core.StateMachine.Json;
 /// </summary>
 internal static class RoundTrip
 {
-    public const int DepthMax = 256;
+    public const int DepthMax = ServiceJson.DepthMax;
 
     /// <param name="value">What is written.</param>
     /// <param name="json">How it is written.</param>

@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
@@ -8,9 +9,13 @@ namespace DEngine.Core.StateMachine.Json;
 internal sealed class StateShape
 {
     private readonly JsonTypeInfo _state;
+    private readonly StoredMembers _members;
     private readonly HashSet<Type> _seen = [];
 
-    private StateShape(JsonTypeInfo state) => _state = state;
+    /// <summary>The types that may have fields which this program cannot see.</summary>
+    private readonly List<Type> _unseen = [];
+
+    private StateShape(JsonTypeInfo state, StoredMembers members) => (_state, _members) = (state, members);
 
     /// <exception cref="InvalidDataException">It does not fit the type.</exception>
     public static T Read<T>(ReadOnlySpan<byte> document, JsonTypeInfo<T> json, string what)
@@ -28,8 +33,19 @@ internal sealed class StateShape
     public static InvalidDataException Unreadable(string what, Type type, Exception unfit, string where = "") =>
         new($"{what} cannot be read as {TypeFacts.NameOf(type)}. Nothing is lost: run a version of the application that can read it. {unfit.Message}{where}", unfit);
 
+    /// <param name="state">Under the strict options.</param>
+    /// <param name="rules">Get a warning about what cannot be checked; null: all fields can be seen.</param>
     /// <exception cref="NotSupportedException">A part of the state is mutable, or does not survive JSON.</exception>
-    public static void Check(JsonTypeInfo state) => new StateShape(state).Check(state.Type, "state");
+    public static void Check(JsonTypeInfo state, JsonRules? rules = null)
+    {
+        var shape = new StateShape(state, rules?.Members ?? StoredMembers.OfRuntime);
+        shape.Check(state.Type, "state");
+        if (shape._unseen.Count == 0) return;
+        rules?.Warnings.Add($"Native AOT hides the fields of {string.Join(", ", shape._unseen.Select(TypeFacts.NameOf))}, "
+            + "so data that JSON does not write would be missing after a restore, unnoticed. "
+            + "Once the cluster has feature level 0.5, put [DynamicDependency(DynamicallyAccessedMemberTypes.AllFields, "
+            + $"typeof({TypeFacts.NameOf(shape._unseen[0])}))] on the state machine's constructor, for each of these types.");
+    }
 
     private void Check(Type type, string path)
     {
@@ -61,18 +77,30 @@ internal sealed class StateShape
         if (type.IsAbstract && json.PolymorphismOptions is null)
             throw Refuse(path, $"is abstract. Name the types that derive from {name} with [JsonDerivedType] on it");
         foreach (JsonDerivedType derived in json.PolymorphismOptions?.DerivedTypes ?? []) Check(derived.DerivedType, path);
-        foreach (FieldInfo field in type.IsAbstract ? [] : TypeFacts.Of(type).Fields) Check(field, json, path);
+        if (type.IsAbstract) return;
+        if (_members.MayHideFields(json)) _unseen.Add(type);
+        foreach (FieldInfo field in _members.FieldsOf(type)) CheckMember(json, TypeFacts.NameOf(field), field.FieldType, field.IsInitOnly, path);
+        foreach (JsonPropertyInfo property in _members.WithoutField(json))
+            CheckMember(json, StoredMembers.NameOf(property), property.PropertyType, IsInitOnly(property), path);
     }
 
-    private void Check(FieldInfo field, JsonTypeInfo owner, string path)
+    private static bool IsInitOnly(JsonPropertyInfo property) => property.AttributeProvider switch
     {
-        string name = TypeFacts.NameOf(field), member = $"{TypeFacts.NameOf(owner.Type)}.{name}";
+        PropertyInfo { SetMethod: { } setter } =>
+            setter.ReturnParameter.GetRequiredCustomModifiers().Any(static modifier => modifier.Name == nameof(IsExternalInit)),
+        FieldInfo field => field.IsInitOnly,
+        _ => true,
+    };
+
+    private void CheckMember(JsonTypeInfo owner, string name, Type type, bool isInitOnly, string path)
+    {
+        string member = $"{TypeFacts.NameOf(owner.Type)}.{name}";
         path = $"{path}.{name}";
-        if (!field.IsInitOnly && !owner.Type.IsValueType) throw Refuse(path, $"may change in place. Make {member} init-only");
-        JsonPropertyInfo? property = owner.Properties.FirstOrDefault(property => (property.AttributeProvider as MemberInfo)?.Name == name);
-        if (property is not ({ Get: not null, Set: not null } or { Get: not null, AssociatedParameter: not null }))
+        if (!isInitOnly && !owner.Type.IsValueType) throw Refuse(path, $"may change in place. Make {member} init-only");
+        JsonPropertyInfo? property = owner.Properties.FirstOrDefault(property => StoredMembers.NameOf(property) == name);
+        if (property is null || !StoredMembers.IsRestored(property))
             throw Refuse(path, $"would be missing after a restore. Make {member} a public property with init, or a parameter of the record");
-        if (property.CustomConverter is null) Check(field.FieldType, path);
+        if (property.CustomConverter is null) Check(type, path);
     }
 
     private NotSupportedException Refuse(string path, string why) => new($"The state of type {TypeFacts.NameOf(_state.Type)} cannot be replicated: {path} {why}.");

@@ -48,6 +48,9 @@ internal sealed class TypeFacts
 
     public static TypeFacts Of(Type type) => Known.GetOrAdd(type, static type => new TypeFacts(type));
 
+    /// <summary>Null: the type has none, or this program cannot see it.</summary>
+    public FieldInfo? FieldNamed(string name) => Array.Find(Fields, field => field.Name == name);
+
     public static bool IsHashTable(Type type) => Is(type, typeof(ImmutableDictionary<,>)) || Is(type, typeof(ImmutableHashSet<>));
 
     /// <summary>Of a property's backing field, the property's.</summary>
@@ -57,7 +60,7 @@ internal sealed class TypeFacts
     public static string NameOf(Type type) =>
         type.Name.Split('`') is [var name, _] ? $"{name}<{string.Join(", ", type.GenericTypeArguments.Select(NameOf))}>" : type.Name;
 
-    private static bool Is(Type type, Type definition) => type.IsGenericType && type.GetGenericTypeDefinition() == definition;
+    public static bool Is(Type type, Type definition) => type.IsGenericType && type.GetGenericTypeDefinition() == definition;
 
     private static bool HoldsText(Type key) => key == typeof(string) || (key.IsAssignableTo(typeof(ITuple)) && key.GenericTypeArguments.Any(HoldsText));
 }

@@ -82,7 +82,8 @@ internal sealed class CommandScope(ServiceCore? service)
         if (!ServiceCommand.IsKey(key)) throw new ArgumentException($"The key of a {of} is 1 to {ServiceCommand.KeyBytesMax} bytes of valid Unicode.", nameof(key));
     }
 
-    private static byte[] Write(MessageType type, object message, string what, in ApplyContext context) => type.Format.WriteKept(message, what, isStrict: context.Version > 0);
+    private static byte[] Write(MessageType type, object message, string what, in ApplyContext context) =>
+        type.Format.WriteKept(message, what, isStrict: context.Version > 0, context.Level);
 
     private void Set(in ApplyContext context, string key, TimeSpan due, object command, bool isDated)
     {

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using DEngine.Core.StateMachine.Json;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Services;
@@ -20,17 +21,22 @@ internal abstract class MessageFormat
     /// <param name="message">Of <see cref="Type"/>.</param>
     /// <param name="what">Its name in errors.</param>
     /// <param name="isStrict">Values that may differ between machines are refused.</param>
+    /// <param name="level">Of the entry that is being applied; null: the message is not in the log yet.</param>
     /// <exception cref="NotSupportedException">It would not come back the same on every node. The message names the member.</exception>
-    public abstract byte[] Write(object? message, string what, bool isStrict = true);
+    public abstract byte[] Write(object? message, string what, bool isStrict = true, FeatureLevel? level = null);
 
     /// <summary>Like <see cref="Write"/>, for what the engine keeps beside the state: an event, a timer's command, a request or an answer.</summary>
     /// <exception cref="NotSupportedException">It is too long, or would not come back the same on every node.</exception>
-    public byte[] WriteKept(object? message, string what, bool isStrict) => Write(message, what, isStrict) is var json && json.Length <= StoredEvent.JsonBytesMax ? json
+    public byte[] WriteKept(object? message, string what, bool isStrict, FeatureLevel? level = null) =>
+        Write(message, what, isStrict, level) is var json && json.Length <= StoredEvent.JsonBytesMax ? json
         : throw new NotSupportedException($"The {what} has {json.Length} bytes as JSON; at most {StoredEvent.JsonBytesMax} are allowed.");
 
     /// <summary>Reads the stored form, or what a native client has written.</summary>
     /// <exception cref="InvalidDataException">The JSON does not fit the type. The inner exception says why.</exception>
     public abstract object? Read(ReadOnlySpan<byte> json);
+
+    /// <inheritdoc cref="JsonFormat{T}.Normalize"/>
+    public abstract byte[] Normalize(ReadOnlySpan<byte> json, FeatureLevel level);
 
     public abstract byte[] WritePlain(object? message);
 
@@ -53,14 +59,17 @@ internal sealed class MessageFormat<T>(JsonFormat<T> stored, JsonSerializerOptio
 
     private JsonTypeInfo<T> AnyCase => field ??= JsonOptions.InAnyCase(stored.Exact.Options).InfoOf<T>();
 
-    public override byte[] Write(object? message, string what, bool isStrict = true) => stored.WriteStored((T)message!, what, isStrict);
+    public override byte[] Write(object? message, string what, bool isStrict = true, FeatureLevel? level = null) =>
+        stored.WriteStored((T)message!, what, level ?? FeatureLevel.Newest, isStrict);
 
     public override object? Read(ReadOnlySpan<byte> json) => stored.Read(json, "A message");
+
+    public override byte[] Normalize(ReadOnlySpan<byte> json, FeatureLevel level) => stored.Normalize(json, level);
 
     public override byte[] WritePlain(object? message) => JsonSerializer.SerializeToUtf8Bytes((T)message!, Plain);
 
     public override object? ReadPlain(ReadOnlySpan<byte> json)
     {
-        using (new JsonScope(stored.Rules).Enter()) return StateShape.Read(json, AnyCase, "A message");
+        using (new JsonScope(stored.Rules) { IsMessage = true }.Enter()) return StateShape.Read(json, AnyCase, "A message");
     }
 }

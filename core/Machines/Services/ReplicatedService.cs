@@ -82,7 +82,7 @@ public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescr
         return new CommandRegistration(Add<TCommand>(replies, (state, command, context) =>
         {
             (TState next, TReply reply) = handler(state, command, context);
-            byte[] json = replies.Stored.WriteStored(reply, "reply", isStrict: true);
+            byte[] json = replies.Stored.WriteStored(reply, "reply", context.Level, isStrict: true);
             return json.Length + ServiceReply.HeaderSize <= NamedStateMachine.ReplyBytesMax ? (next, json) : throw new NotSupportedException(
                 $"The reply has {json.Length} bytes as JSON, and must have less than {NamedStateMachine.ReplyBytesMax}. Reply with less, and read the rest by a query.");
         }));
@@ -156,7 +156,8 @@ public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescr
         CheckIsNew();
         MessageFormat<TCommand> format = _service.FormatOf<TCommand>(JsonStrictness.Message);
         return _service.Messages.Add(new CommandType(NamePrefix.OfMessage(typeof(TCommand)), format, replies,
-            (ReadOnlySpan<byte> json, in ApplyContext context) => _service.Run(context, format.Stored.Read(json, "A command in the log"), handler)));
+            (ReadOnlySpan<byte> json, in ApplyContext context) =>
+                _service.Run(context, format.Stored.Read(json, "A command in the log", context.Level), handler)));
     }
 
     private void CheckIsNew()

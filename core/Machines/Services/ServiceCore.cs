@@ -61,6 +61,12 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
     /// <summary>The one type of command of a <see cref="JsonStateMachine{TState, TCommand, TReply}"/>; null in a service.</summary>
     public CommandType? Unnamed { get; set; }
 
+    /// <summary>What may differ between nodes, and is not refused.</summary>
+    public JsonWarnings Warnings => Rules.Warnings;
+
+    /// <summary>What may keep the state from being saved, and is not refused.</summary>
+    public JsonWarnings HaltWarnings { get; } = new();
+
     protected abstract JsonRules Rules { get; }
 
     /// <summary>The state as of the last entry applied, as the parts of one JSON document. Any thread may enumerate them; each is valid until the next.</summary>
@@ -93,6 +99,9 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
         {
             // Writing it finds values that nodes would read differently, such as a local time.
             _ = type.Format.Write(type.Format.Read(call.Json.Span) ?? throw new JsonException("It is null."), "command");
+
+            // Below level 0.5 a native program sorts some keys by the culture, and two of them may then be equal.
+            if (Rules.IsNative) _ = type.Format.Normalize(call.Json.Span, FeatureLevel.Fourth);
             return null;
         }
         catch (Exception unfit) when (unfit is not OutOfMemoryException)
@@ -214,7 +223,7 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
         // Of the stored form, so that a repeat may spell its JSON otherwise.
         var fingerprint = default(StateHash);
         fingerprint.Add(Encoding.UTF8.GetBytes(type.Name));
-        fingerprint.Add(type.Format.Write(type.Format.Read(call.Json.Span), "command"));
+        fingerprint.Add(type.Format.Normalize(call.Json.Span, context.Level));
         if (Applied.Calls.Find(key) is { } first)
         {
             if (first.Fingerprint == fingerprint.Value()) ServiceReply.Write(reply, ServiceStatus.Ok, first.Reply);

@@ -10,6 +10,7 @@ internal sealed class ServiceState<TState> : ServiceCore
 {
     private readonly TState _initial;
     private readonly CommandScope _scope;
+    private readonly StateGuard<TState>? _guard;
     private Version _applied;
     private volatile Version _published;
 
@@ -21,6 +22,7 @@ internal sealed class ServiceState<TState> : ServiceCore
         : base(json)
     {
         Format = JsonFormat.OfState(initial, json, rules);
+        _guard = rules.IsStrict ? new StateGuard<TState>(Format, HaltWarnings) : null;
         _scope = new CommandScope(this);
         _published = _applied = new Version(_initial = initial, ServiceData.Blank, Restores: 0);
     }
@@ -32,7 +34,8 @@ internal sealed class ServiceState<TState> : ServiceCore
 
     /// <inheritdoc cref="IDescribedStateMachine.Shape"/>
     /// <remarks>All versions have one shape, so a change that forgets the old way is found.</remarks>
-    public uint Shape => field != 0 ? field : field = new Vocabulary(Format.First).ShapeWith(Rules.IsStrict ? "versioned" : Format.Circumstances());
+    public uint Shape => field != 0 ? field : field = new Vocabulary(Format.First).ShapeWith(
+        (Rules.IsStrict ? "versioned" : Format.Circumstances()) + Format.NativeDifference());
 
     public override ServiceData Applied { get => _applied.Data; protected set => _applied = _applied with { Data = value }; }
 
@@ -42,7 +45,7 @@ internal sealed class ServiceState<TState> : ServiceCore
 
     protected override JsonRules Rules => Format.Rules;
 
-    /// <summary>Runs a command. If it throws, nothing changes.</summary>
+    /// <summary>Runs a command. If it throws, or makes a state that cannot be saved, nothing changes.</summary>
     /// <param name="context">Of its entry.</param>
     /// <param name="command">Decoded.</param>
     /// <param name="handler">Gives the next state, and the reply as JSON.</param>
@@ -52,7 +55,7 @@ internal sealed class ServiceState<TState> : ServiceCore
         {
             return new CommandOutcome(Change(context, command, handler), Failure: null);
         }
-        catch (Exception failure) when (IsSameEverywhere(failure))
+        catch (Exception failure) when (CommandFailures.IsSameEverywhere(failure))
         {
             context.Events?.OnFailed(context.Index, failure);
             return new CommandOutcome([], failure);
@@ -101,10 +104,6 @@ internal sealed class ServiceState<TState> : ServiceCore
 
     public ulong ComputeDigest() => Format.ComputeDigest(_applied.State) + _applied.Data.Digest;
 
-    /// <summary>The other failures are of this process or its installation. They halt the state machine.</summary>
-    private static bool IsSameEverywhere(Exception failure) => failure is not (OutOfMemoryException or InsufficientExecutionStackException
-        or FileNotFoundException or FileLoadException or BadImageFormatException or TypeLoadException or TypeInitializationException or MissingMemberException);
-
     private byte[] Change<TCommand>(in ApplyContext context, TCommand command, Func<TState, TCommand, ApplyContext, (TState State, byte[] Reply)> handler)
     {
         using var culture = new InvariantCultureScope(isWanted: context.Version > 0);
@@ -112,6 +111,7 @@ internal sealed class ServiceState<TState> : ServiceCore
 
         // The state of a JsonStateMachine may be null, as it could in every release.
         if (next is null && Unnamed is null) throw new InvalidOperationException("The handler has returned null as the state.");
+        _guard?.Check(context, _applied.State, next);
         _applied = new Version(next, _scope.Data, _applied.Restores) { Time = context.Time };
         return reply;
     }

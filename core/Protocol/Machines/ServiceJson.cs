@@ -11,6 +11,9 @@ internal static class ServiceJson
 {
     public const string CheckedAtStart = "A trimmed or native application passes the options of a generated context. What is trimmed away fails the read-back.";
 
+    /// <summary>How many objects and arrays of a state or a message may lie inside each other.</summary>
+    public const int DepthMax = 256;
+
     /// <summary>The options of an application that gives none; a new instance.</summary>
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = CheckedAtStart)]
     public static JsonSerializerOptions ByReflection() => new() { IncludeFields = true, Converters = { new JsonStringEnumConverter(allowIntegerValues: false) } };
@@ -27,6 +30,7 @@ internal static class ServiceJson
     {
         JsonSerializerOptions options = given is null ? ByReflection() : new(given);
         options.PropertyNameCaseInsensitive = true;
+        options.MaxDepth = Math.Max(options.MaxDepth, DepthMax);
         options.NumberHandling |= JsonNumberHandling.AllowNamedFloatingPointLiterals;
         options.TypeInfoResolver ??= JsonSerializer.IsReflectionEnabledByDefault ? new DefaultJsonTypeInfoResolver()
             : throw new NotSupportedException("A service's messages cannot be written as JSON, because reflection is off. Pass the options of a JsonSerializerContext.");

@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using DEngine.Core.StateMachine;
-using DEngine.Core.StateMachine.Json;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Core.StateMachine.Services;
@@ -25,7 +24,8 @@ internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObse
     {
         (Name, Prefix, _log) = (name, MachineName.ToPrefix(name), log);
         Machine = create();
-        (Machine as IJsonStateMachine)?.Warnings.Listen(warning => Unportable(log, name, warning));
+        Service?.Warnings.Listen(warning => Unportable(log, name, warning));
+        Service?.HaltWarnings.Listen(warning => MayHalt(log, name, warning));
         Service?.OnEventsPublished += WakeReaders;
     }
 
@@ -135,6 +135,9 @@ internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObse
 
     [LoggerMessage(250, LogLevel.Warning, "The state machine {Name} may differ between nodes: {Warning}")]
     private static partial void Unportable(ILogger logger, string name, string warning);
+
+    [LoggerMessage(251, LogLevel.Warning, "The state machine {Name} halts if its state cannot be saved. {Warning}")]
+    private static partial void MayHalt(ILogger logger, string name, string warning);
 
     [LoggerMessage(87, LogLevel.Warning, "The state machine {Name} has thrown at entry {Index}; that command has changed nothing. A restart that replays the entry says this again")]
     private static partial void Failed(ILogger logger, Exception failure, string name, long index);

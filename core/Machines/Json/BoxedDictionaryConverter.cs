@@ -1,0 +1,77 @@
+using System.Collections;
+using System.Reflection;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using DEngine.Protocol.Services;
+
+namespace DEngine.Core.StateMachine.Json;
+
+/// <summary>
+/// Converts an <c>ImmutableSortedDictionary&lt;string, T&gt;</c> for whose <c>T</c> a native program has no generic converter. The serializer's own converter
+/// would give it the default comparer, so a restored replica would sort differently.
+/// </summary>
+/// <remarks>
+/// A native program of release 0.4 uses the serializer's converter, and cannot read the name of an order. So a snapshot has the same bytes at every level, and
+/// the order of its keys tells their comparer. If both comparers give that order, it is the one of <see cref="JsonRules.IsOrdinal"/>.
+/// </remarks>
+internal sealed class BoxedDictionaryConverter(Type type) : CollectionConverter<IDictionary, KeyValuePair<string, object?>>
+{
+    private readonly TextDictionaries _dictionaries = new(type);
+    private readonly PropertyInfo _order = TypeFacts.Of(type).TextOrder!;
+
+    public override Type ValueType { get; } = type.GenericTypeArguments[1];
+
+    public override bool IsDictionary => true;
+
+    /// <summary>All keys are needed to tell their order.</summary>
+    protected override bool IsCopiedByAppend => true;
+
+    public static bool IsNeededFor(Type collection) => TextDictionaries.Includes(collection) && collection.GenericTypeArguments[1].IsValueType;
+
+    public override bool CanConvert(Type typeToConvert) => typeToConvert == type;
+
+    protected override IEnumerable<KeyValuePair<string, object?>> ItemsOf(IDictionary collection)
+    {
+        for (IDictionaryEnumerator items = collection.GetEnumerator(); items.MoveNext();) yield return new((string)items.Key, items.Value);
+    }
+
+    protected override IDictionary Empty(StringComparer? order) => _dictionaries.Empty(order);
+
+    protected override IDictionary Append(IDictionary collection, List<KeyValuePair<string, object?>> items) => _dictionaries.Append(JsonScope.Current switch
+    {
+        { Rules.IsReleased: true } => Empty(null),
+        { IsMessage: true } => collection,
+        _ when Ascends(items, OrderOf(collection)) => collection,
+        _ when Ascends(items, StringComparer.Ordinal) => Empty(StringComparer.Ordinal),
+        _ => Ascends(items, Comparer<string>.Default) ? Empty(null) : collection,
+    }, items);
+
+    /// <summary>Only the commands of a <c>JsonStateMachine</c> with a version need one: these are strict, and not ordinal by themselves.</summary>
+    protected override string? MarkOf(IComparer<string> order, JsonScope scope) =>
+        scope.Rules is { IsStrict: true, IsOrdinal: false, IsReleased: false } && StringComparer.Ordinal.Equals(order) ? ExactText.OrdinalMark : null;
+
+    protected override bool HasMoreThan(IDictionary collection, int count) => collection.Count > count;
+
+    protected override IComparer<string> OrderOf(IDictionary collection) => (IComparer<string>)_order.GetValue(collection)!;
+
+    protected override bool Precedes(IDictionary collection, KeyValuePair<string, object?> first, KeyValuePair<string, object?> second) =>
+        OrderOf(collection).Compare(first.Key, second.Key) < 0;
+
+    protected override void WriteItem(Utf8JsonWriter writer, KeyValuePair<string, object?> item, JsonSerializerOptions options)
+    {
+        KeysOf(options).WriteAsPropertyName(writer, item.Key, options);
+        JsonSerializer.Serialize(writer, item.Value, options.GetTypeInfo(ValueType));
+    }
+
+    protected override KeyValuePair<string, object?> ReadItem(ref Utf8JsonReader reader, JsonSerializerOptions options)
+    {
+        string key = KeysOf(options).ReadAsPropertyName(ref reader, typeof(string), options);
+        reader.Read();
+        return new(key, JsonSerializer.Deserialize(ref reader, options.GetTypeInfo(ValueType)));
+    }
+
+    private static bool Ascends(List<KeyValuePair<string, object?>> items, IComparer<string> order) =>
+        items.Zip(items.Skip(1)).All(pair => order.Compare(pair.First.Key, pair.Second.Key) < 0);
+
+    private static JsonConverter<string> KeysOf(JsonSerializerOptions options) => (JsonConverter<string>)options.InfoOf<string>().Converter;
+}

@@ -1,0 +1,41 @@
+using System.Collections;
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
+namespace DEngine.Core.StateMachine.Json;
+
+/// <summary>For an immutable collection: its comparers must come back, and its new keys and items must pass their own rules.</summary>
+/// <param name="json">How it is saved.</param>
+/// <param name="rules">Of the state.</param>
+/// <param name="keys">Null: it has no keys, or every key can be saved.</param>
+/// <param name="items">Null: every item can be saved.</param>
+internal sealed class CollectionRule(JsonTypeInfo json, JsonRules rules, ValueRule? keys, ValueRule? items) : ValueRule
+{
+    private readonly ChangedItems _changes = new(json.Type);
+    private readonly bool _isSorted = TypeFacts.Of(json.Type).Comparers.Length > 0;
+
+    /// <summary>A default <c>ImmutableArray</c>; null for any other collection.</summary>
+    private readonly object? _neverSet = DefaultOf(json.Type);
+
+    /// <summary>Has the comparers that a restore gives.</summary>
+    private object? _restored;
+
+    protected override Faults CheckChanged(object value, object? before, int depth)
+    {
+        if (depth >= RoundTrip.DepthMax) return Faults.TooDeep;
+        if (IsSame(value, _neverSet)) return Faults.Of(" is an ImmutableArray that was never set. Use [] in place of default");
+        Faults faults = _isSorted ? Faults.Of(new Comparison("", rules).OfComparers(value, _restored ??= RestoreEmpty())) : default;
+        if (keys is null && items is null) return faults;
+        foreach (ChangedItem item in _changes.Between(IsSame(before, _neverSet) ? null : before, value))
+            faults = faults.With(keys?.Check(item.Key, before: null, depth) ?? default, "[]")
+                .With(items?.Check(item.Value, item.Before, depth + 1) ?? default, "[]");
+        return faults;
+    }
+
+    [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = "The type is a struct, and no constructor is called.")]
+    private static object? DefaultOf(Type type) => type.IsValueType ? RuntimeHelpers.GetUninitializedObject(type) : null;
+
+    private object RestoreEmpty() => JsonSerializer.Deserialize(json.Type.IsAssignableTo(typeof(IDictionary)) ? "{}"u8 : "[]"u8, json)!;
+}

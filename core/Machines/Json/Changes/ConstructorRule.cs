@@ -1,0 +1,35 @@
+using System.Reflection;
+using System.Text.Json.Serialization.Metadata;
+
+namespace DEngine.Core.StateMachine.Json;
+
+/// <summary>
+/// A restore passes a record's members to its constructor, which <c>with</c> does not call. So the constructor must accept them, and keep them.
+/// </summary>
+/// <param name="constructor">The one that JSON calls.</param>
+/// <param name="parameters">The members that it takes, in its order.</param>
+/// <param name="rules">Of the state.</param>
+internal sealed class ConstructorRule(ConstructorInfo constructor, JsonPropertyInfo[] parameters, JsonRules rules) : ValueRule
+{
+    protected override Faults CheckChanged(object value, object? before, int depth)
+    {
+        try
+        {
+            object?[] members = Array.ConvertAll(parameters, parameter => parameter.Get!(value));
+            object copy = constructor.Invoke(BindingFlags.DoNotWrapExceptions, binder: null, members, culture: null);
+            for (int i = 0; i < members.Length; i++)
+            {
+                object? kept = parameters[i].Get!(copy);
+                if (!IsSame(members[i], kept) && new Comparison("", rules).OfValues(members[i], kept) is not null)
+                    return Faults.Of($".{StoredMembers.NameOf(parameters[i])} would be changed "
+                        + $"by the constructor of {TypeFacts.NameOf(value.GetType())}, which a restore calls");
+            }
+
+            return default;
+        }
+        catch (Exception failure) when (CommandFailures.IsSameEverywhere(failure))
+        {
+            return Faults.Of($" is refused by the constructor of {TypeFacts.NameOf(value.GetType())}, which a restore calls: {failure.Message.TrimEnd('.')}");
+        }
+    }
+}

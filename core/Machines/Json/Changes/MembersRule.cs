@@ -1,0 +1,34 @@
+using System.Text.Json.Serialization.Metadata;
+
+namespace DEngine.Core.StateMachine.Json;
+
+/// <summary>For a record that may be large: each member is checked by itself.</summary>
+/// <param name="members">Those that JSON restores. A null rule: every value of the member's type can be saved.</param>
+/// <param name="constructor">Null: JSON passes nothing to one.</param>
+internal sealed class MembersRule((JsonPropertyInfo Property, ValueRule? Rule)[] members, ConstructorRule? constructor) : ValueRule
+{
+    private readonly string[] _steps = Array.ConvertAll(members, static member => $".{StoredMembers.NameOf(member.Property)}");
+
+    protected override Faults CheckChanged(object value, object? before, int depth)
+    {
+        if (depth >= RoundTrip.DepthMax) return Faults.TooDeep;
+        Faults faults = default;
+        for (int i = 0; i < members.Length; i++)
+        {
+            (JsonPropertyInfo property, ValueRule? rule) = members[i];
+            bool refusesNull = property.Options.RespectNullableAnnotations && !(property.IsGetNullable && property.IsSetNullable);
+            if ((rule is null && !refusesNull) || !IsWritten(property, value, out object? member)) continue;
+            object? old = before is not null && IsWritten(property, before, out object? written) ? written : null;
+            faults = faults.With(member is null && refusesNull ? Faults.Of(" is null, and its type does not allow that")
+                : rule?.Check(member, old, depth + 1) ?? default, _steps[i]);
+        }
+
+        return faults.With(constructor?.Check(value, before: null, depth) ?? default, "");
+    }
+
+    private static bool IsWritten(JsonPropertyInfo property, object owner, out object? member)
+    {
+        member = property.Get!(owner);
+        return property.ShouldSerialize?.Invoke(owner, member) != false;
+    }
+}

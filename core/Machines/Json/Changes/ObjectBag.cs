@@ -1,0 +1,18 @@
+using System.Runtime.InteropServices;
+
+namespace DEngine.Core.StateMachine.Json;
+
+/// <summary>Counts objects by their identity, because a collection may hold one object, or one subtree, twice.</summary>
+internal sealed class ObjectBag
+{
+    private readonly Dictionary<object, int> _counts = new(ReferenceEqualityComparer.Instance);
+
+    public void Add(object item) => CountOf(item)++;
+
+    /// <summary>Takes one out; false: none is left.</summary>
+    public bool Take(object item) => CountOf(item)-- > 0;
+
+    public void Clear() => _counts.Clear();
+
+    private ref int CountOf(object item) => ref CollectionsMarshal.GetValueRefOrAddDefault(_counts, item, out _);
+}

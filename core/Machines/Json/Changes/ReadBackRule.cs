@@ -1,0 +1,34 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
+namespace DEngine.Core.StateMachine.Json;
+
+/// <summary>For a value that holds no collection, and so is small: it is written, read back and compared, as a snapshot would do it.</summary>
+internal sealed class ReadBackRule(JsonTypeInfo json, JsonRules rules) : ValueRule
+{
+    protected override Faults CheckChanged(object value, object? before, int depth)
+    {
+        try
+        {
+            byte[] document = JsonSerializer.SerializeToUtf8Bytes(value, json);
+            if (IsDeeperThan(document, RoundTrip.DepthMax - depth)) return Faults.TooDeep;
+            return Faults.Of(new Comparison("", rules).OfValues(value, JsonSerializer.Deserialize(document, json)));
+        }
+        catch (Exception failure) when (CommandFailures.IsSameEverywhere(failure))
+        {
+            return Faults.Of($" does not survive JSON as a {TypeFacts.NameOf(value.GetType())}: {failure.Message.TrimEnd('.')}");
+        }
+    }
+
+    private static bool IsDeeperThan(ReadOnlySpan<byte> document, int depthMax)
+    {
+        if (document.Length <= 2 * depthMax) return false;
+        var reader = new Utf8JsonReader(document, new JsonReaderOptions { MaxDepth = int.MaxValue });
+        while (reader.Read())
+        {
+            if (reader.TokenType is JsonTokenType.StartObject or JsonTokenType.StartArray && reader.CurrentDepth >= depthMax) return true;
+        }
+
+        return false;
+    }
+}

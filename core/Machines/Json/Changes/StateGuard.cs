@@ -1,0 +1,37 @@
+using DEngine.Protocol.Identity;
+
+namespace DEngine.Core.StateMachine.Json;
+
+/// <summary>
+/// Refuses a change after which more values of a state cannot be saved than before. The answer depends on the two states alone, so a replica that has restored
+/// a snapshot decides like one that has not. What the states share in memory counts in both, and is passed over. Loop thread only.
+/// </summary>
+internal sealed class StateGuard<TState>
+{
+    private readonly JsonRules _rules;
+    private readonly ValueRule? _rule;
+
+    /// <param name="format">Of a state machine with a version.</param>
+    /// <param name="warnings">Gets one about all that cannot be checked.</param>
+    public StateGuard(JsonFormat<TState> format, JsonWarnings warnings)
+    {
+        // Whether the default comparer of strings can be saved depends on the process, and a restore may replace it. So it is never refused here.
+        _rules = format.Rules with { IsInvariant = true };
+        var rules = new ValueRules(format.First.Options, format.Exact.Options, _rules);
+        _rule = rules.OfState(typeof(TState));
+        if (rules.Unchecked.Count > 0)
+            warnings.Add($"These parts of its state of type {TypeFacts.NameOf(typeof(TState))} are not checked after each command: "
+                + $"{string.Join("; ", rules.Unchecked.Distinct())}.");
+    }
+
+    /// <exception cref="NotSupportedException">The change is refused. The message names the member.</exception>
+    public void Check(in ApplyContext context, TState before, TState next)
+    {
+        if (_rule is null || context.Level < FeatureLevel.Fifth || context.Version == 0) return;
+        using JsonScope.Entered entered = new JsonScope(_rules).Enter();
+        Faults added = _rule.Check(next, before, depth: 0);
+        if (added.Count == 0 || added.Count <= _rule.Check(before, next, depth: 0).Count) return;
+        throw new NotSupportedException($"The change is refused, because the state could not be saved after it: state{added.Path}{added.Problem}. "
+            + $"To let such a change pass, raise the version first: the mended code must still throw this exception for entries of version {context.Version}.");
+    }
+}

@@ -1,0 +1,9 @@
+namespace DEngine.Core.StateMachine.Json;
+
+/// <summary>Tells the exceptions that fail a command from those that halt its state machine.</summary>
+internal static class CommandFailures
+{
+    /// <summary>The other failures are of this process or its installation.</summary>
+    public static bool IsSameEverywhere(Exception failure) => failure is not (OutOfMemoryException or InsufficientExecutionStackException
+        or FileNotFoundException or FileLoadException or BadImageFormatException or TypeLoadException or TypeInitializationException or MissingMemberException);
+}

@@ -1,0 +1,296 @@
+using System.Collections.Immutable;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.Tests.Machines;
+
+/// <summary>The state after an accepted command can be saved, or the start has warned of its type.</summary>
+public sealed class SavableStateTests
+{
+    private static readonly DateTime Local = new(2030, 1, 2, 3, 4, 5, DateTimeKind.Local);
+
+    private enum Colour
+    {
+        Red,
+    }
+
+    [Fact]
+    public void A_command_that_would_make_the_state_unsavable_is_refused_with_the_path_and_the_cure()
+    {
+        Refused(Chain(300), "state[].Value.Before.Before", "is nested more than 256 deep. Keep a history in an ImmutableList");
+        Refused(Local, "state[].Value is a DateTime of kind Local");
+        Refused<DateTime?>(Local, "state[].Value is a DateTime of kind Local");
+        Refused((Colour)7, "does not survive JSON");
+        Refused(default(JsonElement), "does not survive JSON");
+        Refused(JsonElement.Parse(new string('[', 255) + new string(']', 255), new JsonDocumentOptions { MaxDepth = 300 }), "is nested more than 256 deep");
+        Refused(default(ImmutableArray<int>), "state[].Value is an ImmutableArray that was never set");
+        Refused<Payment>(new Cash(1), "state[].Value is a Cash");
+        Refused(ImmutableList.Create<Payment>(new Cash(1)), "state[].Value[] is a Cash. Put [JsonDerivedType(typeof(Cash), \"a-name\")] on Payment");
+        Refused(ImmutableSortedSet.Create<string>(StringComparer.OrdinalIgnoreCase), "state[].Value loses its comparer");
+        Refused(ImmutableSortedSet.Create<int>(Comparer<int>.Create((one, other) => other - one)), "state[].Value loses its comparer");
+        Refused(ImmutableSortedDictionary.Create<int, string>(null, StringComparer.OrdinalIgnoreCase), "state[].Value loses its comparer");
+        Refused(ImmutableSortedDictionary<double, int>.Empty.Add(double.NaN, 1), "has a key that is NaN or infinite");
+        Refused(ImmutableSortedDictionary<DateTime, int>.Empty.Add(Local, 1), "state[].Value[] is a DateTime of kind Local");
+        Refused(ImmutableSortedDictionary<Colour, int>.Empty.Add((Colour)7, 1), "does not survive JSON");
+        Refused(new Mean(1, 0), "divide by zero");
+        Refused(new Trimmed("a") with { Name = " a" }, "state[].Value.Name comes back with another value");
+        Refused(new Team("a", ["ada"]) with { Name = " a" }, "state[].Value.Name would be changed by the constructor of Team");
+        Refused(new Team("a", ["ada"]) with { Members = [] }, "is refused by the constructor of Team", "A team has members", "raise the version first");
+        Refused(new Ring(), "is nested more than 256 deep");
+    }
+
+    [Fact]
+    public void Whatever_can_be_saved_is_accepted()
+    {
+        Accepted((double.NaN, float.PositiveInfinity, Half.NegativeInfinity, -0.0, 0.00m));
+        Accepted(ImmutableList.Create(double.NaN, double.NegativeInfinity));
+        Accepted(ImmutableSortedDictionary.Create<string, char>(StringComparer.Ordinal).Add("\ud800", '\udc00'));
+        Accepted(ImmutableList.Create<Payment?>(new Payment(1), new Card(2, ["a"]), null));
+        Accepted(new Optional());
+        Accepted(new Team("a", ["ada"]));
+        Accepted((Local.ToUniversalTime(), Colour.Red, new Uri("http://a/b"), new Version(1, 2), JsonElement.Parse("[1]")));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(3)]
+    [InlineData(40)]
+    public void A_history_grows_exactly_as_deep_as_a_snapshot_can_be_and_other_commands_go_on(int others)
+    {
+        var service = new ChangingService<ImmutableList<Entry>>([.. Enumerable.Repeat(Chain(1), others + 1)]);
+        int notes = 1;
+        while (service.Apply(Deepen) is null) notes++;
+        Assert.Equal(255, notes);
+        service.Reload();
+        Assert.NotNull(service.Apply(Deepen));
+        Assert.Null(service.Apply(tickets => tickets.Add(Chain(1))));
+        Assert.True(service.CanBeSaved());
+
+        service.Level = FeatureLevel.Fourth;
+        Assert.Null(service.Apply(Deepen));
+        Assert.False(service.CanBeSaved());
+
+        static ImmutableList<Entry> Deepen(ImmutableList<Entry> tickets) => tickets.SetItem(0, new Entry("", tickets[0]));
+    }
+
+    [Fact]
+    public void A_stored_fault_refuses_no_command_and_excuses_no_new_one()
+    {
+        var service = new ChangingService<ImmutableList<DateTime>>([]) { Level = FeatureLevel.Fourth };
+        Assert.Null(service.Apply(times => [Local, Local]));
+        service.Level = FeatureLevel.Fifth;
+        Assert.Null(service.Apply(times => [default, .. times]));
+        Assert.NotNull(service.Apply(times => times.Add(Local)));
+        Assert.NotNull(service.Apply(times => times.AddRange(times)));
+        Assert.Null(service.Apply(times => times.RemoveAt(1)));
+        Assert.Null(service.Apply(times => times.Clear()));
+        Assert.NotNull(service.Apply(times => times.Add(Local)));
+    }
+
+    [Fact]
+    public void The_answer_does_not_depend_on_what_two_states_share_in_memory()
+    {
+        Box<DateTime>[] items = [new(Local), new(Local), new(default), new(default)];
+        Explore(ImmutableList<Box<DateTime>>.Empty, list => list,
+            (list, at, item) => at % 7 == 0 && list.Count < 30 ? list.AddRange(list) : list.Insert(at % (list.Count + 1), item),
+            (list, at) => list.Count > 40 ? list.GetRange(0, 9) : list.RemoveAt(at % list.Count));
+        Explore(ImmutableArray<Box<DateTime>>.Empty, array => array, (array, at, item) => array.Insert(at % (array.Length + 1), item),
+            (array, at) => array.RemoveAt(at % array.Length));
+        Explore(ImmutableSortedDictionary<int, Box<DateTime>>.Empty, map => map.Values, (map, at, item) => map.SetItem(at, item), (map, at) => map.Remove(at));
+        Explore(ImmutableQueue<Box<DateTime>>.Empty, queue => queue, (queue, _, item) => queue.Enqueue(item), (queue, _) => queue.Dequeue());
+
+        void Explore<T>(T state, Func<T, IEnumerable<Box<DateTime>>> itemsOf, Func<T, int, Box<DateTime>, T> put, Func<T, int, T> remove)
+        {
+            var random = DeterministicRandom.For(1, 1);
+            var service = new ChangingService<T>(state);
+            for (int step = 0; step < 400; step++)
+            {
+                T next = state;
+                for (long changes = 1 + random.Next(5); changes > 0; changes--)
+                    next = random.Next(2) == 0 && itemsOf(next).Any() ? remove(next, (int)random.Next(50))
+                        : put(next, (int)random.Next(50), items[random.Next(4)]);
+                service.Level = FeatureLevel.Fifth;
+                Assert.Equal(LocalTimes(next) > LocalTimes(state), service.Apply(_ => next) is not null);
+                service.Level = FeatureLevel.Fourth;
+                Assert.Null(service.Apply(_ => state = next));
+            }
+
+            int LocalTimes(T collection) => itemsOf(collection).Count(item => item.Value.Kind == DateTimeKind.Local);
+        }
+    }
+
+    [Fact]
+    public void The_mark_that_a_command_shrinks_decides_nothing()
+    {
+        var service = new ChangingService<ImmutableArray<int>>([1]);
+        Assert.Contains("state is an ImmutableArray that was never set", service.Apply(_ => default, shrinks: true), StringComparison.Ordinal);
+        Assert.Null(service.Apply(_ => [], shrinks: true));
+    }
+
+    [Fact]
+    public void A_raise_fails_at_once_if_its_state_could_not_be_saved()
+    {
+        var service = new ChangingService<ImmutableList<DateTime>>([]);
+        Assert.Contains("state[] is a DateTime",
+            Assert.Throws<NotSupportedException>(() => service.RaiseVersion(_ => [Local])).Message, StringComparison.Ordinal);
+        service.RaiseVersion(_ => [Local.ToUniversalTime()]);
+    }
+
+    [Fact]
+    public void The_start_warns_of_what_it_cannot_check()
+    {
+        string warning = Assert.Single(new ChangingService<ImmutableList<Basket>>([]).Warnings);
+        Assert.Contains("Basket.Dearest is computed for each snapshot, and must never throw: mark it [JsonIgnore]", warning, StringComparison.Ordinal);
+        Assert.Contains("Basket.Code has a JsonConverter of its own", warning, StringComparison.Ordinal);
+        Assert.Contains("Basket.Weight has a JsonNumberHandling", warning, StringComparison.Ordinal);
+        Assert.Contains("Seat is sorted by its CompareTo", Assert.Single(new ChangingService<ImmutableSortedSet<Seat>>([]).Warnings), StringComparison.Ordinal);
+        Assert.Empty(new ChangingService<ImmutableSortedSet<(int, Guid)>>([]).Warnings);
+        var shared = new JsonSerializerOptions { ReferenceHandler = ReferenceHandler.Preserve };
+        Assert.Contains("ReferenceHandler", Assert.Single(new ChangingService<int>(0, shared).Warnings), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Null_is_refused_where_the_options_allow_none()
+    {
+        var service = new ChangingService<Card>(new Card(1, []), new JsonSerializerOptions { RespectNullableAnnotations = true });
+        Assert.Contains("state.Notes is null", service.Apply(card => card with { Notes = null! }), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_fault_is_found_wherever_it_is_put_among_other_changes()
+    {
+        Explore(ImmutableList<Box<DateTime>>.Empty,
+            (list, at, item) => at % 3 == 0 && !list.IsEmpty ? list.SetItem(at % list.Count, item) : list.Insert(at % (list.Count + 1), item),
+            (list, at) => list.IsEmpty ? list : at % 20 == 0 ? list.Reverse() : list.RemoveAt(at % list.Count));
+        Explore(ImmutableArray<DateTime>.Empty, (array, at, item) => array.Insert(at % (array.Length + 1), item.Value),
+            (array, at) => array.IsEmpty ? array : array.RemoveAt(at % array.Length));
+        Explore(ImmutableSortedDictionary<int, Box<DateTime>>.Empty, (map, at, item) => map.Remove(at).Add(at, item), (map, at) => map.Remove(at));
+        Explore(ImmutableSortedSet<DateTime>.Empty, (set, _, item) => set.Remove(item.Value).Add(item.Value),
+            (set, at) => set.IsEmpty ? set : set.Remove(set[at % set.Count]));
+        Explore(ImmutableQueue<Box<DateTime>>.Empty, (queue, _, item) => queue.Enqueue(item), (queue, at) => queue.IsEmpty ? queue : queue.Dequeue());
+
+        static void Explore<T>(T empty, Func<T, int, Box<DateTime>, T> put, Func<T, int, T> remove)
+        {
+            var random = DeterministicRandom.For(1, 1);
+            var service = new ChangingService<T>(empty);
+            for (int step = 0; step < 400; step++)
+            {
+                T next = service.State;
+                for (long changes = 1 + random.Next(5); changes > 0; changes--)
+                {
+                    int at = (int)random.Next(300);
+                    next = random.Next(5) < 2 ? remove(next, at) : put(next, at, new(new DateTime(2030, 1, 1, 0, 0, 0, DateTimeKind.Utc).AddDays(at)));
+                }
+
+                int place = (int)random.Next(300);
+                T faulty = put(next, place, new(DateTime.SpecifyKind(new DateTime(2030, 1, 1).AddDays(place), DateTimeKind.Local)));
+                Assert.NotNull(service.Apply(_ => faulty));
+                Assert.Null(service.Apply(_ => next));
+                if (step % 100 == 99) service.Reload();
+            }
+        }
+    }
+
+    [Fact]
+    public void The_check_of_a_command_costs_what_it_has_changed_and_not_the_state()
+    {
+        Payment[] many = [.. Enumerable.Range(0, 20_000).Select(i => new Payment(i))];
+        var large = new Tenant([.. many], ImmutableQueue.CreateRange(many), many.ToImmutableSortedDictionary(payment => payment.Cents, payment => payment));
+        var service = new ChangingService<ImmutableList<Tenant>>([large, large with { }, large with { }]);
+        Assert.Null(service.Apply(Change));
+        service.Reload();
+
+        // A queue turns its items over at its first removal.
+        Assert.Null(service.Apply(Change));
+        long before = GC.GetAllocatedBytesForCurrentThread();
+        Assert.Null(service.Apply(Change));
+        Assert.NotNull(service.Apply(tenants => tenants.SetItem(1, tenants[1] with { List = tenants[1].List.Insert(7, new Cash(1)) })));
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 100_000);
+
+        static ImmutableList<Tenant> Change(ImmutableList<Tenant> tenants) => tenants.SetItem(1, new Tenant(
+            tenants[1].List.RemoveAt(5).Insert(10_000, new(1)), tenants[1].Queue.Dequeue().Enqueue(new(2)),
+            tenants[1].ById.Remove(9).SetItem(12_345, new(-tenants[1].ById[12_345].Cents))));
+    }
+
+    private static Entry Chain(int length) => Enumerable.Range(1, length - 1).Aggregate(new Entry("", null), (before, _) => new Entry("", before));
+
+    private static void Refused<T>(T value, params string[] words)
+    {
+        var service = new ChangingService<ImmutableList<Box<T>>>([]);
+        string? refusal = service.Apply(state => state.Add(new(value)));
+        Assert.All(words, word => Assert.Contains(word, refusal, StringComparison.Ordinal));
+        Assert.Equal((0, 0, 0), (service.State.Count, service.Core.Published.Events.Events.Count, service.Warnings.Count));
+
+        // Below level 0.5 the command does what it did, which shows that the refusal is needed.
+        service.Level = FeatureLevel.Fourth;
+        Assert.Null(service.Apply(state => state.Add(new(value))));
+        Assert.False(service.CanBeSaved(), refusal);
+    }
+
+    private static void Accepted<T>(T value)
+    {
+        var service = new ChangingService<ImmutableList<Box<T>>>([]);
+        Assert.Null(service.Apply(state => state.Add(new(value))));
+        Assert.True(service.CanBeSaved());
+        Assert.Empty(service.Warnings);
+    }
+
+    private sealed record Box<T>(T Value);
+
+    private sealed record Entry(string Text, Entry? Before);
+
+    private sealed class Ring
+    {
+        public Ring() => Next = this;
+
+        public Ring Next { get; init; }
+    }
+
+    [JsonDerivedType(typeof(Card), "card")]
+    private record Payment(int Cents);
+
+    private sealed record Card(int Cents, ImmutableList<string> Notes) : Payment(Cents);
+
+    private sealed record Cash(int Cents) : Payment(Cents);
+
+    private sealed record Mean(int Sum, int Count)
+    {
+        public int Value => Sum / Count;
+    }
+
+    private sealed record Trimmed(string Name)
+    {
+        public string Name { get; init; } = Name.Trim();
+    }
+
+    private sealed record Team(string Name, ImmutableList<string> Members)
+    {
+        public string Name { get; init; } = Name.Trim();
+
+        public ImmutableList<string> Members { get; init; } = Members.IsEmpty ? throw new ArgumentException("A team has members.") : [.. Members];
+    }
+
+    private sealed record Seat(string Row) : IComparable<Seat>
+    {
+        public int CompareTo(Seat? other) => string.CompareOrdinal(Row, other?.Row);
+    }
+
+    private sealed record Optional(ImmutableArray<int> Tags = default);
+
+    private sealed record Tenant(ImmutableList<Payment> List, ImmutableQueue<Payment> Queue, ImmutableSortedDictionary<int, Payment> ById);
+
+    private sealed record Basket(
+        ImmutableList<int> Prices, [property: JsonConverter(typeof(AsText))] int Code, [property: JsonNumberHandling(JsonNumberHandling.Strict)] double Weight)
+    {
+        public int Dearest => Prices.Max();
+    }
+
+    private sealed class AsText : JsonConverter<int>
+    {
+        public override int Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => reader.GetString()!.Length;
+
+        public override void Write(Utf8JsonWriter writer, int value, JsonSerializerOptions options) => writer.WriteStringValue(new string('x', value));
+    }
+}

@@ -1,0 +1,46 @@
+using System.Collections.Immutable;
+using System.Text.Json.Serialization;
+using DEngine.Hosting.Tests.Engine;
+
+namespace DEngine.Hosting.Tests.Services;
+
+/// <summary>A part of a state that no command is refused for.</summary>
+public sealed class UncheckedStateTests
+{
+    [Fact]
+    public async Task The_start_warns_of_it_and_the_mend_that_it_names_ends_the_halt()
+    {
+        await using var cluster = new EngineCluster(1) { StateMachines = { ["shop"] = () => new Shop<Basket>(prices => new(prices)) } };
+        EmbeddedEngine engine = await cluster.StartNodeAsync(1);
+        await cluster.UntilLoggedAsync("Basket.Dearest is computed for each snapshot, and must never throw: mark it [JsonIgnore]");
+        await engine.Service("shop").SendAsync(new Fill([2, 3]));
+        await engine.Service("shop").SendAsync(new Fill([]));
+        await cluster.UntilLoggedAsync("cannot save the state");
+        await cluster.StopNodeAsync(1);
+
+        cluster.StateMachines["shop"] = () => new Shop<MendedBasket>(prices => new(prices));
+        engine = await cluster.StartNodeAsync(1);
+        await EngineCluster.UntilAsync(async () => await Record.ExceptionAsync(async () => await engine.Service("shop").SendAsync(new Fill([]))) is null);
+        await engine.WriteSnapshotAsync(Stream.Null);
+        Assert.True(await engine.Service("shop").SendAsync(new Fill([4])));
+    }
+
+    private sealed record Fill(ImmutableList<int> Prices) : ICommand<bool>;
+
+    private sealed record Basket(ImmutableList<int> Prices)
+    {
+        public int Dearest => Prices.Max();
+    }
+
+    private sealed record MendedBasket(ImmutableList<int> Prices)
+    {
+        [JsonIgnore]
+        public int Dearest => Prices.Max();
+    }
+
+    private sealed class Shop<TBasket> : ReplicatedService<TBasket>
+    {
+        public Shop(Func<ImmutableList<int>, TBasket> create)
+            : base(create([1])) => AddCommand<Fill, bool>((_, fill, _) => (create(fill.Prices), true));
+    }
+}
