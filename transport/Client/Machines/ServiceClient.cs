@@ -41,7 +41,7 @@ internal sealed class ServiceClient(IServiceChannel channel, JsonSerializerOptio
         ArgumentNullException.ThrowIfNull(query);
         string name = NameOf(query);
         ServiceAnswer answer = await channel.ReadAsync(new ServiceRead.Query(Name, name, Write(name, query)), consistency, cancellationToken).ConfigureAwait(false);
-        return JsonSerializer.Deserialize(((ServiceAnswer.Result)answer).Json.Span, ContractOf<TResult>())!;
+        return AnswerReader.Read(((ServiceAnswer.Result)answer).Json.Span, ContractOf<TResult>())!;
     }
 
     public async ValueTask<EventPosition> GetNewestPositionAsync(CancellationToken cancellationToken = default) =>
@@ -90,7 +90,7 @@ internal sealed class ServiceClient(IServiceChannel channel, JsonSerializerOptio
         ReadOnlyMemory<byte> reply = await channel.SendAsync(name, idempotencyKey ?? "", Write(name, command), cancellationToken).ConfigureAwait(false);
         try
         {
-            return JsonSerializer.Deserialize(reply.Span, replies)!;
+            return AnswerReader.Read(reply.Span, replies)!;
         }
         catch (JsonException unfit)
         {
