@@ -118,11 +118,12 @@ for package in "${usual_cache%/}"/*/; do
 done
 export NUGET_FALLBACK_PACKAGES=$work/others
 
-# publish NAME PROPERTY PROGRAM PACKAGE
+# publish NAME PROPERTY PROGRAM PACKAGE [SOURCE]
 publish() {
   local name=$1 directory=$work/$1
   mkdir "$directory"
   cp "$root/.ci/$3" "$directory/Program.cs"
+  [ -z "${5:-}" ] || cp "$root/.ci/$5" "$directory/"
   cat >"$directory/$name.csproj" <<XML
 <Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
@@ -149,9 +150,9 @@ JSON
 # These take minutes, so they are compiled while the other programs are built and run. With job control they get a process group, which a failure can end.
 set -m
 (
-  [ "${NATIVE:-}" = no ] || publish native PublishAot trimmed-program.cs DEngine
+  [ "${NATIVE:-}" = no ] || publish native PublishAot trimmed-program.cs DEngine native-rules.cs
   [ "${NATIVE:-}" = no ] || publish remote PublishAot client-program.cs DEngine.Extensions.Hosting
-  [ -z "${TRIMMED:-}" ] || publish trimmed PublishTrimmed trimmed-program.cs DEngine
+  [ -z "${TRIMMED:-}" ] || publish trimmed PublishTrimmed trimmed-program.cs DEngine native-rules.cs
 ) </dev/null >"$work/publisher.out" 2>&1 &
 publisher=$!
 set +m
