@@ -38,7 +38,7 @@ export PATH := $(PATH):$(CURDIR)/artifacts/tools/usr/bin:$(CURDIR)/artifacts/too
 .DEFAULT_GOAL := build
 # Two targets would compile the same libraries at once.
 .NOTPARALLEL:
-.PHONY: build server simulator dist packages test test-unit release-check test-long test-store test-etcd test-kubernetes test-update test-platforms coverage tidy api format bench bench-etcd bench-check bench-services bench-archive bench-large bench-flat bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants torture rounds limits soak fuzz clean help
+.PHONY: build server simulator dist packages test test-unit release-check test-long test-store test-etcd test-kubernetes test-update test-platforms coverage tidy api format bench bench-etcd bench-check bench-services bench-calls bench-archive bench-large bench-flat bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants torture rounds limits soak fuzz clean help
 .PHONY: start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean-log-db perf-cluster console-cluster tokio-console-cluster
 
 build: ## the server and the simulator: dist/dengine, dist/dengine-sim; NATIVE=no is quicker, and needs the runtime
@@ -151,6 +151,9 @@ bench-check: server ## fails if a figure is worse than that of RELEASE=0.4.0 by 
 bench-services: ## a service's commands beside puts, 100,000 timers, and a JsonStateMachine beside RELEASE=0.4.0; four minutes
 	@releases=$$(.ci/build-released.sh $(or $(RELEASE),0.4.0)) && \
 	dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- services "$$releases/$(or $(RELEASE),0.4.0)"
+
+bench-calls: ## a service's calls to the outside world: their rate, and 100,000 of them at rest; four minutes
+	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- calls
 
 bench-archive: server ## puts with an archive in a directory over those without, by turns; then the replay of that archive; 3 GB of disk
 	@archive=$$(mktemp -d) && trap 'rm -rf "$$archive"' EXIT && \

@@ -45,6 +45,8 @@ switch (args)
         return await ClusterCommand.UntilInterruptedAsync(stop => RestartCommand.RunAsync(executable, count, stop));
     case ["services", .. string[] release] when release.Length <= 1:
         return await ClusterCommand.UntilInterruptedAsync(stop => ServicesCommand.RunAsync(release.FirstOrDefault(), stop));
+    case ["calls"]:
+        return await ClusterCommand.UntilInterruptedAsync(ServicesCommand.RunCallsAsync);
     case ["replay", string archive]:
         return await ReplayCommand.RunAsync(archive);
     case ["state"]:
@@ -75,6 +77,7 @@ switch (args)
             profile EXECUTABLE DIRECTORY SECONDS
                                           records three servers under load with dotnet-trace, as speedscope files
             restart EXECUTABLE [ENTRIES]  how long nodes take to serve again with so many entries (1,000,000) behind their snapshot
+            calls                         a service's calls to the outside world: their rate, and 100,000 of them at rest
             services [RELEASE_DIRECTORY]  a service's commands beside puts, 100,000 timers at rest and due at once, and a JsonStateMachine beside that release's
             replay DIRECTORY              entries that a restore from that archive replays in a second
             state                         what a key costs the two key-value stores, in bytes of memory and in time

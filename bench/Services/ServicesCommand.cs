@@ -11,6 +11,8 @@ internal static class ServicesCommand
     private const string Name = "values";
     private const int Timers = 100_000, TimersPerCommand = 500, Connections = 10;
 
+    private static readonly string[] Columns = ["figure", "measured", "reference", "ratio", "reference over itself"];
+
     /// <summary>0 if every timer has fired without an election, else 1.</summary>
     /// <param name="release">The directory of a release's libraries; null: none is compared.</param>
     /// <param name="cancellationToken">Ends the run.</param>
@@ -25,9 +27,18 @@ internal static class ServicesCommand
             () => RestAfterAsync(first => service.SendAsync(new SetTimers(first, TimersPerCommand, TimeSpan.FromDays(1)), cancellationToken).AsTask(), cancellationToken),
             () => RestAfterAsync(first => service.SendAsync(new CancelTimers(first, TimersPerCommand), cancellationToken).AsTask(), cancellationToken),
             cancellationToken));
-        MarkdownTable.Write(["figure", "measured", "reference", "ratio", "reference over itself"], rows, textColumns: 1);
+        MarkdownTable.Write(Columns, rows, textColumns: 1);
         Console.WriteLine();
         return await FireAllAsync(cluster, service, cancellationToken) ? 0 : 1;
+    }
+
+    public static async Task<int> RunCallsAsync(CancellationToken cancellationToken)
+    {
+        (string[] rest, string rate) = await CallFigures.MeasureAsync(cancellationToken);
+        MarkdownTable.Write(Columns, [rest], textColumns: 1);
+        Console.WriteLine();
+        Console.WriteLine(rate);
+        return 0;
     }
 
     private static Task<EmbeddedCluster> StartAsync(CancellationToken cancellationToken) =>
@@ -64,14 +75,11 @@ internal static class ServicesCommand
         }
     }
 
-    /// <summary>Changes all timers, lets the replicas compare their states, and then measures.</summary>
+    /// <summary>Changes all timers, and then measures.</summary>
     private static async Task<double> RestAfterAsync(Func<int, Task> changeFrom, CancellationToken cancellationToken)
     {
         for (int first = 0; first < Timers; first += TimersPerCommand) await changeFrom(first);
-        await Task.Delay(TimeSpan.FromSeconds(6), cancellationToken);
-        (TimeSpan before, long begun) = (Environment.CpuUsage.TotalTime, Stopwatch.GetTimestamp());
-        await Task.Delay(TimeSpan.FromSeconds(4), cancellationToken);
-        return (Environment.CpuUsage.TotalTime - before).TotalMilliseconds / Stopwatch.GetElapsedTime(begun).TotalSeconds;
+        return await Rest.MeasureAsync(cancellationToken);
     }
 
     private static async Task<bool> FireAllAsync(EmbeddedCluster cluster, IServiceClient service, CancellationToken cancellationToken)

@@ -1,0 +1,90 @@
+using System.Diagnostics;
+using DEngine.Bench.Cluster;
+using DEngine.Bench.Statistics;
+
+namespace DEngine.Bench.Services;
+
+/// <summary>The figures of calls to the outside world, on three engines in this process. It is also the bank.</summary>
+internal sealed class CallFigures : ICallHandler<Charge, int>
+{
+    private const string Name = "billing";
+    private const int Concurrency = 200, CallsPerTurn = 4_000, Turns = 5, Waiting = 100_000, CallsPerCommand = 500;
+
+    /// <summary>The number of the call that always fails.</summary>
+    private const int Cursed = -1;
+
+    private static readonly TimeSpan CallTime = TimeSpan.FromMilliseconds(200), LookPause = TimeSpan.FromMilliseconds(5);
+
+    private volatile bool _isDown;
+    private volatile bool _isSlow;
+    private int _made;
+    private int _failures;
+
+    public async Task<int> CallAsync(Charge request, CallAttempt attempt, CancellationToken cancellationToken)
+    {
+        if (_isSlow) await Task.Delay(CallTime, cancellationToken);
+        if (!_isDown && request.Number != Cursed) return request.Number;
+        Interlocked.Increment(ref _failures);
+        throw new IOException("The bank does not answer.");
+    }
+
+    /// <returns>A row like those of <see cref="Pairing"/>, and a sentence about the rate.</returns>
+    public static async Task<(string[] Rest, string Rate)> MeasureAsync(CancellationToken cancellationToken)
+    {
+        var figures = new CallFigures();
+        var handlers = new CallHandlers().Add(figures, new CallHandlerOptions { Concurrency = Concurrency });
+        await using EmbeddedCluster cluster = await EmbeddedCluster.StartAsync(
+            new EngineServices { StateMachines = { [Name] = () => new BillingService() }, Calls = { [Name] = handlers } }, cancellationToken);
+        EmbeddedEngine leader = cluster.Engines[0];
+        string[] rest = await Pairing.CompareAsync(
+            $"CPU at rest in ms a second, with {Waiting:N0} calls that wait for a bank that is down over without", warmUps: 1, rounds: 3, Enumerable.Average,
+            () => figures.RestInOutageAsync(leader, cancellationToken), () => figures.RestAsync(leader, cancellationToken), cancellationToken);
+        return (rest, await figures.MeasureRateAsync(leader, cancellationToken));
+    }
+
+    private async Task<double> RestInOutageAsync(EmbeddedEngine leader, CancellationToken cancellationToken)
+    {
+        if (!_isDown)
+        {
+            (_isDown, _failures) = (true, 0);
+            await BillAsync(leader, Waiting, cancellationToken);
+            while (Volatile.Read(ref _failures) < Waiting) await Task.Delay(LookPause, cancellationToken);
+        }
+
+        return await Rest.MeasureAsync(cancellationToken);
+    }
+
+    private async Task<double> RestAsync(EmbeddedEngine leader, CancellationToken cancellationToken)
+    {
+        await UntilAnsweredAsync(leader, cancellationToken);
+        return await Rest.MeasureAsync(cancellationToken);
+    }
+
+    private async Task<string> MeasureRateAsync(EmbeddedEngine leader, CancellationToken cancellationToken)
+    {
+        await UntilAnsweredAsync(leader, cancellationToken);
+        _isSlow = true;
+        await leader.Service(Name).SendAsync(new Bill(Cursed, 1), cancellationToken);
+        List<double> rates = [];
+        for (int turn = 0; turn < Turns; turn++)
+        {
+            long begun = Stopwatch.GetTimestamp();
+            await BillAsync(leader, CallsPerTurn, cancellationToken);
+            await UntilAnsweredAsync(leader, cancellationToken);
+            rates.Add(CallsPerTurn / Stopwatch.GetElapsedTime(begun).TotalSeconds);
+        }
+
+        return $"Calls of {CallTime.TotalMilliseconds} ms, {Concurrency} at a time, beside one that keeps failing: {Estimate.OfMean(rates)} are answered in a second.";
+    }
+
+    private async Task BillAsync(EmbeddedEngine leader, int count, CancellationToken cancellationToken)
+    {
+        for (int end = _made + count; _made < end; _made += CallsPerCommand) await leader.Service(Name).SendAsync(new Bill(_made, CallsPerCommand), cancellationToken);
+    }
+
+    private async Task UntilAnsweredAsync(EmbeddedEngine leader, CancellationToken cancellationToken)
+    {
+        _isDown = false;
+        for (BillingService local = leader.StateMachine<BillingService>().Local; local.State < _made;) await Task.Delay(LookPause, cancellationToken);
+    }
+}
