@@ -17,7 +17,13 @@ internal static class Application
         using LineWriter lines = new(Console.Out, file: null);
         using LoggerFactory loggers = new([new NodeLogProvider(lines, LogLevel.Information)]);
         TaskCompletionSource<Exception> fatal = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        EngineServices services = new() { StateMachines = { [Ledger.ServiceName] = () => new Ledger() }, LoggerFactory = loggers, OnFatal = error => fatal.TrySetResult(error) };
+        EngineServices services = new()
+        {
+            StateMachines = { [Ledger.ServiceName] = () => new Ledger() },
+            Calls = { [Ledger.ServiceName] = new CallHandlers().Add<Ledger.Shout, long>(Ledger.AnswerAsync, new() { Concurrency = 64 }) },
+            LoggerFactory = loggers,
+            OnFatal = error => fatal.TrySetResult(error),
+        };
         await using EmbeddedEngine engine = await EmbeddedEngine.StartAsync(config, services.WithEtcdApi());
         await Console.Error.WriteLineAsync($"this node has to stop: {await fatal.Task}");
         return 1;

@@ -10,16 +10,35 @@ internal sealed class Ledger : ReplicatedService<Ledger.Head>
     {
         AddCommand<Enter, Head>((head, enter, context) =>
         {
-            if (enter.DelayMs > 0) context.Schedule($"{enter.Number}", TimeSpan.FromMilliseconds(enter.DelayMs), new Echo(enter.Number));
+            if (enter.DelayMs > 0) AskForEcho(enter, context);
             Head next = Add(head, enter.Number, enter.DelayMs > 0 ? 1 : 0, context);
             return (next, next);
         }).Expose();
         AddTimer<Echo>((head, echo, context) => Add(head, -echo.Number, -1, context));
+        AddCall<Shout, long>((head, _, result, context) => Add(head, result.Answer, -1, context));
         AddQuery<ReadHead, Head>((head, _) => head).Expose();
         AddEvent<Entered>().Expose();
     }
 
     public static long Chain(long hash, long number) => unchecked((hash * 1_000_003) + number);
+
+    public static EchoKind EchoOf(long number) => (EchoKind)(Math.Abs(number) % 3);
+
+    /// <summary>The outside world. It takes the command's delay, and fails at first for some calls.</summary>
+    public static async Task<long> AnswerAsync(Shout shout, CallAttempt attempt, CancellationToken cancellationToken)
+    {
+        if (attempt.Number <= shout.Number % 4) throw new IOException("No one answers yet.");
+        await Task.Delay(shout.DelayMs, cancellationToken);
+        return -long.Parse(attempt.Key, System.Globalization.CultureInfo.InvariantCulture);
+    }
+
+    private static void AskForEcho(Enter enter, Core.StateMachine.ApplyContext context)
+    {
+        string key = $"{enter.Number}";
+        if (EchoOf(enter.Number) == EchoKind.Call) context.Call(key, new Shout(enter.Number, enter.DelayMs));
+        else if (EchoOf(enter.Number) == EchoKind.Date) context.ScheduleAt(key, enter.Date, new Echo(enter.Number));
+        else context.Schedule(key, TimeSpan.FromMilliseconds(enter.DelayMs), new Echo(enter.Number));
+    }
 
     private static Head Add(Head head, long number, int timers, Core.StateMachine.ApplyContext context)
     {
@@ -27,12 +46,21 @@ internal sealed class Ledger : ReplicatedService<Ledger.Head>
         return new Head(head.Count + 1, Chain(head.Hash, number), head.Timers + timers);
     }
 
+    internal enum EchoKind
+    {
+        Delay,
+        Date,
+        Call,
+    }
+
     internal sealed record Head(long Count, long Hash, int Timers);
 
-    /// <summary>With a delay, a timer enters the negative number afterwards.</summary>
-    internal sealed record Enter(long Number, int DelayMs) : ICommand<Head>;
+    /// <summary>With a delay, a timer or a call enters the negative number afterwards. The number says which.</summary>
+    internal sealed record Enter(long Number, int DelayMs, DateTimeOffset Date) : ICommand<Head>;
 
     internal sealed record Echo(long Number);
+
+    internal sealed record Shout(long Number, int DelayMs) : ICall<long>;
 
     internal sealed record ReadHead : IQuery<Head>;
 

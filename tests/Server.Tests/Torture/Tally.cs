@@ -12,12 +12,13 @@ internal sealed class Tally
     public static readonly (string Group, string Name) UnknownWrites = ("revisions", "by a write with an unknown outcome"), LeaseEnds = ("revisions", "by the end of a lease");
 
     public static readonly (string Group, string Name) Timers = ("service", "timers fired"), Compactions = ("history", "compactions by callers");
+    public static readonly (string Group, string Name) DatedTimers = ("service", "dated timers fired"), Calls = ("service", "calls answered");
 
     private readonly ConcurrentDictionary<(string Group, string Name), long> _counts = [];
     private readonly ConcurrentDictionary<(CallKind Kind, Face Face), long> _judged = [];
 
     /// <summary>What a long run must have met beside its answers and faults.</summary>
-    public static IEnumerable<(string Group, string Name)> Rarities => [UnknownWrites, LeaseEnds, Timers, Compactions];
+    public static IEnumerable<(string Group, string Name)> Rarities => [UnknownWrites, LeaseEnds, Timers, DatedTimers, Calls, Compactions];
 
     public long Judged => _judged.Values.Sum();
 

@@ -1,7 +1,7 @@
 namespace DEngine.Server.Tests.Torture.Judging;
 
 /// <summary>One event of the <see cref="Ledger"/> as its reader has seen it.</summary>
-/// <param name="Number">Of the command's call; negative for that command's timer.</param>
+/// <param name="Number">Of the command's call; negative for that command's timer or call.</param>
 /// <param name="SeenAt">It was committed by then.</param>
 internal readonly record struct LedgerEntry(long Number, TimeSpan SeenAt);
 
@@ -27,7 +27,7 @@ internal static class LedgerJudge
             if (number > 0 && (count <= call.Floor || (call.Answer.Outcome == Outcome.Done && count != call.Answer.Revision)))
                 throw new WrongAnswerException("a command is out of order", call, $"the entry of its reply, above {call.Floor}", $"entry {count}");
             if (number > 0 && call.Duration > TimeSpan.Zero) timers.Add(number, call);
-            if (number < 0) tally.Add(Tally.Timers);
+            if (number < 0) tally.Add(Ledger.EchoOf(number) switch { Ledger.EchoKind.Call => Tally.Calls, Ledger.EchoKind.Date => Tally.DatedTimers, _ => Tally.Timers });
             heads.Add(new Ledger.Head(count, Ledger.Chain(heads[^1].Hash, number), timers.Count));
         }
 

@@ -8,6 +8,9 @@ namespace DEngine.Server.Tests.Torture.Load;
 /// <summary>Sends commands and queries to the service, natively or over HTTP, and records them.</summary>
 internal sealed class LedgerCaller(Link link, History history, Random random)
 {
+    /// <summary>The cluster's date may be ahead of this machine's clock by a part of this.</summary>
+    private static readonly TimeSpan DateError = TimeSpan.FromMilliseconds(250);
+
     public Task<Answer> CallAsync() => random.Next(3) == 0 ? QueryAsync() : EnterAsync();
 
     public async Task<Answer> QueryAsync()
@@ -22,7 +25,7 @@ internal sealed class LedgerCaller(Link link, History history, Random random)
     {
         int delayMs = random.Next(4) == 0 ? random.Next(1, 3000) : 0;
         Call call = Begin(CallKind.Command, TimeSpan.FromMilliseconds(delayMs));
-        Ledger.Enter command = new(call.Number, delayMs);
+        Ledger.Enter command = new(call.Number, delayMs, DateTimeOffset.UtcNow + call.Duration + DateError);
         Answer answer = await SendAsync();
         if (answer.Outcome == Outcome.Unknown && link.Wire is DEngineClient && await SendAsync() is { Outcome: Outcome.Done } repeat) answer = repeat;
         return End(call, answer);
