@@ -173,6 +173,9 @@ says store 'offer: Delete'
 types=1 block=2 program service docs/guides/services.md Microsoft.NET.Sdk "DEngine=$version" "Microsoft.Extensions.Hosting=$newest_hosting"
 says service 'book 7 is overdue, ada has it'
 
+types=1 block=2 program calls docs/guides/calls.md Microsoft.NET.Sdk "DEngine=$version" "Microsoft.Extensions.Hosting=$newest_hosting"
+says calls 'order 7 is paid, receipt for invoice/7'
+
 program machine docs/guides/state-machines.md Microsoft.NET.Sdk "DEngine=$version" "Microsoft.Extensions.Hosting=$newest_hosting"
 says machine 'bob: False, seat 7: ada'
 
