@@ -1,7 +1,7 @@
 namespace DEngine.Core.Pacing;
 
 /// <summary>A call of a state machine on the loop.</summary>
-/// <param name="Member">The name of the member of <see cref="StateMachine.IStateMachine"/>.</param>
+/// <param name="Member">The name of the member of <see cref="StateMachine.IVersionedStateMachine"/>.</param>
 /// <param name="Machine">The state machine's name; null: all of them are called, one after the other.</param>
 /// <param name="Index">The entry that the call is about; 0: none.</param>
 internal readonly record struct MachineCall(string Member, string? Machine, long Index);

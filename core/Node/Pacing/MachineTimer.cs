@@ -1,5 +1,6 @@
 using DEngine.Core.Nodes;
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Client;
@@ -56,7 +57,9 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
     public ApplyStatus Apply(Applier applier, in Entry entry, out ReadOnlySpan<byte> reply)
     {
         if (entry.Kind != EntryKind.Command || CostOf(entry.Payload.Span) is not { } cost) return applier.Apply(entry, out reply);
-        Begin(nameof(IStateMachine.Apply), entry.Index, cost.Name);
+        MachineControl.OfMachine? control = ControlIn(entry.Payload.Span);
+        string member = control is MachineControl.Raise ? nameof(IVersionedStateMachine.OnVersionRaised) : nameof(IStateMachine.Apply);
+        Begin(member, entry.Index, control?.Name ?? NameOf(cost));
         ApplyStatus status = applier.Apply(entry, out reply);
         TimeSpan took = End();
         _applying += took;
@@ -68,7 +71,7 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
     public Refusal? RefusalOf(Applier applier, ReadOnlySpan<byte> payload)
     {
         if (CostOf(payload) is not { } cost) return applier.RefusalOf(payload);
-        Begin(nameof(IStateMachine.CanApply), index: 0, cost.Name);
+        Begin(nameof(IStateMachine.CanApply), index: 0, NameOf(cost));
         Refusal? refusal = applier.RefusalOf(payload);
         _checking += End();
         return refusal;
@@ -92,6 +95,12 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
         Begin(member, index, machine: null);
         return new Scope(this);
     }
+
+    /// <summary>A command about a state machine, such as a raise, has the empty name in its prefix, and that of its state machine inside.</summary>
+    private static MachineControl.OfMachine? ControlIn(ReadOnlySpan<byte> payload) =>
+        MachineControl.TryRead(payload[SessionEnvelope.HeaderSize..]) as MachineControl.OfMachine;
+
+    private static string? NameOf(MachineCost cost) => cost.Name.Length > 0 ? cost.Name : null;
 
     private void Begin(string member, long index, string? machine)
     {

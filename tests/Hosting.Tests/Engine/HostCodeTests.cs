@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using System.Globalization;
+using DEngine.Core.StateMachine;
 using DEngine.Engine;
 using Microsoft.Extensions.Logging;
 
@@ -88,6 +89,40 @@ public sealed partial class HostCodeTests
         await cluster.UntilLoggedAsync($" ms by Apply of the state machine \"bank\" at entry {entry}.");
     }
 
+    [Fact]
+    public async Task A_raise_that_holds_the_loop_up_is_named_with_its_state_machine()
+    {
+        using var goOn = new ManualResetEventSlim();
+        await using var cluster = new EngineCluster(1) { RequestTimeout = EngineCluster.Patience };
+        cluster.StateMachines["till"] = () => new SlowToRaise(version: 1, goOn);
+        await (await cluster.StartNodeAsync(1)).Service("till").SendAsync(new Sell());
+        await cluster.StopNodeAsync(1);
+        cluster.StateMachines["till"] = () => new SlowToRaise(version: 2, goOn);
+        EmbeddedEngine engine = await cluster.StartNodeAsync(1);
+        await EngineCluster.UntilAsync(async () => (await engine.GetStateMachinesAsync()).Single().Members.Single().Version == 2);
+
+        Task raise = engine.RaiseVersionAsync("till");
+        await cluster.UntilLoggedAsync("OnVersionRaised of the state machine \"till\" at entry ");
+        goOn.Set();
+        await raise;
+    }
+
     [LoggerMessage(1, LogLevel.Information, "{Number}")]
     private static partial void Line(ILogger logger, int number);
+
+    private sealed record Sell : ICommand<int>;
+
+    private sealed class SlowToRaise : ReplicatedService<int>
+    {
+        private readonly ManualResetEventSlim _goOn;
+
+        public SlowToRaise(int version, ManualResetEventSlim goOn)
+            : base(0, version)
+        {
+            _goOn = goOn;
+            AddCommand<Sell, int>((sold, _, _) => (sold + 1, sold + 1));
+        }
+
+        protected override int OnVersionRaised(int state, int previousVersion, ApplyContext context) => _goOn.Wait(EngineCluster.Patience) ? state : 0;
+    }
 }
