@@ -13,7 +13,7 @@ public sealed class CultureTests
         Use(new StringBuilder().Append(order.Weight)); // DENGINE007
         Use(new StringBuilder().Append($"{order.Weight} kg")); // DENGINE007
         Use(decimal.Parse(order.Name)); // DENGINE007
-        Use(DateTime.TryParse(order.Name, out _)); // DENGINE007
+        Use(DateOnly.TryParse(order.Name, out _)); // DENGINE007
         Use(Convert.ToDouble(order.Name)); // DENGINE007
         Use(order.Name.ToUpper()); // DENGINE007
         Use(order.Price.ToString(CultureInfo.CurrentCulture)); // DENGINE007

@@ -106,6 +106,34 @@ public sealed class HashOrderTests
         """));
 
     [Fact]
+    public Task A_tie_warns_if_items_can_share_the_key_and_more_than_the_key_is_used() => AssertMarkedAsync(Machine("""
+        var bids = ImmutableDictionary<string, Bid>.Empty.Add("a", new Bid("a", 1, 1, DayOfWeek.Monday, context.UtcNow.AddDays(1), default));
+        Use(bids.Values.MaxBy(bid => bid.Price).Buyer); // DENGINE006
+        Use(bids.OrderBy(pair => pair.Value.Day).First()); // DENGINE006
+        Use(bids.Values.OrderBy(bid => bid.Due).Select(bid => bid.Buyer).ToList()); // DENGINE006
+        Bid winner = bids.Values.MinBy(bid => bid.Buyer.Length); // DENGINE006
+        Use(winner?.Buyer);
+        Use(bids.Values.OrderBy(bid => bid.Serial).ToList()); // DENGINE010
+        Use(bids.Values.OrderBy(bid => bid.Slot).ToList()); // DENGINE010
+        Use(bids.MaxBy(pair => pair.Value.Price).Value.Price); // DENGINE010
+        Use(bids.Values.OrderBy(bid => bid.Price).Take(3).Sum(bid => bid.Price)); // DENGINE010
+        Use(bids.Values.OrderBy(bid => bid.Price).Count()); // DENGINE010
+        Bid best = bids.Values.MaxBy(bid => bid.Price); // DENGINE010
+        if (best is not null && best != null) Use(best?.Price);
+        Use(bids.Values.OrderBy(bid => bid.Price).ThenBy(bid => bid.Serial).First());
+        """, "record Bid(string Buyer, int Price, long Serial, DayOfWeek Day, DateTimeOffset Due, DateTime Slot);"));
+
+    [Fact]
+    public Task A_parallel_query_warns_if_its_order_reaches_a_result() => AssertMarkedAsync(Machine("""
+        Use(order.Tags.AsParallel().Select(tag => tag.Length).ToList()); // DENGINE006
+        Use(order.Tags.AsParallel().Sum(tag => tag.Length * 0.1)); // DENGINE006
+        System.Threading.Tasks.Parallel.ForEach(order.Tags, Use); // DENGINE010
+        Use(order.Tags.AsParallel().AsOrdered().Select(tag => tag.Length).ToList());
+        Use(order.Tags.AsParallel().WithDegreeOfParallelism(2).Where(tag => tag != "").Sum(tag => tag.Length));
+        Use(order.Tags.AsParallel().Select(tag => tag.Length).OrderBy(length => length).ToList());
+        """));
+
+    [Fact]
     public Task A_dictionary_in_the_state_warns_if_it_loses_items() => AssertMarkedAsync($$"""
         class Queue : IStateMachine
         {

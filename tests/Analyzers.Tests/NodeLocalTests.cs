@@ -50,6 +50,41 @@ public sealed class NodeLocalTests
         """, "public DEngineClient Store { get; init; } public IConfiguration Settings { get; init; }"));
 
     [Fact]
+    public Task Parsing_warns_if_a_text_can_get_the_zone_of_the_node() => AssertMarkedAsync(Machine("""
+        Use(DateTimeOffset.Parse(order.Name, CultureInfo.InvariantCulture)); // DENGINE008
+        Use(DateTimeOffset.Parse("2026-03-01")); // DENGINE008
+        Use(DateTimeOffset.TryParseExact(order.Name, "yyyy-MM-dd", null, DateTimeStyles.None, out _)); // DENGINE008
+        Use(DateTimeOffset.Parse((string)reply[0])); // DENGINE010
+        Use(DateTime.Parse(order.Name)); // DENGINE010
+        Use(DateTimeOffset.Parse(order.Name, null, DateTimeStyles.AssumeUniversal));
+        Use(DateTimeOffset.Parse("2026-03-01T08:00:00+01:00") - DateTimeOffset.Parse("2026-03-01T08:00Z"));
+        Use(DateTimeOffset.ParseExact(order.Name, "yyyy-MM-dd HH:mmzzz", null));
+        Use(DateTime.Parse(order.Name, null, DateTimeStyles.AdjustToUniversal) - DateTime.ParseExact(order.Name, "yyyy-MM-dd", null));
+        """));
+
+    [Fact]
+    public Task An_injected_interface_warns_if_its_signature_shows_a_hazard_and_is_a_suggestion_otherwise() => AssertMarkedAsync(Machine("""
+        Use(World.UtcNow); // DENGINE004
+        Use(World.NextId()); // DENGINE005
+        Use(World.RateAsync("EUR").Result); // DENGINE008
+        Use(Reloaded.CurrentValue); // DENGINE008
+        Use(World.Tax(order.Price)); // DENGINE010
+        _ = World.RateAsync("EUR"); // DENGINE010
+        Use(Fixed.Value + Prices["tea"] + Names.Contains("a") + Names.Count() + Rule.Fee() + log.IsEnabled(LogLevel.Debug));
+        Use(((IWorld)reply[0]).UtcNow);
+        """, """
+        public interface IWorld { DateTime UtcNow { get; } Guid NextId(); System.Threading.Tasks.Task<int> RateAsync(string of); int Tax(decimal price); }
+        public interface IRule { int Fee(); }
+        class Flat : IRule { public int Fee() => 1; }
+        public IWorld World { get; init; }
+        public IRule Rule { get; init; }
+        public IReadOnlyDictionary<string, int> Prices { get; init; }
+        public IImmutableSet<string> Names { get; init; }
+        public Microsoft.Extensions.Options.IOptionsMonitor<string> Reloaded { get; init; }
+        public Microsoft.Extensions.Options.IOptions<string> Fixed { get; init; }
+        """));
+
+    [Fact]
     public Task Logs_metrics_and_the_texts_of_exceptions_may_differ() => AssertMarkedAsync(Machine("""
         long start = Stopwatch.GetTimestamp();
         var watch = Stopwatch.StartNew();

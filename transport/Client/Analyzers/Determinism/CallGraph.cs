@@ -5,11 +5,14 @@ using Microsoft.CodeAnalysis.Operations;
 namespace DEngine.Analyzers.Determinism;
 
 /// <summary>Visits the project's code that entry points reach. It goes breadth first, so each member is visited once, by its shortest path.</summary>
-internal sealed class CallGraph(ProjectIndex project, SharedFields fields, Logging logging)
+internal sealed class CallGraph(ProjectIndex project, SharedFields fields, Logging logging, Dispatch dispatch)
 {
     private readonly HashSet<ISymbol> _reached = new(SymbolEqualityComparer.Default);
-    private readonly Dictionary<ISymbol, HashSet<ISymbol>> _receiverTypes = new(SymbolEqualityComparer.Default);
     private readonly Queue<(ISymbol Member, CallPath Path)> _pending = new();
+    private readonly ImplicitCalls _implicit = new(project, dispatch);
+
+    /// <summary>Its logging is its own, because that remembers answers which it gives before all reads of fields are known.</summary>
+    private readonly TextCalls _texts = new(dispatch, new Logging(project, fields));
 
     public IEnumerable<(IOperation Operation, CallPath Path)> Visit(IEnumerable<IMethodSymbol> entryPoints)
     {
@@ -21,7 +24,7 @@ internal sealed class CallGraph(ProjectIndex project, SharedFields fields, Loggi
         // An override in a subclass replaces an entry point without being one by itself.
         foreach ((ISymbol entryPoint, _) in _pending.ToArray())
         {
-            foreach (IMethodSymbol replacement in Overrides((IMethodSymbol)entryPoint, entryPoint.ContainingType))
+            foreach (IMethodSymbol replacement in dispatch.Overrides((IMethodSymbol)entryPoint, entryPoint.ContainingType))
             {
                 if (_reached.Add(replacement.OriginalDefinition)) _pending.Enqueue((replacement, new CallPath(replacement)));
             }
@@ -30,15 +33,21 @@ internal sealed class CallGraph(ProjectIndex project, SharedFields fields, Loggi
         while (_pending.Count > 0)
         {
             (ISymbol member, CallPath path) = _pending.Dequeue();
+            Reach(_texts.InGenerated(member), path);
             foreach (IOperation operation in CodeOf(member).SelectMany(code => code.Walk(IsSkipped)))
             {
                 yield return (operation, path);
-                foreach (ISymbol? callee in Callees(operation))
-                {
-                    if (callee is not null && callee.IsInSource(project.Compilation) && _reached.Add(callee.OriginalDefinition))
-                        _pending.Enqueue((callee, path.Then(callee)));
-                }
+                Reach(Callees(operation).Concat(_implicit.In(operation)).Concat(_texts.In(operation)), path);
             }
+        }
+    }
+
+    private void Reach(IEnumerable<ISymbol?> callees, CallPath path)
+    {
+        foreach (ISymbol? callee in callees)
+        {
+            if (callee is not null && callee.IsInSource(project.Compilation) && _reached.Add(callee.OriginalDefinition))
+                _pending.Enqueue((callee, path.Then(callee)));
         }
     }
 
@@ -55,18 +64,11 @@ internal sealed class CallGraph(ProjectIndex project, SharedFields fields, Loggi
 
     private IEnumerable<ISymbol?> Callees(IOperation operation) => operation switch
     {
-        IInvocationOperation call => Targets(call.TargetMethod, call.Instance).Concat(Callbacks(call)),
-        IMethodReferenceOperation reference => Targets(reference.Method, reference.Instance),
-        IObjectCreationOperation creation => Construction(creation).Concat(Callbacks(creation)),
+        IInvocationOperation call => dispatch.Targets(call.TargetMethod, call.Instance).Concat(Callbacks(call)),
+        IMethodReferenceOperation reference => dispatch.Targets(reference.Method, reference.Instance),
+        IObjectCreationOperation creation => Callbacks(creation).Prepend(creation.Constructor),
         IPropertyReferenceOperation reference => Accessors(reference).Concat(Initialized(reference)),
         IFieldReferenceOperation reference => Initialized(reference),
-        IBinaryOperation binary => [binary.OperatorMethod],
-        IUnaryOperation unary => [unary.OperatorMethod],
-        ICompoundAssignmentOperation compound => [compound.OperatorMethod],
-        IIncrementOrDecrementOperation step => [step.OperatorMethod],
-        IConversionOperation conversion => [conversion.OperatorMethod],
-        IInterpolationOperation hole => MethodsOf(hole.Expression.WithoutConversions().Type, "ToString"),
-        IForEachLoopOperation loop => MethodsOf(loop.Collection.WithoutConversions().Type, "GetEnumerator"),
         _ => [],
     };
 
@@ -84,75 +86,18 @@ internal sealed class CallGraph(ProjectIndex project, SharedFields fields, Loggi
 
     private IEnumerable<ISymbol> Accessors(IPropertyReferenceOperation reference)
     {
-        IEnumerable<ISymbol> getters = reference.IsAssigned() ? [] : Targets(reference.Property.GetMethod, reference.Instance);
-        bool isWritten = reference.Parent is IIncrementOrDecrementOperation || (reference.Parent as IAssignmentOperation)?.Target == reference;
-        return isWritten ? getters.Concat(Targets(reference.Property.SetMethod, reference.Instance)) : getters;
-    }
-
-    /// <summary>The constructor, and the initializers of those members that the creation does not set itself.</summary>
-    private IEnumerable<ISymbol?> Construction(IObjectCreationOperation creation)
-    {
-        yield return creation.Constructor;
-        HashSet<string?> given = [.. creation.Initializer?.Initializers.Select(static set => (set as ISimpleAssignmentOperation)?.Target.Member()?.Name) ?? []];
-        bool callsBaseImplicitly = false;
-        foreach (INamedTypeSymbol type in creation.Type.AndBases().TakeWhile(type => type.IsInSource(project.Compilation)))
-        {
-            IMethodSymbol? parameterless = type.InstanceConstructors.FirstOrDefault(static constructor => constructor.Parameters.IsEmpty);
-            if (callsBaseImplicitly) yield return parameterless;
-            callsBaseImplicitly = parameterless is { IsImplicitlyDeclared: true };
-            foreach (ISymbol member in type.GetMembers())
-            {
-                if (member is IFieldSymbol or IPropertySymbol && !member.IsStatic && !given.Contains(member.Name)) yield return member;
-            }
-        }
+        bool isDeconstructedInto = reference.Parent is ITupleOperation { Parent: IDeconstructionAssignmentOperation whole } parts && whole.Target == parts;
+        bool isWritten = isDeconstructedInto || reference.Parent is IIncrementOrDecrementOperation
+            || (reference.Parent as IAssignmentOperation)?.Target == reference;
+        IEnumerable<ISymbol> getters = reference.IsAssigned() ? [] : dispatch.Targets(reference.Property.GetMethod, reference.Instance);
+        return isWritten ? getters.Concat(dispatch.Targets(reference.Property.SetMethod, reference.Instance)) : getters;
     }
 
     /// <summary>The comparisons that .NET calls back while it sorts.</summary>
     private IEnumerable<ISymbol> Callbacks(IOperation call)
     {
         if (call.PassedArguments().FirstOrDefault(static argument => argument.Parameter?.Type.Name == "IComparer") is { } comparer && call.Passes("IComparer"))
-            return MethodsOf(comparer.Value.WithoutConversions().Type, "Compare");
-        return MethodsOf((call as IInvocationOperation)?.TargetMethod.SortKey(), "CompareTo");
-    }
-
-    private IEnumerable<ISymbol> MethodsOf(ITypeSymbol? type, string name) => type is not null && type.IsInSource(project.Compilation)
-        ? type.AndBases().SelectMany(ancestor => ancestor.GetMembers(name))
-        : [];
-
-    private IEnumerable<ISymbol> Targets(IMethodSymbol? method, IOperation? instance)
-    {
-        if (method is null) return [];
-        bool isVirtual = method.IsVirtual || method.IsAbstract || method.IsOverride;
-        if (!isVirtual || instance?.Syntax is BaseExpressionSyntax) return [method];
-        ITypeSymbol receiver = instance?.WithoutConversions().Type is INamedTypeSymbol known && !known.IsIn("System") ? known : method.ContainingType;
-
-        // Any type of the project could stand behind an object or an IEnumerable. Following them all would warn of code that no state machine runs.
-        return receiver.IsIn("System") ? [] : Overrides(method, receiver).Prepend(method);
-    }
-
-    /// <summary>What a virtual call can run on a receiver of this type. A second question about the same method and type gets an empty answer.</summary>
-    private IEnumerable<IMethodSymbol> Overrides(IMethodSymbol method, ITypeSymbol receiver)
-    {
-        IMethodSymbol declared = FirstDeclaration(method);
-        if (!_receiverTypes.TryGetValue(declared, out HashSet<ISymbol>? asked)) _receiverTypes[declared] = asked = new(SymbolEqualityComparer.Default);
-        if (!asked.Add(receiver.OriginalDefinition)) return [];
-        return project.SubtypesOf(receiver).Prepend(receiver).SelectMany(type => Implementations(declared, type));
-    }
-
-    private static IEnumerable<IMethodSymbol> Implementations(IMethodSymbol declared, ITypeSymbol type)
-    {
-        IEnumerable<IMethodSymbol> slots = declared.ContainingType.TypeKind != TypeKind.Interface ? [declared] : type.AllInterfaces
-            .SelectMany(face => face.GetMembers(declared.Name))
-            .Where(member => SymbolEqualityComparer.Default.Equals(member.OriginalDefinition, declared))
-            .Select(type.FindImplementationForInterfaceMember)
-            .OfType<IMethodSymbol>();
-        return slots.Select(slot => type.AndBases().SelectMany(ancestor => ancestor.GetMembers(slot.Name)).OfType<IMethodSymbol>()
-            .FirstOrDefault(candidate => SymbolEqualityComparer.Default.Equals(FirstDeclaration(candidate), FirstDeclaration(slot))) ?? slot);
-    }
-
-    private static IMethodSymbol FirstDeclaration(IMethodSymbol method)
-    {
-        while (method.OverriddenMethod is { } overridden) method = overridden;
-        return method.OriginalDefinition;
+            return dispatch.MethodsOf(comparer.Value.WithoutConversions().Type, "Compare");
+        return dispatch.MethodsOf((call as IInvocationOperation)?.TargetMethod.SortKey(), "CompareTo");
     }
 }

@@ -88,7 +88,7 @@ internal sealed class CultureUse(ProjectIndex project, MachineKind kind)
             case ("String", "Join" or "Concat") or ("StringBuilder", "AppendJoin") when method.TypeArguments.Length == 1:
                 return Finding.Of(Hazard.Formatting, method.ShortName(), FormatRisk(method.TypeArguments[0], format: null));
             case ("String", "Format" or "Join" or "Concat") or ("StringBuilder", "Append" or "AppendFormat") or ("Convert", "ToString"):
-                return call.Arguments.SelectMany(ValuesOf).Select(static value => CheckFormat(value)).FirstOrDefault(static finding => finding is not null);
+                return call.Arguments.SelectMany(Operations.Values).Select(static value => CheckFormat(value)).FirstOrDefault(static finding => finding is not null);
             case (_, "ToString") when call.Instance is { } value:
                 return CheckFormat(value, first);
             case (_, "AppendFormatted") when first is not null && !HasProvider(call):
@@ -97,13 +97,6 @@ internal sealed class CultureUse(ProjectIndex project, MachineKind kind)
                 return null;
         }
     }
-
-    private static IEnumerable<IOperation> ValuesOf(IArgumentOperation argument) => argument.Value.WithoutConversions() switch
-    {
-        IArrayCreationOperation { Initializer: { } items } => items.ElementValues,
-        { Kind: Operations.CollectionExpression } items => items.ChildOperations,
-        var value => [value],
-    };
 
     /// <summary>Whether the interpolated string around this part is formatted by a culture that the code names.</summary>
     private static bool HasProvider(IOperation part)

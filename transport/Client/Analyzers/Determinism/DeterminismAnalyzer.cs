@@ -42,10 +42,10 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
         CultureUse? culture = hasCultures ? new CultureUse(project, kind) : null;
 
         // The whole graph comes first, because the checks ask which fields the state machine reads.
-        foreach ((IOperation operation, CallPath path) in new CallGraph(project, fields, logging).Visit(entryPoints).ToList())
+        foreach ((IOperation operation, CallPath path) in new CallGraph(project, fields, logging, new Dispatch(project)).Visit(entryPoints).ToList())
         {
-            Finding?[] findings =
-                [NodeLocalCalls.Check(operation, project.Compilation), fields.Check(operation), hashes.Check(operation), culture?.Check(operation)];
+            Finding? local = NodeLocalCalls.Check(operation, project.Compilation) ?? ZoneUse.Check(operation) ?? InjectedCalls.Check(operation, project);
+            Finding?[] findings = [local, fields.Check(operation), hashes.Check(operation), culture?.Check(operation)];
             foreach (Finding finding in findings.OfType<Finding>().Where(finding => finding.Hazard == Hazard.InputOutput || !logging.IsOnlyObserved(operation)))
             {
                 DiagnosticDescriptor rule = finding.Risk == Risk.Likely ? finding.Hazard.Rule : Rules.Doubt;

@@ -3,7 +3,7 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace DEngine.Analyzers.Determinism;
 
-/// <summary>Finds hash codes that differ between processes, and collections whose order differs between nodes.</summary>
+/// <summary>Finds hash codes that differ between processes, and collections and parallel queries whose order differs between nodes.</summary>
 internal sealed class HashUse(ProjectIndex project, Logging logging, MachineKind kind)
 {
     private readonly OrderFlow _flow = new(project, logging);
@@ -12,9 +12,18 @@ internal sealed class HashUse(ProjectIndex project, Logging logging, MachineKind
     public Finding? Check(IOperation operation)
     {
         if (operation.Member() is IMethodSymbol method && IsUnstableHash(operation, method)) return Finding.Of(Hazard.HashCode, method.ShortName());
+        if (operation is IInvocationOperation call && RiskOfThreads(call) is not Risk.None and var risk)
+            return Finding.Of(Hazard.Threads, call.TargetMethod.ShortName(), risk);
         if (operation is IConversionOperation || operation.Type is not { } type || !(HasHashOrder(type) || HasOrderOfRemovals(operation, type))) return null;
         return Finding.Of(Hazard.HashOrder, $"This {type.WithoutBuilder().Name}", _flow.RiskOf(operation, isSet: true));
     }
+
+    private Risk RiskOfThreads(IInvocationOperation call) => call.TargetMethod switch
+    {
+        { Name: "AsParallel" } query when query.IsIn("System.Linq") && call.Consumer()?.Member()?.Name != "AsOrdered" => _flow.RiskOf(call, isSet: false),
+        { ContainingType: { Name: "Parallel" } loops } when loops.IsIn("System.Threading") => Risk.Possible,
+        _ => Risk.None,
+    };
 
     private static bool HasStableHash(ITypeSymbol? type) => type.WithoutNullable() switch
     {

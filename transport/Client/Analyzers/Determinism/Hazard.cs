@@ -21,7 +21,10 @@ internal sealed class Hazard
     public static readonly Hazard HashOrder = new(
         Rules.HashOrder,
         "can list its items in another order on each node",
-        "Sort them first, as by Order(StringComparer.Ordinal), or use an ImmutableSortedSet or ImmutableSortedDictionary");
+        "Sort them first by a key that no two share, as by Order(StringComparer.Ordinal), or use an ImmutableSortedSet or ImmutableSortedDictionary");
+
+    public static readonly Hazard Threads = new(
+        Rules.HashOrder, "works in the order in which one node's threads happen to run", "Use a plain query or loop, or AsParallel().AsOrdered()");
 
     public static readonly Hazard SortedStrings = new(
         Rules.Culture,
@@ -37,6 +40,16 @@ internal sealed class Hazard
         Rules.Culture, "depends on the node's culture", "Pass CultureInfo.InvariantCulture to ToString, Parse or string.Create");
 
     public static readonly Hazard TimeZone = new(Rules.Outside, "uses the time zone of one node", "Keep times in UTC, or put the offset into the command");
+
+    public static readonly Hazard AssumedZone = new(
+        Rules.Outside,
+        "uses the time zone of one node for some texts",
+        "Parse a DateTimeOffset with DateTimeStyles.AssumeUniversal, or a DateTime with DateTimeStyles.AdjustToUniversal");
+
+    public static readonly Hazard UnseenCode = new(
+        Rules.Outside,
+        "runs code that this project does not have, and that may answer differently on each node",
+        "Unless it depends on its arguments alone, call it before you propose, and put the answer into the command");
 
     public static readonly Hazard Environment = new(Rules.Outside, "can differ from node to node", "Read it before you propose, and put it into the command");
 

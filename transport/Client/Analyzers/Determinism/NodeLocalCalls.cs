@@ -18,6 +18,7 @@ internal static class NodeLocalCalls
         (Hazard.Environment, "System", "Environment AppContext GC Diagnostics.Process Runtime.InteropServices.RuntimeInformation"),
         (Hazard.Environment, "System", "Threading.Thread.ManagedThreadId IO.Path.GetTempPath Net.Dns.GetHostName"),
         (Hazard.Environment, "Microsoft.Extensions.Configuration", "IConfiguration IConfigurationSection ConfigurationBinder"),
+        (Hazard.Environment, "Microsoft.Extensions.Options", "IOptionsMonitor IOptionsSnapshot"),
         (Hazard.InputOutput, "System.IO", "File Directory FileSystemInfo FileStream DriveInfo RandomAccess Path.Exists Path.GetTempFileName"),
         (Hazard.InputOutput, "System.Net", "Dns Http.HttpMessageInvoker Http.Json.HttpClientJsonExtensions Mail.SmtpClient"),
         (Hazard.InputOutput, "System.Net.Sockets", "Socket TcpClient UdpClient NetworkStream"),

@@ -21,6 +21,18 @@ internal static class Operations
 
     public static IEnumerable<IArgumentOperation> PassedArguments(this IOperation operation) => operation.ChildOperations.OfType<IArgumentOperation>();
 
+    /// <summary>The value of an argument, or those that a params argument gathers.</summary>
+    public static IEnumerable<IOperation> Values(this IArgumentOperation argument) => argument.Value.WithoutConversions() switch
+    {
+        IArrayCreationOperation { Initializer: { } items } => items.ElementValues,
+        { Kind: CollectionExpression } items => items.ChildOperations,
+        var value => [value],
+    };
+
+    /// <summary>What the lambda returns that a query such as OrderBy or Select gets after its items.</summary>
+    public static IOperation? Selected(this IOperation query) =>
+        query.PassedArguments().ElementAtOrDefault(1)?.Descendants().OfType<IReturnOperation>().FirstOrDefault()?.ReturnedValue;
+
     /// <summary>What stands before the dot, also in the call of an extension method.</summary>
     public static IOperation? Receiver(this IOperation operation) => operation switch
     {

@@ -6,6 +6,7 @@ namespace DEngine.Analyzers.Determinism;
 /// <summary>Follows items that come in no fixed order through queries, variables and calls, to see whether their order can reach a result.</summary>
 internal sealed class OrderFlow(ProjectIndex project, Logging logging)
 {
+    private readonly Ties _ties = new(project, logging);
     private readonly Dictionary<ISymbol, Risk> _ofSets = new(SymbolEqualityComparer.Default);
     private readonly Dictionary<ISymbol, Risk> _ofSequences = new(SymbolEqualityComparer.Default);
 
@@ -35,14 +36,12 @@ internal sealed class OrderFlow(ProjectIndex project, Logging logging)
     private static bool IsDeclaredIn(IOperation target, IOperation loop) =>
         target is ILocalReferenceOperation variable && variable.Local.Locations.Any(place => loop.Syntax.Span.Contains(place.SourceSpan));
 
-    /// <summary>A stable sort leaves items with equal keys in the order in which they came. Items of a set and keys of a dictionary are never equal.</summary>
-    private static Risk RiskOfTies(IOperation sort)
+    /// <summary>A stable sort leaves items with equal keys in the order in which they came. That matters if the order of the sorted items does.</summary>
+    private Risk RiskOfTies(IOperation sort)
     {
-        if (sort.Consumer() is { } next && next.Member()?.Name is "ThenBy" or "ThenByDescending") return Risk.None;
-        IOperation? key = sort.PassedArguments().ElementAtOrDefault(1)?.Descendants().OfType<IReturnOperation>().FirstOrDefault()?.ReturnedValue;
-        return key is IParameterReferenceOperation or ITupleOperation or IPropertyReferenceOperation { Property.Name: "Key" or "Id" }
-            ? Risk.None
-            : Risk.Possible;
+        Risk risk = _ties.RiskOf(sort);
+        bool isOrderIgnored = risk == Risk.Likely && sort.Member()?.Name is not ("MinBy" or "MaxBy") && RiskOf(sort, isSet: false) != Risk.Likely;
+        return isOrderIgnored ? Risk.Possible : risk;
     }
 
     /// <summary>A sorted or immutable set forgets the order in which it was filled. A list, a HashSet and a Dictionary keep it.</summary>
@@ -89,7 +88,7 @@ internal sealed class OrderFlow(ProjectIndex project, Logging logging)
         if (method.ContainingType.Name == "JsonSerializer") return Risk.Likely;
 
         bool isEnumerated = parameter is null
-            || parameter.OriginalDefinition.Type is IArrayTypeSymbol or { Name: "IEnumerable" or "ReadOnlySpan" or "ImmutableArray" };
+            || parameter.OriginalDefinition.Type is IArrayTypeSymbol or { Name: "IEnumerable" or "ReadOnlySpan" or "ImmutableArray" or "ParallelQuery" };
         if (!isEnumerated) return isSet || method.Name == "ThrowIfNull" ? Risk.None : Risk.Likely;
         if (parameter is null && isSet)
             return method.Name is "GetEnumerator" or "CopyTo" ? Risk.Likely : method.Name == "ToArray" ? RiskOfCopy(call) : Risk.None;
@@ -110,7 +109,7 @@ internal sealed class OrderFlow(ProjectIndex project, Logging logging)
 
             // A search is right if at most one item matches, and a fold is right if its steps commute.
             "First" or "FirstOrDefault" or "Last" or "LastOrDefault" when call.Passes("Func") || call.Receiver()?.Member()?.Name == "Where" => Risk.Possible,
-            "Find" or "ForEach" or "Aggregate" when !call.Type.IsString() => Risk.Possible,
+            "Find" or "ForEach" or "ForAll" or "Aggregate" when !call.Type.IsString() => Risk.Possible,
             "Take" or "TakeLast" or "TakeWhile" or "Skip" or "SkipLast" or "SkipWhile" or "Chunk" or "Zip" or "Index" or "DistinctBy" => Risk.Likely,
             "First" or "FirstOrDefault" or "Last" or "LastOrDefault" or "ElementAt" or "ElementAtOrDefault" => Risk.Likely,
             _ => IsCollection(call.Type) ? RiskOfCopy(call) : Risk.Likely,

@@ -35,6 +35,7 @@ internal sealed class ProjectIndex(Compilation compilation, CancellationToken ca
     /// <summary>The references to a field or property, or the calls of a method, in the whole project.</summary>
     public IEnumerable<IOperation> UsesOf(ISymbol member)
     {
+        if (member is IFieldSymbol { AssociatedSymbol: IPropertySymbol property }) return UsesInGetter(member, property);
         _names ??= compilation.SyntaxTrees
             .SelectMany(tree => tree.GetRoot(cancellationToken).DescendantNodes().OfType<SimpleNameSyntax>())
             .ToLookup(static name => name.Identifier.ValueText);
@@ -70,6 +71,11 @@ internal sealed class ProjectIndex(Compilation compilation, CancellationToken ca
     private static IEnumerable<INamedTypeSymbol> TypesIn(INamespaceOrTypeSymbol container) => container is INamedTypeSymbol type
         ? type.GetTypeMembers().SelectMany(TypesIn).Prepend(type)
         : container.GetMembers().OfType<INamespaceOrTypeSymbol>().SelectMany(TypesIn);
+
+    /// <summary>The keyword <c>field</c> is no name. Its uses in a setter are left out, because each use of that setter is one of the property.</summary>
+    private IEnumerable<IOperation> UsesInGetter(ISymbol field, IPropertySymbol property) =>
+        (property.GetMethod is { } getter ? CodeOf(getter) : null).Descendants()
+        .Where(use => SymbolEqualityComparer.Default.Equals(use.Member()?.OriginalDefinition, field.OriginalDefinition));
 
     private IOperation? UseAt(SimpleNameSyntax name)
     {

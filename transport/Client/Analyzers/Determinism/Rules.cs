@@ -7,7 +7,7 @@ internal static class Rules
 {
     public static readonly DiagnosticDescriptor Clock = Create("DENGINE004", "A state machine reads a clock");
     public static readonly DiagnosticDescriptor Random = Create("DENGINE005", "A state machine draws a random number or id");
-    public static readonly DiagnosticDescriptor HashOrder = Create("DENGINE006", "A state machine depends on hash codes");
+    public static readonly DiagnosticDescriptor HashOrder = Create("DENGINE006", "A state machine depends on hash codes or on the order of threads");
     public static readonly DiagnosticDescriptor Culture = Create("DENGINE007", "A state machine depends on the culture");
     public static readonly DiagnosticDescriptor Outside = Create("DENGINE008", "A state machine does I/O or reads its environment");
     public static readonly DiagnosticDescriptor ChangingField = Create("DENGINE009", "A state machine reads a changing field outside of its state");

@@ -6,11 +6,11 @@ namespace DEngine.Analyzers.Determinism;
 /// <summary>Finds the handlers that a project's services add, and those that they forget to add.</summary>
 internal static class ServiceHandlers
 {
-    /// <summary>The methods and lambdas that are given to AddCommand and AddTimer. A query runs on one node, so its handler may do as it likes.</summary>
+    /// <summary>The methods and lambdas that are given to AddCommand, AddTimer and AddCall. A query runs on one node, and may do as it likes.</summary>
     public static IEnumerable<IMethodSymbol> Replicated(ProjectIndex project)
     {
         if (project.Compilation.GetTypeByMetadataName(Symbols.Service + "`1") is not { } service || !project.SubtypesOf(service).Any()) return [];
-        return service.GetMembers().Where(static member => member.Name is "AddCommand" or "AddTimer")
+        return service.GetMembers().Where(static member => member.Name is "AddCommand" or "AddTimer" or "AddCall")
             .SelectMany(project.UsesOf)
             .SelectMany(static call => call.PassedArguments())
             .SelectMany(static argument => argument.Walk(static inner => inner is IBlockOperation))
@@ -37,12 +37,18 @@ internal static class ServiceHandlers
     {
         if (method.Parameters.Length < 2 || !SymbolEqualityComparer.Default.Equals(method.Parameters[0].Type, state)) return null;
         ITypeSymbol message = method.Parameters[1].Type;
-        if (method.Parameters.Length == 2) return AnswerOf("DEngine.IQuery") is { } result ? $"AddQuery<{message.Name}, {result}>" : null;
-        if (method.Parameters.Length > 3 || !method.TakesContext()) return null;
-        if (SymbolEqualityComparer.Default.Equals(method.ReturnType, state)) return $"AddTimer<{message.Name}>";
+        ITypeSymbol? third = method.Parameters.ElementAtOrDefault(2)?.Type;
+        if (third is null || (method.Parameters.Length == 3 && third.IsNamed("DEngine.QueryContext")))
+            return AnswerOf("DEngine.IQuery") is { } result ? $"AddQuery<{message.Name}, {result}>" : null;
+        if (!method.TakesContext()) return null;
+        bool returnsState = SymbolEqualityComparer.Default.Equals(method.ReturnType, state);
+        if (method.Parameters.Length == 4 && returnsState && third.IsNamed("DEngine.CallResult")) return $"AddCall<{message.Name}, {ArgumentOf(third)}>";
+        if (method.Parameters.Length > 3) return null;
+        if (returnsState) return $"AddTimer<{message.Name}>";
         return method.ReturnType.IsTupleType && AnswerOf("DEngine.ICommand") is { } reply ? $"AddCommand<{message.Name}, {reply}>" : null;
 
-        string? AnswerOf(string contract) =>
-            message.AllInterfaces.FirstOrDefault(face => face.IsNamed(contract)).FirstTypeArgument()?.ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat);
+        string? AnswerOf(string contract) => ArgumentOf(message.AllInterfaces.FirstOrDefault(face => face.IsNamed(contract)));
+
+        static string? ArgumentOf(ITypeSymbol? type) => type.FirstTypeArgument()?.ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat);
     }
 }

@@ -23,6 +23,7 @@ internal static class Symbols
         IMethodSymbol { MethodKind: MethodKind.AnonymousFunction, Parameters.Length: > 1 } lambda =>
             $"{member.ContainingType.Name}'s handler of {lambda.Parameters[1].Type.Name}",
         IMethodSymbol { AssociatedSymbol: { } property } => property.ShortName(),
+        IFieldSymbol { AssociatedSymbol: { } property } => property.ShortName(),
 
         // The name of an explicit implementation begins with that of its interface.
         _ => $"{member.ContainingType?.Name}.{member.Name.Split('.').Last()}",

@@ -1,0 +1,42 @@
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.Operations;
+
+namespace DEngine.Analyzers.Determinism;
+
+/// <summary>
+/// Finds calls through an injected interface that no type of the project implements. Their code cannot be read and may well be right, so only a
+/// signature that shows a clock, a new id or I/O gives a warning.
+/// </summary>
+internal static class InjectedCalls
+{
+    public static Finding? Check(IOperation operation, ProjectIndex project)
+    {
+        if (operation.Member() is not { } member || operation.Receiver() is not { Type: { TypeKind: TypeKind.Interface } face } receiver) return null;
+
+        // Options that are read once are like any other value that a constructor is given.
+        if (face.IsIn("System") || face.IsIn("DEngine") || face.IsNamed("Microsoft.Extensions.Options.IOptions") || member.IsIn("System")) return null;
+        if (!IsInjected(receiver.Origin())) return null;
+        if (project.CodeOf(member) is not null || project.SubtypesOf(face).Any(static type => type.TypeKind != TypeKind.Interface)) return null;
+        return HazardOf(operation, member) is { } hazard
+            ? Finding.Of(hazard, member.ShortName())
+            : Finding.Of(Hazard.UnseenCode, member.ShortName(), Risk.Possible);
+    }
+
+    private static Hazard? HazardOf(IOperation use, ISymbol member)
+    {
+        if (use.IsStatement() || use.Consumer() is IAssignmentOperation { Target: IDiscardOperation }) return null;
+        if (use.Type?.IsIn("System.Threading.Tasks") == true || use.Type.IsNamed("System.Collections.Generic.IAsyncEnumerable")) return Hazard.InputOutput;
+        if (use.PassedArguments().Any()) return null;
+        if (member.Name is "Now" or "UtcNow" or "Today" or "GetNow" or "GetUtcNow" or "GetCurrentInstant") return Hazard.Clock;
+        return use is IInvocationOperation && use.Type.IsNamed("System.Guid") ? Hazard.RandomId : null;
+    }
+
+    /// <summary>An object in the state or in a command is the same on every node, and one that a handler makes may only wrap its context.</summary>
+    private static bool IsInjected(IOperation? receiver) => receiver switch
+    {
+        IParameterReferenceOperation { Parameter.ContainingSymbol: IMethodSymbol { MethodKind: MethodKind.Constructor } constructor } =>
+            constructor.ContainingType.IsStateMachine(),
+        IMemberReferenceOperation reference => SharedFields.IsLongLived(reference.Member) || IsInjected(reference.Instance),
+        _ => false,
+    };
+}
