@@ -26,7 +26,8 @@ internal sealed partial class Replica
     /// <summary>Its state may have outgrown the size that is known. A state can grow faster than it is measured.</summary>
     public bool IsBeingSized => IsRunning && Record.IsUsed && (WantsSize || (_job is not null && _job == _sizing));
 
-    private bool IsVerified => _agreed is null && _hashing?.AgreedState is null;
+    /// <summary>No state that a majority has agreed on waits to be compared with its own.</summary>
+    public bool IsVerified => _agreed is null && _hashing?.AgreedState is null;
 
     private void BeginCheck(in MachineStep step)
     {

@@ -48,6 +48,9 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
     /// <summary>Why it has halted, until it runs again. Null also while it only builds a state that came as an image and steps.</summary>
     public MachineFault? Fault { get; private set; }
 
+    /// <summary>The first failure of its code in this process that no operator has overruled. It stays when the replica runs again with a peer's state.</summary>
+    public MachineFault? CodeFault { get; private set; }
+
     /// <summary>The node should write a snapshot, so that no restart takes the old steps again.</summary>
     public bool WantsSnapshot { get; set; }
 
@@ -70,6 +73,7 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
 
         // The bytes are part of a frame of many entries, which a long journal must not keep alive.
         _journal.Add(IsRunning ? step : step with { Bytes = step.Bytes.ToArray() });
+        if (IsOrder(step)) CodeFault = null;
         if (IsRunning) Execute(step, reply);
         if (IsRunning) return;
         if (reply is not null) NamedStateMachine.WriteDeferred(reply, step, Outage!);
@@ -104,6 +108,8 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
         if (outage is not null || _isToldHalted) code?.OnOutage(outage);
         _isToldHalted = outage is not null;
     }
+
+    private static bool IsOrder(MachineStep step) => step.Kind is StepKind.Skip or StepKind.Adopt;
 
     private bool IsOwnAdoption(in MachineStep step) => step.Kind == StepKind.Adopt && step.Subject == set.Node.Value;
 
@@ -198,6 +204,9 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
         var fault = new MachineFault(kind, index, cause);
         bool isNews = fault != Fault;
         Fault = fault;
+
+        // A state that cannot be read may be another release's, as after a rollback. The code has no such excuse for what it makes itself.
+        if (kind is HaltKind.Command or HaltKind.Differs or HaltKind.Save && !_journal.Skip(CountUpTo(index)).Any(IsOrder)) CodeFault ??= fault;
         Stop();
         if (isNews) set.Tell(new MachineHalted(name, Outage!, failure));
     }

@@ -29,6 +29,8 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
 
     private readonly Dictionary<Replica, Care> _cares = [];
     private readonly Action<NodeEvent> _observer = ports.Observer.OnEvent;
+    private readonly Predicate<NodeId> _isConnected = ports.Network.IsConnected;
+    private readonly HaltWatch _halts = new(set, options.Raft.ElectionTimeoutMax);
     private Announcement _program = new(raft.Incarnation.Starts, set.Program);
     private Announcement? _announced;
     private TimeSpan _announceAt;
@@ -37,6 +39,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     private bool _isSnapshotOwed;
     private TimeSpan _nextTickAt;
     private TimeSpan _handOverAt = TimeSpan.MaxValue;
+    private LoneHalt? _loneHalt;
 
     public StateMachineSet Set => set;
 
@@ -212,6 +215,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
             }
         }
 
+        TellLoneHalt(now);
         set.TellEvents(_observer);
     }
 
@@ -269,6 +273,14 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
 
     private Care CareOf(Replica replica) => _cares.TryGetValue(replica, out Care? care) ? care : _cares[replica] = new Care(
         new MachineGate(set, replica, Feeds, raft, ports.Network, options), new StateTransfer(replica, raft, sender, ports.Network, options));
+
+    /// <summary>It is told before the reads of the pass are answered, so a probe that has caught up finds it.</summary>
+    private void TellLoneHalt(TimeSpan now)
+    {
+        _halts.IsAnnounced = _halts.IsAnnounced || set.Registry.Programs.GetValueOrDefault(raft.Id.Value)?.IsSameAs(_program) == true;
+        LoneHalt? found = _halts.Judge(raft.Membership, !raft.Leader.IsNone, _isConnected, now);
+        if (found != _loneHalt) set.Tell(new LoneHaltChanged(_loneHalt = found));
+    }
 
     /// <summary>Adds to this node's announcement what only programs of feature level 0.4 can read: its defaults, and which state machines lack memory.</summary>
     private void RenewProgram()

@@ -43,8 +43,11 @@ public sealed class ChangeTests
     {
         await using EngineCluster cluster = await StartAsync(3, () => new Shelf<Cheap>(1));
         await cluster.Any.StateMachine<Shelf<Cheap>>().ProposeAsync(new Cheap());
-        await InstallAsync(cluster, 3, () => new Shelf<Dear>(2));
+        await cluster.StopNodeAsync(3);
+        cluster.StateMachines[Name] = () => new Shelf<Dear>(2);
+        EmbeddedEngine canary = await cluster.StartNodeAsync(3);
         await EngineCluster.UntilAsync(async () => (await cluster.Any.GetStateMachinesAsync()).Single().Members[2].Problem is not null);
+        Assert.False((await canary.GetReadinessAsync()).IsReady);
 
         await Assert.ThrowsAsync<InvalidRequestException>(() => cluster.Any.AdoptStateAsync(Name, 3));
         await cluster.Any.StateMachine<Shelf<Cheap>>().ProposeAsync(new Cheap());

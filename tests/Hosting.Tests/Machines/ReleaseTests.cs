@@ -52,7 +52,9 @@ public sealed class ReleaseTests
         Assert.DoesNotContain(cluster.Loggers.LinesOf(EngineLog.EngineCategory), line => line.Contains("has halted", StringComparison.Ordinal));
 
         // Too late to go back: that replica halts, and the others go on.
-        EmbeddedEngine late = await InstallAsync(cluster, 3, () => new FirstTill());
+        await cluster.StopNodeAsync(3);
+        cluster.StateMachines["till"] = () => new FirstTill();
+        EmbeddedEngine late = await cluster.StartNodeAsync(3);
         var outdated = await Assert.ThrowsAsync<StateMachineHaltedException>(async () => await late.StateMachine<FirstTill>().ReadAsync(ReadConsistency.Linearizable, till => till.State));
         Assert.Contains("needs version 2", outdated.Message, StringComparison.Ordinal);
         Assert.Equal(104, await cluster.Any.StateMachine<Till>().ProposeAsync(new Refund(1)));

@@ -60,6 +60,8 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
     /// <summary>
     /// Whether this node serves: its directory counts, it lacks nothing, its disk takes deletions at least, it reaches a leader, and what was committed when this was
     /// called is applied here within 0.6 s. Health checks, <c>/readyz</c> and <see cref="WaitReadyAsync"/> all ask this.
+    /// A node is not ready either while it halts a state machine that another member has run all along, so that a rollout stops there.
+    /// <see cref="WaitReadyAsync"/> does not wait for that, so the application can start and serve its store.
     /// A witness has nothing to apply: it is ready while it can vote.
     /// </summary>
     public Task<Readiness> GetReadinessAsync(CancellationToken cancellationToken = default) => Parts.Readiness.GetReadinessAsync(cancellationToken);

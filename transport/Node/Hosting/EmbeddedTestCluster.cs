@@ -65,7 +65,7 @@ public sealed class EmbeddedTestCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits until every running node is ready and follows the same running leader.</summary>
+    /// <summary>Waits until every running node is ready and follows the same running leader. A halted state machine does not hold it up.</summary>
     /// <returns>The leader.</returns>
     /// <exception cref="TimeoutException">That did not happen within a minute; the message says what the nodes lack.</exception>
     /// <exception cref="AggregateException">A node has had a fatal error.</exception>
@@ -76,7 +76,7 @@ public sealed class EmbeddedTestCluster : IAsyncDisposable
             ThrowIfFailed();
             IReadOnlyList<EmbeddedEngine> running = Running;
             if (running.Count == 0) throw new InvalidOperationException("No node is running. Call StartNodeAsync first.");
-            Readiness[] states = await Task.WhenAll(running.Select(engine => engine.GetReadinessAsync(cancellationToken))).ConfigureAwait(false);
+            Readiness[] states = await Task.WhenAll(running.Select(engine => engine.Parts.Readiness.GetStoreReadinessAsync(cancellationToken))).ConfigureAwait(false);
             if (running.FirstOrDefault(engine => engine.IsLeader) is { } leader && states.All(state => state.Leader?.NodeId == leader.NodeId)) return leader;
             if (TimeProvider.System.GetElapsedTime(began) < Patience) continue;
             throw new TimeoutException("The nodes have not agreed on a leader within a minute. "

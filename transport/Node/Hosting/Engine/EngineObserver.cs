@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using DEngine.Core.Members;
 using DEngine.Core.Nodes;
+using DEngine.Core.Nodes.Machines;
 using DEngine.Core.Output;
 using DEngine.Core.Raft;
 using DEngine.Core.Recovery;
@@ -30,9 +31,13 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
     private readonly ConcurrentDictionary<uint, string> _refusals = [];
     private volatile string? _missing;
     private volatile ValueWait _valueWait;
+    private volatile LoneHalt? _loneHalt;
     private Role _shown = Role.Follower;
     private (NodeId Leader, long Term) _followed;
     private bool _isSnapshotRefused;
+
+    /// <summary>Null: no state machine keeps this node from being ready. Any thread.</summary>
+    public LoneHalt? LoneHalt => _loneHalt;
 
     /// <summary>Loop thread.</summary>
     public void OnEvent(NodeEvent happened)
@@ -88,6 +93,9 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
             case ValueWaitChanged { Wait: var wait }:
                 _valueWait = wait;
                 if (wait == ValueWait.ForOperator) ReadFailureLog.LoneNodeWaits(_engine, node, PageAdvice.ForWaitingLoneNode);
+                break;
+            case LoneHaltChanged { Halt: var halt }:
+                _loneHalt = halt;
                 break;
             case PagesDamaged:
                 EngineLog.PagesMended(_engine, node);

@@ -118,7 +118,7 @@ internal sealed class NodeBuilder
         return new NodeParts
         {
             View = view,
-            Readiness = new NodeReadiness(_context, view, service, condition, _slowDisk, _stop),
+            Readiness = new NodeReadiness(_context, view, service, condition, observer, _slowDisk, _stop),
             Store = store,
             Logins = logins,
             Members = members,

@@ -3,7 +3,8 @@ using DEngine.Network.Service;
 namespace DEngine.Engine;
 
 /// <summary>Judges whether the node serves, and says why not. Any thread.</summary>
-internal sealed class NodeReadiness(NodeContext context, ClusterView view, StoreService service, NodeCondition condition, SlowDiskLog slowDisk, StopState stop)
+internal sealed class NodeReadiness(
+    NodeContext context, ClusterView view, StoreService service, NodeCondition condition, EngineObserver observer, SlowDiskLog slowDisk, StopState stop)
 {
     /// <summary>Probes give up after a second, as a rule.</summary>
     private static readonly TimeSpan ProbePatience = TimeSpan.FromMilliseconds(600);
@@ -16,10 +17,21 @@ internal sealed class NodeReadiness(NodeContext context, ClusterView view, Store
     private volatile Task<EngineStatus>? _probedStatus;
 
     /// <summary>Why this node is not ready, as far as it knows without asking another.</summary>
-    public string? KnownProblem => condition.WhyNotReady;
+    public string? KnownProblem => condition.WhyNotReady ?? WhyHalted;
+
+    /// <summary>Why a state machine keeps this node from being ready, although its store may serve; null: none does.</summary>
+    private string? WhyHalted => observer.LoneHalt is { } halt ? context.Advise(halt.Describe()) : null;
 
     /// <inheritdoc cref="EmbeddedEngine.GetReadinessAsync"/>
     public async Task<Readiness> GetReadinessAsync(CancellationToken cancellationToken)
+    {
+        // The halts come last: only a node that has caught up has applied what may halt it.
+        Readiness ofStore = await GetStoreReadinessAsync(cancellationToken).ConfigureAwait(false);
+        return ofStore.IsReady && WhyHalted is { } reason ? new Readiness(null, reason) : ofStore;
+    }
+
+    /// <summary>Whether the node is ready, apart from the application's state machines.</summary>
+    public async Task<Readiness> GetStoreReadinessAsync(CancellationToken cancellationToken)
     {
         Readiness readiness = await JudgeReadinessAsync(ProbePatience, cancellationToken).ConfigureAwait(false);
         if (readiness.IsReady || stop.IsStopping || view.Standing != EngineStatus.MemberStanding) return readiness;

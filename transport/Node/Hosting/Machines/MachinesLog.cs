@@ -1,3 +1,4 @@
+using DEngine.Core.Nodes.Machines;
 using DEngine.Core.Output;
 using DEngine.Core.StateMachine.Replicas;
 using Microsoft.Extensions.Logging;
@@ -11,6 +12,7 @@ internal static partial class MachinesLog
     {
         if (happened is MachineHalted halted) Halted(logger, halted.Failure, halted.Reason);
         else if (happened is MachineResumed resumed) Resumed(logger, resumed.Name, node, resumed.Index);
+        else if (happened is LoneHaltChanged { Halt: { Fault: not null } lone }) NotReady(logger, node, lone.Describe());
     }
 
     [LoggerMessage(300, LogLevel.Error, "{Reason} The store and other state machines go on")]
@@ -18,4 +20,7 @@ internal static partial class MachinesLog
 
     [LoggerMessage(301, LogLevel.Information, "The state machine \"{Name}\" runs again on node {Node}, as of entry {Index}")]
     private static partial void Resumed(ILogger logger, string name, uint node, long index);
+
+    [LoggerMessage(302, LogLevel.Warning, "Node {Node} is not ready. {Reason}")]
+    private static partial void NotReady(ILogger logger, uint node, string reason);
 }
