@@ -14,6 +14,7 @@ public sealed class ServiceTests
         AddCommand<Swap, long>((sold, swap, context) => Prices.Swap(sold));
         AddTimer<Expire>(Prices.Expire);
         AddTimer<string>(Local);
+        AddCall<Charge, long>((sold, charge, result, context) => DateTime.UtcNow.Year); // DENGINE004
         AddQuery<Count, long>(Handle);
         AddQuery<Age, long>((sold, age) => DateTime.UtcNow.Ticks - started);
         static int Local(int sold, string key, ApplyContext context) => Environment.ProcessId; // DENGINE008
@@ -78,6 +79,7 @@ public sealed class ServiceTests
     [Theory]
     [InlineData("(int, long) Handle(int sold, Buy buy, ApplyContext context) => (sold, 0);", "AddCommand<Buy, long>(Handle)")]
     [InlineData("static int Handle(int sold, Expire expire, ApplyContext context) => sold;", "AddTimer<Expire>(Handle)")]
+    [InlineData("int Handle(int sold, Charge charge, CallResult<long> result, ApplyContext context) => sold;", "AddCall<Charge, long>(Handle)")]
     [InlineData("long Handle(int sold, Count count) => sold;", "AddQuery<Count, long>(Handle)")]
     public async Task A_handler_that_is_never_added_warns_with_the_missing_line(string handler, string line)
     {
@@ -97,6 +99,7 @@ public sealed class ServiceTests
         record Return : ICommand<long>;
         record Swap : ICommand<long>;
         record Expire;
+        record Charge : ICall<long>;
         record Count : IQuery<long>;
         record Age : IQuery<long>;
         record Sold : IEvent;

@@ -37,8 +37,22 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
     /// <summary>Is called when <see cref="Published"/> has other events than before. It must not block. The host sets it before the node starts.</summary>
     public Action? OnEventsPublished { get; set; }
 
-    /// <summary>The same for its pending calls.</summary>
+    /// <summary>The same for its pending calls, and for <see cref="HoldsCalls"/>.</summary>
     public Action? OnCallsPublished { get; set; }
+
+    /// <summary>
+    /// The leader begins no attempt, because a result may emit and call again, and so is a producer like a timer (U14). Attempts under way go on. Any thread reads it.
+    /// </summary>
+    public bool HoldsCalls
+    {
+        get;
+        set
+        {
+            if (field == value) return;
+            field = value;
+            OnCallsPublished?.Invoke();
+        }
+    }
 
     /// <summary>The bound of <see cref="ServiceData.FailedTimers"/>. It is part of feature level 0.5, because all replicas must drop alike. The simulator makes it small.</summary>
     public long FailedTimerBytesMax { get; set; } = 16 << 20;
@@ -153,7 +167,16 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
     }
 
     /// <summary>An operator has left this entry out. Its timer or call is used up all the same, or the next entry would halt the state machine again (U10).</summary>
-    public void Skip(in ApplyContext context, ReadOnlyMemory<byte> body) => _ = Take(ServiceCommand.TryRead(body), context);
+    public void Skip(in ApplyContext context, ReadOnlyMemory<byte> body)
+    {
+        if (Take(ServiceCommand.TryRead(body), context) is { } skipped) OnSkipped(skipped, context);
+    }
+
+    /// <summary>A call's result may be the only record of a payment, so a skipped one is kept like one that has thrown (U13).</summary>
+    public void OnSkipped(KeptCommand skipped, in ApplyContext context)
+    {
+        if (!skipped.IsTimer) Applied = Applied.With(new FailedCommand(context.Index, context.DateMs, "Skipped", skipped), FailedTimerBytesMax);
+    }
 
     /// <summary>Why this program could not run a timer or a result, and would halt on it; null: it can. Any thread.</summary>
     [SuppressMessage("Design", "CA1031", Justification = "The constructors of the application's messages may throw anything.")]

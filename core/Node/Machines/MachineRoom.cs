@@ -9,8 +9,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Nodes.Machines;
 
 /// <summary>
-/// Decides when the producers of one state machine's work are held back: first its callers, then its timers (U14). Handlers and answers are never held back,
-/// because they work the backlog off.
+/// Decides when the producers of one state machine's work are held back: first its callers, then its timers and calls (U14). What handlers send is
+/// never held back, because that works the backlog off.
 /// </summary>
 internal sealed class MachineRoom(StateMachineSet set, Replica replica, ServiceFeeds feeds, RaftNode raft, INetwork network, NodeOptions options)
 {
@@ -55,10 +55,10 @@ internal sealed class MachineRoom(StateMachineSet set, Replica replica, ServiceF
     {
         foreach (Replica fed in feeds.FedBy(replica))
         {
-            if (FillsHeap(fed, now)) return true;
+            if (HasLargeBacklog(fed, now)) return true;
         }
 
-        return FindShortage(replica, now) is var (_, shortage) && replica.Code!.Service!.Applied.BacklogBytes >= shortage.HeapBytes / LargeStateShare;
+        return HasLargeBacklog(replica, now);
     }
 
     /// <summary>A member that is gone keeps nothing, and must not stop the others.</summary>
@@ -70,6 +70,9 @@ internal sealed class MachineRoom(StateMachineSet set, Replica replica, ServiceF
 
     /// <summary>What this state machine's handlers have passed on counts as if it still waited here, so a queue may hold both bounds.</summary>
     private bool IsQueueLong(Replica machine) => EventsOf(machine) is { Blocker: not null } events && events.Bytes - events.BytesMax > EventsOf(replica)?.BytesMax;
+
+    private bool HasLargeBacklog(Replica machine, TimeSpan now) =>
+        machine.IsRunning && FindShortage(machine, now) is var (_, shortage) && machine.Code?.Service?.Applied.BacklogBytes >= shortage.HeapBytes / LargeStateShare;
 
     private bool FillsHeap(Replica machine, TimeSpan now) => machine.IsRunning && FindShortage(machine, now) is (_, { IsCertain: true });
 

@@ -33,6 +33,11 @@ internal sealed class ServiceKeeper(MachineKeeper machines, RaftNode raft, Machi
     public void Tick(LogPosition applied, bool mayPropose, ServiceTime time, TimeSpan now)
     {
         NextDeadline = null;
+        foreach (Replica replica in machines.Set.Replicas)
+        {
+            if (replica.Code?.Service is { Applied.PendingCalls.Count: > 0 } calling) calling.HoldsCalls = !mayPropose || machines.GateOf(replica).Room.HasLongQueue;
+        }
+
         if (!mayPropose || !raft.TakesProposals || raft.Membership.Level < FeatureLevel.Fourth) return;
         if (applied.Term != raft.Term || (_proposed.Term == raft.Term && _proposed.Index > applied.Index)) return;
         foreach (Replica replica in machines.Set.Replicas)

@@ -23,7 +23,7 @@ internal static class AnswerReader
     /// <exception cref="JsonException">It does not fit the type.</exception>
     public static T? Read<T>(ReadOnlySpan<byte> json, JsonTypeInfo<T> contract)
     {
-        if (Ascii.IsValid(json) && json.IndexOf("\\u"u8) < 0) return JsonSerializer.Deserialize(json, contract);
+        if (Ascii.IsValid(json) && !json.Contains((byte)'\\')) return JsonSerializer.Deserialize(json, contract);
         try
         {
             return JsonSerializer.Deserialize(json, (JsonTypeInfo<T>)ExactOptions.GetValue(contract.Options, MakeExact).GetTypeInfo(typeof(T)));

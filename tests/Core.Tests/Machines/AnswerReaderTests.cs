@@ -41,6 +41,10 @@ public sealed class AnswerReaderTests
     }
 
     [Fact]
+    public void Keys_that_differ_by_a_control_character_stay_apart() =>
+        Assert.Equal(2, Received(ImmutableSortedSet.Create(StringComparer.Ordinal, "a", "a\b")).Count);
+
+    [Fact]
     public void The_number_handling_of_a_property_stays_in_force() =>
         Assert.Equal(1, AnswerReader.Read("""{"Counts":{"\u00E9":"1"}}"""u8, Caller.InfoOf<Quoted>())!.Counts["\u00e9"]);
 

@@ -76,6 +76,25 @@ public sealed class CallQueueTests
     }
 
     [Fact]
+    public void After_a_change_of_leader_old_calls_that_hang_delay_neither_the_newest_nor_a_new_one()
+    {
+        Place(300);
+        CallQueue queue = QueueOf(concurrency: 16);
+        Assert.Equal("invoice/299", Drain(queue, Hour)[0].Call.Id.Key);
+        Place(1);
+        Assert.Equal("invoice/300", Assert.Single(Drain(queue, Hour)).Call.Id.Key);
+    }
+
+    [Fact]
+    public void A_call_that_has_failed_once_is_repeated_before_those_that_always_fail()
+    {
+        CallQueue queue = QueueOf(concurrency: 4);
+        FailAll(queue, calls: 300);
+        FailAll(queue, calls: 1);
+        Assert.Equal("invoice/300", Assert.Single(Drain(queue, Hour)).Call.Id.Key);
+    }
+
+    [Fact]
     public void A_call_that_was_given_up_is_not_repeated()
     {
         CallQueue queue = QueueOf(concurrency: 4);

@@ -50,6 +50,15 @@ public sealed class KeptCommandTests
     }
 
     [Fact]
+    public void A_result_that_an_operator_skips_is_kept_too()
+    {
+        Send(new Order(1));
+        _log.Core.Skip(new ApplyContext(100), AnswerTo(Data.PendingCalls.All[0]).EncodeBody());
+        _log.Apply(new ServiceCommand.Resolve(100, IsRetry: true));
+        Assert.Equal(["1 Answered r"], _shop.State.Results);
+    }
+
+    [Fact]
     public void A_failed_timer_is_retried_or_dropped_unless_the_service_has_replaced_or_cancelled_it()
     {
         FailTimers("retried", "dropped", "replaced", "cancelled");

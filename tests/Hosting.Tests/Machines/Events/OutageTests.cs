@@ -78,6 +78,27 @@ public sealed class OutageTests
         await Waiting.UntilAsync(async () => (await desk.GetNewestPositionAsync()).Number > stopped + 10);
     }
 
+    [Fact]
+    public async Task Calls_that_emit_and_call_again_wait_behind_a_stuck_handler_and_go_on_after_it()
+    {
+        await using EmbeddedTestCluster cluster = _cluster = await EmbeddedTestCluster.StartAsync(1, new EngineServices
+        {
+            StateMachines = { ["desk"] = () => new Desk() },
+            Events = { ["desk"] = HandledBy((_, _, _) => _isDown ? throw new IOException() : Task.CompletedTask) },
+            Calls = { ["desk"] = new CallHandlers().Add<Poll, bool>((_, _, _) => Task.FromResult(true)) },
+            RequestTimeout = Waiting.Limit,
+        });
+        IServiceClient desk = Node.Service("desk");
+        await desk.SendAsync(new BeginPolling());
+        await Waiting.UntilAsync(async () => (await Node.GetStateMachineAsync("desk")) is var shown && shown.Events!.Bytes > 2 * Bound
+            && (shown.Calls[0].Age > TimeSpan.FromMilliseconds(500) || shown.Events.Bytes > 10 * Bound));
+        Assert.InRange(Measure(Node, "dengine_stored_events_bytes"), 2 * Bound, (2 * Bound) + (3 * EventBytesMax));
+
+        long stopped = (await desk.GetNewestPositionAsync()).Number;
+        _isDown = false;
+        await Waiting.UntilAsync(async () => (await desk.GetNewestPositionAsync()).Number > stopped + 10);
+    }
+
     private static StoredEventOptions HandledBy(Func<Asked, string, CancellationToken, Task> handle) =>
         new StoredEventOptions { BytesMax = Bound }.AddHandler<Asked>("Clerk", (asked, context, token) => handle(asked, context.IdempotencyKey, token));
 
@@ -102,6 +123,10 @@ public sealed class OutageTests
 
     internal sealed record Unsubscribe(string Key) : ICommand<bool>;
 
+    internal sealed record BeginPolling : ICommand<bool>;
+
+    internal sealed record Poll : ICall<bool>;
+
     internal sealed record Tick(string Key);
 
     internal sealed record Asked(int Id) : IEvent;
@@ -121,6 +146,15 @@ public sealed class OutageTests
             AddCommand<Subscribe, bool>((done, _, context) => (OnTick(OnTick(done, new Tick("one"), context), new Tick("two"), context), true));
             AddCommand<Unsubscribe, bool>((done, order, context) => (done, context.CancelTimer(order.Key))).Shrinks();
             AddTimer<Tick>(OnTick);
+            AddCommand<BeginPolling, bool>((done, _, context) => (OnPolled(done, context), true));
+            AddCall<Poll, bool>((done, _, _, context) => OnPolled(done, context));
+        }
+
+        private static int OnPolled(int done, ApplyContext context)
+        {
+            context.Emit(new Asked(0));
+            context.Call("poll", new Poll());
+            return done;
         }
 
         private static int OnTick(int done, Tick tick, ApplyContext context)

@@ -56,7 +56,7 @@ internal sealed class Hazard
     public static readonly Hazard InputOutput = new(
         Rules.Outside,
         "does I/O on every node, and again after a restart",
-        "Call context.Emit with an event, and do the I/O in an event handler. Put what has to be read into the command");
+        "Use context.Call or context.Emit, and do the I/O in a call handler or an event handler. Put what has to be read into the command");
 
     public static readonly Hazard ChangingField = new(
         Rules.ChangingField, "changes while the program runs, and no snapshot holds it", "Keep the value in the state, or put it into the command");

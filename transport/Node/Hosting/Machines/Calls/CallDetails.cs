@@ -45,7 +45,7 @@ public sealed record StateMachineFailure
     /// <summary>The call's answer as JSON, or why it has failed for good; null: it has neither.</summary>
     public ByteExcerpt? Answer { get; init; }
 
-    /// <summary>The name of the exception.</summary>
+    /// <summary>The name of the exception, or "Skipped" for a result on which the service had halted.</summary>
     public required string Error { get; init; }
 }
 

@@ -29,6 +29,9 @@ internal sealed partial class CallMonitor(string machine, string message, uint n
         $"The call {message} {Show(call.Id.Key)} of \"{machine}\" {how}. Other calls go on, and `dengine machine show {machine}` lists those that wait. "
         + $"Mend the cause, or give that call up: `dengine machine give-up {machine} KEY` (GiveUpCallAsync).";
 
+    public string ProblemOfRefused(PendingCall call, string refusal) =>
+        $"The call {message} {Show(call.Id.Key)} of \"{machine}\" has its outcome, and the log does not take that yet. Do not give it up. {refusal}";
+
     public void OnFailed(PendingCall call, int attempt, Exception failure)
     {
         Interlocked.Increment(ref _failures);

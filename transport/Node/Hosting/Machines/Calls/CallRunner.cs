@@ -25,7 +25,9 @@ internal sealed class CallRunner : IHandlerRunner
     private readonly HostedMachine _machine;
     private readonly CallBinding _handler;
     private readonly CallType _type;
-    private readonly CallQueue _queue;
+
+    /// <summary>Null between tenures, so that a node which no longer leads keeps nothing of the calls that it has tried.</summary>
+    private CallQueue? _queue;
     private int _attempts;
 
     /// <exception cref="InvalidOperationException">The service would never make such a call.</exception>
@@ -35,7 +37,6 @@ internal sealed class CallRunner : IHandlerRunner
         (_leaderServices, _machine, _handler) = (leaderServices, machine, handler);
         _type = service.Messages.Find(handler.Request) as CallType ?? throw new InvalidOperationException(
             $"There is a handler for the call {handler.Request.Name}, but \"{machine.Name}\" has no such call. Add it with AddCall in the service's constructor.");
-        _queue = new CallQueue(service, _type.Name, handler.Options.Concurrency, handler.Options.Pauses);
         Monitor = new CallMonitor(machine.Name, _type.Name, context.NodeId, context.Log);
         service.OnCallsPublished += _changed.Set;
     }
@@ -52,8 +53,13 @@ internal sealed class CallRunner : IHandlerRunner
             lock (_gate)
             {
                 TimeSpan begunBefore = AttemptTimeout is { } timeout ? _clock.Now - (2 * timeout) - LookPause : TimeSpan.MinValue;
-                return _queue.FindStuck(begunBefore) is not { } stuck ? null : Monitor.ProblemOf(
-                    stuck.Call, stuck.BegunAt < begunBefore ? "has an attempt that does not end, although its token is cancelled" : $"keeps failing with {stuck.Error!.Split(':')[0]}");
+                return _queue?.FindStuck(begunBefore) switch
+                {
+                    null => null,
+                    { Refusal: { } refusal } held => Monitor.ProblemOfRefused(held.Call, refusal),
+                    var hung when hung.BegunAt < begunBefore => Monitor.ProblemOf(hung.Call, "has an attempt that does not end, although its token is cancelled"),
+                    var failing => Monitor.ProblemOf(failing.Call, $"keeps failing with {failing.Error!.Split(':')[0]}"),
+                };
             }
         }
     }
@@ -63,18 +69,20 @@ internal sealed class CallRunner : IHandlerRunner
     /// <summary>How often a call has failed on this node, and why the last time.</summary>
     public (int Count, string? Last) FailuresOf(CallId id)
     {
-        lock (_gate) return _queue.Find(id) is { } tried ? (tried.Failures, tried.Error) : default;
+        lock (_gate) return _queue?.Find(id) is { } tried ? (tried.Failures, tried.Refusal ?? tried.Error) : default;
     }
 
     public async Task RunAsync(HandlerRun run)
     {
         using var giveUp = new CancellationTokenSource();
+        var queue = new CallQueue(_machine.Service!, _type.Name, _handler.Options.Concurrency, _handler.Options.Pauses);
+        lock (_gate) _queue = queue;
         using (run.Tenure.Register(_changed.Set))
         using (ITimer alarm = TimeProvider.System.CreateTimer(_ => _changed.Set(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan))
         {
             for (; !run.Tenure.IsCancellationRequested; await _changed.WaitAsync().ConfigureAwait(false))
             {
-                TimeSpan? pause = _machine.Now.Outage is null ? BeginAttempts(run, giveUp.Token) : LookPause;
+                TimeSpan? pause = _machine.Now.Outage is null ? BeginAttempts(queue, run, giveUp.Token) : LookPause;
                 alarm.Change(pause is { } time ? HandlerRun.WholeMilliseconds(time) : Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
             }
         }
@@ -82,43 +90,44 @@ internal sealed class CallRunner : IHandlerRunner
         // A leader that has lost its majority gets no answer, and must not count as hung for that.
         giveUp.CancelAfter(_leaderServices.StopTimeout / 2);
         while (Volatile.Read(ref _attempts) > 0) await _changed.WaitAsync().ConfigureAwait(false);
+        lock (_gate) _queue = null;
     }
 
     /// <returns>The time until the next repeat; null: the runner is woken before that.</returns>
-    private TimeSpan? BeginAttempts(HandlerRun run, CancellationToken giveUp)
+    private TimeSpan? BeginAttempts(CallQueue queue, HandlerRun run, CancellationToken giveUp)
     {
         lock (_gate)
         {
             TimeSpan now = _clock.Now;
-            while (_queue.Next(now) is { } tried)
+            while (queue.Next(now) is { } tried)
             {
                 Interlocked.Increment(ref _attempts);
-                _ = VitalTask.RunAsync(() => AttemptAsync(tried, run, giveUp), run.OnFatal);
+                _ = VitalTask.RunAsync(() => AttemptAsync(queue, tried, run, giveUp), run.OnFatal);
             }
 
-            return _queue.RepeatAt - now;
+            return queue.RepeatAt - now;
         }
     }
 
     /// <summary>An attempt keeps its place until its outcome is in the log, so a slow log slows the calls down and no answer is lost for it.</summary>
-    private async Task AttemptAsync(TriedCall tried, HandlerRun run, CancellationToken giveUp)
+    private async Task AttemptAsync(CallQueue queue, TriedCall tried, HandlerRun run, CancellationToken giveUp)
     {
         try
         {
-            (ServiceCommand.EndCall? end, Exception? failure) = await AskAsync(tried, run).ConfigureAwait(false);
-            if (end is not null) failure = await RecordAsync(end, run, giveUp).ConfigureAwait(false);
-            if (failure is not null && !run.Tenure.IsCancellationRequested && _queue.IsPending(tried))
+            (ServiceCommand.EndCall? end, Exception? failure) = await AskAsync(queue, tried, run).ConfigureAwait(false);
+            if (end is not null) failure = await RecordAsync(tried, end, run, giveUp).ConfigureAwait(false);
+            if (failure is not null && !run.Tenure.IsCancellationRequested && queue.IsPending(tried))
             {
                 Monitor.OnFailed(tried.Call, tried.Failures + 1, failure);
                 string error = HandlerFailure.TextOf(failure);
-                lock (_gate) _queue.OnFailed(tried, error, _clock.Now);
+                lock (_gate) queue.OnFailed(tried, error, _clock.Now);
                 return;
             }
 
             lock (_gate)
             {
-                if (failure is null) _queue.OnEnded(tried);
-                else _queue.OnInterrupted(tried, _clock.Now);
+                if (failure is null) queue.OnEnded(tried);
+                else queue.OnInterrupted(tried);
             }
         }
         finally
@@ -128,7 +137,7 @@ internal sealed class CallRunner : IHandlerRunner
         }
     }
 
-    private async Task<(ServiceCommand.EndCall? End, Exception? Failure)> AskAsync(TriedCall tried, HandlerRun run)
+    private async Task<(ServiceCommand.EndCall? End, Exception? Failure)> AskAsync(CallQueue queue, TriedCall tried, HandlerRun run)
     {
         PendingCall call = tried.Call;
         var attempt = new CallAttempt { Key = call.Id.Key, Date = DateTimeOffset.FromUnixTimeMilliseconds(call.MadeAt.DateMs), Number = tried.Failures + 1 };
@@ -140,7 +149,7 @@ internal sealed class CallRunner : IHandlerRunner
         while (!asking.IsCompleted && !token.IsCancellationRequested)
         {
             TimeSpan? left = deadline - _clock.Now;
-            if (left <= TimeSpan.Zero || !_queue.IsPending(tried)) await cancel.CancelAsync().ConfigureAwait(Quietly);
+            if (left <= TimeSpan.Zero || !queue.IsPending(tried)) await cancel.CancelAsync().ConfigureAwait(Quietly);
             else await ((Task)asking.WaitAsync(left < LookPause ? HandlerRun.WholeMilliseconds(left.Value) : LookPause, CancellationToken.None)).ConfigureAwait(Quietly);
         }
 
@@ -155,7 +164,7 @@ internal sealed class CallRunner : IHandlerRunner
 
     /// <summary>The entry is not fenced: it names its call, so the next leader may take it too, and need not make the call again.</summary>
     /// <returns>Why the outcome is not in the log; null: it is.</returns>
-    private async Task<Exception?> RecordAsync(ServiceCommand.EndCall end, HandlerRun run, CancellationToken giveUp)
+    private async Task<Exception?> RecordAsync(TriedCall tried, ServiceCommand.EndCall end, HandlerRun run, CancellationToken giveUp)
     {
         for (bool mayBeApplied = false; ; await Task.Delay(HandlerRun.PauseAfterFailedWrite, giveUp).ConfigureAwait(Quietly))
         {
@@ -169,6 +178,7 @@ internal sealed class CallRunner : IHandlerRunner
             {
                 if (failure is InvalidRequestException || giveUp.IsCancellationRequested) return failure;
                 mayBeApplied |= failure is UnknownOutcomeException;
+                lock (_gate) tried.Refusal = failure.Message;
             }
         }
     }
