@@ -10,12 +10,15 @@ namespace DEngine;
 /// <content>The application's services. A command goes the way of a put, and all else the way of a query.</content>
 public sealed partial class DEngineClient
 {
+    private readonly SharedEventReads _eventReads = new();
+
     /// <summary>One of the cluster's services. Only what the service exposes can be reached. The name is checked by the cluster with each request.</summary>
     /// <param name="name">Under which the nodes have registered it.</param>
     /// <param name="json">The options that the service was given, such as those of a source-generated context; null: by reflection.</param>
     /// <exception cref="ArgumentException">No service can have this name.</exception>
     /// <remarks>Its calls read JSON on a thread of the pool, so do not block such a thread on them.</remarks>
-    public IServiceClient Service(string name, JsonSerializerOptions? json = null) => new ServiceClient(new ServiceChannel(this, name), json);
+    public IServiceClient Service(string name, JsonSerializerOptions? json = null) =>
+        new ServiceClient(new ServiceChannel(this, name), json) { SharedReads = _eventReads };
 
     private sealed class ServiceChannel(DEngineClient client, string name) : IServiceChannel
     {

@@ -38,4 +38,18 @@ internal enum EventPageStatus : byte
 /// <param name="Events">In order.</param>
 /// <param name="Next">Where to go on. It may be beyond the last of the events, because hidden ones are passed over. If events are lost, it is before the oldest.</param>
 /// <param name="Newest">Of the state machine's last event.</param>
-internal sealed record EventPage(EventPageStatus Status, IReadOnlyList<StoredEvent> Events, EventPosition Next, EventPosition Newest);
+internal sealed record EventPage(EventPageStatus Status, IReadOnlyList<StoredEvent> Events, EventPosition Next, EventPosition Newest)
+{
+    /// <summary>Whether a reader that takes the events after its own position from this page gets what it would have been told itself.</summary>
+    /// <param name="asked">The position for which the page was read.</param>
+    /// <param name="after">The reader's position.</param>
+    public bool Serves(EventPosition asked, EventPosition after)
+    {
+        if (after == asked) return true;
+        if (Status != EventPageStatus.Ok || after.Number < asked.Number || after.Number > Next.Number) return false;
+
+        // The events of one history follow each other, so a position between two of them is in it. Any other position must be on the page.
+        return after.History == 0 || (after.History == asked.History && after.History == Next.History) || after == Next
+            || Events.Any(stored => stored.Position == after);
+    }
+}

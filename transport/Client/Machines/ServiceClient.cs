@@ -11,14 +11,16 @@ namespace DEngine.Services;
 /// <param name="given">The application's options; null: by reflection.</param>
 internal sealed class ServiceClient(IServiceChannel channel, JsonSerializerOptions? given) : IServiceClient
 {
-    /// <summary>Before a reader asks again, when no node could answer it.</summary>
-    private static readonly TimeSpan ReaderPause = TimeSpan.FromMilliseconds(100);
-
     /// <summary>Options cache what they know of types, so all clients with the same options share them.</summary>
     private static readonly ConditionalWeakTable<object, JsonSerializerOptions> SharedOptions = [];
     private static readonly ConditionalWeakTable<Type, string> Names = [];
 
     public string Name => channel.Name;
+
+    public IServiceChannel Channel => channel;
+
+    /// <summary>Null: each reader asks for itself, which costs little inside a node's process.</summary>
+    public SharedEventReads? SharedReads { get; init; }
 
     private JsonSerializerOptions Json =>
         field ??= SharedOptions.GetValue(given ?? (object)typeof(ServiceClient), static key => ServiceJson.OfCaller(key as JsonSerializerOptions));
@@ -45,22 +47,22 @@ internal sealed class ServiceClient(IServiceChannel channel, JsonSerializerOptio
     }
 
     public async ValueTask<EventPosition> GetNewestPositionAsync(CancellationToken cancellationToken = default) =>
-        (await ReadPageAsync(new ServiceRead.Newest(Name), cancellationToken).ConfigureAwait(false)).Newest;
+        ((ServiceAnswer.Events)await channel.ReadAsync(new ServiceRead.Newest(Name), consistency: null, cancellationToken).ConfigureAwait(false)).Page.Newest;
 
     public async IAsyncEnumerable<ServiceEvent> ReadEventsAsync(EventPosition after = default, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(after.Number, nameof(after));
-        while (true)
+        for (bool isCaughtUp = false; ;)
         {
-            EventPage page = await NextPageAsync(after, cancellationToken).ConfigureAwait(false);
+            if (await NextPageAsync(after, isCaughtUp, cancellationToken).ConfigureAwait(false) is not { } page) continue;
             if (page.Status != EventPageStatus.Ok) throw ServiceErrors.EventsLost(Name, after, page);
             foreach (StoredEvent stored in page.Events)
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                yield return new ServiceEvent(stored, Json);
+                if (stored.Position.Number > after.Number) yield return new ServiceEvent(stored, Json);
             }
 
-            after = page.Next;
+            (after, isCaughtUp) = (page.Next, page.Next == page.Newest);
         }
     }
 
@@ -98,23 +100,7 @@ internal sealed class ServiceClient(IServiceChannel channel, JsonSerializerOptio
         }
     }
 
-    private async Task<EventPage> ReadPageAsync(ServiceRead read, CancellationToken cancellationToken) =>
-        ((ServiceAnswer.Events)await channel.ReadAsync(read, consistency: null, cancellationToken).ConfigureAwait(false)).Page;
-
-    /// <summary>The position is all that a reader has at a node, so it can ask any node again.</summary>
-    private async Task<EventPage> NextPageAsync(EventPosition after, CancellationToken cancellationToken)
-    {
-        while (true)
-        {
-            try
-            {
-                return await ReadPageAsync(new ServiceRead.Events(Name, after, channel.EventWait), cancellationToken).ConfigureAwait(false);
-            }
-            catch (DEngineException passing) when (PassingErrors.OfRead(passing) && passing is not NotReadyException)
-            {
-                // A node that is not ready may have stopped for good, and this loop has no other end.
-                await Task.Delay(ReaderPause, cancellationToken).ConfigureAwait(false);
-            }
-        }
-    }
+    private async Task<EventPage?> NextPageAsync(EventPosition after, bool isCaughtUp, CancellationToken cancellationToken) => SharedReads is { } shared
+        ? await shared.NextPageAsync(channel, after, isCaughtUp, cancellationToken).ConfigureAwait(false)
+        : (await EventAnswer.AskAsync(channel, after, channel.EventWait, cancellationToken).ConfigureAwait(false)).PageOrThrow();
 }

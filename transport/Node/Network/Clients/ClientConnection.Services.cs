@@ -51,24 +51,26 @@ internal sealed partial class ClientConnection
             return WriteWithAttachment(frames, new ClientAnswer(read.Id, ReadStatus.Ready), hasRoom: false);
         }
 
-        // Readers that wait for events leave half of the connection's places to its commands.
-        if (Volatile.Read(ref _serviceReadsUnderWay) > _options.ClientRequestsInFlightMax / 2) return ReadStatus.Overloaded;
+        // A client of 0.4 sends a request for each reader. Those that wait leave a quarter of the connection's places to queries, and both leave one to commands.
+        ServiceRead asked = ServiceRead.TryRead(read.Bytes)!;
+        int quarters = asked is ServiceRead.Events { Wait.Ticks: > 0 } ? 2 : 3;
+        if (Volatile.Read(ref _serviceReadsUnderWay) > (long)_options.ClientRequestsInFlightMax * quarters / 4) return ReadStatus.Overloaded;
         Interlocked.Increment(ref _serviceReadsUnderWay);
         CancellationToken closing = (_serviceReads ??= new CancellationTokenSource()).Token;
         _ = Task.Run(async () =>
         {
-            ReadStatus status = await AnswerServiceReadAsync(read, closing).ConfigureAwait(false);
+            ReadStatus status = await AnswerServiceReadAsync(read, asked, closing).ConfigureAwait(false);
             Interlocked.Decrement(ref _serviceReadsUnderWay);
             DecideHere(read, status);
         }, CancellationToken.None);
         return null;
     }
 
-    private async Task<ReadStatus> AnswerServiceReadAsync(ClientRead read, CancellationToken closing)
+    private async Task<ReadStatus> AnswerServiceReadAsync(ClientRead read, ServiceRead asked, CancellationToken closing)
     {
         try
         {
-            ServiceAnswer answered = await _services.AnswerServiceRead!(Caller, ServiceRead.TryRead(read.Bytes)!, closing).ConfigureAwait(false);
+            ServiceAnswer answered = await _services.AnswerServiceRead!(Caller, asked, closing).ConfigureAwait(false);
             if (answered is ServiceAnswer.Failure failure) read.Outcome = RequestOutcomes.OfCode(failure.Code);
             ReadOnlyMemory<byte> answer = answered.Encode();
             lock (_readsGate)

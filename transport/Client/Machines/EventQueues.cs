@@ -1,0 +1,72 @@
+using DEngine.Protocol.Services;
+
+namespace DEngine.Services;
+
+/// <summary>
+/// For each service, the readers that want events which are stored already. One request at a time asks for the reader that has waited longest, and its page goes
+/// to all that it serves. Any thread.
+/// </summary>
+internal sealed class EventQueues
+{
+    private readonly Lock _gate = new();
+
+    /// <summary>By service, while <see cref="ServeAsync"/> runs for it.</summary>
+    private readonly Dictionary<string, LinkedList<Reader>> _queues = [];
+
+    /// <inheritdoc cref="SharedEventReads.NextPageAsync"/>
+    public async Task<EventPage> ReadAsync(IServiceChannel channel, EventPosition after, CancellationToken cancellationToken)
+    {
+        var place = new LinkedListNode<Reader>(new Reader(after));
+        lock (_gate)
+        {
+            if (!_queues.TryGetValue(channel.Name, out LinkedList<Reader>? queue))
+            {
+                LinkedList<Reader> added = queue = _queues[channel.Name] = [];
+                _ = Task.Run(() => ServeAsync(channel, added), CancellationToken.None);
+            }
+
+            queue.AddLast(place);
+        }
+
+        try
+        {
+            return (await place.Value.Answer.Task.WaitAsync(cancellationToken).ConfigureAwait(false)).PageOrThrow()!;
+        }
+        finally
+        {
+            lock (_gate) place.List?.Remove(place);
+        }
+    }
+
+    private async Task ServeAsync(IServiceChannel channel, LinkedList<Reader> queue)
+    {
+        while (NextReaders(channel.Name, queue) is [var first, ..] places)
+        {
+            EventPosition asked = first.Value.After;
+            EventAnswer answer = await EventAnswer.AskAsync(channel, asked, TimeSpan.Zero, CancellationToken.None).ConfigureAwait(false);
+            foreach (LinkedListNode<Reader> place in places.Where(place => answer.Error is not null || answer.Page?.Serves(asked, place.Value.After) == true))
+            {
+                lock (_gate) place.List?.Remove(place);
+                place.Value.Answer.SetResult(answer);
+            }
+        }
+    }
+
+    /// <summary>A reader that comes later waits for the next request, so it gets no answer that was judged by rights from before its start.</summary>
+    private List<LinkedListNode<Reader>> NextReaders(string service, LinkedList<Reader> queue)
+    {
+        List<LinkedListNode<Reader>> places = [];
+        lock (_gate)
+        {
+            for (LinkedListNode<Reader>? place = queue.First; place is not null; place = place.Next) places.Add(place);
+            if (places.Count == 0) _queues.Remove(service);
+        }
+
+        return places;
+    }
+
+    private sealed record Reader(EventPosition After)
+    {
+        public TaskCompletionSource<EventAnswer> Answer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+}
