@@ -18,6 +18,7 @@ internal enum ServicePiece : byte
     PendingCalls = 7,
     Failed = 8,
     DroppedTimers = 9,
+    DroppedEvents = 10,
 }
 
 /// <summary>The pieces of a JSON state, followed by those of its <see cref="ServiceData"/>.</summary>
@@ -47,7 +48,8 @@ internal sealed class ServiceCapture(IStateCapture state, ServiceData data, int 
             .Concat(Split(ServicePiece.DatedTimers, data.Timers.Dated, Write, pieceBytes))
             .Concat(Split(ServicePiece.PendingCalls, data.PendingCalls.All, Write, pieceBytes))
             .Concat(Split(ServicePiece.Failed, data.FailedTimers.All.Concat(data.FailedResults.All), Write, pieceBytes))
-            .Concat(Split<long>(ServicePiece.DroppedTimers, data.DroppedTimers == 0 ? [] : [data.DroppedTimers], static (writer, count) => writer.Write(count), pieceBytes));
+            .Concat(Split<long>(ServicePiece.DroppedTimers, data.DroppedTimers == 0 ? [] : [data.DroppedTimers], static (writer, count) => writer.Write(count), pieceBytes))
+            .Concat(Split<DroppedEvents>(ServicePiece.DroppedEvents, data.Events.Past is { } past ? [past] : [], DroppedEvents.Write, pieceBytes));
 
     private static IEnumerable<byte[]> Split<T>(ServicePiece kind, IEnumerable<T> items, Action<BinaryWriter, T> write, int pieceBytes)
     {
@@ -141,7 +143,7 @@ internal sealed class ServiceRestore<TState>(JsonRestore<TState> state) : IState
 
     public void Read(ReadOnlySpan<byte> piece)
     {
-        if (piece is not [>= (byte)ServicePiece.Header and <= (byte)ServicePiece.DroppedTimers and var kind, ..])
+        if (piece is not [var kind, ..] || !Enum.IsDefined((ServicePiece)kind))
         {
             state.Read(piece);
             return;
@@ -182,6 +184,7 @@ internal sealed class ServiceRestore<TState>(JsonRestore<TState> state) : IState
             Events = data.Events.Restored(new(
                 new EventPosition(data.Events.Newest.Number + 1, reader.ReadUInt64()), reader.ReadInt64(), reader.ReadInt64(), reader.ReadName(), reader.ReadBlock())),
         },
+        ServicePiece.DroppedEvents => data with { Events = data.Events with { Past = DroppedEvents.Read(reader) } },
         ServicePiece.Calls => data with
         {
             Calls = data.Calls.Restored(new(reader.ReadString(), reader.ReadUInt64(), new TimeSpan(reader.ReadInt64()), reader.ReadBlock())),

@@ -68,6 +68,23 @@ public sealed class ServiceCallerTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_reader_has_lost_nothing_if_it_may_read_none_of_the_dropped_events()
+    {
+        await Auth.GrantServicePermissionAsync("app", "shop", ServiceAccess.Events, nameof(Shop.Wrapped));
+        IServiceClient local = _cluster[1].Service("shop");
+
+        // Each purchase emits two events of this size, which the reader may not see.
+        for (int i = 0; i < 36; i++) await local.SendAsync(new Shop.Buy(new string('x', 250_000)));
+        await local.SendAsync(new Shop.Buy("tea", Paper: 1));
+        await Assert.ThrowsAsync<EventsLostException>(async () => await local.ReadEventsAsync().FirstAsync());
+        await using DEngineClient app = Connect(_cluster.Endpoints[1]);
+        Assert.Equal(nameof(Shop.Wrapped), (await app.Service("shop").ReadEventsAsync().FirstAsync()).Name);
+
+        await Auth.GrantServicePermissionAsync("app", "shop", ServiceAccess.Events);
+        await Assert.ThrowsAsync<EventsLostException>(async () => await app.Service("shop").ReadEventsAsync().FirstAsync());
+    }
+
+    [Fact]
     public async Task A_refusal_and_the_audit_log_name_service_and_message()
     {
         await Auth.GrantServicePermissionAsync("app", "shop", ServiceAccess.Queries, nameof(Shop.CountOf));

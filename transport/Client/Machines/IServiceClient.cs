@@ -23,7 +23,7 @@ public interface IServiceClient
     /// <param name="command">At most <c>raft.limits.max_value_bytes</c> as JSON.</param>
     /// <param name="idempotencyKey">A repeat with this key by the same user gets the first reply. At most 1,024 bytes.</param>
     /// <param name="cancellationToken">Stops the waiting; the outcome is unknown then.</param>
-    /// <exception cref="InvalidRequestException">Also if the key was used for another command.</exception>
+    /// <exception cref="InvalidRequestException">Also if the key was used for another command. That first command was applied.</exception>
     ValueTask<TReply> SendAsync<TReply>(ICommand<TReply> command, string idempotencyKey, CancellationToken cancellationToken = default);
 
     /// <summary>Answers a query from one node's state.</summary>
@@ -38,10 +38,10 @@ public interface IServiceClient
 
     /// <summary>
     /// The events after a position, each once and in order, and then the new ones as they happen. It goes on by itself when a node fails. Other processes get
-    /// only exposed events.
+    /// only exposed events. The readers of one client share their requests, so it may have thousands.
     /// </summary>
     /// <param name="after">Of the last event that the reader has had; <c>default</c>: from the first event on.</param>
     /// <param name="cancellationToken">Ends the reading.</param>
-    /// <exception cref="EventsLostException">The next event is no longer kept, or the cluster was restored to before the position.</exception>
+    /// <exception cref="EventsLostException">An event that the reader could see is no longer kept, or the cluster was restored to before the position.</exception>
     IAsyncEnumerable<ServiceEvent> ReadEventsAsync(EventPosition after = default, CancellationToken cancellationToken = default);
 }

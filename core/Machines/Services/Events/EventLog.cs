@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Services;
@@ -27,6 +28,9 @@ internal sealed record EventLog(EventPosition Dropped, ImmutableList<StoredEvent
 
     public static EventLog Empty { get; } = new(default, [], 0, DefaultBytesMax, []);
 
+    /// <summary>Null until the first event of feature level 0.5.</summary>
+    public DroppedEvents? Past { get; init; }
+
     public EventPosition Newest => Events.IsEmpty ? Dropped : Events[^1].Position;
 
     /// <summary>The handler for whose sake the log is beyond its bound; null: the log is within it.</summary>
@@ -46,7 +50,12 @@ internal sealed record EventLog(EventPosition Dropped, ImmutableList<StoredEvent
     /// <param name="bytesMax">The page ends with the event that exceeds this. Hidden events count too, so that the work is bounded.</param>
     public EventPage Read(EventPosition after, Predicate<string> isVisible, int bytesMax)
     {
-        if (after.Number < Dropped.Number) return new(EventPageStatus.Lost, [], Dropped, Newest);
+        if (after.Number < Dropped.Number)
+        {
+            EventPageStatus status = Past?.StatusOf(after, isVisible) ?? EventPageStatus.Lost;
+            return status == EventPageStatus.Ok ? Read(Dropped, isVisible, bytesMax) : new(status, [], Dropped, Newest);
+        }
+
         if (after.Number > Newest.Number) return new(EventPageStatus.Future, [], after, Newest);
         EventPosition next = after.Number == Dropped.Number ? Dropped : Events[(int)(after.Number - Dropped.Number - 1)].Position;
         if (after.History != 0 && after != next) return new(EventPageStatus.OtherHistory, [], after, Newest);
@@ -73,7 +82,8 @@ internal sealed record EventLog(EventPosition Dropped, ImmutableList<StoredEvent
         // An idle handler moves up to its new event, so that it never has to search a long run of other events.
         ImmutableArray<HandlerPosition> handlers = ImmutableArray.CreateRange(Handlers, handler => handler.Id.Event != name ? handler
             : handler with { Handled = handler.Pending == 0 ? number - 1 : handler.Handled, Pending = handler.Pending + 1 });
-        return (this with { Events = Events.Add(stored), Bytes = Bytes + stored.Bytes, Handlers = handlers }).Trimmed();
+        DroppedEvents? past = Past ?? (context.Level >= FeatureLevel.Fifth ? DroppedEvents.After(Dropped) : null);
+        return (this with { Events = Events.Add(stored), Bytes = Bytes + stored.Bytes, Handlers = handlers, Past = past }).Trimmed();
     }
 
     public bool Has(ServiceCommand.Configure setup) => BytesMax == setup.EventBytesMax && Array.TrueForAll(setup.Handlers, Has);
@@ -104,6 +114,7 @@ internal sealed record EventLog(EventPosition Dropped, ImmutableList<StoredEvent
     {
         (int count, long bytes) = (0, Bytes);
         while (bytes > BytesMax && HandlerThatNeeds(Events[count]) is null) bytes -= Events[count++].Bytes;
-        return count == 0 ? this : this with { Dropped = Events[count - 1].Position, Events = Events.RemoveRange(0, count), Bytes = bytes };
+        return count == 0 ? this
+            : this with { Dropped = Events[count - 1].Position, Events = Events.RemoveRange(0, count), Bytes = bytes, Past = Past?.With(Events.Take(count)) };
     }
 }
