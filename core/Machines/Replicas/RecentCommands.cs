@@ -87,7 +87,7 @@ internal sealed class RecentCommands
         else if (answer is [_, var status, .. var body])
         {
             if (status == (byte)ServiceStatus.Ok) OnApplied(body);
-            else OnFailed(status == (byte)ServiceStatus.KeyReused ? "The idempotency key was used for another command."u8 : body, failure);
+            else OnFailed(status == (byte)ServiceStatus.KeyReused ? "The idempotency key was used for another command, which was applied."u8 : body, failure);
         }
     }
 

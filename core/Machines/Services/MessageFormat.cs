@@ -38,6 +38,9 @@ internal abstract class MessageFormat
     /// <inheritdoc cref="JsonFormat{T}.Normalize"/>
     public abstract byte[] Normalize(ReadOnlySpan<byte> json, FeatureLevel level);
 
+    /// <summary>See <see cref="MeaningHash"/>.</summary>
+    public abstract ulong HashMeaning(object? message);
+
     public abstract byte[] WritePlain(object? message);
 
     /// <summary>Reads either form, with names in any case. Unknown and missing members are refused.</summary>
@@ -65,6 +68,11 @@ internal sealed class MessageFormat<T>(JsonFormat<T> stored, JsonSerializerOptio
     public override object? Read(ReadOnlySpan<byte> json) => stored.Read(json, "A message");
 
     public override byte[] Normalize(ReadOnlySpan<byte> json, FeatureLevel level) => stored.Normalize(json, level);
+
+    public override ulong HashMeaning(object? message)
+    {
+        using (new JsonScope(stored.Rules).Enter()) return new MeaningHash(stored.Exact.Options).Of(message, stored.First);
+    }
 
     public override byte[] WritePlain(object? message) => JsonSerializer.SerializeToUtf8Bytes((T)message!, Plain);
 

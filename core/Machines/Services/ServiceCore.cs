@@ -241,21 +241,18 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
         CommandType type = CommandNamed(call.Message);
 
         // A handler sends all its commands for one event with one key. Others can guess that key, and must not be able to take it.
-        string key = RememberedCalls.KeyOf(call.IsOfHandler ? $"\0{type.Name}" : context.Caller, call.IdempotencyKey);
-
-        // Of the stored form, so that a repeat may spell its JSON otherwise.
-        var fingerprint = default(StateHash);
-        fingerprint.Add(Encoding.UTF8.GetBytes(type.Name));
-        fingerprint.Add(type.Format.Normalize(call.Json.Span, context.Level));
-        if (Applied.Calls.Find(key) is { } first)
+        string? owner = call.IsOfHandler ? $"\0{type.Name}" : context.Caller;
+        string key = RememberedCalls.KeyOf(owner, call.IdempotencyKey);
+        var fingerprint = new MessageFingerprint(type, call.Json, context.Level);
+        if (KeySpellings.Find(Applied.Calls, owner, call.IdempotencyKey, context.Level) is { } first)
         {
-            if (first.Fingerprint == fingerprint.Value()) ServiceReply.Write(reply, ServiceStatus.Ok, first.Reply);
+            if (fingerprint.Matches(first.Fingerprint)) ServiceReply.Write(reply, ServiceStatus.Ok, first.Reply);
             else ServiceReply.Write(reply, ServiceStatus.KeyReused, []);
             return;
         }
 
         CommandOutcome outcome = type.Run(call.Json.Span, context);
-        if (outcome.Failure is null) Applied = Applied with { Calls = Applied.Calls.With(new RememberedCall(key, fingerprint.Value(), context.Time, outcome.Reply)) };
+        if (outcome.Failure is null) Applied = Applied with { Calls = Applied.Calls.With(new RememberedCall(key, fingerprint.Value, context.Time, outcome.Reply)) };
         Answer(outcome, reply);
     }
 

@@ -15,7 +15,7 @@ internal enum ServiceStatus : byte
     /// <summary>The command is committed, but the replica has halted. It takes effect unless it is skipped. The body says so.</summary>
     Deferred = 2,
 
-    /// <summary>The idempotency key was used for another command. Nothing has happened.</summary>
+    /// <summary>The idempotency key was used for another command, which was applied. This one has not run.</summary>
     KeyReused = 3,
 }
 

@@ -17,6 +17,16 @@ public sealed class MachineInspectionTests
     private const string Escape = "\u001b[2J";
 
     [Fact]
+    public async Task An_operator_who_reuses_a_key_is_told_that_the_first_command_was_applied()
+    {
+        await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(1, Application());
+        await RunAsync(cluster.Endpoints[0], 0, "call", "shop", "Order", """{"item":"tea","seconds":3600}""", "--idempotency-key", "first");
+        Session reused = await MachineAsync(cluster.Endpoints[0], "call", "shop", "Order", """{"item":"jam","seconds":3600}""", "--idempotency-key", "first");
+        Assert.Contains("first command was applied", reused.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("Nothing was", reused.Error, StringComparison.OrdinalIgnoreCase);
+    }
+
+    [Fact]
     public async Task An_operator_calls_a_service_and_sees_its_state_timers_events_and_commands()
     {
         await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(1, Application());

@@ -32,6 +32,16 @@ public sealed class ServiceApiTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_key_in_quotes_is_the_same_key_and_its_reuse_is_told_that_the_first_command_was_applied()
+    {
+        Assert.Equal("200 {'number':1,'buyer':null}", await SendAsync("shop/Buy", "{'item':'tea'}", key: "\"order-7\""));
+        Assert.Equal("200 {'number':1,'buyer':null}", await SendAsync("shop/Buy", "{'item':'tea'}", key: "order-7"));
+        string refusal = await SendAsync("shop/Buy", "{'item':'jam'}", key: "order-7");
+        Assert.Contains("first command was applied", refusal, StringComparison.Ordinal);
+        Assert.DoesNotContain("Nothing was", refusal, StringComparison.OrdinalIgnoreCase);
+    }
+
+    [Fact]
     public async Task Mistakes_are_refused_with_their_cause_before_the_log()
     {
         await SendAsync("shop/Buy", "{'item':'tea'}");

@@ -27,7 +27,9 @@ internal static class ServiceErrors
         { Status: ServiceStatus.Ok } reply => reply.Body,
         { Status: ServiceStatus.Failed } reply => throw HandlerThrew(message, reply.Text),
         { Status: ServiceStatus.Deferred } reply => throw new UnknownOutcomeException(reply.Text),
-        { } => throw new InvalidRequestException("Nothing was done: this idempotency key has been used for another command. Give each command a key of its own."),
+        { } => throw new InvalidRequestException(
+            $"This idempotency key has been used for another command, and that first command was applied. This {message} differs from it, and has not run. "
+            + "Repeat the first command with this key to get its reply, or query the service to see what it did."),
 
         // A leader of an older release has handed the command to its store, which has refused it.
         null => throw UpgradeRequired(),

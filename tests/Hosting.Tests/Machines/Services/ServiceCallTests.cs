@@ -35,7 +35,7 @@ public sealed partial class ServiceCallTests
         Assert.Equal(new Receipt(1), await shop.SendAsync(new Buy("tea")));
         Assert.Equal(new Receipt(2), await shop.SendAsync(new Buy("tea"), "order 7"));
         Assert.Equal(new Receipt(2), await cluster.Any.Service("shop").SendAsync(new Buy("tea"), "order 7"));
-        await RefusedAsync(shop.SendAsync(new Buy("jam"), "order 7"), ErrorCodes.InvalidRequest, "used for another command");
+        await RefusedAsync(shop.SendAsync(new Buy("jam"), "order 7"), ErrorCodes.InvalidRequest, "first command was applied");
         await RefusedAsync(shop.SendAsync(new Buy("jam"), ""), ErrorCodes.InvalidRequest, "idempotency key");
 
         var thrown = await Assert.ThrowsAsync<ApplyFailedException>(async () => await shop.SendAsync(new Buy("wrong")));

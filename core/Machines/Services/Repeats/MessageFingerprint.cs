@@ -1,0 +1,44 @@
+using System.Text;
+using DEngine.Protocol.Identity;
+
+namespace DEngine.Core.StateMachine.Services;
+
+/// <summary>Tells a repeat of a command from another command with the same idempotency key.</summary>
+internal readonly struct MessageFingerprint
+{
+    private readonly MessageType _type;
+    private readonly ReadOnlyMemory<byte> _json;
+    private readonly bool _isOfMeaning;
+
+    /// <param name="type">Of the command.</param>
+    /// <param name="json">The command.</param>
+    /// <param name="level">Of its entry.</param>
+    /// <exception cref="InvalidDataException">The JSON does not fit the type.</exception>
+    public MessageFingerprint(MessageType type, ReadOnlyMemory<byte> json, FeatureLevel level)
+    {
+        (_type, _json, _isOfMeaning) = (type, json, level >= FeatureLevel.Fifth);
+        Value = _isOfMeaning ? OfMeaning() : OfStoredForm();
+    }
+
+    /// <summary>What is remembered of the command.</summary>
+    public ulong Value { get; }
+
+    /// <summary>A key from before the upgrade to level 0.5 has the fingerprint of the stored form.</summary>
+    public bool Matches(ulong remembered) => remembered == Value || (_isOfMeaning && remembered == OfStoredForm());
+
+    private ulong OfMeaning()
+    {
+        var hash = default(StateHash);
+        hash.Add(_type.Format.HashMeaning(_type.Format.Read(_json.Span)));
+        hash.Add(Encoding.UTF8.GetBytes(_type.Name));
+        return hash.Value();
+    }
+
+    private ulong OfStoredForm()
+    {
+        var hash = default(StateHash);
+        hash.Add(Encoding.UTF8.GetBytes(_type.Name));
+        hash.Add(_type.Format.Normalize(_json.Span, FeatureLevel.Fourth));
+        return hash.Value();
+    }
+}
