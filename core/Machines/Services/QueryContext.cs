@@ -8,8 +8,8 @@ public readonly record struct QueryContext
     public string? Caller { get; init; }
 
     /// <summary>
-    /// The time that has elapsed in the cluster, on the scale of a command's <c>Time</c>. It goes on while no command comes, and is never before that of a command
-    /// whose effect the query sees. Each node estimates it, so two queries may differ by a message's delay, also backwards.
+    /// The time that has elapsed in the cluster, on the scale of a command's <c>Time</c>. It goes on while no command comes, and is never before that of a
+    /// command whose effect the query sees. Each node estimates it, so two queries may differ by a message's delay, also backwards.
     /// </summary>
     public TimeSpan Time { get; init; }
 

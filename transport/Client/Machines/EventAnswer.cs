@@ -25,7 +25,8 @@ internal readonly record struct EventAnswer(EventPage? Page, ExceptionDispatchIn
     {
         try
         {
-            ServiceAnswer answer = await channel.ReadAsync(new ServiceRead.Events(channel.Name, after, wait), consistency: null, cancellationToken).ConfigureAwait(false);
+            var read = new ServiceRead.Events(channel.Name, after, wait);
+            ServiceAnswer answer = await channel.ReadAsync(read, consistency: null, cancellationToken).ConfigureAwait(false);
             return new EventAnswer(((ServiceAnswer.Events)answer).Page, Error: null);
         }
         catch (DEngineException passing) when (PassingErrors.OfRead(passing) && passing is not NotReadyException)

@@ -3,8 +3,8 @@ using DEngine.Protocol.Services;
 namespace DEngine.Services;
 
 /// <summary>
-/// For each service, the readers that want events which are stored already. One request at a time asks for the reader that has waited longest, and its page goes
-/// to all that it serves. Any thread.
+/// For each service, the readers that want events which are stored already. One request at a time asks for the reader that has waited longest, and its page
+/// goes to all that it serves. Any thread.
 /// </summary>
 internal sealed class EventQueues
 {

@@ -42,6 +42,6 @@ public interface IServiceClient
     /// </summary>
     /// <param name="after">Of the last event that the reader has had; <c>default</c>: from the first event on.</param>
     /// <param name="cancellationToken">Ends the reading.</param>
-    /// <exception cref="EventsLostException">An event that the reader could see is no longer kept, or the cluster was restored to before the position.</exception>
+    /// <exception cref="EventsLostException">An event that the reader could see is no longer kept, or a restore has undone the position.</exception>
     IAsyncEnumerable<ServiceEvent> ReadEventsAsync(EventPosition after = default, CancellationToken cancellationToken = default);
 }

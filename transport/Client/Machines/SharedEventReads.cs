@@ -36,7 +36,11 @@ internal sealed class SharedEventReads
 
     private Wait WaitOf(IServiceChannel channel, EventPosition after)
     {
-        lock (_gate) return _waits.TryGetValue(channel.Name, out Wait? wait) ? wait : _waits[channel.Name] = new Wait(after, Task.Run(() => WaitAsync(channel, after)));
+        lock (_gate)
+        {
+            if (_waits.TryGetValue(channel.Name, out Wait? wait)) return wait;
+            return _waits[channel.Name] = new Wait(after, Task.Run(() => WaitAsync(channel, after)));
+        }
     }
 
     /// <summary>It goes on when its readers leave. A node cannot be told to stop waiting, so readers that come and go would fill it with requests.</summary>

@@ -77,7 +77,8 @@ internal sealed class MeaningHash(JsonSerializerOptions exact)
         string all = string.Concat(sides).TrimStart('0'), digits = all.TrimEnd('0');
         bool hasPower = int.TryParse(parts.ElementAtOrDefault(1) ?? "0", NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out int written);
         long power = (long)written + (all.Length - digits.Length) - (sides.ElementAtOrDefault(1)?.Length ?? 0);
-        string text = digits.Length == 0 ? "0" : !hasPower ? number : string.Create(CultureInfo.InvariantCulture, $"{(number[0] == '-' ? "-" : "")}{digits}e{power}");
+        string text = digits.Length == 0 ? "0" : !hasPower ? number
+            : string.Create(CultureInfo.InvariantCulture, $"{(number[0] == '-' ? "-" : "")}{digits}e{power}");
         return Hash("#"u8, Encoding.UTF8.GetBytes(text));
     }
 

@@ -56,7 +56,8 @@ internal sealed class SilentMembers(JsonElement owner, JsonTypeInfo type, JsonSe
         using (var writer = new Utf8JsonWriter(given))
         {
             writer.WriteStartObject();
-            foreach (JsonProperty member in owner.EnumerateObject().Where(member => PropertyOf(member) is { } property && IsGiven(property))) member.WriteTo(writer);
+            foreach (JsonProperty member in owner.EnumerateObject().Where(member => PropertyOf(member) is { } property && IsGiven(property)))
+                member.WriteTo(writer);
             writer.WriteEndObject();
         }
 

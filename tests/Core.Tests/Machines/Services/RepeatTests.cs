@@ -97,8 +97,8 @@ public sealed partial class RepeatTests
 
     private sealed record Pay(
         decimal Amount = 0, string? Text = null, DateTimeOffset? At = null, Dictionary<string, decimal>? Prices = null,
-        ImmutableSortedDictionary<string, decimal>? Sorted = null, Dictionary<DateTimeOffset, int>? Rates = null, HashSet<string>? Tags = null, int[]? Seats = null,
-        Means? By = null) : ICommand<int>
+        ImmutableSortedDictionary<string, decimal>? Sorted = null, Dictionary<DateTimeOffset, int>? Rates = null, HashSet<string>? Tags = null,
+        int[]? Seats = null, Means? By = null) : ICommand<int>
     {
         public int Priority { get; init; } = 5;
 

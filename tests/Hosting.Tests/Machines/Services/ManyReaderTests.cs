@@ -28,7 +28,8 @@ public sealed class ManyReaderTests
         Task left = shop.ReadEventsAsync(old[^1].Position, leaving.Token).FirstAsync().AsTask();
         await using IAsyncEnumerator<ServiceEvent> slow = shop.ReadEventsAsync().GetAsyncEnumerator();
         await slow.MoveNextAsync();
-        Task<List<ServiceEvent>>[] readers = [.. Enumerable.Range(0, Readers).Select(i => shop.TakeAsync(Before - 1 - (i % Before) + After, old[i % Before].Position))];
+        Task<List<ServiceEvent>>[] readers =
+            [.. Enumerable.Range(0, Readers).Select(i => shop.TakeAsync(Before - 1 - (i % Before) + After, old[i % Before].Position))];
         await leaving.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => left);
         for (int i = Before; i < Before + After; i++)
@@ -80,7 +81,8 @@ public sealed class ManyReaderTests
         IServiceClient shop = client.Service("shop");
         await Task.WhenAll(Enumerable.Range(0, 90).Select(_ => shop.SendAsync(new Buy("tea", Paper: 200_000)).AsTask()));
         EventPosition newest = await shop.GetNewestPositionAsync();
-        Task<List<ServiceEvent>>[] sound = [.. Enumerable.Range(0, 100).Select(i => shop.TakeAsync(2, new EventPosition(newest.Number - 1, i % 2 == 0 ? 0 : newest.History)))];
+        Task<List<ServiceEvent>>[] sound =
+            [.. Enumerable.Range(0, 100).Select(i => shop.TakeAsync(2, new EventPosition(newest.Number - 1, i % 2 == 0 ? 0 : newest.History)))];
         EventPosition[] wrong = [default, newest with { History = newest.History + 1 }, newest with { Number = newest.Number + 9 }];
         EventsLostException[] lost = await Task.WhenAll(wrong.Select(after => Assert.ThrowsAsync<EventsLostException>(() => shop.TakeAsync(1, after))));
         Assert.Equal([false, true, true], lost.Select(error => error.HasHistoryChanged));

@@ -51,7 +51,7 @@ internal sealed partial class ClientConnection
             return WriteWithAttachment(frames, new ClientAnswer(read.Id, ReadStatus.Ready), hasRoom: false);
         }
 
-        // A client of 0.4 sends a request for each reader. Those that wait leave a quarter of the connection's places to queries, and both leave one to commands.
+        // A client of 0.4 sends a request for each reader. Waiting ones leave a quarter of the places to queries, and both leave one to commands.
         ServiceRead asked = ServiceRead.TryRead(read.Bytes)!;
         int quarters = asked is ServiceRead.Events { Wait.Ticks: > 0 } ? 2 : 3;
         if (Volatile.Read(ref _serviceReadsUnderWay) > (long)_options.ClientRequestsInFlightMax * quarters / 4) return ReadStatus.Overloaded;

@@ -4,7 +4,7 @@ using DEngine.Threads;
 
 namespace DEngine.Runtime.EventLoop;
 
-/// <summary>The cluster's time and date for threads beside the loop. It keeps their distances from the node's clock, so both go on between two passes.</summary>
+/// <summary>The cluster's time and date for threads beside the loop. They are offsets from the node's clock, so they go on between passes.</summary>
 internal sealed class PublishedClock(MonotonicClock clock)
 {
     private const long NoDate = long.MinValue;
