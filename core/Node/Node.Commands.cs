@@ -77,15 +77,14 @@ public sealed partial class Node
 
     private void Execute(ReplyTarget target, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now)
     {
-        if (MustWaitForCheck(payload.Span)) WaitForCheck(new UncheckedCommand(target, kind, payload, _raft.Term, now));
-        else ExecuteNow(target, kind, payload, waited: default, now);
+        if (MustWaitForCheck(kind, payload.Span, out GateVerdict values)) WaitForCheck(new UncheckedCommand(target, kind, payload, _raft.Term, now));
+        else ExecuteNow(target, kind, payload, waited: default, values, now);
     }
 
-    private void ExecuteNow(ReplyTarget target, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan waited, TimeSpan now)
+    private void ExecuteNow(ReplyTarget target, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan waited, in GateVerdict values, TimeSpan now)
     {
-        string? sender = Machines?.Feeds.SenderOf(payload);
-        if (RefusalOf(kind, payload.Span, waited, sender) is { } refusal) Refuse(target, refusal);
-        else if (_raft.IsLeader) Propose(target, kind, payload, now);
+        if (RefusalOf(kind, payload.Span, waited, values, Machines?.Feeds.SenderOf(payload)) is { } refusal) Refuse(target, refusal);
+        else if (_raft.IsLeader) Propose(target, kind, payload, values, now);
         else Forward(target, kind, payload.Span, now);
     }
 
@@ -94,20 +93,22 @@ public sealed partial class Node
     {
         _raft.OnForwardedBy(from, now);
         var target = ReplyTarget.ForPeer(from, command.Id);
-        if (MustWaitForCheck(payload)) WaitForCheck(new UncheckedCommand(target, command.Kind, payload.ToArray(), command.LeaderTerm, now));
-        else ExecuteForwarded(target, command.Kind, command.LeaderTerm, payload, waited: default, now);
+        if (MustWaitForCheck(command.Kind, payload, out GateVerdict values))
+            WaitForCheck(new UncheckedCommand(target, command.Kind, payload.ToArray(), command.LeaderTerm, now));
+        else
+            ExecuteForwarded(target, command.Kind, command.LeaderTerm, payload, waited: default, values, now);
     }
 
-    private void ExecuteForwarded(ReplyTarget target, EntryKind kind, long leaderTerm, ReadOnlySpan<byte> payload, TimeSpan waited, TimeSpan now)
+    private void ExecuteForwarded(ReplyTarget target, EntryKind kind, long leaderTerm, ReadOnlySpan<byte> payload, TimeSpan waited, in GateVerdict values, TimeSpan now)
     {
         ForwardedCopy copy = LeadsIn(leaderTerm) ? _copies.Note(target.Peer, target.Id, _raft.Term) : ForwardedCopy.Barred;
         if (copy == ForwardedCopy.Barred)
         {
             Answer(target, CommandStatus.Unknown, default);
         }
-        else if (RefusalOf(kind, payload, waited, sender: null) is not { } refusal)
+        else if (RefusalOf(kind, payload, waited, values, sender: null) is not { } refusal)
         {
-            Propose(target, kind, payload.ToArray(), now);
+            Propose(target, kind, payload.ToArray(), values, now);
             if (copy == ForwardedCopy.Later) _copies.OnLaterCopyProposed(_raft.Log.LastIndex);
         }
         else if (copy == ForwardedCopy.First)
@@ -123,7 +124,7 @@ public sealed partial class Node
     }
 
     /// <summary>Why a command is not taken; null: it is. What cannot reach the leader, or a majority, is kept back while its outcome is certain.</summary>
-    private Refusal? RefusalOf(EntryKind kind, ReadOnlySpan<byte> payload, TimeSpan waited, string? sender)
+    private Refusal? RefusalOf(EntryKind kind, ReadOnlySpan<byte> payload, TimeSpan waited, in GateVerdict values, string? sender)
     {
         if (_stopping || IsInDoubt) return Refusal.NoLeader;
         if (IsFull(payload)) return Refusal.TooManyWrites;
@@ -136,7 +137,7 @@ public sealed partial class Node
         if (refusal is not null) return InRollout(refusal, payload);
         if (!_raft.TakesProposals || !IsConnectedToQuorum) return Refusal.NoLeader;
         if (kind != EntryKind.Command) return null;
-        if (_pages?.NeedsLostValue(payload) == true) return new(CommandStatus.NoLeader, RefusalCause.LostValue);
+        if (values.Refusal is { } lost) return lost;
         if (IsOutgrown && _timer.CostOf(payload) is not null) return Refusal.MemoryInUse;
         return Memory.RefusalOf(payload, IsOutgrown || IsHistoryInTheWay, _applier.Applied);
     }
@@ -156,7 +157,7 @@ public sealed partial class Node
         PendingWrites, PendingWriteBytes, _options.PendingWritesMax, _options.PendingWriteBytesMax, payload.Length,
         isRenewal: payload.Length > SessionEnvelope.HeaderSize && RenewalReserve.IsFor(payload[SessionEnvelope.HeaderSize..]));
 
-    private void Propose(ReplyTarget target, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now)
+    private void Propose(ReplyTarget target, EntryKind kind, ReadOnlyMemory<byte> payload, in GateVerdict values, TimeSpan now)
     {
         if (IsRepeatedControl(payload.Span))
         {
@@ -166,6 +167,7 @@ public sealed partial class Node
 
         bool isProposed = _raft.Propose(kind, payload, now, out LogPosition position);
         Invariant.Holds(isProposed, "what is not refused is proposed");
+        if (values.Values is { } held) _pages!.Gate.Hold(position.Index, held);
         MachineCost? cost = _timer.CostOf(payload.Span);
         _proposals.Enqueue(new Proposal(position, target, payload.Length, cost, kind == EntryKind.Command ? Memory.Promise() : default));
         PendingWriteBytes += payload.Length;

@@ -11,10 +11,12 @@ public sealed partial class Node
     private readonly MachineTimer _timer;
     private readonly OperationBacklog _backlog;
 
-    /// <summary>Commands that reached this leader when the pass had no time left for <c>CanApply</c>, and all that came after them.</summary>
+    /// <summary>Commands that reached this leader when the pass had no time left for <c>CanApply</c>, or that wait at the <see cref="ValueGate"/>; and all behind them.</summary>
     private readonly Queue<UncheckedCommand> _unchecked = new();
 
     private bool HasUnchecked => _unchecked.Count > 0;
+
+    private bool HasCommandToCheck => HasUnchecked && LoneGate?.IsClosed(IsStoreSettled) != true;
 
     /// <summary>
     /// Refuses when this leader's log holds so much for a state machine that a follower would stop waiting for its answer. Members that hold their own operations back
@@ -25,7 +27,12 @@ public sealed partial class Node
     private Refusal? RefusalByBacklog(ReadOnlySpan<byte> payload, TimeSpan waited) =>
         _timer.CostOf(payload) is { } cost && waited + (cost.Proposed * cost.Median) > _options.ForwardTimeout / 2 ? Refusal.SlowMachine(cost.Name) : null;
 
-    private bool MustWaitForCheck(ReadOnlySpan<byte> payload) => (HasUnchecked || !_timer.MayCheck) && _raft.IsLeader && !IsFull(payload);
+    private bool MustWaitForCheck(EntryKind kind, ReadOnlySpan<byte> payload, out GateVerdict values)
+    {
+        bool isBehind = HasUnchecked || !_timer.MayCheck;
+        values = isBehind ? default : JudgeValues(kind, payload);
+        return (isBehind || values.Wait != GateWait.None) && _raft.IsLeader && !IsFull(payload);
+    }
 
     private void WaitForCheck(in UncheckedCommand command)
     {
@@ -35,12 +42,24 @@ public sealed partial class Node
 
     private void CheckWaiting(TimeSpan now)
     {
-        while (_timer.MayCheck && _unchecked.TryDequeue(out UncheckedCommand command))
+        while (_timer.MayCheck && HasCommandToCheck)
         {
+            UncheckedCommand command = _unchecked.Peek();
+            GateVerdict values = JudgeValues(command.Kind, command.Payload.Span);
+            if (values.Wait != GateWait.None)
+            {
+                LoneGate!.Close(values.Wait, _unchecked.Select(static waiting => new Entry(default, waiting.Kind, waiting.Payload)), now);
+                return;
+            }
+
+            _unchecked.Dequeue();
+            _pages?.Gate.Open(now);
             PendingWriteBytes -= command.Payload.Length;
-            TimeSpan waited = now - command.ArrivedAt;
-            if (command.Target.Route == ReplyRoute.Peer) ExecuteForwarded(command.Target, command.Kind, command.Term, command.Payload.Span, waited, now);
-            else if (LeadsIn(command.Term)) ExecuteNow(command.Target, command.Kind, command.Payload, waited, now);
+
+            // A wait at the gate says nothing about the speed of a state machine.
+            TimeSpan waited = now - (_pages?.Gate.OpenedAt > command.ArrivedAt ? _pages.Gate.OpenedAt : command.ArrivedAt);
+            if (command.Target.Route == ReplyRoute.Peer) ExecuteForwarded(command.Target, command.Kind, command.Term, command.Payload.Span, waited, values, now);
+            else if (LeadsIn(command.Term)) ExecuteNow(command.Target, command.Kind, command.Payload, waited, values, now);
             else Refuse(command.Target, Refusal.NoLeader);
         }
     }

@@ -54,6 +54,9 @@ public sealed partial class Node
     {
         ApplyCommitted();
         Gate.AfterApplying(_raft, AppliedIndex, !MayShow, now);
+
+        // Before the node proposes entries of its own, for which the command would have to wait again.
+        if (_pages?.Gate.Wait == GateWait.ForLog) CheckWaiting(now);
         TendMachines(now);
         if (!KeepsAllFiles) _pages?.SweepIfDue(now);
         MaintainStore(now);

@@ -6,6 +6,7 @@ using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 
 namespace DEngine.Core.Nodes;
@@ -53,6 +54,15 @@ public sealed partial class Node
 
     /// <summary>Puts wait for the compaction, because its entries need room in the log too. The newest revision is never compacted.</summary>
     private bool IsHistoryInTheWay => Store?.Keys is { HistoryRevisions: > 1 } keys && keys.HistoryBytes / 2 > _freeSpace.HistoryBytesMax;
+
+    /// <summary>Null: commands need not pass it, for a peer could give a value back, or none enters the log here.</summary>
+    private ValueGate? LoneGate => _raft.IsLeader && !_stopping && _pages is { HasPeers: false } ? _pages.Gate : null;
+
+    /// <summary>No entry in this leader's log will change a key.</summary>
+    private bool IsStoreSettled => _proposals.Count == 0 && _storeKeeper!.HasCaughtUp(_applier.Applied);
+
+    private GateVerdict JudgeValues(EntryKind kind, ReadOnlySpan<byte> payload) =>
+        kind == EntryKind.Command && LoneGate is { } gate ? gate.Judge(payload, IsStoreSettled) : default;
 
     /// <summary>A command of a later feature level stays out of a log that older programs may read.</summary>
     private Refusal? RefusalByLevel(ReadOnlySpan<byte> payload)

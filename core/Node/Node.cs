@@ -202,7 +202,7 @@ public sealed partial class Node
         get
         {
             // What came up while clients were answered (their next commands) is for the pass that follows at once.
-            if (HasEntriesToApply || !_raft.Effects.IsEmpty || HasUnchecked) return TimeSpan.Zero;
+            if (HasEntriesToApply || !_raft.Effects.IsEmpty || HasCommandToCheck) return TimeSpan.Zero;
             TimeSpan next = _raft.NextDeadline;
             next = Earlier(next, _waitingForLeader.NextDeadline);
             next = Earlier(next, _remoteReads.NextDeadline);

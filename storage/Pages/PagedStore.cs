@@ -62,11 +62,7 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
 
     public IEnumerable<Row> Lost => _volume.Lost.Records;
 
-    public IEnumerable<Row> Unreadable => _volume.Failed.All.Select(static failed => failed.Record).OfType<Row>();
-
     public bool HasFailedReads => _volume.Failed.Count > 0;
-
-    public bool HasUnnotedFailures => _volume.Failed.IsFull;
 
     public bool HasUndecidedReads => _volume.Failed.HasUndecided;
 
@@ -163,7 +159,9 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
 
     public ReadRecheck BeginRecheck() => new PageRecheck(_files, this);
 
-    public bool MayBeReadAgain(in Row lost) => HasUnnotedFailures || _volume.Failed.Find(lost) is not null;
+    public bool MayBeReadAgain(in Row lost) => _volume.Failed.IsFull || _volume.Failed.Find(lost) is not null;
+
+    public bool IsUnreadable(in Row row) => _volume.Lost.Has(row) || MayBeReadAgain(row);
 
     public bool TryMend(in Row row, ReadOnlySpan<byte> value)
     {

@@ -42,7 +42,8 @@ internal static class RefusalErrors
         {
             RefusalCause.LeaderCatchingUp => $"Node {node} leads, and has not applied the entries of earlier leaders yet. Try again.",
             RefusalCause.LostValue =>
-                $"A value in the pages of node {node} is damaged or cannot be read, and a write that compares or keeps it is refused. The node's log names the key: put it anew, or delete it.",
+                $"The write compares or keeps the value of the key {subject}, which is damaged or cannot be read in the pages of node {node}. "
+                + "Check that node's disk, or put the key anew, or delete it.",
             RefusalCause.TooManyWrites when node == 0 => $"Too many writes are waiting in this client or node. {NothingWritten}; send fewer at once, and try again.",
             RefusalCause.TooManyWrites => $"Too many writes are waiting on node {node}: more than raft.backpressure allows. {NothingWritten}; send fewer at once, and try again.",
             RefusalCause.SlowMachine =>

@@ -15,8 +15,6 @@ namespace DEngine.Core.Nodes;
 /// <summary>Stands between the loop and a paged store: it has values read before they are needed, and gets what is damaged or stays unreadable from its peers (K6).</summary>
 internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier applier, NodePorts ports, MessageSender sender, RaftOptions options)
 {
-    private const int FetchedEntriesMax = 256;
-
     /// <summary>In election timeouts. If all members are damaged, none can help, and they do not keep handing over.</summary>
     private const int HandOverInterval = 30;
 
@@ -29,7 +27,7 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
     private readonly ValueRepair _repair = new(store, raft, sender, options.ElectionTimeoutMin);
     private readonly RecheckSchedule _rechecks = new(store, ports.Snapshots, options.ElectionTimeoutMin);
     private readonly Func<TreeView> _live = () => store.Engine.Keys.Live.Present;
-    private readonly Func<Row, ReadOnlyMemory<byte>?> _inMemory = row => store.Engine.Keys.Values.FindInMemory(row);
+    private Func<Row, ReadOnlyMemory<byte>?>? _inMemory;
     private ValueFetch? _fetch;
 
     /// <summary>The state in which the next entry needs a damaged value; null: there is none.</summary>
@@ -56,6 +54,9 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
 
     public IPagedStore Store => store;
 
+    /// <summary>Commands pass it while the node leads and has no peers.</summary>
+    public ValueGate Gate { get; } = new(store, raft, ports.Snapshots);
+
     /// <summary>Below feature level 0.3 every save is a whole snapshot and pages are scratch files, so that release 0.2.0 can open the directory.</summary>
     public bool WritesCheckpoints => applier.Level >= FeatureLevel.Third;
 
@@ -66,16 +67,25 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
     public bool LacksValueForEntry => applier.AppliedIndex < _failedIndex;
 
     /// <summary>Another member could lead, and give this one its state.</summary>
-    private bool HasPeers => raft.Membership.Voters.ToArray().Any(voter => voter != raft.Id && !raft.Membership.IsWitness(voter));
+    public bool HasPeers
+    {
+        get
+        {
+            foreach (NodeId voter in raft.Membership.Voters)
+            {
+                if (voter != raft.Id && !raft.Membership.IsWitness(voter)) return true;
+            }
+
+            return false;
+        }
+    }
 
     /// <summary>Whether all values that the next entry reads are held in memory.</summary>
-    public bool MayApply(in Entry entry) => !IsWaiting && store.Engine.Held.TryGather(entry, _live, _inMemory);
-
-    /// <summary>Whether a command may read a value that a lone node has lost, or has just failed to read. Once committed, it could stop that node for good.</summary>
-    public bool NeedsLostValue(ReadOnlySpan<byte> payload) =>
-        (raft.IsStateDamaged || store.HasFailedReads) && !HasPeers && HeldValues.KeysReadBy(payload) is [_, ..] read
-        && (store.HasUnnotedFailures || store.Lost.Concat(store.Unreadable).Any(
-            lost => read.Exists(keys => keys.Contains(lost.KeyBytes)) && store.Engine.Keys.Live.Find(lost.KeyBytes)?.Address == lost.Address));
+    public bool MayApply(in Entry entry)
+    {
+        Gate.Release(entry.Index - 1);
+        return !IsWaiting && store.Engine.Held.TryGather(entry, _live, _inMemory ??= row => store.Engine.Keys.Values.FindInMemory(row) ?? Gate.FindHeld(row));
+    }
 
     /// <summary>After a run that has ended before an entry that <see cref="MayApply"/> has refused, and has been published.</summary>
     /// <param name="index">Of that entry.</param>
@@ -84,7 +94,7 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
     public void Fetch(long index, bool mayBlock, TimeSpan now)
     {
         if (IsWaiting) return;
-        var entries = new Entry[Math.Min(store.Engine.Limits.Of(StepLimit.FetchedEntries, FetchedEntriesMax), raft.Log.LastIndex + 1 - index)];
+        var entries = new Entry[Math.Min(store.Engine.Limits.Of(StepLimit.FetchedEntries, ValueFetch.EntriesMax), raft.Log.LastIndex + 1 - index)];
         for (int i = 0; i < entries.Length; i++) entries[i] = raft.Log[index + i];
         ValueFetch fetch = _fetch = store.BeginFetch(entries);
         _hasMendedDuringFetch = false;
@@ -107,6 +117,7 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
     public void OnFetched(ValueFetch fetch, TimeSpan now)
     {
         raft.OnReadEnded(now);
+        if (Gate.TryTake(fetch)) return;
         _fetch = null;
         if (fetch.Source != store.Engine.Keys.Values) return;
         _failedFetches = fetch.IsReadFailure ? _failedFetches + 1 : 0;
@@ -142,6 +153,7 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
     public void Tick(TimeSpan now)
     {
         if (now >= _fetchAgainAt) _fetchAgainAt = null;
+        Gate.Release(applier.AppliedIndex);
         _rechecks.Tick(now);
         (Row Record, string Damage)? lost = store.FirstLost;
         string? damage = lost?.Damage;

@@ -70,6 +70,9 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
         Ages.OnApplied(Engine.Header.Revision, time);
     }
 
+    /// <summary>Whether the entries of earlier leaders are applied, and all that this keeper has proposed.</summary>
+    public bool HasCaughtUp(LogPosition applied) => applied.Term == raft.Term && (_proposed.Term != raft.Term || _proposed.Index <= applied.Index);
+
     /// <summary>At the end of a pass.</summary>
     /// <param name="applied">The newest entry that the store has.</param>
     /// <param name="mayPropose">The node is not stopping, and trusts its state. A full disk stops nothing here, for these entries are what frees it.</param>
@@ -82,7 +85,7 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
         StoreEngine engine = store.Engine;
         if (!engine.Header.HasHistory) return;
         Mark(engine.Header, now);
-        if (!mayPropose || !raft.TakesProposals || applied.Term != raft.Term || (_proposed.Term == raft.Term && _proposed.Index > applied.Index)) return;
+        if (!mayPropose || !raft.TakesProposals || !HasCaughtUp(applied)) return;
 
         if (IsNewestRevisionInTheWay(engine, historyBytesOnDisk))
         {

@@ -24,4 +24,6 @@ internal enum StepLimit : byte
     RunPieceBytes,
     ReplayedEntries,
     DeletedFiles,
+    GateValues,
+    GateBytes,
 }

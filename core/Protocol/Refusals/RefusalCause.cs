@@ -12,7 +12,7 @@ internal enum RefusalCause : byte
     /// <summary>The leader cannot judge the command before it has applied the entries of earlier leaders.</summary>
     LeaderCatchingUp = 2,
 
-    /// <summary>The command reads a value that a lone node has lost.</summary>
+    /// <summary>The command reads a value that a lone node cannot read. The subject is its key.</summary>
     LostValue = 3,
 
     /// <summary>The node's limit of waiting writes is reached. Without a node: the limit of the caller's own session.</summary>

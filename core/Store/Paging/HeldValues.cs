@@ -14,11 +14,13 @@ internal sealed class HeldValues(IValueStore values) : IValueReader
     /// <summary>By address.</summary>
     private readonly Dictionary<long, ReadOnlyMemory<byte>> _held = [];
     private Func<Row, ReadOnlyMemory<byte>?>? _source;
-    private bool _hasMissed;
     private long _index;
     private StoreCommand? _command;
 
     public long Bytes { get; private set; }
+
+    /// <summary>The first version whose value the source of the last gathering has lacked; null: it had all.</summary>
+    public Row? FirstMissed { get; private set; }
 
     /// <summary>The keys whose values an entry reads in some state.</summary>
     public static List<KeyRange> KeysReadBy(ReadOnlySpan<byte> payload)
@@ -40,9 +42,15 @@ internal sealed class HeldValues(IValueStore values) : IValueReader
     public bool TryGather(in Entry entry, Func<TreeView> live, Func<Row, ReadOnlyMemory<byte>?> source)
     {
         if (entry.Index != _index) Begin(entry.Index);
-        ReadOnlySpan<byte> command = entry.Kind == EntryKind.Command ? CommandIn(entry.Payload.Span) : default;
+        return entry.Kind != EntryKind.Command || TryGather(entry.Payload.Span, live, source);
+    }
+
+    /// <summary>The same for a command that has no entry yet. The object serves that one command.</summary>
+    public bool TryGather(ReadOnlySpan<byte> payload, Func<TreeView> live, Func<Row, ReadOnlyMemory<byte>?> source)
+    {
+        ReadOnlySpan<byte> command = CommandIn(payload);
         if (command is [] or [(byte)KeyValueOperation.Put, ..]) return true;
-        (_source, _hasMissed) = (source, false);
+        (_source, FirstMissed) = (source, null);
         try
         {
             Visit(command, live);
@@ -52,8 +60,18 @@ internal sealed class HeldValues(IValueStore values) : IValueReader
             _source = null;
         }
 
-        return !_hasMissed;
+        return FirstMissed is null;
     }
+
+    public void Hold(in Row row, ReadOnlyMemory<byte> value)
+    {
+        Bytes += value.Length;
+        if (row.HasLongValue) _held[row.Address] = value;
+    }
+
+    /// <returns>Null: the value is not held, or these values are of another state.</returns>
+    public ReadOnlyMemory<byte>? Find(IValueStore state, in Row row) =>
+        state == values && _held.TryGetValue(row.Address, out ReadOnlyMemory<byte> held) ? held : default(ReadOnlyMemory<byte>?);
 
     /// <summary>Takes over what another thread has gathered for the same state.</summary>
     public void Take(HeldValues gathered)
@@ -69,12 +87,12 @@ internal sealed class HeldValues(IValueStore values) : IValueReader
         if (_source(row) is not { } loaded)
         {
             // Any value will do, for the outcome is thrown away.
-            _hasMissed = true;
+            FirstMissed ??= row;
             return default;
         }
 
-        Bytes += loaded.Length;
-        return row.HasLongValue ? _held[row.Address] = loaded : loaded;
+        Hold(row, loaded);
+        return loaded;
     }
 
     private static IEnumerable<KeyRange> KeysReadBy(TxnOperation operation) => operation switch

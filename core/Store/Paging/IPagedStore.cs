@@ -13,14 +13,8 @@ internal interface IPagedStore : IStore
     /// <summary>The versions whose values are known to be damaged, or stay unreadable.</summary>
     IEnumerable<Row> Lost { get; }
 
-    /// <summary>The versions whose last read the system has refused, whether they count as lost yet or not.</summary>
-    IEnumerable<Row> Unreadable { get; }
-
     /// <summary>Whether <see cref="BeginRecheck"/> has anything to read.</summary>
     bool HasFailedReads { get; }
-
-    /// <summary>So many reads have failed that further ones are not listed.</summary>
-    bool HasUnnotedFailures { get; }
 
     /// <summary>Of some failed read it is not known yet whether its error passes.</summary>
     bool HasUndecidedReads { get; }
@@ -64,6 +58,9 @@ internal interface IPagedStore : IStore
 
     /// <summary>Whether the system has refused to read a lost value. Nothing is known to be wrong with its bytes then.</summary>
     bool MayBeReadAgain(in Row lost);
+
+    /// <summary>Whether a value is lost, or the system has refused its last read. While too many reads have failed to list them, that holds for every value.</summary>
+    bool IsUnreadable(in Row row);
 
     /// <summary>Repairs a damaged value with a copy from a peer, whose digest the caller has checked. Its page is written again when it lacks no other value.</summary>
     /// <returns>False: that version is not lost.</returns>

@@ -9,6 +9,9 @@ namespace DEngine.Core.StateMachine.KeyValue;
 /// <param name="entries">The values of all but the first only go into the cache, for those before them may change what they need.</param>
 internal sealed class ValueFetch(StoreView view, Entry[] entries) : StoreJob
 {
+    /// <summary>So many entries share one fetch.</summary>
+    public const int EntriesMax = 256;
+
     private readonly ValuePrefetch _prefetch = new(view.Root, entries);
 
     public HeldValues Values { get; } = new(view.Root.Values);

@@ -26,7 +26,7 @@ internal static class ThresholdDraw
         StepLimits limits = default;
         foreach (StepLimit limit in Enum.GetValues<StepLimit>())
         {
-            int unit = limit is StepLimit.WatchBytes or StepLimit.SlabCleaningBytes or StepLimit.RunPieceBytes ? 64 : 1;
+            int unit = limit is StepLimit.WatchBytes or StepLimit.SlabCleaningBytes or StepLimit.RunPieceBytes or StepLimit.GateBytes ? 64 : 1;
             if (random.Chance(0.4)) limits = limits.With(limit, unit * (int)random.Between(1, random.Chance(0.5) ? 2 : 12));
         }
 

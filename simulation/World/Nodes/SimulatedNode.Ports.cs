@@ -390,7 +390,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         CountEffect(PassEffect.Answer);
 
         // A lone node refuses a write that needs a value which it has just failed to read.
-        bool mayRefuse = status == CommandStatus.NoLeader && Faults.HasFailedRead && Pages?.Store.HasFailedReads == true;
+        bool mayRefuse = status == CommandStatus.NoLeader && ((Faults.HasFailedRead && Pages?.Store.HasFailedReads == true) || Pages?.Store.Damage is not null);
         _conduct!.Requests.OnAnswered(token, isFailed: !mayRefuse && status is CommandStatus.NoLeader or CommandStatus.Unknown, Now);
         _conduct.Deadlines.OnAnswered(token, isOverloaded: status == CommandStatus.Overloaded);
         if (status == CommandStatus.Applied && IsLeader) DivergenceChecker.OnServed(this, Running);

@@ -197,7 +197,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
         }
 
         using var next = new Storages(_disk);
-        Assert.Equal(2, next.Store.Unreadable.Single().KeyBytes[0]);
+        Assert.Equal(2, next.Store.Volume.Failed.All.Single().Record?.KeyBytes[0] ?? 0);
         next.Recheck();
         Assert.NotNull(next.Store.Damage);
         _fails = static _ => false;

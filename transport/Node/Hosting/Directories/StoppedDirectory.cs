@@ -68,7 +68,7 @@ internal static class StoppedDirectory
             catch (LostValueException)
             {
                 throw new IOException(
-                    $"Nothing was saved, for a value that is needed is lost: {lost.Message}; its key is {EngineObserver.ShownKey(lost.Key.Span)}. "
+                    $"Nothing was saved, for a value that is needed is lost: {lost.Message}; its key is {ShownKey.Of(lost.Key.Span)}. "
                     + $"{DirectoryBackup.WaysOut} If the node can still run, you may instead put or delete the key, compact, and save again.");
             }
         }

@@ -6,6 +6,7 @@ using DEngine.Core.Output;
 using DEngine.Core.Raft;
 using DEngine.Core.Recovery;
 using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Engine.Texts;
 using DEngine.Network;
 using DEngine.Protocol.Messages;
@@ -79,7 +80,7 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
                 EngineLog.StateConfirmed(_engine, node, index);
                 break;
             case PagesDamaged { Damage: { } damage } pages:
-                EngineLog.PagesDamaged(_engine, node, damage, ShownKey(pages.Key.Span), pages.MayPass ? $"{PageAdvice.IfItMayPass} {AdviceFor(pages)}" : AdviceFor(pages));
+                EngineLog.PagesDamaged(_engine, node, damage, ShownKey.Of(pages.Key.Span), pages.MayPass ? $"{PageAdvice.IfItMayPass} {AdviceFor(pages)}" : AdviceFor(pages));
                 break;
             case PageUnreadable { IsForPeer: true } unsent:
                 ReadFailureLog.InTransfer(_engine, node, unsent.Failure);
@@ -126,10 +127,6 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
         if (!change.Leader.IsNone) _missing = null;
         board.Set(change.Leader, change.Term);
     }
-
-    /// <summary>As in a URL, so that no key can forge a line.</summary>
-    public static string ShownKey(ReadOnlySpan<byte> key) => string.Concat(key[..Math.Min(key.Length, 200)].ToArray().Select(
-        static part => part is > 0x20 and < 0x7F and not (byte)'%' ? $"{(char)part}" : $"%{part:X2}"));
 
     private void OnRefused(RefusedWord refused)
     {
