@@ -16,7 +16,7 @@ namespace DEngine.Simulation.Machines;
 /// Judges an own state machine. Every node must give the same replies as a <see cref="ReferenceReplica"/>, and hold the same state at the
 /// same index.
 /// </summary>
-internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches)
+internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, StepLimits limits = default)
 {
     /// <summary>While clients work, timers wait beyond so many. A timer that sets itself again at once would otherwise fill the run.</summary>
     private const int FiresAtFirst = 200, FiresPerCommand = 4;
@@ -56,6 +56,14 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches)
 
     /// <summary>The highest version under which a command has been written.</summary>
     public int Version { get; private set; }
+
+    /// <summary>Makes an empty state machine. Only the simulator's own service gets the run's limits, for an application's model does not know them.</summary>
+    public IStateMachine Create(bool isOld = false)
+    {
+        IStateMachine machine = isOld ? own.CreateOld!() : own.Create();
+        if (machine is AlarmService and IServiceHolder holder) holder.Service.KeyBounds = IdempotencyBounds.Within(limits);
+        return machine;
+    }
 
     /// <summary>Whether the command at an index fails on every node.</summary>
     public bool IsPoison(long index) => _poisoned.Contains(index);
@@ -178,7 +186,7 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches)
     private ReferenceReplica ReplicaOf(CommittedStates branch)
     {
         if (_replicas.TryGetValue(branch, out ReferenceReplica? replica)) return replica;
-        _replicas.Add(branch, replica = new ReferenceReplica(own.Create(), own.CreateModel(), _keys));
+        _replicas.Add(branch, replica = new ReferenceReplica(Create(), own.CreateModel(), _keys));
         foreach (LogPosition position in branch.Positions.Where(_steps.ContainsKey)) _ = replica.Take(_steps[position]);
         return replica;
     }

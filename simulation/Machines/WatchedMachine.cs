@@ -46,7 +46,7 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMa
     private int _restores;
 
     public WatchedMachine(NodeId node, IStateMachine store, MachineBooks books, bool isWitness, IStateMachine? own = null, bool isOldCode = false)
-        : this(node, store, own ?? books.Own.Create(), books.Clock) =>
+        : this(node, store, own ?? books.Create(), books.Clock) =>
         (_books, _isWitness, _events) = (books, isWitness, isOldCode ? null : new EventChecker(node));
 
     private WatchedMachine(NodeId node, IStateMachine store, IStateMachine own, MachineClock clock, string name = OwnMachine.Name)
@@ -80,7 +80,7 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMa
 
     /// <summary>The same without judging, for a tool that works on entries which need not be committed.</summary>
     public static IStateMachine Unwatched(IStateMachine store, MachineBooks? books) =>
-        books is null ? store : new WatchedMachine(new NodeId(1), store, books.Own.Create(), books.Clock);
+        books is null ? store : new WatchedMachine(new NodeId(1), store, books.Create(), books.Clock);
 
     /// <summary>Like <see cref="Unwatched"/>, for a tool that lacks the application's code, as the server's program does.</summary>
     public static IStateMachine WithoutCode(IStateMachine store, MachineBooks books) => new WatchedMachine(new NodeId(1), store, new Ledger(), books.Clock, name: "other");

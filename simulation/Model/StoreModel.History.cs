@@ -2,6 +2,7 @@ using System.Buffers;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Model;
 
@@ -11,9 +12,15 @@ internal sealed partial class StoreModel
     /// <summary>A longer time between two commands counts as so much against leases.</summary>
     private const long ClockStepMsMax = 3000;
 
+    /// <summary>An entry ends no further lease after so many leases and keys.</summary>
+    private const int ExpiriesMax = 200;
+
     private readonly List<ModelState> _past = [];
     private (long Term, long TimeMs) _stamp, _counted;
     private byte[] _chosen = [];
+
+    /// <summary>Of the run.</summary>
+    public StepLimits Limits { get; init; }
 
     /// <summary>An entry of any kind comes next.</summary>
     /// <param name="entry">The entry.</param>
@@ -71,10 +78,24 @@ internal sealed partial class StoreModel
             default:
                 var maintain = (StoreCommand.Maintain)command;
                 CompactTo(maintain.CompactRevision);
-                ModelLease[] over = [.. State.Leases.Values.Where(lease => lease.DeadlineMs < State.ClockMs).OrderBy(lease => lease.DeadlineMs)];
-                State = over.Aggregate(State, (state, lease) => state.End(lease.Id)) with { QuotaBytes = maintain.QuotaBytes, Expired = over };
+                State = State with { QuotaBytes = maintain.QuotaBytes };
+                EndExpiredLeases();
                 return Done();
         }
+    }
+
+    /// <summary>The earliest first, each with all its keys, until the entry has ended its share.</summary>
+    private void EndExpiredLeases()
+    {
+        List<ModelLease> ended = [];
+        foreach (ModelLease lease in State.Leases.Values.Where(lease => lease.DeadlineMs < State.ClockMs).OrderBy(lease => (lease.DeadlineMs, lease.Id)))
+        {
+            if (ended.Count + State.Events.Count >= Limits.Of(StepLimit.Expiries, ExpiriesMax)) break;
+            ended.Add(lease);
+            State = State.End(lease.Id);
+        }
+
+        State = State with { Expired = [.. ended] };
     }
 
     private void CompactTo(long revision) => State = State with { CompactRevision = Math.Max(State.CompactRevision, Math.Min(revision, State.Revision)) };

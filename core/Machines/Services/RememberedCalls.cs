@@ -13,17 +13,9 @@ internal sealed record RememberedCall(string Key, ulong Fingerprint, TimeSpan Ti
     public int Bytes => (2 * Key.Length) + Reply.Length + 192;
 }
 
-/// <summary>The idempotency keys that one service remembers. The bounds are part of feature level 0.4, because all replicas must forget alike. Immutable.</summary>
+/// <summary>The idempotency keys that one service remembers, within its <see cref="IdempotencyBounds"/>. Immutable.</summary>
 internal sealed class RememberedCalls
 {
-    public const long BytesMax = 32 << 20;
-
-    /// <summary>A key is kept for so long, unless younger ones need its room.</summary>
-    public static readonly TimeSpan AgeMax = TimeSpan.FromHours(24);
-
-    /// <summary>No key is forgotten earlier, so a retry is safe under any load. New keys are refused instead.</summary>
-    public static readonly TimeSpan AgeMin = TimeSpan.FromMinutes(1);
-
     /// <summary>One command forgets at most so many keys for their age, so that the first one after a quiet day is not slow.</summary>
     private const int AgedPerCallMax = 8;
 
@@ -44,18 +36,18 @@ internal sealed class RememberedCalls
 
     public RememberedCall? Find(string key) => _byKey.GetValueOrDefault(key);
 
-    public bool IsFullAt(TimeSpan time) => Bytes > BytesMax && time - _inOrder[0].Time < AgeMin;
+    public bool IsFullAt(TimeSpan time, IdempotencyBounds bounds) => Bytes > bounds.BytesMax && time - _inOrder[0].Time < bounds.AgeMin;
 
     /// <summary>Adds a call from a snapshot.</summary>
     public RememberedCalls Restored(RememberedCall call) => new(_byKey.Add(call.Key, call), _inOrder.Add(call), Bytes + call.Bytes);
 
-    public RememberedCalls With(RememberedCall call)
+    public RememberedCalls With(RememberedCall call, IdempotencyBounds bounds)
     {
         (ImmutableSortedDictionary<string, RememberedCall> byKey, long bytes, int count) = (_byKey.Add(call.Key, call), Bytes + call.Bytes, 0);
         foreach (RememberedCall oldest in _inOrder)
         {
             TimeSpan age = call.Time - oldest.Time;
-            if (!(bytes > BytesMax && age >= AgeMin) && !(age > AgeMax && count < AgedPerCallMax)) break;
+            if (!(bytes > bounds.BytesMax && age >= bounds.AgeMin) && !(age > bounds.AgeMax && count < AgedPerCallMax)) break;
             (byKey, bytes, count) = (byKey.Remove(oldest.Key), bytes - oldest.Bytes, count + 1);
         }
 

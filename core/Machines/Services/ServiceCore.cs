@@ -60,6 +60,9 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
     /// <summary>The handlers and the bound of events that this program wants in the log. The host sets it before the node starts.</summary>
     public ServiceCommand.Configure Setup { get; set; } = new(EventLog.DefaultBytesMax, []);
 
+    /// <summary>The same on every node. The simulator makes them small.</summary>
+    public IdempotencyBounds KeyBounds { get; set; } = IdempotencyBounds.Usual;
+
     /// <summary>As of the last entry applied.</summary>
     public abstract ServiceData Applied { get; protected set; }
 
@@ -252,7 +255,7 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
         }
 
         CommandOutcome outcome = type.Run(call.Json.Span, context);
-        if (outcome.Failure is null) Applied = Applied with { Calls = Applied.Calls.With(new RememberedCall(key, fingerprint.Value, context.Time, outcome.Reply)) };
+        if (outcome.Failure is null) Applied = Applied with { Calls = Applied.Calls.With(new(key, fingerprint.Value, context.Time, outcome.Reply), KeyBounds) };
         Answer(outcome, reply);
     }
 

@@ -78,8 +78,9 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
     }
 
     private Refusal? OfKeys(ServiceCore? service, ReadOnlySpan<byte> command, TimeSpan now) =>
-        service?.Applied.Calls.IsFullAt(raft.ClusterTimeAt(now)) == true && ServiceCommand.TryRead(command.ToArray()) is ServiceCommand.Call { IdempotencyKey: not "" }
-            ? new(CommandStatus.Overloaded, RefusalCause.IdempotencyKeys) { Machine = Name, Limit = RememberedCalls.BytesMax } : null;
+        service?.Applied.Calls.IsFullAt(raft.ClusterTimeAt(now), service.KeyBounds) == true
+        && ServiceCommand.TryRead(command.ToArray()) is ServiceCommand.Call { IdempotencyKey: not "" }
+            ? new(CommandStatus.Overloaded, RefusalCause.IdempotencyKeys) { Machine = Name, Limit = service.KeyBounds.BytesMax } : null;
 
     private Refusal? OfHalt(TimeSpan now)
     {

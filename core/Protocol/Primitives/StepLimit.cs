@@ -1,6 +1,6 @@
 namespace DEngine.Protocol.Primitives;
 
-/// <summary>Bounds on the work of one step, or on the choice between two ways to do it. None changes an answer, so the simulator may lower any.</summary>
+/// <summary>Bounds on the work of one step, or on the choice between two ways to do it. The simulator may lower any, alike on all nodes of a run.</summary>
 internal enum StepLimit : byte
 {
     DroppedChanges,
@@ -26,4 +26,10 @@ internal enum StepLimit : byte
     DeletedFiles,
     GateValues,
     GateBytes,
+
+    // These decide about replicated state, so a feature level fixes them, and the simulator's models know them.
+    Expiries,
+    IdempotencyBytes,
+    IdempotencyMsMin,
+    IdempotencyMsMax,
 }

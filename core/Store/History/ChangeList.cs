@@ -1,3 +1,5 @@
+using DEngine.Protocol.Primitives;
+
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>One change of one key. Each use of a row looks that row up.</summary>
@@ -22,12 +24,6 @@ internal readonly record struct Change(long Revision, long Address, SlabTable Ro
 /// </summary>
 internal struct ChangeList
 {
-    /// <summary>
-    /// Behind its first so many changes, a revision is in order of step and key (V4). Only an entry that ends several leases has another order at all, and it
-    /// begins no lease behind this place.
-    /// </summary>
-    public const int UnorderedMax = StoreEngine.ExpiriesMax;
-
     private const int ChunkShift = 9;
     private const int ChunkLength = 1 << ChunkShift;
 
@@ -52,6 +48,12 @@ internal struct ChangeList
             return new Change(revision, address, Rows);
         }
     }
+
+    /// <summary>
+    /// Behind its first so many changes, a revision is in order of step and key (V4). Only an entry that ends several leases has another order at all, and it
+    /// begins no lease behind this place.
+    /// </summary>
+    public static int UnorderedMax(StepLimits limits) => StoreEngine.ExpiriesMax(limits);
 
     /// <summary>The position of the first change at or after a revision; <see cref="Count"/> if there is none.</summary>
     public readonly int PositionOf(long revision)

@@ -145,10 +145,11 @@ internal sealed class VersionedKeys
             bytes += BytesOf(row);
         }
 
+        int unordered = ChangeList.UnorderedMax(_fill.Limits);
         for (int i = 0; i < changes.Count; i++)
         {
             Row row = changes[i].Record;
-            if (i > ChangeList.UnorderedMax && changes[i - ChangeList.UnorderedMax - 1].Revision == row.ModifyRevision)
+            if (i > unordered && changes[i - unordered - 1].Revision == row.ModifyRevision)
                 Invariant.Holds(changes[i - 1].IsBefore(row.Step, row.KeyBytes), "a large revision is in order (V4)", row.ModifyRevision, i);
             if (row.IsTombstone) Meet(row);
             if (changes[i].Replaced is { } replaced) Meet(replaced);

@@ -1,5 +1,6 @@
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
@@ -7,7 +8,7 @@ namespace DEngine.Core.StateMachine.KeyValue;
 internal sealed partial class StoreEngine
 {
     /// <summary>Leases and keys that one entry ends, beyond the first lease. Other writes get their turn between two such entries.</summary>
-    public const int ExpiriesMax = 200;
+    public static int ExpiriesMax(StepLimits limits) => limits.Of(StepLimit.Expiries, 200);
 
     /// <summary>The last entry that ended leases could not end all. Not replicated: it only paces the leader.</summary>
     public bool HasLeftExpiredLeases { get; private set; }
@@ -50,7 +51,7 @@ internal sealed partial class StoreEngine
 
     private void EndExpiredLeases()
     {
-        for (int ended = 0; ended < ExpiriesMax && HasExpiredLease;) ended += 1 + End(Leases.Earliest!);
+        for (int ended = 0; ended < ExpiriesMax(Limits) && HasExpiredLease;) ended += 1 + End(Leases.Earliest!);
         HasLeftExpiredLeases = HasExpiredLease;
     }
 }

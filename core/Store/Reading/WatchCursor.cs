@@ -91,7 +91,7 @@ internal sealed class WatchCursor(WatchRequest request, int missesMax = 1024)
         ChangeList changes = root.Changes;
         long revision = changes[position].Revision;
         (List<KeyEvent>? events, long before) = (null, bytes);
-        for (int ordered = position + ChangeList.UnorderedMax; position < changes.Count && changes[position].Revision == revision;
+        for (int ordered = position + ChangeList.UnorderedMax(root.Limits); position < changes.Count && changes[position].Revision == revision;
             position = position < ordered ? position + 1 : _search.NextInRevision(changes, position))
         {
             _walked++;

@@ -59,7 +59,7 @@ internal sealed class CommittedStates
     private readonly List<Entry> _entries = [];
     private readonly List<CommittedState> _states = [];
     private readonly List<ulong> _digests = [];
-    private readonly StoreModel _records = new();
+    private readonly StoreModel _records;
     private readonly TimelineChecker _times = new();
     private readonly SessionModel _sessions;
     private readonly WorkloadStore _store;
@@ -74,6 +74,7 @@ internal sealed class CommittedStates
         SessionOptions sessions = plan.Node.Sessions;
         (_plan, _store, _digestSpacing, _contents) = (plan, new WorkloadStore(plan.TreeFill), plan.Node.DigestSpacing, contents);
         _applier = new Applier(_store, sessions, _digestSpacing);
+        _records = new StoreModel { Limits = plan.Node.Limits };
         _sessions = new SessionModel(_records, sessions.SessionsMax, sessions.RememberedRepliesMax);
         _states.Add(new CommittedState(new(ModelOutcome.Applied, []), _records.State, 0));
     }

@@ -1,26 +1,40 @@
+using DEngine.Core.StateMachine.Services;
 using DEngine.Protocol.Services;
 using DEngine.Simulation.Invariants;
 
 namespace DEngine.Simulation.Machines.Services;
 
-/// <summary>A command with an idempotency key is applied once. A repeat gets the first reply, and another command with that key is refused.</summary>
+/// <summary>
+/// A command with an idempotency key is applied once. A repeat gets the first reply, and another command with that key is refused. A key is forgotten only
+/// when it is old, or when it has its least age and younger keys need its room.
+/// </summary>
 internal sealed class KeyedCallChecker
 {
-    private readonly Dictionary<string, MachineCoverage.Decoded> _first = [];
+    /// <summary>No key of the simulator's service takes more with its reply.</summary>
+    private const int KeyBytesMax = 320;
+
+    private readonly Dictionary<string, (MachineCoverage.Decoded Step, TimeSpan Time, long Number)> _first = [];
+    private long _applied;
 
     /// <param name="key">Of the call.</param>
     /// <param name="step">Its command, and what came of it.</param>
     /// <param name="hasEmitted">Shows that the handler has run, because each command with a key emits an event.</param>
-    public void OnApplied(string key, MachineCoverage.Decoded step, bool hasEmitted)
+    /// <param name="time">Of its entry.</param>
+    /// <param name="bounds">Of the service.</param>
+    public void OnApplied(string key, MachineCoverage.Decoded step, bool hasEmitted, TimeSpan time, IdempotencyBounds bounds)
     {
-        if (_first.TryAdd(key, step))
+        bool isKnown = _first.TryGetValue(key, out (MachineCoverage.Decoded Step, TimeSpan Time, long Number) first);
+        if (hasEmitted)
         {
-            if (!hasEmitted) throw new ViolationException($"the first command with the key {key} is not applied");
+            TimeSpan age = time - first.Time;
+            bool mayBeForgotten = age > bounds.AgeMax || (age >= bounds.AgeMin && (_applied - first.Number) * KeyBytesMax > bounds.BytesMax);
+            if (isKnown && !mayBeForgotten) throw new ViolationException($"a second command with the key {key} is applied");
+            _first[key] = (step, time, _applied++);
             return;
         }
 
-        if (hasEmitted) throw new ViolationException($"a second command with the key {key} is applied");
-        MachineCoverage.Decoded first = _first[key], expected = Equals(first.Command, step.Command) ? first : new(step.Command, null, nameof(ServiceStatus.KeyReused));
+        if (!isKnown) throw new ViolationException($"the first command with the key {key} is not applied");
+        MachineCoverage.Decoded expected = Equals(first.Step.Command, step.Command) ? first.Step : new(step.Command, null, nameof(ServiceStatus.KeyReused));
         if (step != expected) throw new ViolationException($"a repeat of the key {key} comes to {step}, and should come to {expected}");
     }
 }

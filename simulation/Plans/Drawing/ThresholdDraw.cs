@@ -26,12 +26,18 @@ internal static class ThresholdDraw
         StepLimits limits = default;
         foreach (StepLimit limit in Enum.GetValues<StepLimit>())
         {
-            int unit = limit is StepLimit.WatchBytes or StepLimit.SlabCleaningBytes or StepLimit.RunPieceBytes or StepLimit.GateBytes ? 64 : 1;
-            if (random.Chance(0.4)) limits = limits.With(limit, unit * (int)random.Between(1, random.Chance(0.5) ? 2 : 12));
+            if (random.Chance(0.4)) limits = limits.With(limit, UnitOf(limit) * (int)random.Between(1, random.Chance(0.5) ? 2 : 12));
         }
 
         return limits;
     }
+
+    private static int UnitOf(StepLimit limit) => limit switch
+    {
+        StepLimit.WatchBytes or StepLimit.SlabCleaningBytes or StepLimit.RunPieceBytes or StepLimit.GateBytes or StepLimit.IdempotencyMsMin => 64,
+        StepLimit.IdempotencyBytes or StepLimit.IdempotencyMsMax => 256,
+        _ => 1,
+    };
 
     private static RunPlan GatherWrites(RunPlan plan, ref DeterministicRandom random)
     {

@@ -46,7 +46,7 @@ internal sealed partial class SimulatedNode
         if (Home.Machine is not { } books) return store;
         DeterministicRandom random = _draws.Of(Concern.Releases, Position, Life);
         RunsOldCode = books.Own.CreateOld is not null && !(MayRunNewCode && (_world.IsSettled || random.Chance(NewCodeChance)));
-        IStateMachine own = RunsOldCode ? books.Own.CreateOld!() : books.Own.Create();
+        IStateMachine own = books.Create(RunsOldCode);
         if (books.Own.MayFail && !_world.IsSettled)
         {
             (own as Meter)?.Arm(ref random);

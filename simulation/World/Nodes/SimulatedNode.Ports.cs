@@ -392,7 +392,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         // A lone node refuses a write that needs a value which it has just failed to read.
         bool mayRefuse = status == CommandStatus.NoLeader && ((Faults.HasFailedRead && Pages?.Store.HasFailedReads == true) || Pages?.Store.Damage is not null);
         _conduct!.Requests.OnAnswered(token, isFailed: !mayRefuse && status is CommandStatus.NoLeader or CommandStatus.Unknown, Now);
-        _conduct.Deadlines.OnAnswered(token, isOverloaded: status == CommandStatus.Overloaded);
+        bool areKeysFull = _host?.Service is { } service && service.Applied.Calls.Bytes > service.KeyBounds.BytesMax;
+        _conduct.Deadlines.OnAnswered(token, isOverloaded: status == CommandStatus.Overloaded && !areKeysFull);
         if (status == CommandStatus.Applied && IsLeader) DivergenceChecker.OnServed(this, Running);
         _world.Answer(this, (long)token, new Answer { Status = status, Leader = leader, Reply = reply.ToArray() });
         if (status == CommandStatus.Applied) _world.OnMoment(this, Moment.Answer);

@@ -59,11 +59,20 @@ public sealed class ServiceCheckerTests
     {
         var checker = new KeyedCallChecker();
         MachineCoverage.Decoded first = new(new Note(1), 5L, null);
-        checker.OnApplied("k", first, hasEmitted: true);
-        checker.OnApplied("k", first, hasEmitted: false);
-        Red("a second command", "is applied", () => checker.OnApplied("k", first, hasEmitted: true));
-        Red("a repeat", "should come to", () => checker.OnApplied("k", first with { Reply = 6L }, hasEmitted: false));
-        Red("a repeat", "KeyReused", () => checker.OnApplied("k", first with { Command = new Note(2) }, hasEmitted: false));
+        Apply("k", first, hasEmitted: true);
+        Apply("k", first, hasEmitted: false);
+        Red("a second command", "is applied", () => Apply("k", first, hasEmitted: true, ms: 1000));
+        Red("a repeat", "should come to", () => Apply("k", first with { Reply = 6L }, hasEmitted: false));
+        Red("a repeat", "KeyReused", () => Apply("k", first with { Command = new Note(2) }, hasEmitted: false));
+
+        // The key is old, and then younger keys need its room.
+        Apply("k", first, hasEmitted: true, ms: 1001);
+        foreach (string younger in (string[])["a", "b", "c"]) Apply(younger, first, hasEmitted: true, ms: 1001);
+        Red("a second command", "is applied", () => Apply("k", first, hasEmitted: true, ms: 1100));
+        Apply("k", first, hasEmitted: true, ms: 1101);
+
+        void Apply(string key, MachineCoverage.Decoded step, bool hasEmitted, int ms = 0) =>
+            checker.OnApplied(key, step, hasEmitted, Ms(ms), new IdempotencyBounds(BytesMax: 1000, AgeMax: Ms(1000), AgeMin: Ms(100)));
     }
 
     [Fact]
