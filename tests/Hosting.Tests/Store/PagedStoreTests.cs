@@ -176,22 +176,42 @@ public sealed class PagedStoreTests
     }
 
     [Fact]
-    public async Task A_lone_node_whose_committed_write_needs_an_unreadable_value_names_the_ways_out_and_goes_on_when_the_file_is_back()
+    public async Task A_write_that_is_the_first_to_need_an_unreadable_value_is_refused_by_its_key_and_passes_when_the_file_is_back()
+    {
+        await using var cluster = new EngineCluster(1, Small) { RequestTimeout = TimeSpan.FromSeconds(3) };
+        IKeyValueClient store = (await cluster.StartNodeAsync(1)).Client;
+        await FillAsync(store, round: 0);
+        Action putBack = MakeUnreadable(PagesOf(cluster, 1)[0]);
+        Txn comparing = Txn.If(Txn.Value("k0").Is(ValueOf(0, 0))).Then(Txn.Put("seen", "1"));
+
+        var refusal = await Assert.ThrowsAsync<NoLeaderException>(() => store.CommitAsync(comparing).AsTask());
+
+        Assert.Contains("the key k0,", refusal.Message, StringComparison.Ordinal);
+        Assert.Null(await store.GetAsync("seen"));
+        Assert.False((await store.CommitAsync(Txn.If(Txn.Value("k100").Is("other")).Then(Txn.Put("k0", "", new PutOptions { KeepValue = true })))).Succeeded);
+        putBack();
+        await store.GetAsync("k0");
+        Assert.True((await store.CommitAsync(comparing)).Succeeded);
+        Assert.Empty(cluster.Fatal);
+    }
+
+    [Fact]
+    public async Task Writes_to_a_lone_node_keep_their_order_while_values_are_read_for_them()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, Small);
         IKeyValueClient store = cluster.Any.Client;
         await FillAsync(store, round: 0);
-        Action putBack = MakeUnreadable(PagesOf(cluster, 1)[0]);
 
-        Task comparing = Record.ExceptionAsync(async () => await store.CommitAsync(Txn.If(Txn.Value("k0").Is(ValueOf(0, 0))).Then(Txn.Put("seen", "1"))));
-        await cluster.UntilLoggedAsync("a value that stays unreadable");
+        List<Task<TxnResult>> writes = [];
+        for (int key = 0; key < 100; key++)
+        {
+            writes.Add(store.CommitAsync(Txn.If(Txn.Value($"k{key}").Is(ValueOf(key, 0))).Then(Txn.Put("last", $"{key}"))).AsTask());
+            writes.Add(store.CommitAsync(Txn.Do(Txn.Put($"k{key}", "new"))).AsTask());
+        }
 
-        Assert.Contains("--salvage", (await cluster.Any.GetReadinessAsync()).Reason, StringComparison.Ordinal);
-        await Assert.ThrowsAsync<NotReadyException>(async () => await store.PutAsync("refused", "1"));
-        putBack();
-        await EngineCluster.UntilAsync(async () => (await cluster.Any.GetReadinessAsync()).IsReady);
-        await comparing;
-        Assert.Equal(("1", null), ((await store.GetAsync("seen"))?.ValueText, await store.GetAsync("refused")));
+        TxnResult[] results = await Task.WhenAll(writes);
+        Assert.All(results, result => Assert.True(result.Succeeded));
+        Assert.Equal(results.Select(result => result.Revision).Order(), results.Select(result => result.Revision));
     }
 
     [Fact]
