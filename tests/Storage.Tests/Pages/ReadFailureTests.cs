@@ -213,13 +213,8 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
         using var node = new Storages(_disk, cacheBytes: 1 << 20);
         Assert.True(node.Store.TryGet([2], out _));
         Wear(StoredBytes, StoredBytes);
-        Read(node, "scrub");
 
-        Assert.Contains(FirstPage, node.Recheck(), StringComparison.Ordinal);
-        Assert.Equal((null, true), (node.Store.Damage, node.Store.WantsSave(snapshotBytes: 0)));
-        node.Save();
-        using var next = new Storages(_disk);
-        Assert.Equal(Entries, next.ReadAll());
+        AssertScrubMendsFirstPage(node);
     }
 
     [Fact]
@@ -227,13 +222,8 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
     {
         using var node = new Storages(_disk);
         Wear(node.Store.Volume.Pages[0].Head.SummaryOffset, 1);
-        Read(node, "scrub");
 
-        Assert.Contains(FirstPage, node.Recheck(), StringComparison.Ordinal);
-        Assert.Equal((null, true), (node.Store.Damage, node.Store.WantsSave(snapshotBytes: 0)));
-        node.Save();
-        using var next = new Storages(_disk);
-        Assert.Equal(Entries, next.ReadAll());
+        AssertScrubMendsFirstPage(node);
     }
 
     [Fact]
@@ -292,6 +282,18 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
                 _ = node.Scrub();
                 break;
         }
+    }
+
+    /// <summary>The page is written anew without a peer, and the next start reads all values.</summary>
+    private void AssertScrubMendsFirstPage(Storages node)
+    {
+        Read(node, "scrub");
+
+        Assert.Contains(FirstPage, node.Recheck(), StringComparison.Ordinal);
+        Assert.Equal((null, true), (node.Store.Damage, node.Store.WantsSave(snapshotBytes: 0)));
+        node.Save();
+        using var next = new Storages(_disk);
+        Assert.Equal(Entries, next.ReadAll());
     }
 
     /// <summary>Makes a part of the first page a bad sector.</summary>
