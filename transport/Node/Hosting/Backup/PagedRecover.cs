@@ -37,7 +37,7 @@ internal static class PagedRecover
         using var original = new ReadOnlyDisk(target.FullPath);
 
         // FASTER uses its files from threads of its own, which the overlay does not allow.
-        foreach (string name in names.Where(IsOfFaster)) File.Copy(Path.Combine(target.FullPath, name), Path.Combine(scratch.Path, name));
+        foreach (string name in names.Where(IsOfFaster)) NodeFileCopy.Make(Path.Combine(target.FullPath, name), Path.Combine(scratch.Path, name));
         using var copy = new OverlayDisk(original, names.Where(static name => !IsOfFaster(name)), own);
         (string Missing, string[] Files)? written;
         try
@@ -67,7 +67,7 @@ internal static class PagedRecover
 
     private static void CopyDurably(string path, string newPath)
     {
-        File.Copy(path, newPath);
+        NodeFileCopy.Make(path, newPath);
         using var file = new FileStream(newPath, FileMode.Open, FileAccess.Write);
         DurableFile.Sync(file.SafeFileHandle, newPath);
     }

@@ -134,7 +134,7 @@ internal static class StoppedDirectory
         using RealDisk copy = new(scratch.Path);
         if (salvage is null)
         {
-            foreach (string name in names) File.Copy(Path.Combine(directory, name), Path.Combine(scratch.Path, name));
+            foreach (string name in names) NodeFileCopy.Make(Path.Combine(directory, name), Path.Combine(scratch.Path, name));
         }
         else
         {

@@ -1,0 +1,52 @@
+using DEngine.Server.CommandLine;
+using static DEngine.Server.Tests.Processes.DamagedValues.DamagedValue;
+
+namespace DEngine.Server.Tests.Processes.DamagedValues;
+
+/// <summary>A recover that fails says why, and gives no advice that would destroy what may be the last copy.</summary>
+public sealed class FailedRecoverTests
+{
+    /// <summary>Runs a command when the volume has the files of the node, and room for half a copy of them.</summary>
+    private const string OnShortVolume = """
+        cp -a "$SAVED/." "$DATA" || exit 9
+        head -c $(($(df --output=avail "$DATA" | tail -n 1) - $(du -sk "$DATA" | cut -f 1) / 2))K /dev/zero > "$DATA/filler" || exit 9
+        exec "$@"
+        """;
+
+    [SmallDiskFact]
+    public async Task A_damaged_value_on_a_short_volume_is_named_and_the_directory_is_to_be_kept()
+    {
+        using RealCluster cluster = await StartAsync();
+        string page = await KillAndDamageAsync(cluster);
+        (string data, string saved) = (cluster.DataOf(1), cluster.DataOf(2));
+        Directory.Move(data, saved);
+        string[] volume = new SmallDisk(cluster.MakeDataOf(1), megabytes: 256).Around();
+
+        using RealNode recover = RealNode.Run([.. volume, "env", $"DATA={data}", $"SAVED={saved}", "sh", "-c", OnShortVolume, "sh", .. Recover(cluster)]);
+
+        await AssertFailsAsync(recover, page, "keep the directory", $"dengine snapshot save FILE --data-dir {data}");
+    }
+
+    [StraceFact]
+    public async Task A_page_that_cannot_be_read_is_named_with_the_ways_out()
+    {
+        const string Reads = "read,pread64,copy_file_range,sendfile,ioctl";
+        using RealCluster cluster = await StartAsync();
+        await cluster[1].KillAsync();
+        string page = Directory.GetFiles(cluster.DataOf(1), "*.page")[0];
+
+        using RealNode recover = RealNode.Run(
+            ["strace", "-f", "--seccomp-bpf", "-o", "/dev/null", "-P", page, "-e", $"trace={Reads}", "-e", $"inject={Reads}:error=EIO", .. Recover(cluster)]);
+
+        await AssertFailsAsync(recover, Path.GetFileName(page), "Input/output error", "recover another node, or salvage this one");
+        Assert.True(File.Exists(page));
+    }
+
+    private static string[] Recover(RealCluster cluster) => [RealNode.Executable, "recover", "--config", cluster.Configure(1), "--yes"];
+
+    private static async Task AssertFailsAsync(RealNode recover, params string[] parts)
+    {
+        Assert.NotEqual(ExitCode.Done, await recover.WaitForExitAsync());
+        foreach (string part in parts) await recover.UntilSaidAsync(part);
+    }
+}
