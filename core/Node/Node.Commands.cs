@@ -99,7 +99,8 @@ public sealed partial class Node
             ExecuteForwarded(target, command.Kind, command.LeaderTerm, payload, waited: default, values, now);
     }
 
-    private void ExecuteForwarded(ReplyTarget target, EntryKind kind, long leaderTerm, ReadOnlySpan<byte> payload, TimeSpan waited, in GateVerdict values, TimeSpan now)
+    private void ExecuteForwarded(
+        ReplyTarget target, EntryKind kind, long leaderTerm, ReadOnlySpan<byte> payload, TimeSpan waited, in GateVerdict values, TimeSpan now)
     {
         ForwardedCopy copy = LeadsIn(leaderTerm) ? _copies.Note(target.Peer, target.Id, _raft.Term) : ForwardedCopy.Barred;
         if (copy == ForwardedCopy.Barred)

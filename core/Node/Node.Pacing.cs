@@ -11,7 +11,7 @@ public sealed partial class Node
     private readonly MachineTimer _timer;
     private readonly OperationBacklog _backlog;
 
-    /// <summary>Commands that reached this leader when the pass had no time left for <c>CanApply</c>, or that wait at the <see cref="ValueGate"/>; and all behind them.</summary>
+    /// <summary>Commands that wait for a pass with time for <c>CanApply</c>, or at the <see cref="ValueGate"/>, and all that came after them.</summary>
     private readonly Queue<UncheckedCommand> _unchecked = new();
 
     private bool HasUnchecked => _unchecked.Count > 0;
@@ -58,7 +58,8 @@ public sealed partial class Node
 
             // A wait at the gate says nothing about the speed of a state machine.
             TimeSpan waited = now - (_pages?.Gate.OpenedAt > command.ArrivedAt ? _pages.Gate.OpenedAt : command.ArrivedAt);
-            if (command.Target.Route == ReplyRoute.Peer) ExecuteForwarded(command.Target, command.Kind, command.Term, command.Payload.Span, waited, values, now);
+            if (command.Target.Route == ReplyRoute.Peer)
+                ExecuteForwarded(command.Target, command.Kind, command.Term, command.Payload.Span, waited, values, now);
             else if (LeadsIn(command.Term)) ExecuteNow(command.Target, command.Kind, command.Payload, waited, values, now);
             else Refuse(command.Target, Refusal.NoLeader);
         }

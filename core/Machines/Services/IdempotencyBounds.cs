@@ -2,7 +2,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.Services;
 
-/// <summary>How many idempotency keys a service remembers, and for how long. They are part of feature level 0.4, because all replicas must forget alike.</summary>
+/// <summary>How many idempotency keys a service remembers, and how long. Feature level 0.4 fixes this, for all replicas must forget alike.</summary>
 /// <param name="BytesMax">Of all keys with their replies.</param>
 /// <param name="AgeMax">A key is kept for so long, unless younger ones need its room.</param>
 /// <param name="AgeMin">No key is forgotten earlier, so a retry is safe under any load. New keys are refused instead.</param>

@@ -255,7 +255,8 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
         }
 
         CommandOutcome outcome = type.Run(call.Json.Span, context);
-        if (outcome.Failure is null) Applied = Applied with { Calls = Applied.Calls.With(new(key, fingerprint.Value, context.Time, outcome.Reply), KeyBounds) };
+        if (outcome.Failure is null)
+            Applied = Applied with { Calls = Applied.Calls.With(new(key, fingerprint.Value, context.Time, outcome.Reply), KeyBounds) };
         Answer(outcome, reply);
     }
 

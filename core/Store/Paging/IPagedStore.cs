@@ -59,7 +59,7 @@ internal interface IPagedStore : IStore
     /// <summary>Whether the system has refused to read a lost value. Nothing is known to be wrong with its bytes then.</summary>
     bool MayBeReadAgain(in Row lost);
 
-    /// <summary>Whether a value is lost, or the system has refused its last read. While too many reads have failed to list them, that holds for every value.</summary>
+    /// <summary>Whether a value is lost, or the system has refused its last read. True of every value while the list of failed reads is full.</summary>
     bool IsUnreadable(in Row row);
 
     /// <summary>Repairs a damaged value with a copy from a peer, whose digest the caller has checked. Its page is written again when it lacks no other value.</summary>

@@ -96,9 +96,9 @@ internal sealed class AlarmService : ReplicatedService<long>
             if (decoded.Command is Snooze && applied.Context.Version < 2)
                 throw new InvalidOperationException($"a command of version 2 has entered the log under version {applied.Context.Version}");
             timers.OnApplied(applied.Context.Time, applied.TimerKey, decoded, applied.Timers);
+            IdempotencyBounds bounds = ((IServiceHolder)applied.State).Service.KeyBounds;
             if (CallText.Read(applied.Command).IdempotencyKey is [_, ..] key)
-                calls.OnApplied(
-                    $"{applied.Context.Caller}/{key}", decoded, applied.StoredEvents.Count > 0, applied.Context.Time, ((IServiceHolder)applied.State).Service.KeyBounds);
+                calls.OnApplied($"{applied.Context.Caller}/{key}", decoded, hasEmitted: applied.StoredEvents.Count > 0, applied.Context.Time, bounds);
         };
     }
 

@@ -80,7 +80,8 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
                 EngineLog.StateConfirmed(_engine, node, index);
                 break;
             case PagesDamaged { Damage: { } damage } pages:
-                EngineLog.PagesDamaged(_engine, node, damage, ShownKey.Of(pages.Key.Span), pages.MayPass ? $"{PageAdvice.IfItMayPass} {AdviceFor(pages)}" : AdviceFor(pages));
+                EngineLog.PagesDamaged(
+                    _engine, node, damage, ShownKey.Of(pages.Key.Span), pages.MayPass ? $"{PageAdvice.IfItMayPass} {AdviceFor(pages)}" : AdviceFor(pages));
                 break;
             case PageUnreadable { IsForPeer: true } unsent:
                 ReadFailureLog.InTransfer(_engine, node, unsent.Failure);
