@@ -205,7 +205,7 @@ public sealed class PagedStoreTests
         List<Task<TxnResult>> writes = [];
         for (int key = 0; key < 100; key++)
         {
-            writes.Add(store.CommitAsync(Txn.If(Txn.Value($"k{key}").Is(ValueOf(key, 0))).Then(Txn.Put("last", $"{key}"))).AsTask());
+            writes.Add(store.CommitAsync(Txn.If(Txn.Value($"k{key}").IsNot("new")).Then(Txn.Put("last", $"{key}"))).AsTask());
             writes.Add(store.CommitAsync(Txn.Do(Txn.Put($"k{key}", "new"))).AsTask());
         }
 
