@@ -196,7 +196,7 @@ clean: ## removes what was built, and the example's logs and data
 	@if [ -f $(EXAMPLE)/Makefile ]; then $(MAKE) --no-print-directory -C $(EXAMPLE) clean-log-db; fi
 	@$(MAKE) --no-print-directory -C examples/single-node-expansion clean-log-db
 	@$(MAKE) --no-print-directory -C examples/three-nodes-embedded clean-log-db
-	rm -rf dist artifacts examples/web-farm/db examples/box-office/db examples/box-office/mail
+	rm -rf dist artifacts examples/web-farm/db examples/box-office/db examples/box-office/bank examples/box-office/mail
 	find . -type d \( -name bin -o -name obj -o -name TestResults \) -not -path './.git/*' -prune -exec rm -rf {} +
 
 help: ## this list

@@ -14,19 +14,22 @@ public sealed class BoxOfficeTests : IDisposable
 {
     private readonly CancellationTokenSource _patience = new(TimeSpan.FromMinutes(5));
     private readonly DirectoryInfo _mailbox = Directory.CreateTempSubdirectory("dengine-mail-");
+    private readonly DirectoryInfo _bank = Directory.CreateTempSubdirectory("dengine-bank-");
 
     public void Dispose()
     {
         _patience.Dispose();
         _mailbox.Delete(recursive: true);
+        _bank.Delete(recursive: true);
     }
 
     [Fact]
-    public async Task Through_a_killed_leader_each_seat_is_sold_once_and_mailed_and_holds_expire_and_the_feed_has_no_gap()
+    public async Task Through_a_killed_leader_each_seat_is_sold_and_paid_once_and_mailed_and_holds_expire_and_the_feed_has_no_gap()
     {
         await using IDistributedApplicationTestingBuilder builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.Tickets_AppHost>(_patience.Token);
         IReadOnlyList<ProjectResource> instances = builder.Resources.OfType<DEngineResource>().Single().Instances;
-        foreach (ProjectResource instance in instances) builder.CreateResourceBuilder(instance).WithEnvironment("Mailbox", _mailbox.FullName);
+        foreach (ProjectResource instance in instances)
+            builder.CreateResourceBuilder(instance).WithEnvironment("Mailbox", _mailbox.FullName).WithEnvironment("Bank", _bank.FullName);
         await using DistributedApplication app = await builder.BuildAsync(_patience.Token);
         await app.StartAsync(_patience.Token);
         Task<string> report = ReadReportAsync(app, builder.Resources.Single(resource => resource.Name == "caller"));
@@ -44,6 +47,7 @@ public sealed class BoxOfficeTests : IDisposable
         Assert.True(afterKill.Number < 420, "The caller had finished before the leader was killed.");
         List<Sold> sales = await SalesOf(seats).Take(200).ToListAsync(_patience.Token);
         Assert.Distinct(sales.Select(sale => sale.Seat));
+        Assert.Equal(200, _bank.GetFiles().Length);
 
         string[] tickets = [.. sales.Select(sale => $"Dear {sale.Guest}, seat {sale.Seat} is yours.\n").Order()];
         await Waiting.UntilAsync(() => Mails().SequenceEqual(tickets), () => string.Concat(Mails()));

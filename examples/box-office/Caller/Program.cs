@@ -14,9 +14,10 @@ for (int count = 0; count < ToAbandon; count++) await HoldAsync(seconds: 3);
 for (int bought = 1; bought <= ToBuy; bought++)
 {
     (int seat, Reservation reservation) = await HoldAsync(seconds: 120);
-    await Task.Delay(50); // The guest pays.
-    if (!await seats.SendAsync(new Confirm(seat, reservation.Id))) throw new TimeoutException($"The hold on seat {seat} has expired.");
-    if (bought % 50 == 0) Console.WriteLine($"{guest} has bought {bought} seats");
+    await Task.Delay(50); // The guest looks for a card.
+    var confirm = new Confirm(seat, reservation.Id, OrderId: Guid.NewGuid(), Card: "valid");
+    if (!await seats.SendAsync(confirm)) throw new TimeoutException($"The hold on seat {seat} has expired.");
+    if (bought % 50 == 0) Console.WriteLine($"{guest} has ordered {bought} seats");
 }
 
 await following;

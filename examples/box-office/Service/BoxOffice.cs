@@ -4,10 +4,10 @@ using DEngine.Core.StateMachine;
 
 namespace Tickets;
 
-/// <summary>Sells each seat once. A guest first holds a seat, and the seat is free again if the guest does not confirm in time.</summary>
+/// <summary>Sells each seat once. A guest first holds a seat, and the seat is free again if the guest does not pay in time.</summary>
 public sealed class BoxOffice : ReplicatedService<Hall>
 {
-    private const int Seats = 2000;
+    private const int Seats = 2000, PriceCents = 2500;
 
     public BoxOffice()
         : base(new Hall(ImmutableSortedDictionary<int, Booking>.Empty))
@@ -16,9 +16,12 @@ public sealed class BoxOffice : ReplicatedService<Hall>
         AddCommand<Confirm, bool>(OnConfirm).Expose();
         AddCommand<Release, bool>(OnRelease).Expose().Shrinks();
         AddTimer<Expire>(OnExpire);
+        AddCall<Charge, Receipt>(OnCharged).GiveUpAfter(TimeSpan.FromMinutes(15));
         AddQuery<FindSeat, int?>(OnFindSeat).Expose();
         AddEvent<Held>().Expose();
         AddEvent<Sold>().Expose();
+        AddEvent<Declined>().Expose();
+        AddEvent<InDoubt>().Expose();
         AddEvent<Released>().Expose();
         AddEvent<Expired>().Expose();
     }
@@ -35,15 +38,37 @@ public sealed class BoxOffice : ReplicatedService<Hall>
 
     private static (Hall, bool) OnConfirm(Hall hall, Confirm confirm, ApplyContext context)
     {
-        if (hall.FindHold(confirm.Seat, confirm.ReservationId) is not { } booking) return (hall, false);
+        if (hall.Find(confirm.Seat, confirm.ReservationId) is not { } booking || (booking.OrderId ?? confirm.OrderId) != confirm.OrderId) return (hall, false);
+
+        // The bank knows a repeat by this key, so it comes from the guest's command. After a restore the guest holds the seat again, and gets another
+        // reservation: a key made of that, or of a counter, would be new to the bank, and the guest would pay twice.
+        string key = $"order/{confirm.OrderId}/seat/{confirm.Seat}";
+        if (booking.Receipt is null && !context.IsCallPending(key)) context.Call(key, new Charge(confirm.Seat, confirm.Card, PriceCents));
         context.CancelTimer(TimerOf(confirm.Seat));
-        context.Emit(new Sold(confirm.Seat, booking.Guest));
-        return (new Hall(hall.Bookings.SetItem(confirm.Seat, booking with { IsSold = true })), true);
+        return (new Hall(hall.Bookings.SetItem(confirm.Seat, booking with { OrderId = confirm.OrderId })), true);
+    }
+
+    private static Hall OnCharged(Hall hall, Charge charge, CallResult<Receipt> result, ApplyContext context)
+    {
+        Booking booking = hall.Bookings[charge.Seat];
+        switch (result.Outcome)
+        {
+            case CallOutcome.Answered:
+                context.Emit(new Sold(charge.Seat, booking.Guest));
+                return new Hall(hall.Bookings.SetItem(charge.Seat, booking with { Receipt = result.Answer }));
+            case CallOutcome.Failed:
+                context.Emit(new Declined(charge.Seat, booking.Guest, result.Error!));
+                return new Hall(hall.Bookings.Remove(charge.Seat));
+            default:
+                // Unknown: the guest may have paid, so the seat is neither sold nor free.
+                context.Emit(new InDoubt(charge.Seat, booking.Guest));
+                return hall;
+        }
     }
 
     private static (Hall, bool) OnRelease(Hall hall, Release release, ApplyContext context)
     {
-        if (hall.FindHold(release.Seat, release.ReservationId) is not { } booking) return (hall, false);
+        if (hall.Find(release.Seat, release.ReservationId) is not { OrderId: null } booking) return (hall, false);
         context.CancelTimer(TimerOf(release.Seat));
         context.Emit(new Released(release.Seat, booking.Guest));
         return (new Hall(hall.Bookings.Remove(release.Seat)), true);
@@ -64,10 +89,15 @@ public sealed class BoxOffice : ReplicatedService<Hall>
 /// <summary>The command of a hold's timer. It is not among the contracts, because no caller sends it.</summary>
 public sealed record Expire(int Seat);
 
+/// <summary>The call to the bank. A real card would be a token of the payment provider, because a request is kept in the log.</summary>
+public sealed record Charge(int Seat, string Card, int Cents) : ICall<Receipt>;
+
+public sealed record Receipt(string Number);
+
 public sealed record Hall(ImmutableSortedDictionary<int, Booking> Bookings)
 {
-    public Booking? FindHold(int seat, Guid reservationId) =>
-        Bookings.TryGetValue(seat, out Booking? booking) && !booking.IsSold && booking.ReservationId == reservationId ? booking : null;
+    public Booking? Find(int seat, Guid reservationId) => Bookings.TryGetValue(seat, out Booking? booking) && booking.ReservationId == reservationId ? booking : null;
 }
 
-public sealed record Booking(string Guest, Guid ReservationId, bool IsSold = false);
+/// <summary>A seat is held at first. With an order it is being paid, and with a receipt it is sold.</summary>
+public sealed record Booking(string Guest, Guid ReservationId, Guid? OrderId = null, Receipt? Receipt = null);

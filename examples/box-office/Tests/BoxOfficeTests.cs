@@ -16,19 +16,24 @@ public sealed class BoxOfficeTests
         Assert.All(["Hold: null", "Confirm: False"], reply => Assert.Contains(reply, simulation.Coverage.Replies));
     }
 
-    /// <summary>A guest who has got a hold confirms it, gives it back, or walks away.</summary>
+    /// <summary>A guest who has got a hold pays, gives it back, or walks away, and may repeat a payment. Each order has a card of its own.</summary>
     private static object NextCommand(Dice dice, ClientView<Hall, object, object?> guest)
     {
         var next = new Hold(1 + dice.Next(60), dice.Pick("ada", "bob"));
-        return guest.Replies is [.., (Hold hold, Reservation reservation)]
-            ? dice.Pick<object>(new Confirm(hold.Seat, reservation.Id), new Release(hold.Seat, reservation.Id), next)
-            : next;
+        var order = new Guid(dice.Next(int.MaxValue), 0, 0, new byte[8]);
+        return guest.Replies switch
+        {
+            [.., (Hold hold, Reservation held)] => dice.Pick<object>(new Confirm(hold.Seat, held.Id, order, $"card {order}"), new Release(hold.Seat, held.Id), next),
+            [.., (Confirm confirm, true)] => dice.Pick<object>(confirm, new Release(confirm.Seat, confirm.ReservationId), next, next),
+            _ => next,
+        };
     }
 
     /// <summary>Knows only what guests were told, and never looks at the service's state.</summary>
     private sealed class Model
     {
         private readonly Dictionary<int, (string Guest, Guid Id, TimeSpan Until)> _held = [];
+        private readonly Dictionary<int, (string Guest, Confirm Order)> _ordered = [];
         private readonly HashSet<int> _sold = [];
 
         public void Check(ServiceStep<Hall> step)
@@ -36,16 +41,20 @@ public sealed class BoxOfficeTests
             switch (step.Command, step.Reply)
             {
                 case (Hold hold, Reservation reservation):
-                    Assert.DoesNotContain(hold.Seat, _sold);
+                    Assert.DoesNotContain(hold.Seat, _ordered.Keys);
                     Assert.True(_held.TryAdd(hold.Seat, (hold.Guest, reservation.Id, step.Context.Time + TimeSpan.FromSeconds(hold.Seconds))), "The seat is held twice.");
                     break;
                 case (Hold hold, null):
-                    Assert.True(_held.ContainsKey(hold.Seat) || _sold.Contains(hold.Seat), "A free seat is refused.");
+                    Assert.True(_held.ContainsKey(hold.Seat) || _ordered.ContainsKey(hold.Seat), "A free seat is refused.");
                     break;
-                case (Confirm confirm, bool isSold):
-                    Assert.Equal(IsHeld(confirm.Seat, confirm.ReservationId), isSold);
-                    Assert.Equal(isSold ? [new Sold(confirm.Seat, EndHold(confirm.Seat))] : [], step.Events);
-                    if (isSold) _sold.Add(confirm.Seat);
+                case (Confirm confirm, bool isTaken):
+                    if (IsHeld(confirm.Seat, confirm.ReservationId)) _ordered.Add(confirm.Seat, (EndHold(confirm.Seat), confirm));
+                    Assert.Equal(_ordered.GetValueOrDefault(confirm.Seat).Order == confirm, isTaken);
+                    Assert.Empty(step.Events);
+                    break;
+                case (Charge charge, Receipt):
+                    Assert.True(_sold.Add(charge.Seat), "The seat is sold twice.");
+                    Assert.Equal([new Sold(charge.Seat, _ordered[charge.Seat].Guest)], step.Events);
                     break;
                 case (Release release, bool isReleased):
                     Assert.Equal(IsHeld(release.Seat, release.ReservationId), isReleased);

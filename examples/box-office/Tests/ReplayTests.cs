@@ -30,7 +30,7 @@ public sealed class ReplayTests : IDisposable
         EmbeddedEngine node = await cluster.WaitForLeaderAsync();
         await UntilArchivedAsync(revision: 1);
         Reservation? held = await node.Service("seats").SendAsync(new Hold(7, "ada"));
-        await node.Service("seats").SendAsync(new Confirm(7, held!.Id));
+        await node.Service("seats").SendAsync(new Confirm(7, held!.Id, Guid.NewGuid(), "valid"));
         await UntilArchivedAsync((await node.GetRecentCommandsAsync("seats"))[^1].Index);
 
         async Task UntilArchivedAsync(long revision)
