@@ -261,6 +261,65 @@ tests:
         expr: *firing
         exp_samples: []
 
+  - name: A stuck call handler alerts if it lasts, also across a change of the leader, and a late outcome alerts for an hour
+    interval: 1m
+    input_series:
+      - { series: 'dengine_stuck_call_handlers{job="dengine",instance="a",machine="shop",call="Charge"}', values: '1 0x9 1 1 1 0x90' }
+      - { series: 'dengine_stuck_call_handlers{job="dengine",instance="b",machine="shop",call="Charge"}', values: '0x14 1x5 0x80' }
+      - { series: 'dengine_late_call_outcomes_total{job="dengine",instance="b",machine="shop",call="Charge"}', values: '0x22 1x80' }
+    promql_expr_test:
+      - eval_time: 6m
+        expr: *firing
+        exp_samples: []
+      - eval_time: 17m
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="DEngineCallHandlerStuck"}', value: 1 }
+      - eval_time: 25m
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="DEngineCallOutcomeLate"}', value: 1 }
+      - eval_time: 90m
+        expr: *firing
+        exp_samples: []
+
+  - name: Failed timers and results alert once for all nodes, until they are retried
+    interval: 1m
+    input_series:
+      - { series: 'dengine_failed_timers{job="dengine",instance="a",machine="shop"}', values: '0 2x9 0x10' }
+      - { series: 'dengine_failed_timers{job="dengine",instance="b",machine="shop"}', values: '0 2x9 0x10' }
+      - { series: 'dengine_failed_call_results{job="dengine",instance="a",machine="shop"}', values: '0x5 1x9 0x5' }
+    promql_expr_test:
+      - eval_time: 4m
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="DEngineTimerFailed"}', value: 1 }
+      - eval_time: 9m
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="DEngineTimerFailed"}', value: 1 }
+          - { labels: '{alertname="DEngineCallResultFailed"}', value: 1 }
+      - eval_time: 18m
+        expr: *firing
+        exp_samples: []
+
+  - name: Dropped timers alert for an hour, and not again when a node replays its log
+    interval: 1m
+    input_series:
+      - { series: 'dengine_dropped_timers_total{job="dengine",instance="a",machine="shop"}', values: '0x70 5x79 0 2 5x30' }
+      - { series: 'dengine_dropped_timers_total{job="dengine",instance="b",machine="shop"}', values: '0x70 5x112' }
+    promql_expr_test:
+      - eval_time: 69m
+        expr: *firing
+        exp_samples: []
+      - eval_time: 75m
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="DEngineTimersDropped"}', value: 1 }
+      - eval_time: 160m
+        expr: *firing
+        exp_samples: []
+
   - name: An archive alerts when it stays behind and after a gap, and a cluster without one never does
     interval: 1m
     input_series:

@@ -183,6 +183,45 @@ groups:
           summary: "An event handler of {{ $labels.job }} keeps failing, hangs, or is missing from the leader's program."
           description: "The leader's log names it. When its events reach their bound, its service refuses commands. See docs/guides/services.md."
 
+      - alert: DEngineCallHandlerStuck
+        expr: max by (job, machine, call) (max_over_time(dengine_stuck_call_handlers[2m])) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A call {{ $labels.call }} of {{ $labels.machine }} in {{ $labels.job }} keeps failing, hangs, or has no handler in the leader's program."
+          description: "`dengine machine show {{ $labels.machine }}` lists the calls that wait, and why. Mend the cause, or use `dengine machine give-up`."
+
+      - alert: DEngineCallOutcomeLate
+        expr: sum by (job, machine, call) (increase(dengine_late_call_outcomes_total[1h])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "The outcome of a call {{ $labels.call }} of {{ $labels.machine }} in {{ $labels.job }} came after that call had ended."
+          description: "Log event 727 has its key. If the call was given up, it may have happened without the service knowing: look it up in the other system."
+
+      - alert: DEngineCallResultFailed
+        expr: max by (job, machine) (dengine_failed_call_results) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.machine }} in {{ $labels.job }} has thrown on the result of a call, so its state lacks what has happened outside."
+          description: "`dengine machine show {{ $labels.machine }}` lists it. Mend the code, and use `dengine machine retry`."
+
+      - alert: DEngineTimerFailed
+        expr: max by (job, machine) (dengine_failed_timers) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "A timer of {{ $labels.machine }} in {{ $labels.job }} has thrown, and waits for an operator."
+          description: "`dengine machine show {{ $labels.machine }}` lists it. Mend the code and use `dengine machine retry`, or `dengine machine drop`."
+
+      # The count is replicated. A node that replays its log counts up to it again, which increase() would take for news.
+      - alert: DEngineTimersDropped
+        expr: max by (job, machine) (dengine_dropped_timers_total) > max by (job, machine) (max_over_time(dengine_dropped_timers_total[1h] offset 1h))
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.machine }} in {{ $labels.job }} has dropped failed timers, because too many were kept."
+          description: "They never run. Mend the code, and retry the others: `dengine machine retry {{ $labels.machine }} --all`."
+
       # Raise the bound if backup.interval_secs is above 20. A node without an archive reports -1.
       - alert: DEngineBackupLate
         expr: max by (job) (dengine_backup_age_seconds) > 120

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using DEngine.Server.Tests.CommandLine;
 using DEngine.Server.Tests.Processes;
 using DEngine.Server.Tests.Tls;
 
@@ -11,7 +12,7 @@ public sealed class MonitoringExampleTests
     [Fact]
     public async Task A_leader_has_every_metric_and_label_that_the_dashboard_and_the_rules_use()
     {
-        await using TlsCluster cluster = new() { Configure = (_, tls) => tls.AllowClearText = true };
+        await using TlsCluster cluster = new() { Application = new Till().Services, Configure = (_, tls) => tls.AllowClearText = true };
         await cluster.StartAsync(2);
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false });
         string metrics = "";

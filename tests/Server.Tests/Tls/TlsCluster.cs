@@ -29,6 +29,9 @@ internal sealed class TlsCluster : IAsyncDisposable
     /// <summary>Otherwise the nodes have only the HTTP API.</summary>
     public bool ServesEtcdApi { get; init; }
 
+    /// <summary>What the nodes run beside the store.</summary>
+    public EngineServices Application { get; init; } = new();
+
     public EmbeddedTestCluster Nodes => _nodes!;
 
     public IEnumerable<string> Lines => _lines;
@@ -66,7 +69,7 @@ internal sealed class TlsCluster : IAsyncDisposable
     /// <summary>Starts with the files that the test has written: ca.pem, and n1.pem with n1-key.pem for node 1.</summary>
     public async Task StartOnFilesAsync(int nodes, bool lastIsWitness = false)
     {
-        EngineServices services = new() { LoggerFactory = _loggers, RequestTimeout = RealCluster.Patience };
+        EngineServices services = Application with { LoggerFactory = _loggers, RequestTimeout = RealCluster.Patience };
         _nodes = await SteadyCluster.StartAsync(nodes, ServesEtcdApi ? services.WithEtcdApi() : services.WithHttpApi(), options =>
         {
             uint node = options.Cluster.NodeId;

@@ -23,7 +23,7 @@ public sealed partial class EmbeddedEngine
     /// <param name="cancellationToken">Stops the waiting.</param>
     /// <exception cref="InvalidRequestException">There is no state machine of that name.</exception>
     public Task<StateMachineDetails> GetStateMachineAsync(string name, int timersMax = 10, CancellationToken cancellationToken = default) =>
-        Parts.Inspector.GetStateMachineAsync(Caller.Trusted, name, timersMax, cancellationToken);
+        Parts.Inspector.GetStateMachineAsync(Caller.Trusted, name, timersMax, withState: true, cancellationToken);
 
     /// <summary>The last 100 commands and timers that this node has given to a state machine since it started, oldest first.</summary>
     /// <param name="name">Of the state machine.</param>

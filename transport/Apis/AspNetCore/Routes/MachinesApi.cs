@@ -60,6 +60,32 @@ internal sealed class MachinesApi(NodeHandle node, RequestLimits limits)
         await ApiResponse.WriteAsync(context, isRemoved, static (json, isRemoved) => json.WriteBoolean("changed"u8, isRemoved)).ConfigureAwait(false);
     }
 
+    public async Task GiveUpAsync(HttpContext context)
+    {
+        string[] fields = await ReadTextsAsync(context, ["name", "key"]).ConfigureAwait(false);
+        bool isGivenUp = await node.Require().KeptOrders.GiveUpCallAsync(Callers.AdministratorOf(context), fields[0], fields[1], context.RequestAborted).ConfigureAwait(false);
+        await ApiResponse.WriteAsync(context, isGivenUp, static (json, isGivenUp) => json.WriteBoolean("changed"u8, isGivenUp)).ConfigureAwait(false);
+    }
+
+    public async Task RetryAsync(HttpContext context)
+    {
+        (string name, long? index) = await ReadChoiceAsync(context).ConfigureAwait(false);
+        RetryFailedResult result = await node.Require().KeptOrders
+            .RetryFailedAsync(Callers.AdministratorOf(context), name, index, context.RequestAborted).ConfigureAwait(false);
+        await ApiResponse.WriteAsync(context, result, static (json, result) =>
+        {
+            json.WriteNumber("succeeded"u8, result.Succeeded);
+            json.WriteNumber("failed_again"u8, result.FailedAgain);
+        }).ConfigureAwait(false);
+    }
+
+    public async Task DropAsync(HttpContext context)
+    {
+        (string name, long? index) = await ReadChoiceAsync(context).ConfigureAwait(false);
+        int dropped = await node.Require().KeptOrders.DropFailedAsync(Callers.AdministratorOf(context), name, index, context.RequestAborted).ConfigureAwait(false);
+        await ApiResponse.WriteAsync(context, dropped, static (json, dropped) => json.WriteNumber("dropped"u8, dropped)).ConfigureAwait(false);
+    }
+
     public static void WriteFields(Utf8JsonWriter json, StateMachineStatus machine)
     {
         json.WriteString("name"u8, machine.Name);
@@ -81,20 +107,30 @@ internal sealed class MachinesApi(NodeHandle node, RequestLimits limits)
         json.WriteEndArray();
     }
 
+    private static string TextIn(JsonFields body, string name) => body.FindText(name) ?? throw body.Mistake(name, "is missing");
+
     /// <summary>Reads a body that has exactly these fields, all of them strings.</summary>
-    private ValueTask<string[]> ReadTextsAsync(HttpContext context, string[] names) => RequestReader.ReadAsync(context, limits, TextsBytesMax, names, static (json, _, names) =>
-    {
-        try
+    private ValueTask<string[]> ReadTextsAsync(HttpContext context, string[] names) => ReadAsync(context, names, body => Array.ConvertAll(names, name => TextIn(body, name)));
+
+    /// <summary>Reads which failed commands an order is for; no index: all. A body must say so, or a forgotten index would drop them all.</summary>
+    private ValueTask<(string Name, long? Index)> ReadChoiceAsync(HttpContext context) => ReadAsync(context, ["name", "index", "all"], static body =>
+        body.FindNumber("index", min: 1) is var index && (index is null) == body.Flag("all")
+            ? (TextIn(body, "name"), index)
+            : throw new ApiException(ApiError.InvalidRequest("give either index, as `dengine machine show` prints it, or \"all\":true")));
+
+    private ValueTask<T> ReadAsync<T>(HttpContext context, string[] names, Func<JsonFields, T> read) =>
+        RequestReader.ReadAsync(context, limits, TextsBytesMax, names, (json, _, names) =>
         {
-            using JsonDocument document = JsonDocument.Parse(RequestReader.WithoutMark(json));
-            JsonFields body = new(document.RootElement, path: "", outer: null, names);
-            return Array.ConvertAll(names, name => body.FindText(name) ?? throw body.Mistake(name, "is missing"));
-        }
-        catch (Exception e) when (e is JsonException or InvalidOperationException)
-        {
-            throw RequestReader.Malformed(e, $"{{\"{string.Join("\", \"", names)}\"}}");
-        }
-    });
+            try
+            {
+                using JsonDocument document = JsonDocument.Parse(RequestReader.WithoutMark(json));
+                return read(new JsonFields(document.RootElement, path: "", outer: null, names));
+            }
+            catch (Exception e) when (e is JsonException or InvalidOperationException)
+            {
+                throw RequestReader.Malformed(e, $"{{\"{string.Join("\", \"", names)}\"}}");
+            }
+        });
 
     private ValueTask<RequestBody> ReadAsync(HttpContext context, RequestFields fields) =>
         RequestReader.ReadAsync(context, fields, fields, limits, limits.BodyBytesMax);

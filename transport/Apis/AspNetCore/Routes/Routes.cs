@@ -58,6 +58,9 @@ internal static class Routes
         routes.ForUsers("/machines/handlers", Get(inspection.HandlersAsync));
         routes.ForRoot("/machines/skip-event", Order(machines.SkipEventAsync));
         routes.ForRoot("/machines/remove-handler", Order(machines.RemoveHandlerAsync));
+        routes.ForRoot("/machines/give-up", Order(machines.GiveUpAsync));
+        routes.ForRoot("/machines/retry", Order(machines.RetryAsync));
+        routes.ForRoot("/machines/drop", Order(machines.DropAsync));
         routes.ForRoot("/machines/raise", Order(machines.RaiseAsync));
         routes.ForRoot("/machines/skip", Order(machines.SkipAsync));
         routes.ForRoot("/machines/adopt", Order(machines.AdoptAsync));

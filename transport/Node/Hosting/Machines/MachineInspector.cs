@@ -13,11 +13,11 @@ internal sealed class MachineInspector(LoopCalls loop, NodeLogins logins, NodeHa
 {
     private AccessGate Access => logins.Access;
 
-    public async Task<StateMachineDetails> GetStateMachineAsync(Caller caller, string name, int timersMax, CancellationToken cancellationToken)
+    public async Task<StateMachineDetails> GetStateMachineAsync(Caller caller, string name, int timersMax, bool withState, CancellationToken cancellationToken)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(timersMax);
         (MachineView view, bool isCurrent) = await InspectAsync(caller, name, "machine show", ViewOf, cancellationToken).ConfigureAwait(false);
-        return view.Describe(isCurrent, timersMax, handlers);
+        return view.Describe(isCurrent, timersMax, withState, handlers);
     }
 
     public async Task<RecentLog> GetRecentLogAsync(Caller caller, string name, CancellationToken cancellationToken) =>

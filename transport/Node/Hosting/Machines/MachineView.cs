@@ -48,8 +48,9 @@ internal sealed class MachineView
 
     /// <param name="isCurrent">See <see cref="StateMachineDetails.IsCurrent"/>.</param>
     /// <param name="timersMax">So many timers are listed, and as many calls and failures.</param>
+    /// <param name="withState">False: the state is not written, so none of the application's code runs.</param>
     /// <param name="handlers">Have what this node knows of a handler beside the log.</param>
-    public StateMachineDetails Describe(bool isCurrent, int timersMax, NodeHandlers handlers)
+    public StateMachineDetails Describe(bool isCurrent, int timersMax, bool withState, NodeHandlers handlers)
     {
         var details = new StateMachineDetails { Status = _status, AppliedIndex = _appliedIndex, IsCurrent = isCurrent, StateProblem = _whyNoState, Bytes = _bytes };
         if (_data is not { Timers: var timers, Events: var log }) return details;
@@ -71,7 +72,7 @@ internal sealed class MachineView
         };
         try
         {
-            return details with { State = StartOfState() };
+            return withState ? details with { State = StartOfState() } : details;
         }
         catch (NotSupportedException unfit)
         {

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using DEngine.Server.CommandLine.Shared;
@@ -12,11 +13,21 @@ internal readonly struct AnswerFields(JsonElement element)
 
     public long Number(string name) => element.GetProperty(name).GetInt64();
 
+    /// <summary>Null: there is none.</summary>
+    public long? FindNumber(string name) => element.TryGetProperty(name, out JsonElement number) ? number.GetInt64() : null;
+
+    /// <summary>In UTC, to the millisecond; null: there is none.</summary>
+    public string? Date(string name) => element.TryGetProperty(name, out JsonElement date)
+        ? date.GetDateTimeOffset().UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture)
+        : null;
+
     public bool Is(string name) => element.TryGetProperty(name, out JsonElement flag) && flag.ValueKind == JsonValueKind.True;
 
     public AnswerFields? Object(string name) => element.TryGetProperty(name, out JsonElement inner) ? new AnswerFields(inner) : null;
 
-    public AnswerFields[] List(string name) => [.. element.GetProperty(name).EnumerateArray().Select(static item => new AnswerFields(item))];
+    /// <summary>Empty if the node's release does not have it.</summary>
+    public AnswerFields[] List(string name) =>
+        element.TryGetProperty(name, out JsonElement list) ? [.. list.EnumerateArray().Select(static item => new AnswerFields(item))] : [];
 
     /// <summary>As it came; null: there is none.</summary>
     public string? RawText(string name) => element.TryGetProperty(name, out JsonElement text) ? text.GetString() : null;

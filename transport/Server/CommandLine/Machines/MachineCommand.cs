@@ -13,9 +13,10 @@ internal sealed record MachineAnswer(string Name, int Version, long ComparedInde
 
 internal sealed record MachineMemberAnswer(uint Id, int? Version, long? HaltedAt, string? Problem);
 
-internal sealed record MachineOrder(string Name, long? Index = null, uint? NodeId = null, string? Handler = null, string? Position = null);
+internal sealed record MachineOrder(
+    string Name, long? Index = null, uint? NodeId = null, string? Handler = null, string? Position = null, string? Key = null, bool? All = null);
 
-internal sealed record MachineOrderAnswer(int? Version, bool? Changed);
+internal sealed record MachineOrderAnswer(int? Version, bool? Changed, int Succeeded = 0, int FailedAgain = 0, int Dropped = 0);
 
 /// <summary><c>machine</c>: the state machines of an application that embeds the engine.</summary>
 internal static class MachineCommand
@@ -31,6 +32,9 @@ internal static class MachineCommand
         new Adopt(terminal).Build(),
         new SkipEvent(terminal).Build(),
         new RemoveHandler(terminal).Build(),
+        new GiveUpCallCommand(terminal).Build(),
+        new RetryFailedCommand(terminal).Build(),
+        new DropFailedCommand(terminal).Build(),
     };
 
     public static Argument<string> NameArgument() => new("NAME") { Description = "The state machine, as `dengine machine list` shows it" };
@@ -73,35 +77,17 @@ internal static class MachineCommand
         private static MachineAnswer[] Read(byte[] body) => JsonSerializer.Deserialize(body, ApiJson.Default.MachinesAnswer)!.Machines;
     }
 
-    private abstract class Order(Terminal terminal, string path) : ClusterCommand(terminal)
-    {
-        protected Argument<string> Name { get; } = NameArgument();
-
-        protected abstract MachineOrder OrderOf(ParseResult parsed);
-
-        protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
-            cluster.PostAsync(path, JsonSerializer.SerializeToUtf8Bytes(OrderOf(parsed), ApiJson.Default.MachineOrder), cancellationToken);
-
-        protected static bool HasChanged(byte[] body) => JsonSerializer.Deserialize(body, ApiJson.Default.MachineOrderAnswer)!.Changed == true;
-
-        protected int Say(string line)
-        {
-            Terminal.Out.WriteLine(line);
-            return ExitCode.Done;
-        }
-    }
-
-    private sealed class Raise(Terminal terminal) : Order(terminal, "/machines/raise")
+    private sealed class Raise(Terminal terminal) : MachineOrderCommand(terminal, "/machines/raise")
     {
         protected override Command Define() => new("raise", "Use the version that all members run; there is no way back") { Name };
 
         protected override MachineOrder OrderOf(ParseResult parsed) => new(parsed.GetValue(Name)!);
 
         protected override int Show(ParseResult parsed, byte[] body) =>
-            Say($"{parsed.GetValue(Name)} is at version {JsonSerializer.Deserialize(body, ApiJson.Default.MachineOrderAnswer)!.Version}");
+            Say($"{parsed.GetValue(Name)} is at version {AnswerOf(body).Version}");
     }
 
-    private sealed class Skip(Terminal terminal) : Order(terminal, "/machines/skip")
+    private sealed class Skip(Terminal terminal) : MachineOrderCommand(terminal, "/machines/skip")
     {
         private readonly Argument<long> _entry = new("ENTRY") { Description = "The entry at which it has halted", CustomParser = WholeNumber.From(1L) };
 
@@ -112,7 +98,7 @@ internal static class MachineCommand
         protected override int Show(ParseResult parsed, byte[] body) => Say($"{parsed.GetValue(Name)} goes on without entry {parsed.GetValue(_entry)}");
     }
 
-    private sealed class Adopt(Terminal terminal) : Order(terminal, "/machines/adopt")
+    private sealed class Adopt(Terminal terminal) : MachineOrderCommand(terminal, "/machines/adopt")
     {
         private readonly Argument<uint> _node = new("NODE") { Description = "The node whose state is right", CustomParser = WholeNumber.From(1u) };
 
@@ -123,7 +109,7 @@ internal static class MachineCommand
         protected override int Show(ParseResult parsed, byte[] body) => Say($"{parsed.GetValue(Name)} goes on with the state of node {parsed.GetValue(_node)}");
     }
 
-    private sealed class SkipEvent(Terminal terminal) : Order(terminal, "/machines/skip-event")
+    private sealed class SkipEvent(Terminal terminal) : MachineOrderCommand(terminal, "/machines/skip-event")
     {
         private readonly Argument<string> _handler = HandlerArgument();
         private readonly Argument<string> _position = new("POSITION") { Description = "The event that the handler is at" };
@@ -136,7 +122,7 @@ internal static class MachineCommand
             Say($"{parsed.GetValue(_handler)} of {parsed.GetValue(Name)} {(HasChanged(body) ? "goes on without" : "is already past")} event {parsed.GetValue(_position)}");
     }
 
-    private sealed class RemoveHandler(Terminal terminal) : Order(terminal, "/machines/remove-handler")
+    private sealed class RemoveHandler(Terminal terminal) : MachineOrderCommand(terminal, "/machines/remove-handler")
     {
         private readonly Argument<string> _handler = HandlerArgument();
 

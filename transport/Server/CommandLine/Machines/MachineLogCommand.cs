@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Server.CommandLine.Machines;
@@ -16,7 +15,8 @@ internal sealed class MachineLogCommand(Terminal terminal) : ClusterCommand(term
         CustomParser = WholeNumber.From(1),
     };
 
-    protected override Command Define() => new("log", "Show a state machine's recent commands and timers, with their replies; exit code 1 if it has halted") { _name, _limit };
+    protected override Command Define() =>
+        new("log", "Show a state machine's recent commands, timers and results of calls, with their replies; exit code 1 if it has halted") { _name, _limit };
 
     protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
         cluster.GetAsync($"/machines/log?name={Uri.EscapeDataString(parsed.GetRequiredValue(_name))}&limit={parsed.GetValue(_limit)}", cancellationToken);
@@ -35,13 +35,11 @@ internal sealed class MachineLogCommand(Terminal terminal) : ClusterCommand(term
 
     private static string LineOf(AnswerFields command)
     {
-        string date = command.RawText("date") is { } text
-            ? DateTimeOffset.Parse(text, CultureInfo.InvariantCulture).UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture)
-            : "-";
         string message = $"{command.Text("message")} {command.Excerpt("command")}".TrimStart();
         string what = command.RawText("kind") switch
         {
             "timer" => $"(timer {command.Text("key")})  {message}",
+            "call_result" => $"(result of call {command.Text("key")})  {message}",
             "version" => "-  the version is raised",
             _ => $"{command.Text("caller") ?? "-"}  {message}{(command.Text("key") is { } key ? $"  (key {key})" : "")}",
         };
@@ -50,6 +48,6 @@ internal sealed class MachineLogCommand(Terminal terminal) : ClusterCommand(term
             "applied" => command.Excerpt("reply") ?? "done",
             var other => command.Text("failure") is { } failure ? $"{other}: {failure}" : $"{other}",
         };
-        return $"{command.Number("index")}  {date}  {what}  -> {outcome}";
+        return $"{command.Number("index")}  {command.Date("date") ?? "-"}  {what}  -> {outcome}";
     }
 }

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.CommandLine;
-using System.Globalization;
 using System.Net;
 using System.Text;
 using DEngine.Server.CommandLine.Shared;
@@ -8,7 +7,7 @@ using DEngine.Server.Http;
 
 namespace DEngine.Server.CommandLine.Machines;
 
-/// <summary><c>machine show NAME</c>: one node's copy of a state machine, with its timers, events and handlers.</summary>
+/// <summary><c>machine show NAME</c>: one node's copy of a state machine, with its timers, calls, events and handlers.</summary>
 internal sealed class ShowMachineCommand(Terminal terminal) : ClusterCommand(terminal)
 {
     /// <summary>A screen gets so many characters of the state, so that the rest of the answer stays in sight.</summary>
@@ -18,13 +17,14 @@ internal sealed class ShowMachineCommand(Terminal terminal) : ClusterCommand(ter
     private readonly Option<bool> _state = new("--state") { Description = "Print only the state, all of it, as JSON" };
     private readonly Option<int> _timers = new("--timers")
     {
-        Description = $"List so many of the pending timers, at most {InspectionApi.TimersMax}",
+        Description = $"List so many of the timers, and as many calls and failures; at most {InspectionApi.TimersMax}",
         HelpName = "COUNT",
         DefaultValueFactory = _ => InspectionApi.TimersDefault,
         CustomParser = WholeNumber.From(0),
     };
 
-    protected override Command Define() => new("show", "Show a state machine's state, timers, events and handlers; exit code 1 if it has halted") { _name, _state, _timers };
+    protected override Command Define() =>
+        new("show", "Show a state machine's state, timers, calls, events, handlers and failures; exit code 1 if it has halted") { _name, _state, _timers };
 
     protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
     {
@@ -40,32 +40,12 @@ internal sealed class ShowMachineCommand(Terminal terminal) : ClusterCommand(ter
         MachineAnswer machine = answer.AsMachine();
         MachineCommand.Print(Terminal.Out, machine);
         ShowState(answer, machine);
-        if (answer.Object("events") is not { } events) return Judge(body);
-        ShowTimers(answer);
-        string range = events.Number("count") == 0 ? "none" : $"{events.Number("count")}, from {events.Text("oldest")} to {events.Text("newest")}";
-        Terminal.Out.WriteLine($"events: {range}; {events.Number("bytes")} of {events.Number("bytes_max")} bytes");
-        AnswerFields[] handlers = answer.List("handlers");
-        Terminal.Out.WriteLine(handlers.Length == 0 ? "handlers: none"
-            : answer.Is("handlers_are_from_leader") ? "handlers:"
-            : "handlers (only the leader knows their failures, and it has not answered):");
-        foreach (AnswerFields handler in handlers) ShowHandler(handler, machine.Name);
+        if (answer.FindNumber("bytes") is { } bytes) Terminal.Out.WriteLine($"size: {bytes} bytes, when it was last saved or compared");
+        if (answer.Object("events") is { } events) new ServiceWorkText(Terminal.Out, answer, machine.Name).Print(events);
         return Judge(body);
     }
 
     protected override int Judge(byte[] body) => AnswerFields.Parse(body).AsMachine().HasProblem ? ExitCode.No : ExitCode.Done;
-
-    private static string TimeLeft(long milliseconds)
-    {
-        long seconds = Math.Abs(milliseconds) / 1000;
-        string span = seconds switch
-        {
-            < 60 => string.Create(CultureInfo.InvariantCulture, $"{Math.Abs(milliseconds) / 1000.0:0.0}s"),
-            < 3600 => $"{seconds / 60}m {seconds % 60}s",
-            < 86_400 => $"{seconds / 3600}h {seconds / 60 % 60}m",
-            _ => $"{seconds / 86_400}d {seconds / 3600 % 24}h",
-        };
-        return milliseconds < 0 ? $"overdue by {span}" : $"in {span}";
-    }
 
     private async Task<ClusterReply> PrintStateAsync(ClusterClient cluster, string name, CancellationToken cancellationToken)
     {
@@ -106,32 +86,5 @@ internal sealed class ShowMachineCommand(Terminal terminal) : ClusterCommand(ter
         bool isTooLong = Terminal.IsOutScreen && state.Length > ScreenStateLengthMax;
         Terminal.Out.WriteLine(isTooLong ? $"  {state[..(ScreenStateLengthMax - (char.IsLowSurrogate(state[ScreenStateLengthMax]) ? 1 : 0))]}…" : $"  {state}");
         if (isTooLong || answer.Is("state_is_cut")) Terminal.Out.WriteLine($"  the state is cut here; for all of it: dengine machine show {machine.Name} --state");
-    }
-
-    private void ShowTimers(AnswerFields answer)
-    {
-        (long count, AnswerFields[] timers) = (answer.Number("timer_count"), answer.List("timers"));
-        Terminal.Out.WriteLine(count == 0 ? "timers: none" : $"timers: {count} pending{(count > timers.Length ? $"; the first {timers.Length} (--timers COUNT)" : "")}");
-        foreach (AnswerFields timer in timers)
-            Terminal.Out.WriteLine($"  {timer.Text("key")}  {TimeLeft(timer.Number("left_ms"))}  {$"{timer.Text("message")} {timer.Excerpt("command")}".TrimStart()}");
-    }
-
-    private void ShowHandler(AnswerFields handler, string machine)
-    {
-        (string? name, string? position) = (handler.Text("name"), handler.Text("position"));
-        Terminal.Out.WriteLine($"  {name}: {(position is null ? "no event pending" : $"{handler.Number("pending")} pending, at event {position} {handler.Excerpt("event")}")}");
-        if (handler.Is("is_blocking")) Terminal.Out.WriteLine("    its events have reached their bound, so commands are refused");
-        if (handler.Text("last_failure") is { } failure) Terminal.Out.WriteLine($"    attempt {handler.Number("failures")} has failed: {failure}");
-        if (!handler.Is("is_registered"))
-        {
-            Terminal.Out.WriteLine("    the application does not have this handler, and its events are kept for it. Add it again, or give them up:");
-            Terminal.Out.WriteLine($"      dengine machine remove-handler {machine} {name}");
-        }
-        else if (position is not null && (handler.Number("failures") > 0 || handler.Is("is_stuck") || handler.Is("is_blocking")))
-        {
-            string how = handler.Number("failures") > 0 ? "it is tried until it succeeds" : handler.Is("is_stuck") ? "its call does not return" : "it has not caught up";
-            Terminal.Out.WriteLine($"    {how}. Mend the cause, or go on without this event:");
-            Terminal.Out.WriteLine($"      dengine machine skip-event {machine} {name} {position}");
-        }
     }
 }

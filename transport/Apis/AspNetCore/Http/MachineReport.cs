@@ -1,0 +1,62 @@
+using System.Net;
+using System.Text.Json;
+using DEngine.Connection;
+using DEngine.Engine;
+
+namespace DEngine.Server.Http;
+
+/// <summary>What this node holds of a state machine, with what the leader knows of its handlers. <c>machine show</c> and the live page both show it.</summary>
+internal sealed class MachineReport(StateMachineDetails details, ClusterView view, JsonElement? leadersHandlers)
+{
+    private static readonly TimeSpan LeaderPatience = TimeSpan.FromSeconds(2);
+
+    /// <summary>The engine checks the caller's right, here and at the leader.</summary>
+    public static async Task<MachineReport> GatherAsync(HttpContext context, NodeParts parts, string name, int rowsMax, bool withState)
+    {
+        StateMachineDetails details = await parts.Inspector.GetStateMachineAsync(Callers.Of(context), name, rowsMax, withState, context.RequestAborted).ConfigureAwait(false);
+        if (details.Handlers.Count + details.CallHandlers.Count == 0) return new(details, parts.View, leadersHandlers: null);
+
+        // A leader of release 0.4.0 refuses the parameter. No call is pending in its cluster.
+        string calls = details.CallHandlers.Any(static handler => handler.Pending > 0) ? $"&calls={rowsMax}" : "";
+        return new(details, parts.View, await AskLeaderAsync(context, parts.View, $"/machines/handlers?name={Uri.EscapeDataString(name)}{calls}").ConfigureAwait(false));
+    }
+
+    public void WriteFields(Utf8JsonWriter json)
+    {
+        MachinesApi.WriteFields(json, details.Status);
+        json.WriteNumber("node_id"u8, view.NodeId);
+        json.WriteNumber("applied_index"u8, details.AppliedIndex);
+        json.WriteBoolean("is_current"u8, details.IsCurrent);
+        if (details.Bytes > 0) json.WriteNumber("bytes"u8, details.Bytes);
+        ExcerptJson.Write(json, "state", details.State);
+        MachineJson.WriteIfAny(json, "state_problem"u8, details.StateProblem);
+        if (details.Events is not { } events) return;
+        MachineJson.WriteTimers(json, details);
+        MachineJson.WriteFailed(json, details);
+        MachineJson.WriteEvents(json, events);
+        json.WriteBoolean("handlers_are_from_leader"u8, leadersHandlers is not null || view.IsLeader);
+        MachineJson.WriteHandlers(json, details, leadersHandlers);
+    }
+
+    /// <summary>Handlers run on the leader, so only the leader knows their failures. Null: this node leads, or the leader has not answered.</summary>
+    private static async Task<JsonElement?> AskLeaderAsync(HttpContext context, ClusterView view, string path)
+    {
+        if (view.Leader is not { } leader || leader.NodeId == view.NodeId || !NodeAddress.TryParse(leader.Address, out NodeAddress address)) return null;
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
+        patience.CancelAfter(LeaderPatience);
+        try
+        {
+            using HttpRequestMessage request = new(HttpMethod.Get, TcpDialer.UrlOf(address, path));
+            Callers.PassOn(context, request);
+            using HttpResponseMessage answer = await NodeCalls.Of(view).SendAsync(request, patience.Token).ConfigureAwait(false);
+            if (answer.StatusCode != HttpStatusCode.OK) return null;
+            byte[] body = await answer.Content.ReadAsByteArrayAsync(patience.Token).ConfigureAwait(false);
+            JsonElement lists = JsonElement.Parse(body, new JsonDocumentOptions { MaxDepth = ExcerptJson.AnswerDepthMax });
+            return lists.ValueKind == JsonValueKind.Object ? lists : null;
+        }
+        catch (Exception unanswered) when (unanswered is HttpRequestException or OperationCanceledException or JsonException)
+        {
+            return null;
+        }
+    }
+}

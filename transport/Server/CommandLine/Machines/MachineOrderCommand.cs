@@ -1,0 +1,31 @@
+using System.CommandLine;
+using System.Net;
+using System.Text.Json;
+
+namespace DEngine.Server.CommandLine.Machines;
+
+/// <summary>An operator's order about one state machine.</summary>
+internal abstract class MachineOrderCommand(Terminal terminal, string path) : ClusterCommand(terminal)
+{
+    protected Argument<string> Name { get; } = MachineCommand.NameArgument();
+
+    protected static MachineOrderAnswer AnswerOf(byte[] body) => JsonSerializer.Deserialize(body, ApiJson.Default.MachineOrderAnswer)!;
+
+    protected static bool HasChanged(byte[] body) => AnswerOf(body).Changed == true;
+
+    protected abstract MachineOrder OrderOf(ParseResult parsed);
+
+    protected override async Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
+    {
+        byte[] order = JsonSerializer.SerializeToUtf8Bytes(OrderOf(parsed), ApiJson.Default.MachineOrder);
+        ClusterReply reply = await cluster.PostAsync(path, order, cancellationToken).ConfigureAwait(false);
+        return reply.Status != HttpStatusCode.NotFound ? reply : throw new CommandFailedException(ExitCode.WrongUse,
+            $"this address has no {path}: it is a node of an older release, or a monitoring port. Name a newer node's own port with --endpoints");
+    }
+
+    protected int Say(string line)
+    {
+        Terminal.Out.WriteLine(line);
+        return ExitCode.Done;
+    }
+}

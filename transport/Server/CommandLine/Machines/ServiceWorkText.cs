@@ -1,0 +1,118 @@
+using System.Globalization;
+using DEngine.Server.CommandLine.Shared;
+
+namespace DEngine.Server.CommandLine.Machines;
+
+/// <summary>The part of <c>machine show</c> about what a service has under way and what has failed, with what to type next.</summary>
+internal sealed class ServiceWorkText(TextWriter output, AnswerFields answer, string machine)
+{
+    private string WithoutLeader => answer.Is("handlers_are_from_leader") ? "" : " (only the leader knows their failures, and it has not answered)";
+
+    public void Print(AnswerFields events)
+    {
+        PrintTimers();
+        PrintCalls();
+        string range = events.Number("count") == 0 ? "none" : $"{events.Number("count")}, from {events.Text("oldest")} to {events.Text("newest")}";
+        output.WriteLine($"events: {range}; {events.Number("bytes")} of {events.Number("bytes_max")} bytes");
+        AnswerFields[] handlers = answer.List("handlers");
+        output.WriteLine(handlers.Length == 0 ? "handlers: none" : $"handlers{WithoutLeader}:");
+        foreach (AnswerFields handler in handlers) PrintHandler(handler);
+        PrintFailed();
+    }
+
+    private static string Span(long milliseconds)
+    {
+        long seconds = milliseconds / 1000;
+        return seconds switch
+        {
+            < 60 => string.Create(CultureInfo.InvariantCulture, $"{milliseconds / 1000.0:0.0}s"),
+            < 3600 => $"{seconds / 60}m {seconds % 60}s",
+            < 86_400 => $"{seconds / 3600}h {seconds / 60 % 60}m",
+            _ => $"{seconds / 86_400}d {seconds / 3600 % 24}h",
+        };
+    }
+
+    private static string Listed(long count, AnswerFields[] rows, string which) => count > rows.Length ? $"; the {which} {rows.Length} (--timers COUNT)" : "";
+
+    private static string MessageOf(AnswerFields row, string json) => $"{row.Text("message")} {row.Excerpt(json)}".TrimStart();
+
+    private void PrintTimers()
+    {
+        (long count, AnswerFields[] timers) = (answer.Number("timer_count"), answer.List("timers"));
+        output.WriteLine(count == 0 ? "timers: none" : $"timers: {count} pending{Listed(count, timers, "first")}");
+        foreach (AnswerFields timer in timers)
+        {
+            long left = timer.Number("left_ms");
+            string when = (left < 0 ? $"overdue by {Span(-left)}" : $"in {Span(left)}") + (timer.Date("date") is { } date ? $", at {date}" : "");
+            output.WriteLine($"  {timer.Text("key")}  {when}  {MessageOf(timer, "command")}");
+        }
+
+        if (timers.Any(timer => timer.Is("is_overdue")))
+            output.WriteLine("  timers are overdue. They wait while there is no leader, the service has halted, a disk is full, or handlers are far behind");
+    }
+
+    private void PrintCalls()
+    {
+        (AnswerFields[] handlers, AnswerFields[] calls) = (answer.List("call_handlers"), answer.List("calls"));
+        if (handlers.Length == 0) return;
+        long count = handlers.Sum(handler => handler.Number("pending"));
+        output.WriteLine(count == 0 ? "calls: none" : $"calls{WithoutLeader}: {count} pending{Listed(count, calls, "oldest")}");
+        foreach (AnswerFields call in calls)
+        {
+            output.WriteLine($"  {call.Text("key")}  for {Span(call.Number("age_ms"))}  {MessageOf(call, "request")}");
+            if (call.Text("last_failure") is { } failure) output.WriteLine($"    attempt {call.Number("failures")} has failed: {failure}");
+        }
+
+        if (calls.Where(call => call.Number("failures") > 0).Select(call => call.RawText("key")).FirstOrDefault() is { } failing)
+        {
+            output.WriteLine("  a call is tried until it has an outcome. Mend the cause, or end one as unknown, although it may have happened:");
+            output.WriteLine($"    dengine machine give-up {machine} {(failing.StartsWith('-') ? "-- " : "")}{ScreenText.Quote(failing)}");
+        }
+
+        output.WriteLine("call handlers:");
+        foreach (AnswerFields handler in handlers)
+        {
+            output.WriteLine($"  {handler.Text("message")}: {handler.Number("pending")} pending");
+            if (handler.Text("problem") is { } problem) output.WriteLine($"    stuck: {problem}");
+            else if (!handler.Is("is_registered")) output.WriteLine("    the application does not have this handler, so such calls wait");
+        }
+    }
+
+    private void PrintFailed()
+    {
+        if (answer.FindNumber("dropped_timers") is > 0 and var dropped) output.WriteLine($"dropped: {dropped} failed timers so far, because too many were kept");
+        if (answer.FindNumber("failed_count") is not (> 0 and var count)) return;
+        AnswerFields[] failed = answer.List("failed");
+        output.WriteLine($"failed: {count} kept{Listed(count, failed, "oldest")}");
+        foreach (AnswerFields row in failed)
+        {
+            (string kind, string outcome) = row.Text("outcome") is { } ended
+                ? ("result of call", $"  {ended} {row.Excerpt("answer") ?? row.Text("reason")}".TrimEnd())
+                : ("timer", "");
+            output.WriteLine($"  {row.Number("index")}  {row.Date("date")}  ({kind} {row.Text("key")})  {MessageOf(row, "command")}{outcome}  -> {row.Text("error")}");
+        }
+
+        output.WriteLine("  the nodes' logs have each exception under its index. Mend the code and retry, or drop what must never run:");
+        output.WriteLine($"    dengine machine retry {machine} --all");
+        output.WriteLine($"    dengine machine drop {machine} INDEX");
+    }
+
+    private void PrintHandler(AnswerFields handler)
+    {
+        (string? name, string? position) = (handler.Text("name"), handler.Text("position"));
+        output.WriteLine($"  {name}: {(position is null ? "no event pending" : $"{handler.Number("pending")} pending, at event {position} {handler.Excerpt("event")}")}");
+        if (handler.Is("is_blocking")) output.WriteLine("    its events have reached their bound, so commands are refused");
+        if (handler.Text("last_failure") is { } failure) output.WriteLine($"    attempt {handler.Number("failures")} has failed: {failure}");
+        if (!handler.Is("is_registered"))
+        {
+            output.WriteLine("    the application does not have this handler, and its events are kept for it. Add it again, or give them up:");
+            output.WriteLine($"      dengine machine remove-handler {machine} {name}");
+        }
+        else if (position is not null && (handler.Number("failures") > 0 || handler.Is("is_stuck") || handler.Is("is_blocking")))
+        {
+            string how = handler.Number("failures") > 0 ? "it is tried until it succeeds" : handler.Is("is_stuck") ? "its call does not return" : "it has not caught up";
+            output.WriteLine($"    {how}. Mend the cause, or go on without this event:");
+            output.WriteLine($"      dengine machine skip-event {machine} {name} {position}");
+        }
+    }
+}
