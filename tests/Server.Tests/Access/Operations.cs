@@ -36,6 +36,7 @@ internal static class Operations
         ["/ui/keys"] = (Login, "?prefix=$KEY"),
         ["/ui/leases"] = (Login, ""),
         ["/ui/locks"] = (Login, ""),
+        ["/ui/services"] = (Login, ""),
         ["/ui/history"] = (Keys, "?key=$KEY"),
         ["/put"] = (Keys, "{'key':'$KEY','value':'v'}"),
         ["/get"] = (Keys, "?key=$KEY"),

@@ -22,6 +22,7 @@ public sealed class BrowserTests(SecuredNode node) : IClassFixture<SecuredNode>
         await using BrowserTab tab = await BrowserTab.OpenAsync($"http://{node.Address}");
         await tab.LogInAsync("app", SecuredNode.PasswordOf("app"));
         await tab.ShowsAsync("#verdict", "healthy");
+        Assert.DoesNotContain("Services", await tab.Page.InnerTextAsync("#tabs"), StringComparison.Ordinal);
 
         await tab.FollowAsync("Keys");
         await tab.ShowsAsync("#key-list", "own/");

@@ -31,6 +31,7 @@ internal sealed class StateApi(NodeHandle node, bool isMonitoringPort)
             json.WriteString("scheme"u8, parts.View.Options.Tls.EnableTls ? "https" : "http");
             json.WriteBoolean("monitoring_port"u8, isMonitoringPort);
             json.WriteBoolean("shows_keys"u8, !isMonitoringPort && parts.Store.HasKeys);
+            json.WriteBoolean("shows_services"u8, !isMonitoringPort && parts.Handlers.Machines.Count > 0);
             json.WriteString("user"u8, isMonitoringPort ? null : parts.Logins.UserOf(Callers.Of(context)));
             json.WriteString("run"u8, activity.Run);
             json.WriteNumber("now_ms"u8, activity.NowMs);

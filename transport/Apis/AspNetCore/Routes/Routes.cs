@@ -105,6 +105,7 @@ internal static class Routes
         routes.ForUsers("/ui/history", Get(browse.HistoryAsync));
         routes.ForUsers("/ui/leases", Get(browse.LeasesAsync));
         routes.ForUsers("/ui/locks", Get(browse.LocksAsync));
+        routes.ForUsers("/ui/services", Get(new ServicesApi(node).ListAsync));
     }
 
     /// <summary>Health checks have a few places of their own, and leave them after one answer. Which place one has is not known here.</summary>

@@ -20,6 +20,10 @@ internal sealed class MachineInspector(LoopCalls loop, NodeLogins logins, NodeHa
         return view.Describe(isCurrent, timersMax, withState, handlers);
     }
 
+    /// <summary>The services that a caller may inspect, by the rights that this node knows now. A service that is left out is no refusal, and is not audited.</summary>
+    public IEnumerable<string> ServicesFor(Caller caller) => handlers.Machines.Select(static machine => machine.Name).Order(StringComparer.Ordinal)
+        .Where(name => Admission.Of(Access.State, caller, RequestToInspect(name)).IsAllowed);
+
     public async Task<RecentLog> GetRecentLogAsync(Caller caller, string name, CancellationToken cancellationToken) =>
         (await InspectAsync(caller, name, "machine log", static (replica, _, _) => RecentLog.Of(replica), cancellationToken).ConfigureAwait(false)).Found;
 
@@ -29,6 +33,8 @@ internal sealed class MachineInspector(LoopCalls loop, NodeLogins logins, NodeHa
         (MachineView view, _) = await InspectAsync(caller, name, "machine state", ViewOf, cancellationToken).ConfigureAwait(false);
         await view.WriteStateAsync(destination, cancellationToken).ConfigureAwait(false);
     }
+
+    private static StoreRequest RequestToInspect(string name) => StoreRequest.OfService(name, ServiceAccess.Inspect, message: "");
 
     private static MachineView ViewOf(Replica replica, Node node, TimeSpan now) =>
         new(replica, MachineOrders.StatusOf(replica, node), node.AppliedIndex, node.ServiceTimeAt(now));
@@ -58,7 +64,7 @@ internal sealed class MachineInspector(LoopCalls loop, NodeLogins logins, NodeHa
         // The rights are taken after the state, so that they are never the older of the two.
         if (isRemote && Access.IsEnabled)
         {
-            _ = Access.Demand(caller, StoreRequest.OfService(name, ServiceAccess.Inspect, message: ""));
+            _ = Access.Demand(caller, RequestToInspect(name));
             Access.Audit.OnAdministration(caller.Origin, logins.UserOf(caller), operation);
         }
 

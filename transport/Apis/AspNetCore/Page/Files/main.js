@@ -6,6 +6,7 @@ import { byId, el, show } from './dom.js';
 import { openKeys } from './keys.js';
 import { openLeases, openLocks } from './leases.js';
 import { addSamples, missingSamples, showActivity } from './plots.js';
+import { openServices } from './services.js';
 import { openTop } from './top.js';
 import { judge, judgeFailure } from './verdict.js';
 import { openWatch } from './watch.js';
@@ -15,17 +16,23 @@ const POLL_MS = 500;
 // Longer than a node without a leader takes to refuse a login.
 const PATIENCE_MS = 3000;
 
-const VIEWS = new Map([['top', openTop], ['keys', openKeys], ['leases', openLeases], ['locks', openLocks], ['watch', openWatch]]);
+const VIEWS = new Map([['services', openServices], ['top', openTop], ['keys', openKeys], ['leases', openLeases], ['locks', openLocks], ['watch', openWatch]]);
 
 let state, heardAt, failure, view, leaving;
+
+/** The views that this node has beside the cluster's. */
+const offered = () => [...VIEWS.keys()].filter(name => name === 'services' ? state?.shows_services : state?.shows_keys);
 
 function navigate() {
   leaving?.abort();
   leaving = new AbortController();
   const asked = place();
-  view = state && (state.shows_keys && VIEWS.has(asked.view) ? asked.view : 'cluster');
-  byId('tabs').hidden = !state?.shows_keys;
-  for (const tab of byId('tabs').children) tab.setAttribute('aria-current', tab.hash === `#${view}`);
+  view = state && (offered().includes(asked.view) ? asked.view : 'cluster');
+  byId('tabs').hidden = offered().length === 0;
+  for (const tab of byId('tabs').children) {
+    tab.hidden = !['cluster', ...offered()].includes(tab.hash.slice(1));
+    tab.setAttribute('aria-current', tab.hash === `#${view}`);
+  }
   for (const section of document.querySelectorAll('[data-view]')) section.hidden = section.dataset.view !== view;
   VIEWS.get(view)?.(asked.parameters, leaving.signal);
   render();
@@ -67,7 +74,7 @@ function askForLogin() {
 
 async function follow() {
   for (;; await rest(POLL_MS)) {
-    const showedKeys = state?.shows_keys;
+    const shown = state && offered().join();
     try {
       state = await get('ui/state', missingSamples(), PATIENCE_MS);
       [heardAt, failure] = [Date.now(), undefined];
@@ -76,7 +83,7 @@ async function follow() {
       if (error instanceof Refusal && error.code === 'unauthenticated') return askForLogin();
       failure = error;
     }
-    if (state?.shows_keys === showedKeys) render();
+    if ((state && offered().join()) === shown) render();
     else navigate();
   }
 }

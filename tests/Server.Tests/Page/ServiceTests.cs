@@ -1,0 +1,58 @@
+using System.Text.Json;
+using DEngine.Server.Tests.Access;
+using DEngine.Server.Tests.CommandLine;
+using DEngine.Simulation.Tests.Reporting;
+using static DEngine.Server.Tests.CommandLine.Till;
+
+namespace DEngine.Server.Tests.Page;
+
+/// <summary>The page's view of services.</summary>
+public sealed class ServiceTests
+{
+    private const string Markup = "<img src=x onerror=alert(1)>";
+
+    [Fact]
+    public async Task The_list_has_no_state_and_a_node_without_services_offers_none()
+    {
+        await using EmbeddedTestCluster with = await SteadyCluster.StartAsync(1, new Till().Services.WithHttpApi());
+        await using EmbeddedTestCluster without = await SteadyCluster.StartAsync(1, new EngineServices().WithHttpApi());
+        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false });
+
+        JsonElement service = Assert.Single((await GetAsync(with, "services")).GetProperty("services").EnumerateArray());
+        Assert.Equal((Name, false), (service.GetProperty("name").GetString(), service.TryGetProperty("state", out _)));
+        Assert.True((await GetAsync(with, "state")).GetProperty("shows_services").GetBoolean());
+        Assert.False((await GetAsync(without, "state")).GetProperty("shows_services").GetBoolean());
+
+        async Task<JsonElement> GetAsync(EmbeddedTestCluster cluster, string path) =>
+            JsonElement.Parse(await http.GetStringAsync(new Uri($"http://{cluster.Endpoints[0]}/ui/{path}")));
+    }
+
+    [BrowserFact]
+    public async Task A_follower_shows_what_has_failed_as_text_and_only_with_the_right_to_inspect()
+    {
+        await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(2, new Till().Services.WithHttpApi());
+        (IServiceClient till, StoreAuth auth) = (cluster[1].Service(Name), cluster[1].Client.Auth);
+        await till.SendAsync(new Pay($"away {Markup}", Bank.IsAway));
+        await till.SendAsync(new Pay($"declined {Markup}", Bank.Declines));
+        await till.SendAsync(new RemindAt($"past {Markup}", DateTimeOffset.UnixEpoch));
+        await till.SendAsync(new RemindAt(new string('w', 500), new DateTimeOffset(2999, 1, 2, 3, 4, 5, TimeSpan.Zero)));
+        await till.SendAsync(new Print(Markup));
+        await SecuredNode.AddUserAsync(auth, "auditor");
+        await auth.GrantServicePermissionAsync("auditor", Name, ServiceAccess.Inspect);
+        await SecuredNode.SecureAsync(auth);
+
+        await using BrowserTab tab = await BrowserTab.OpenAsync($"http://{cluster.Endpoints[(int)(await cluster.WaitForLeaderAsync()).NodeId % 2]}");
+        await tab.LogInAsync("app", SecuredNode.PasswordOf("app"));
+        await tab.FollowAsync("Services");
+        await tab.ShowsAsync("#service-list", "on no service");
+
+        await tab.Page.ClickAsync("#logout");
+        await tab.LogInAsync("auditor", SecuredNode.PasswordOf("auditor"));
+        string[] texts =
+            [$"No bank for away {Markup}", $"No paper for {Markup}", $"declined {Markup}", $"past {Markup}", "2999-01-02 03:04:05 UTC", "Stuck", "Needs attention"];
+        foreach (string text in texts) await tab.ShowsAsync("#service-list", text);
+        Assert.Equal(0, await tab.Page.Locator("main img").CountAsync());
+        await tab.Page.SetViewportSizeAsync(360, 700);
+        Assert.Equal(360, await tab.Page.EvaluateAsync<int>("document.documentElement.scrollWidth"));
+    }
+}

@@ -1,0 +1,107 @@
+// The application's services: what each has under way, and what has failed.
+
+import { asText, ofText } from './bytes.js';
+import { byId, el, empty, prose, table } from './dom.js';
+import { count, duration, size, whole } from './format.js';
+import { keepShowing } from './lists.js';
+
+const NEVER_MS = 1000 * 365 * 86400e3;
+
+const text = (string, max = 120) => asText(ofText(string), { max });
+
+const span = ms => duration(Math.max(1, Math.round(ms / 1000)));
+
+const dateOf = date => `${date.slice(0, 19).replace('T', ' ')} UTC`;
+
+const none = () => el('span.muted', '–');
+
+/** The application's JSON in a field, which comes as text if it is cut. A number that a browser would round is marked, since it may be an id. */
+function jsonOf(row, field) {
+  if (!(field in row)) return row[`${field}_text`] ?? '';
+  return JSON.stringify(row[field], (_, value) => Number.isInteger(value) && !Number.isSafeInteger(value) ? `≈${value}` : value);
+}
+
+const messageOf = (row, field) => [row.message && [row.message, ' '], el('span.muted', text(jsonOf(row, field)))];
+
+const failureOf = row => row.last_failure ? [el('p.warn', count(row.failures, 'failure')), text(row.last_failure, 200)] : none();
+
+/** A table with a title, and below it what to do. */
+const part = (title, total, columns, rows, advice) => rows.length > 0 && el('div.part',
+  el('div.row', el('h3', title), total > rows.length && el('span.muted', `${rows.length} of ${whole(total)}`)),
+  table(columns, rows),
+  advice && el('p.note', prose(advice)));
+
+const failedPart = service => part('Failed', service.failed_count, ['Key', 'Command', 'Index', 'Error'], service.failed.map(row => [
+  text(row.key),
+  [messageOf(row, 'command'), row.outcome && el('p', `Result: ${row.outcome} `, el('span.muted', text(row.reason ?? jsonOf(row, 'answer'))))],
+  el('code.whole', row.index),
+  [el('span.bad', text(row.error)), el('p.muted', dateOf(row.date))],
+]), `Mend the code and run \`dengine machine retry ${service.name} --all\`, or drop one: \`dengine machine drop ${service.name} INDEX\`.`);
+
+const callsPart = (service, pending) => part('Pending calls', pending, ['Key', 'Request', 'Waiting for', 'Last failure'],
+  service.calls.map(call => [text(call.key), messageOf(call, 'request'), span(call.age_ms), failureOf(call)]),
+  service.calls.some(call => call.failures) && `A call is tried until it has an outcome. \`dengine machine give-up ${service.name} KEY\` ends one as unknown.`);
+
+const dueOf = timer => timer.is_overdue ? el('span.warn', `${span(-timer.left_ms)} ago`)
+  : timer.left_ms > NEVER_MS ? 'never' : timer.left_ms > 0 ? `in ${span(timer.left_ms)}` : 'now';
+
+const timersPart = service => part('Timers', service.timer_count, ['Key', 'Command', 'Due', 'Date'],
+  service.timers.map(timer => [text(timer.key), messageOf(timer, 'command'), dueOf(timer), timer.date ? dateOf(timer.date) : none()]),
+  service.timers.some(timer => timer.is_overdue) && 'Timers wait while there is no leader, the service has halted, a disk is full, or handlers are far behind.');
+
+/** Handlers of events and of calls alike. The trouble is a word. */
+function handlersOf(service) {
+  const troubleOf = (handler, isStuck) => !handler.is_registered ? 'Missing' : handler.is_blocking ? 'Blocks commands' : isStuck && 'Stuck';
+  return [
+    ...service.call_handlers.map(handler => ({ ...handler, name: handler.message, takes: 'Calls', trouble: troubleOf(handler, handler.problem) })),
+    ...service.handlers.map(handler => ({ ...handler, takes: 'Events', trouble: troubleOf(handler, handler.is_stuck) })),
+  ];
+}
+
+function handlersPart(service, handlers) {
+  const advice = !service.handlers_are_from_leader ? 'Only the leader knows the failures of handlers and calls, and it has not answered.'
+    : handlers.some(handler => handler.trouble) && `\`dengine machine show ${service.name}\` says how a handler can go on.`;
+  return part('Handlers', handlers.length, ['Name', 'Takes', 'Pending', 'State'], handlers.map(handler => [
+    text(handler.name),
+    handler.takes,
+    whole(handler.pending),
+    [
+      handler.trouble ? el('span.pill.warn', handler.trouble) : el('span.muted', handler.pending ? 'Working' : 'Idle'),
+      handler.last_failure && failureOf(handler),
+    ],
+  ]), advice);
+}
+
+const figures = named => el('dl', Object.entries(named).map(([name, value]) => el('div', el('dt', name), el('dd', value))));
+
+function workOf(service) {
+  const [handlers, pending] = [handlersOf(service), service.call_handlers.reduce((sum, handler) => sum + handler.pending, 0)];
+  const needsOperator = service.failed_count > 0 || handlers.some(handler => handler.trouble) || service.timers.some(timer => timer.is_overdue);
+  return [needsOperator, [
+    figures({
+      Size: service.bytes ? size(service.bytes) : el('span.muted', 'not measured yet'),
+      Timers: whole(service.timer_count),
+      'Pending calls': whole(pending),
+      'Stored events': whole(service.events.count),
+      Failed: el(service.failed_count ? 'span.bad' : 'span', whole(service.failed_count)),
+      ...service.dropped_timers && { 'Timers ever dropped': whole(service.dropped_timers) },
+    }),
+    failedPart(service), handlersPart(service, handlers), callsPart(service, pending), timersPart(service),
+  ]];
+}
+
+function cardOf(service) {
+  const halt = service.problem ?? service.members.find(member => member.problem)?.problem;
+  const [needsOperator, work] = service.events ? workOf(service) : [false, el('p.note', prose(service.state_problem))];
+  const [tone, word] = halt ? ['bad', 'Halted'] : needsOperator ? ['warn', 'Needs attention'] : ['good', 'Running'];
+  return el('article.card.service', { 'aria-label': service.name },
+    el('div.row.title',
+      el('h2', el(`span.dot.${tone}`), service.name, el('span.muted', ` · version ${service.version}${service.is_current ? '' : ' · this node may be behind'}`)),
+      el(`span.pill.${tone}`, word)),
+    halt && el('p.title.bad', text(halt, 2000)),
+    work);
+}
+
+// A leader that does not answer makes the request slow without any work, so the view keeps its pace.
+export const openServices = (_, signal) => keepShowing(byId('service-list'), signal, 'ui/services', {}, ({ services }) =>
+  services.length ? services.map(cardOf) : el('div.card', empty('Your roles have the right `inspect` on no service.')), 0);

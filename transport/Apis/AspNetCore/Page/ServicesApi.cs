@@ -1,0 +1,22 @@
+using DEngine.Engine;
+using DEngine.Server.Http;
+
+namespace DEngine.Server.Page;
+
+/// <summary>The page's list of the services that its user may inspect. It leaves their states out, so its cost does not grow with them.</summary>
+internal sealed class ServicesApi(NodeHandle node)
+{
+    private const int RowsMax = 5;
+
+    public async Task ListAsync(HttpContext context)
+    {
+        NodeParts parts = node.Require();
+
+        // Without a leader each waits for one, so they wait together.
+        MachineReport[] reports = await Task.WhenAll(parts.Inspector.ServicesFor(Callers.Of(context))
+            .Select(name => MachineReport.GatherAsync(context, parts, name, RowsMax, withState: false))).ConfigureAwait(false);
+        context.Response.Headers.CacheControl = "no-store";
+        await ApiResponse.WriteAsync(context, reports, static (json, reports) =>
+            MachineJson.WriteList(json, "services", reports, static (json, report) => report.WriteFields(json))).ConfigureAwait(false);
+    }
+}
