@@ -75,6 +75,6 @@ public sealed partial class Node
         Machines.Tick(_applier.Applied, now);
         if (Machines.Set.Replicas.IsEmpty) return;
         bool mayPropose = _raft.IsLeader && !_stopping && !IsInDoubt && !_applier.LacksData && !_freeSpace.BlocksGrowth(PendingWriteBytes) && !IsOutgrown;
-        _services!.Tick(_applier.Applied, mayPropose, ServiceTimeAt(now).Add(_machineHolder!.SkippedTime), now);
+        _services!.Tick(_applier.Applied, mayPropose, _machineHolder!.SkippedTime is { } skipped ? ServiceTimeAt(now).Add(skipped) : null, now);
     }
 }

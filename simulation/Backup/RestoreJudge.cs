@@ -29,6 +29,7 @@ internal sealed class RestoreJudge(SimulatedWorld world, RunPlan plan)
         if (odd < 0)
         {
             cluster.Form();
+            cluster.EndCalls();
             return;
         }
 
@@ -40,6 +41,7 @@ internal sealed class RestoreJudge(SimulatedWorld world, RunPlan plan)
             cluster.Interrupt(odd);
             cluster.Start(odd);
             cluster.Form();
+            cluster.EndCalls();
         }
 
         if (!meetsOld) return;

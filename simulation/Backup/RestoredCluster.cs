@@ -127,6 +127,13 @@ internal sealed class RestoredCluster
         Propose();
     }
 
+    /// <summary>All voters run. The calls that were pending in the backup are made again, and end.</summary>
+    public void EndCalls()
+    {
+        if (_world.Machine is not { Own.Answerers.IsEmpty: false }) return;
+        if (ServiceJudge.FindEndlessCall(_world, _plan.Node.Raft.ElectionTimeoutMax * 100) is { Length: > 0 } endless) throw new ViolationException(endless);
+    }
+
     /// <summary>A node runs for a while on the directory that it has in the old cluster. It takes nothing from the others, nor they from it.</summary>
     public void Meet(int position, DirectoryImage old)
     {

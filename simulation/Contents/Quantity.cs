@@ -193,6 +193,12 @@ internal enum Quantity : byte
     /// <summary>Committed entries for timers.</summary>
     FiredTimers,
 
+    /// <summary>Outcomes of calls that a node has proposed.</summary>
+    ProposedResults,
+
+    /// <summary>Orders to retry or drop a timer or a result that has thrown.</summary>
+    ResolvedFailures,
+
     /// <summary>Times that a service's handler has handled an event.</summary>
     HandledEvents,
 

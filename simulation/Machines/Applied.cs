@@ -1,4 +1,7 @@
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Services;
+using DEngine.Protocol.Services;
+using DEngine.Simulation.Machines.Services;
 
 namespace DEngine.Simulation.Machines;
 
@@ -20,6 +23,15 @@ public sealed record Applied<TState, TCommand, TReply>(ApplyContext Context, TCo
 
     /// <summary>The key of the timer that has fired; null: a client has proposed the command.</summary>
     public string? TimerKey { get; init; }
+
+    /// <summary>The timer or the result of a call that the entry has run or dropped; null: a client has sent the command.</summary>
+    internal KeptCommand? Kept { get; init; }
+
+    /// <summary>Null: the entry is no operator's order about a command that has thrown.</summary>
+    internal ServiceCommand.Resolve? Order { get; init; }
+
+    /// <summary>What the service has called.</summary>
+    internal OutsideWorld? Outside { get; init; }
 
     /// <summary>Compares context, command, reply and state, but not the events and timers.</summary>
     public bool Equals(Applied<TState, TCommand, TReply>? other) =>

@@ -18,7 +18,7 @@ namespace DEngine.Simulation.Machines;
 /// </summary>
 internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, StepLimits limits = default)
 {
-    /// <summary>While clients work, timers wait beyond so many. A timer that sets itself again at once would otherwise fill the run.</summary>
+    /// <summary>While clients work, timers and calls wait beyond so many. One that brings about the next at once would otherwise fill the run.</summary>
     private const int FiresAtFirst = 200, FiresPerCommand = 4;
 
     private readonly Dictionary<LogPosition, MachineStep> _steps = [];
@@ -27,7 +27,8 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
     private readonly HashSet<long> _poisoned = [];
     private EventKeyChecker _keys = new();
     private int _commands;
-    private bool? _timersMayFire;
+    private int _results;
+    private bool? _mayWorkUnasked;
 
     /// <summary>Entries that a leader has proposed for a timer.</summary>
     public int Fires { get; private set; }
@@ -42,14 +43,19 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
 
     public EventReader Reader { get; } = new();
 
-    /// <summary>The timers that are pending on the branch on which the cluster goes on.</summary>
-    public TimerSet Timers => _replicas.GetValueOrDefault(branches.Current)?.Timers ?? TimerSet.Empty;
+    /// <summary>The cluster has begun with a backup of another.</summary>
+    public bool IsRestored { get; private set; }
+
+    public OutsideWorld Outside { get; private set; } = new(own);
+
+    /// <summary>The timers and calls that are pending on the branch on which the cluster goes on.</summary>
+    public ServiceData Data => _replicas.GetValueOrDefault(branches.Current)?.Data ?? ServiceData.Blank;
 
     /// <summary>The next entry is told at least this time.</summary>
     public TimeSpan Time => branches.Current.LastIndex is > 0 and var last ? Clock.TimeOf(last + 1, branches.Current.EntryAt(last).Stamp.Time) : TimeSpan.Zero;
 
-    /// <summary>Whether leaders may fire timers. It depends on how many have fired, until the end of the run sets it.</summary>
-    public bool TimersMayFire { get => _timersMayFire ?? Fires < FiresAtFirst + (FiresPerCommand * _commands); set => _timersMayFire = value; }
+    /// <summary>Whether leaders may fire timers, and make or give up calls. It depends on how often they have, until the end of the run sets it.</summary>
+    public bool MayWorkUnasked { get => _mayWorkUnasked ?? Fires + _results < FiresAtFirst + (FiresPerCommand * _commands); set => _mayWorkUnasked = value; }
 
     /// <summary>The commands of the branch on which the cluster goes on, in the order of the log.</summary>
     public IReadOnlyList<Applied<IStateMachine, byte[], byte[]>> Committed => _replicas.GetValueOrDefault(branches.Current)?.Applied ?? [];
@@ -70,10 +76,11 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
 
     public EventHistory EventsOf(CommittedStates branch) => _replicas.GetValueOrDefault(branch)?.Events ?? (own.IsService ? ReplicaOf(branch).Events : new EventHistory());
 
-    /// <summary>This cluster is restored from a backup of another. The entries keep their times, and handlers and the reader remember what they have had.</summary>
+    /// <summary>This cluster is restored from a backup of another. The entries keep their times, and handlers, reader and outside world remember all.</summary>
     public void Inherit(MachineBooks old)
     {
-        (Clock, _keys) = (old.Clock, old._keys);
+        (Clock, _keys, Outside) = (old.Clock, old._keys, old.Outside.Copy());
+        IsRestored = true;
         Deliveries.Inherit(old.Deliveries);
         Reader.Inherit(old.Reader);
     }
@@ -172,6 +179,7 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
         if (step.Kind == StepKind.Command || (step.Kind == StepKind.Service && ServiceCommand.IsCall(step.Bytes.Span)))
             (_commands, Version) = (_commands + 1, Math.Max(Version, step.Context.Version));
         else if (step.Bytes.Span is [(byte)ServiceCommandKind.Fire]) Fires++;
+        else if (step.Bytes.Span is [(byte)ServiceCommandKind.EndCall, ..]) _results++;
     }
 
     /// <summary>Null: the workload does not look at the run.</summary>
@@ -186,7 +194,7 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
     private ReferenceReplica ReplicaOf(CommittedStates branch)
     {
         if (_replicas.TryGetValue(branch, out ReferenceReplica? replica)) return replica;
-        _replicas.Add(branch, replica = new ReferenceReplica(Create(), own.CreateModel(), _keys));
+        _replicas.Add(branch, replica = new ReferenceReplica(Create(), own.CreateModel(), _keys, Outside));
         foreach (LogPosition position in branch.Positions.Where(_steps.ContainsKey)) _ = replica.Take(_steps[position]);
         return replica;
     }

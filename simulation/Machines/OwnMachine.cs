@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using DEngine.Core.StateMachine;
+using DEngine.Simulation.Machines.Services;
 
 namespace DEngine.Simulation.Machines;
 
@@ -30,6 +32,9 @@ internal sealed record OwnMachine(Func<IStateMachine> Create, Func<Dice, byte[]>
 
     /// <summary>The longest time that is skipped before a command; see <see cref="MachineClock"/>.</summary>
     public TimeSpan TimeSkipMax { get; init; }
+
+    /// <summary>How the outside world answers each type of call, by the name of its request.</summary>
+    public ImmutableDictionary<string, Answerer> Answerers { get; init; } = ImmutableDictionary<string, Answerer>.Empty;
 
     /// <summary>A command as one word of a scenario. JSON stays readable.</summary>
     public static string Escape(byte[] command) =>

@@ -12,8 +12,12 @@ using DEngine.Simulation.Scenarios.Language;
 namespace DEngine.Simulation.Machines;
 
 /// <summary>A replica that takes each step once and is never restored. The model judges it, and the nodes are compared with it.</summary>
-internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<IStateMachine, byte[], byte[]>> model, EventKeyChecker keys) : IStateMachineObserver
+internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<IStateMachine, byte[], byte[]>> model, EventKeyChecker keys, OutsideWorld outside)
+    : IStateMachineObserver
 {
+    /// <summary>The failure of a step that halts every node.</summary>
+    public const string Halted = "Halted";
+
     private const int ShownMax = 200;
 
     private readonly ServiceCore? _service = ServiceCore.Adopt(machine);
@@ -26,12 +30,12 @@ internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<ISt
 
     public IStateMachine Machine => machine;
 
-    /// <summary>The commands and fired timers that the model has accepted, in the order of the log.</summary>
+    /// <summary>The commands, fired timers and results of calls that the model has accepted, in the order of the log.</summary>
     public IReadOnlyList<Applied<IStateMachine, byte[], byte[]>> Applied => _applied;
 
     public EventHistory Events { get; } = new();
 
-    public TimerSet Timers => _service?.Applied.Timers ?? TimerSet.Empty;
+    public ServiceData Data => _service?.Applied ?? ServiceData.Blank;
 
     public long LastIndex => _indexes.Count == 0 ? 0 : _indexes[^1];
 
@@ -73,6 +77,7 @@ internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<ISt
         var events = new EventBuffer(this);
         byte[]? command = entry is ServiceCommand.Call call ? CallText.Write(call) : step.Kind == StepKind.Command ? step.Bytes.ToArray() : null;
         int storedBefore = Events.All.Count;
+        KeptCommand? dropped = entry is ServiceCommand.Resolve { IsRetry: false } drop ? Data.FindFailed(drop.Index)?.Command : null;
         bool hasHalted = false;
         try
         {
@@ -83,17 +88,18 @@ internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<ISt
             catch (TypeLoadException) when (machine is AlarmService)
             {
                 hasHalted = true;
-                ServiceReply.Write(reply, ServiceStatus.Failed, "Halted"u8);
+                if (entry is not null && _service!.Ran is { } skipped) _service.OnSkipped(skipped, step.Context);
+                ServiceReply.Write(reply, ServiceStatus.Failed, Encoding.UTF8.GetBytes(Halted));
             }
 
             machine.Publish(step.Index);
             _emitted.Clear();
             events.Flush();
             if (_service is not null) Events.OnApplied(_service.Applied.Events, entry as ServiceCommand.Configure);
-            KeptCommand? fired = entry is ServiceCommand.Fire ? _service!.Ran : null;
-            if (fired is not null) command = CallText.Write(fired);
+            KeptCommand? kept = entry is null ? null : _service!.Ran ?? dropped;
+            if (kept is not null) command = CallText.Write(kept);
             var taken = new ReferenceStep(step.Context, command ?? [], reply.WrittenSpan.ToArray(), [.. _emitted], DigestOf(machine));
-            if (command is not null) Judge(taken, fired, storedBefore);
+            if (command is not null) Judge(taken, kept, entry as ServiceCommand.Resolve, storedBefore);
             if (entry is ServiceCommand.Call) _calls.Add(Encoding.Latin1.GetString(step.Bytes.Span), taken);
             _steps.Add(taken);
             _indexes.Add(step.Index);
@@ -101,7 +107,7 @@ internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<ISt
         catch (Exception wrong) when (wrong is not OutOfMemoryException)
         {
             string what = command is not null ? $"{Show(command)}, is answered {ShowReply(step.Kind, reply.WrittenMemory)}"
-                : step.Kind == StepKind.Version ? $"the raise to version {step.Context.Version}, has failed" : "a timer, has failed";
+                : step.Kind == StepKind.Version ? $"the raise to version {step.Context.Version}, has failed" : "a timer or a result, has failed";
 
             // A JSON state machine catches what its Apply throws. That exception, and not the model's complaint about it, shows the place.
             throw new ViolationException($"MODEL entry {step.Index}, {what}: {wrong.Message.ReplaceLineEndings(" ")}", events.Failure ?? wrong);
@@ -128,15 +134,18 @@ internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<ISt
         else (machine as IVersionedStateMachine)?.OnVersionRaised(step.PreviousVersion, context);
     }
 
-    private void Judge(ReferenceStep taken, KeptCommand? fired, int storedBefore)
+    private void Judge(ReferenceStep taken, KeptCommand? kept, ServiceCommand.Resolve? order, int storedBefore)
     {
-        byte[] reply = fired is { Message: "" } ? CallText.AsJsonMachineReply(taken.Reply) : taken.Reply;
+        byte[] reply = kept is { Message: "" } ? CallText.AsJsonMachineReply(taken.Reply) : taken.Reply;
         Applied<IStateMachine, byte[], byte[]> applied = new(taken.Context, taken.Command, reply, machine)
         {
             Events = taken.Events,
             StoredEvents = [.. Events.All.Skip(storedBefore).Select(stored => (IEvent)_service!.EmittedType(stored.Name).Format.Read(stored.Json.Span)!)],
-            Timers = Timers.Count == 0 ? [] : new TimerList(Timers, _service!),
-            TimerKey = fired?.Key,
+            Timers = Data.Timers.Count == 0 ? [] : new TimerList(Data.Timers, _service!, ServiceTime.Of(taken.Context)),
+            TimerKey = kept is { IsTimer: true } ? kept.Key : null,
+            Kept = kept,
+            Order = order,
+            Outside = outside,
         };
         model(applied);
         _applied.Add(applied);

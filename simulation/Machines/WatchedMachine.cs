@@ -3,7 +3,6 @@ using System.Diagnostics.CodeAnalysis;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Named;
-using DEngine.Core.StateMachine.Services;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -62,10 +61,7 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMa
 
     public StateMachineSet Set => _set;
 
-    /// <summary>While timers may not fire, the leader is told a time at which the next one is still hours away. The stamps of a run stay far below a day.</summary>
-    public TimeSpan SkippedTime => _books is { TimersMayFire: false } && (_own as IServiceHolder)?.Service.Applied.Timers.Delayed is [var next, ..]
-        ? next.Due - TimeSpan.FromDays(1)
-        : _clock.SkippedBefore(_published + 1);
+    public TimeSpan? SkippedTime => _books is { MayWorkUnasked: false } ? null : _clock.SkippedBefore(_published + 1);
 
     private bool IsRunning => _set.Find(Prefix) is { IsRunning: true, Code: not null };
 

@@ -87,4 +87,7 @@ public enum Moment : byte
 
     /// <summary>A leader has proposed to fire a timer. Drawn apart from the others.</summary>
     Timer,
+
+    /// <summary>The outside world has got a call, or a node has proposed its outcome. Drawn apart from the others.</summary>
+    Call,
 }

@@ -26,8 +26,8 @@ internal interface IMachineSetHolder : IStoreHolder
     /// <summary><see cref="IStateMachine.CanApply"/> with the cause; null: it can.</summary>
     Refusal? RefusalOf(ReadOnlySpan<byte> command) => Set.RefusalOf(PartOf(command));
 
-    /// <summary>What the holder adds to the time of the next entry before the set sees it. Only the simulator does.</summary>
-    TimeSpan SkippedTime => TimeSpan.Zero;
+    /// <summary>What the holder adds to the time of the next entry before the set sees it; null: nothing is due for now. Only the simulator uses it.</summary>
+    TimeSpan? SkippedTime => TimeSpan.Zero;
 }
 
 /// <summary>

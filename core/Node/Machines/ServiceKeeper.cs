@@ -28,9 +28,9 @@ internal sealed class ServiceKeeper(MachineKeeper machines, RaftNode raft, Machi
     /// <summary>At the end of a pass.</summary>
     /// <param name="applied">The newest entry that the state machines have.</param>
     /// <param name="mayPropose">The node is not stopping, trusts its state, and has room for more.</param>
-    /// <param name="time">What state machines would be told of an entry that is proposed now.</param>
+    /// <param name="time">What state machines would be told of an entry that is proposed now; null: nothing is due.</param>
     /// <param name="now">The instant of the pass.</param>
-    public void Tick(LogPosition applied, bool mayPropose, ServiceTime time, TimeSpan now)
+    public void Tick(LogPosition applied, bool mayPropose, ServiceTime? time, TimeSpan now)
     {
         NextDeadline = null;
         foreach (Replica replica in machines.Set.Replicas)
@@ -50,7 +50,7 @@ internal sealed class ServiceKeeper(MachineKeeper machines, RaftNode raft, Machi
 
             // Timers wait for the handlers, which would else miss their events.
             if (!isSetUp) Propose(PayloadOf(replica, service.Setup), now);
-            else if (!gate.Room.HasLongQueue) ProposeDue(replica, new DueEntries(service, time, WithTimers: !gate.Room.HoldsTimers(now)), now);
+            else if (time is { } next && !gate.Room.HasLongQueue) ProposeDue(replica, new DueEntries(service, next, WithTimers: !gate.Room.HoldsTimers(now)), now);
         }
     }
 

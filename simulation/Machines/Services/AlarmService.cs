@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Services;
 using DEngine.Protocol.Primitives;
@@ -6,12 +7,18 @@ using DEngine.Protocol.Services;
 namespace DEngine.Simulation.Machines.Services;
 
 /// <summary>
-/// The swarm's service: callers set and cancel alarms and leave notes, and the state counts what has happened. Version 2 has a new command, a new handler, and a
-/// hook for the raise. Its bound holds only a few events, so a handler that lags holds callers up, and a reader that lags loses events.
+/// The swarm's service: callers set and cancel alarms, leave notes and have the outside world called, and the state counts what has happened. Version 2 has a new
+/// command, a new handler, and a hook for the raise. Its bound holds only a few events, so a handler that lags holds callers up, and a reader that lags loses events.
 /// </summary>
 internal sealed class AlarmService : ReplicatedService<long>
 {
-    private const long EventBytesMax = 2_000;
+    /// <summary>So many failed alarms fit into <see cref="FailedTimerBytesMax"/>, however long each is.</summary>
+    public const int FailedTimersMax = 2;
+
+    private const long EventBytesMax = 2_000, FailedTimerBytesMax = 1_000;
+
+    /// <summary>After this a <see cref="Question"/> is given up.</summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
     private static readonly ServiceCodec Codec = new(new AlarmService(version: 2));
 
@@ -24,7 +31,11 @@ internal sealed class AlarmService : ReplicatedService<long>
         AddCommand<SetAlarm, long>((count, set, context) => Set(count, set.Alarm, set.Trouble, context)).Expose();
         AddCommand<Cancel, bool>((count, cancel, context) => (count + 1, context.CancelTimer(cancel.Key)));
         AddCommand<Note, long>(Leave).Expose();
+        AddCommand<Ask, long>((count, ask, context) => (Call(count, ask, ask.Trouble, context), count)).Expose();
         AddTimer<Alarm>(Ring);
+        AddCall<Question, int>(TakeResult).GiveUpAfter(Patience);
+        AddCall<Errand, int>(TakeResult);
+        ((IServiceHolder)this).Service.FailedTimerBytesMax = FailedTimerBytesMax;
         if (version >= 2) AddCommand<Snooze, long>((count, snooze, context) => Set(count, snooze.Alarm, Trouble.None, context)).Expose();
         HandlerId[] handlers = [new("Bell", nameof(Rang)), new("Clerk", nameof(Noted)), new("Auditor", nameof(Rang))];
         ((IServiceHolder)this).Service.Setup = new ServiceCommand.Configure(EventBytesMax, version >= 2 ? handlers : handlers[..2]);
@@ -38,14 +49,23 @@ internal sealed class AlarmService : ReplicatedService<long>
 
         /// <summary>It halts every node, until an operator skips it.</summary>
         Halts,
+
+        /// <summary>It throws in every other state, so a retry may succeed.</summary>
+        ThrowsAtTimes,
+    }
+
+    internal interface IRequest : ICall<int>
+    {
+        Matter Matter { get; }
     }
 
     /// <summary>All nodes run one release and none halts, so its backups are restored.</summary>
-    public static OwnMachine Plain { get; } = new(() => new AlarmService(2), dice => Draw(dice, mayHalt: false), CreateModel)
+    public static OwnMachine Plain { get; } = new(() => new AlarmService(2), dice => Draw(dice, mayHalt: false), () => new AlarmModel(Codec).Judge)
     {
         IsService = true,
         MayRequireLogins = true,
         TimeSkipMax = TimeSpan.FromMinutes(1),
+        Answerers = new[] { nameof(Question), nameof(Errand) }.ToImmutableDictionary(name => name, _ => new Answerer(Answer, KnowsKeys: false)),
     };
 
     /// <summary>Nodes are updated and put back, commands and timers halt all nodes, and single nodes halt by a mishap.</summary>
@@ -53,6 +73,14 @@ internal sealed class AlarmService : ReplicatedService<long>
 
     /// <summary>A call that emits an event.</summary>
     public static byte[] NoteOf(int token) => Codec.Encode(new Note(token));
+
+    /// <summary>The call that a command or a result makes; null: none. A result may call again under the key that has just become free.</summary>
+    public static IRequest? RequestOf(object? command) => command switch
+    {
+        Ask ask => ask.HasDeadline ? new Question(ask.Matter) : new Errand(ask.Matter),
+        IRequest { Matter: { Repeats: > 0 } matter } => new Question(matter with { Repeats = matter.Repeats - 1 }),
+        _ => null,
+    };
 
     /// <summary>In some processes, one command halts this replica alone.</summary>
     public void Arm(ref DeterministicRandom random) => _commandsToMishap = random.Chance(0.3) ? 1 + (int)random.Next(20) : 0;
@@ -69,69 +97,90 @@ internal sealed class AlarmService : ReplicatedService<long>
         {
             0 when mayHalt => Trouble.Halts,
             < 6 => Trouble.Throws,
+            < 16 => Trouble.ThrowsAtTimes,
             _ => Trouble.None,
         };
 
         string key = $"a{dice.Next(6)}";
-        var alarm = new Alarm(key, dice.Next(dice.Pick(1, 50, 500, 50_000)), dice.Next(1_000_000), dice.Pick(0, 0, 0, 2), DrawTrouble());
+        var alarm = new Alarm(key, dice.Next(dice.Pick(1, 50, 500, 50_000)), dice.Next(1_000_000), dice.Pick(0, 0, 0, 2), DrawTrouble(), dice.Next(3) == 0);
         int token = dice.Next(16);
-        return dice.Next(10) switch
+        return dice.Next(14) switch
         {
             < 4 => Codec.Encode(new SetAlarm(alarm, DrawTrouble())),
             4 => Codec.Encode(new Snooze(alarm)),
             5 => Codec.Encode(new Cancel(key)),
             6 => NoteOf(token),
+            < 11 => Codec.Encode(new Ask(new Matter($"c{dice.Next(8)}", alarm.Token, alarm.Repeats, alarm.Trouble), HasDeadline: dice.Next(2) == 0, DrawTrouble())),
 
             // A caller repeats its key with the same note, and now and then by mistake with another.
             _ => Codec.Encode(new Note(dice.Next(10) == 0 ? -1 : token), idempotencyKey: $"k{token}"),
         };
     }
 
-    private static Action<Applied<IStateMachine, byte[], byte[]>> CreateModel()
+    /// <summary>Each attempt gets another answer, so one that reaches the wrong call is noticed.</summary>
+    private static object Answer(Dice dice, object request) => dice.Next(6) == 0 ? throw new CallFailedException($"refusal {dice.Next(1_000_000)}") : dice.Next(1_000_000);
+
+    private static void Schedule(Alarm alarm, ApplyContext context)
     {
-        (var timers, var calls) = (new TimerChecker(), new KeyedCallChecker());
-        return applied =>
-        {
-            MachineCoverage.Decoded decoded = Codec.Decode(applied.Command, applied.Reply);
-            if (decoded.Command is Snooze && applied.Context.Version < 2)
-                throw new InvalidOperationException($"a command of version 2 has entered the log under version {applied.Context.Version}");
-            timers.OnApplied(applied.Context.Time, applied.TimerKey, decoded, applied.Timers);
-            IdempotencyBounds bounds = ((IServiceHolder)applied.State).Service.KeyBounds;
-            if (CallText.Read(applied.Command).IdempotencyKey is [_, ..] key)
-                calls.OnApplied($"{applied.Context.Caller}/{key}", decoded, hasEmitted: applied.StoredEvents.Count > 0, applied.Context.Time, bounds);
-        };
+#pragma warning disable RS0030 // The date comes from the log, and no clock is read.
+        if (alarm.IsDated) context.ScheduleAt(alarm.Key, context.UtcNow.AddMilliseconds(alarm.DelayMs), alarm);
+#pragma warning restore RS0030
+        else context.Schedule(alarm.Key, TimeSpan.FromMilliseconds(alarm.DelayMs), alarm);
+    }
+
+    private long Call(long count, object command, Trouble trouble, ApplyContext context)
+    {
+        if (RequestOf(command) is { } request) context.Call(request.Matter.Key, request);
+        Suffer(trouble, count);
+        return count + 1;
+    }
+
+    private long TakeResult(long count, IRequest request, CallResult<int> result, ApplyContext context)
+    {
+        context.Emit(new Rang(result.Outcome == CallOutcome.Answered ? result.Answer : -1, context.Time));
+        return Call(count, request, request.Matter.Trouble, context);
     }
 
     private (long, long) Set(long count, Alarm alarm, Trouble trouble, ApplyContext context)
     {
-        context.Schedule(alarm.Key, TimeSpan.FromMilliseconds(alarm.DelayMs), alarm);
-        Suffer(trouble);
+        Schedule(alarm, context);
+        Suffer(trouble, count);
         return (count + 1, count);
     }
 
     private (long, long) Leave(long count, Note note, ApplyContext context)
     {
         context.Emit(new Noted(note.Token, context.NextRandom(1_000_000)));
-        Suffer(Trouble.None);
+        Suffer(Trouble.None, count);
         return (count + 1, count);
     }
 
     private long Ring(long count, Alarm alarm, ApplyContext context)
     {
         context.Emit(new Rang(alarm.Token, context.Time));
-        if (alarm.Repeats > 0) context.Schedule(alarm.Key, TimeSpan.FromMilliseconds(alarm.DelayMs), alarm with { Repeats = alarm.Repeats - 1 });
-        Suffer(alarm.Trouble);
+        if (alarm.Repeats > 0) Schedule(alarm with { Repeats = alarm.Repeats - 1 }, context);
+        Suffer(alarm.Trouble, count);
         return count + 1;
     }
 
     /// <summary>A service answers most exceptions. One that speaks of the installation halts it.</summary>
-    private void Suffer(Trouble trouble)
+    private void Suffer(Trouble trouble, long count)
     {
         if (--_commandsToMishap == 0 || trouble == Trouble.Halts) throw new TypeLoadException("The alarm service is broken.");
-        if (trouble == Trouble.Throws) throw new InvalidOperationException("The alarm is refused.");
+        if (trouble == Trouble.Throws || (trouble == Trouble.ThrowsAtTimes && count % 2 == 1)) throw new InvalidOperationException("The alarm is refused.");
     }
 
-    internal sealed record Alarm(string Key, int DelayMs, int Token, int Repeats = 0, Trouble Trouble = Trouble.None);
+    internal sealed record Alarm(string Key, int DelayMs, int Token, int Repeats = 0, Trouble Trouble = Trouble.None, bool IsDated = false);
+
+    internal sealed record Matter(string Key, int Token, int Repeats = 0, Trouble Trouble = Trouble.None);
+
+    internal sealed record Ask(Matter Matter, bool HasDeadline, Trouble Trouble = Trouble.None) : ICommand<long>;
+
+    /// <summary>A call with a deadline.</summary>
+    internal sealed record Question(Matter Matter) : IRequest;
+
+    /// <summary>A call that is tried for ever.</summary>
+    internal sealed record Errand(Matter Matter) : IRequest;
 
     internal sealed record SetAlarm(Alarm Alarm, Trouble Trouble = Trouble.None) : ICommand<long>;
 

@@ -16,7 +16,7 @@ internal static class CallText
     public static byte[] Write(ServiceCommand.Call call) =>
         [.. Encoding.UTF8.GetBytes(call.IdempotencyKey.Length == 0 ? $"{call.Message}:" : $"{call.Message}/{call.IdempotencyKey}:"), .. call.Json.Span.TrimEnd(Blanks)];
 
-    /// <summary>The command of a timer, in the form in which callers send commands to its state machine. A JSON state machine's ends in a checksum.</summary>
+    /// <summary>The command of a timer or the request of a call, as callers send commands to its state machine. A JSON state machine's ends in a checksum.</summary>
     public static byte[] Write(KeptCommand timer)
     {
         if (timer.Message.Length > 0) return Write(new ServiceCommand.Call(timer.Message, "", timer.Json, IsRemote: false));

@@ -25,7 +25,7 @@ internal sealed class ServiceCodec(IServiceHolder holder)
         MessageType type = _messages.Find(call.Message)!;
         ServiceReply answer = ServiceReply.TryRead(reply)!.Value;
         object? decoded = type.Format.Read(call.Json.Span);
-        return answer.Status == ServiceStatus.Ok ? new(decoded, type.Answer?.Read(answer.Body.Span), Failure: null)
+        return answer.Status == ServiceStatus.Ok ? new(decoded, type is CallType ? null : type.Answer?.Read(answer.Body.Span), Failure: null)
             : new(decoded, Reply: null, answer.Status == ServiceStatus.Failed ? answer.Text : $"{answer.Status}");
     }
 }

@@ -9,8 +9,8 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Machines.Services;
 
 /// <summary>
-/// The application around the service of one process. It serves the run's reader, and while its node leads it runs the handlers, each by the
-/// <see cref="HandlerCursor"/> of production. A handler takes from one pass to the next, and fails at times.
+/// The application around the <see cref="AlarmService"/> of one process. It serves the run's reader, and while its node leads it runs the handlers, each by the
+/// <see cref="HandlerCursor"/> of production. A handler takes from one pass to the next, and fails at times. An operator retries and drops what has thrown.
 /// </summary>
 internal sealed class SimulatedHost(SimulatedWorld world, SimulatedNode node, ServiceCore service, DeterministicRandom random)
 {
@@ -23,7 +23,11 @@ internal sealed class SimulatedHost(SimulatedWorld world, SimulatedNode node, Se
     private Handler[] _handlers = [];
     private long _term;
 
-    public ServiceCore Service => service;
+    /// <summary>In some terms the operator is so slow that failed timers pass their bound.</summary>
+    private double _resolveChance;
+
+    /// <summary>The operator's last order, which may be sent again.</summary>
+    private ServiceCommand.Resolve? _order;
 
     private MachineBooks Books => world.Machine!;
 
@@ -32,11 +36,15 @@ internal sealed class SimulatedHost(SimulatedWorld world, SimulatedNode node, Se
     public void Run(Action<ServiceCommand> submit)
     {
         Node running = node.Node!;
-        if (node.LacksData || running.Raft.IsAbandoned || node.OwnReplica is not { Outage: null, Record.IsUsed: true }) return;
         if (_random.Chance(ReadChance)) ServeReader();
         if (!node.IsLeader) return;
         if (_term != running.Raft.Term)
+        {
             (_term, _handlers) = (running.Raft.Term, Array.ConvertAll(service.Setup.Handlers, id => new Handler(id, new HandlerCursor(service, id))));
+            _resolveChance = _random.Chance(0.5) ? 0.002 : 0.03;
+        }
+
+        if (!world.IsSettled && _random.Chance(_resolveChance)) Resolve(submit);
         foreach (Handler handler in _handlers)
         {
             Finish(handler);
@@ -45,6 +53,14 @@ internal sealed class SimulatedHost(SimulatedWorld world, SimulatedNode node, Se
             submit(progress);
             handler.ReportedAt = running.Raft.Log.LastIndex;
         }
+    }
+
+    private void Resolve(Action<ServiceCommand> submit)
+    {
+        if (service.Published.Failed.ToArray() is not [_, ..] failed) return;
+        if (_order is null || _random.Chance(0.8)) _order = new(failed[_random.Next(failed.Length)].Index, IsRetry: _random.Chance(0.7));
+        submit(_order);
+        world.Contents.Add(Quantity.ResolvedFailures);
     }
 
     private void ServeReader()

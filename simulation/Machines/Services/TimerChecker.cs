@@ -1,27 +1,28 @@
+using DEngine.Core.StateMachine.Services;
 using DEngine.Simulation.Invariants;
 using static DEngine.Simulation.Machines.Services.AlarmService;
 
 namespace DEngine.Simulation.Machines.Services;
 
 /// <summary>
-/// A timer fires once and never early, and not after it was replaced or cancelled. A command that fails sets none, and a timer that fails is used up (U10). The
-/// checker goes by the commands of the <see cref="AlarmService"/> alone.
+/// A timer fires once and never before its time or date, and not after it was replaced or cancelled. A command that fails sets none, and a timer that fails is used up (U10).
+/// The checker goes by the commands of the <see cref="AlarmService"/> alone.
 /// </summary>
 internal sealed class TimerChecker
 {
     private readonly Dictionary<string, ScheduledTimer> _pending = [];
 
     /// <param name="time">Of the entry.</param>
-    /// <param name="firedKey">Null: a caller has sent the command.</param>
+    /// <param name="firedKey">Null: no pending timer has fired.</param>
     /// <param name="step">The command, and what came of it.</param>
     /// <param name="shown">The timers that the service has afterwards.</param>
-    public void OnApplied(TimeSpan time, string? firedKey, MachineCoverage.Decoded step, IReadOnlyList<ScheduledTimer> shown)
+    public void OnApplied(ServiceTime time, string? firedKey, MachineCoverage.Decoded step, IReadOnlyList<ScheduledTimer> shown)
     {
         if (firedKey is not null)
         {
             if (!_pending.Remove(firedKey, out ScheduledTimer? timer) || !timer.Command.Equals(step.Command))
                 throw Wrong($"the timer {firedKey} fires although it has fired, was replaced or was cancelled");
-            if (time < timer.Due) throw Wrong($"the timer {firedKey} is due at {timer.Due}, and fires early, at {time}");
+            if (time.Elapsed < timer.Due || time.DateMs < timer.DateMs) throw Wrong($"the timer {firedKey} fires early, at {time}: {timer}");
         }
 
         switch (step.Failure is null ? step.Command : null)
@@ -39,11 +40,13 @@ internal sealed class TimerChecker
                 throw Wrong($"cancelling the timer {cancel.Key} is answered {step.Reply}");
         }
 
-        if (shown.Count != _pending.Count || shown.Any(timer => timer != _pending.GetValueOrDefault(timer.Key)))
+        if (shown.Count != _pending.Count || shown.Any(timer => (timer.DateMs == 0 ? timer : timer with { Due = default }) != _pending.GetValueOrDefault(timer.Key)))
             throw Wrong($"the pending timers are [{string.Join(", ", shown)}], and should be [{string.Join(", ", _pending.Values.OrderBy(timer => timer.Due))}]");
     }
 
     private static ViolationException Wrong(string what) => new($"{what} (U10)");
 
-    private void Set(Alarm alarm, TimeSpan time) => _pending[alarm.Key] = new ScheduledTimer(alarm.Key, time + TimeSpan.FromMilliseconds(alarm.DelayMs), alarm);
+    private void Set(Alarm alarm, ServiceTime time) => _pending[alarm.Key] = alarm.IsDated
+        ? new ScheduledTimer(alarm.Key, Due: default, alarm) { DateMs = time.DateMs + alarm.DelayMs }
+        : new ScheduledTimer(alarm.Key, time.Elapsed + TimeSpan.FromMilliseconds(alarm.DelayMs), alarm);
 }

@@ -4,15 +4,21 @@ using DEngine.Core.StateMachine.Services;
 namespace DEngine.Simulation.Machines.Services;
 
 /// <summary>Pending timers for a model. A command is decoded only when it is looked at, because most models look at few.</summary>
-internal sealed class TimerList(TimerSet timers, ServiceCore service) : IReadOnlyList<ScheduledTimer>
+internal sealed class TimerList(TimerSet timers, ServiceCore service, ServiceTime now) : IReadOnlyList<ScheduledTimer>
 {
-    public int Count => timers.Delayed.Count;
+    public int Count => timers.Count;
 
-    public ScheduledTimer this[int index] => Decode(timers.Delayed[index]);
+    private IReadOnlyList<PendingTimer> InOrder => field ??= timers.Dated.Count == 0 ? timers.Delayed : [.. timers.InOrderAt(now)];
 
-    public IEnumerator<ScheduledTimer> GetEnumerator() => timers.Delayed.Select(Decode).GetEnumerator();
+    public ScheduledTimer this[int index] => Decode(InOrder[index]);
+
+    public IEnumerator<ScheduledTimer> GetEnumerator() => InOrder.Select(Decode).GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    private ScheduledTimer Decode(PendingTimer timer) => new(timer.Key, timer.Due, (service.Unnamed ?? service.Messages.Find(timer.Message))!.Format.Read(timer.Json)!);
+    private ScheduledTimer Decode(PendingTimer timer)
+    {
+        object command = (service.Unnamed ?? service.Messages.Find(timer.Message))!.Format.Read(timer.Json)!;
+        return timer.IsDated ? new(timer.Key, now.Elapsed + timer.LeftAt(now), command) { DateMs = (long)timer.Due.TotalMilliseconds } : new(timer.Key, timer.Due, command);
+    }
 }

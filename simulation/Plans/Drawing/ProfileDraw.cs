@@ -32,6 +32,7 @@ internal static class ProfileDraw
         if (plan.Pages.PageBytes > 0 && !faults.SparesProcesses && random.Chance(0.6)) faults = faults.With(Moment.Cleaning, 0.3 * random.NextDouble());
         if (plan.Archive.IsOn && random.Chance(0.6)) faults = faults.With(Moment.ArchiveJob, 0.15 * random.NextDouble());
         if (plan.Machine is { IsService: true } && random.Chance(0.6)) faults = faults.With(Moment.Timer, 0.2 * random.NextDouble());
+        if (plan.Machine is { IsService: true } && random.Chance(0.6)) faults = faults.With(Moment.Call, 0.1 * random.NextDouble());
         return plan with { Faults = faults };
     }
 

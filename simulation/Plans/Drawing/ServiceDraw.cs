@@ -8,8 +8,8 @@ internal static class ServiceDraw
 {
     private const double Share = 0.15;
 
-    /// <summary>Its events, timers and idempotency keys, and the users that call it.</summary>
-    private const long StateBytes = 8 << 10;
+    /// <summary>Its events, timers, calls and idempotency keys, and the users that call it.</summary>
+    private const long StateBytes = 12 << 10;
 
     public static RunPlan Draw(RunPlan plan)
     {

@@ -1,6 +1,7 @@
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Replicas;
+using DEngine.Core.StateMachine.Services;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
@@ -20,8 +21,8 @@ internal sealed partial class SimulatedNode
 {
     private const double NewCodeChance = 0.8;
 
-    /// <summary>Of the newest life; null: the run has no service of the swarm's own.</summary>
-    private SimulatedHost? _host;
+    /// <summary>The service of the newest life, and what the application runs beside it before each pass.</summary>
+    private (ServiceCore? Service, Action<Action<ServiceCommand>>? Run) _host;
 
     /// <summary>This life runs the application's release before.</summary>
     public bool RunsOldCode { get; private set; }
@@ -78,9 +79,15 @@ internal sealed partial class SimulatedNode
 
     private void RunHost()
     {
-        if (_plan.Machine is not { IsService: true } || IsStopping || Home != _world || OwnReplica?.Code is not { Machine: AlarmService, Service: { } service }) return;
-        if (_host?.Service != service) _host = new SimulatedHost(_world, this, service, _draws.Of(Concern.Deployment, 2 + Position, Life));
-        _host.Run(SubmitToService);
+        if (_plan.Machine is not { IsService: true } || IsStopping || Home != _world || LacksData || Running.Raft.IsAbandoned) return;
+        if (OwnReplica is not { Outage: null, Record.IsUsed: true, Code: { Service: { } service } code }) return;
+        if (_host.Service != service)
+        {
+            _host = (service, new SimulatedCaller(_world, _plan, this, service, _draws.Of(Concern.Outside, 1 + Position, Life)).Run);
+            if (code.Machine is AlarmService) _host.Run += new SimulatedHost(_world, this, service, _draws.Of(Concern.Deployment, 2 + Position, Life)).Run;
+        }
+
+        _host.Run!(SubmitToService);
     }
 
     private void SubmitToService(ServiceCommand command)

@@ -47,11 +47,68 @@ public sealed class ServiceCheckerTests
     {
         TimerChecker replaced = WithBell(), cancelled = WithBell();
         Alarm other = Bell with { Token = 2 };
-        replaced.OnApplied(Ms(0), null, new(new SetAlarm(other), 0L, null), [new("a", Ms(100), other)]);
+        replaced.OnApplied(default, null, new(new SetAlarm(other), 0L, null), [new("a", Ms(100), other)]);
         Red("the timer a", "was replaced", () => Fire(replaced, Ms(101)));
-        cancelled.OnApplied(Ms(0), null, new(new Cancel("a"), true, null), []);
+        cancelled.OnApplied(default, null, new(new Cancel("a"), true, null), []);
         Red("the timer a", "was cancelled", () => Fire(cancelled, Ms(101)));
-        Red("the pending timers", "are []", () => WithBell().OnApplied(Ms(0), null, new(new Note(1), 0L, null), []));
+        Red("the pending timers", "are []", () => WithBell().OnApplied(default, null, new(new Note(1), 0L, null), []));
+    }
+
+    [Fact]
+    public void A_dated_timer_does_not_fire_before_its_date_however_much_time_has_elapsed()
+    {
+        Alarm dated = Bell with { IsDated = true };
+        void FireAt(long dateMs)
+        {
+            var checker = new TimerChecker();
+            checker.OnApplied(new(Ms(0), 1_000), null, new(new SetAlarm(dated), 0L, null), [new("a", Ms(100), dated) { DateMs = 1_100 }]);
+            checker.OnApplied(new(Ms(500), dateMs), "a", new(dated, null, null), []);
+        }
+
+        FireAt(1_100);
+        Red("the timer a", "fires early", () => FireAt(1_099));
+    }
+
+    [Fact]
+    public void A_call_gets_one_result_which_the_outside_world_has_given_for_it_or_which_is_unknown_after_its_deadline()
+    {
+        var question = new Question(new Matter("c", Token: 1));
+        var outside = new OutsideWorld(Plain);
+        var id = new CallId("c", Context.Index, Context.Origin);
+        KeptCommand ResultFor(CallId asked)
+        {
+            var type = (CallType)((IServiceHolder)Plain.Create()).Service.Messages.Find(nameof(Question))!;
+            ServiceCommand.EndCall end = outside.Ask(type, new PendingCall(asked, default, type.Name, type.Format.Write(question, "request")), new Dice((ulong)asked.Index));
+            return new("c", type.Name, [], end.Outcome, end.Body);
+        }
+
+        CallChecker Asked()
+        {
+            var checker = new CallChecker();
+            checker.OnApplied(Context, new Ask(question.Matter, HasDeadline: true), [id]);
+            return checker;
+        }
+
+        var unknown = new KeptCommand("c", nameof(Question), [], CallOutcome.Unknown);
+        Red("the call c", "has not given for it", () => Asked().OnResult(Ms(1), ResultFor(id with { Index = 9 }), question, outside));
+        Red("the call c", "given up early", () => Asked().OnResult(Patience - Ms(1), unknown, question, outside));
+        Red("the pending calls", "are []", () => Asked().OnApplied(Context, null, []));
+        Asked().OnResult(Patience, unknown, question, outside);
+        CallChecker answered = Asked();
+        answered.OnResult(Ms(1), ResultFor(id), question, outside);
+        Red("the call c", "has had one", () => answered.OnResult(Ms(2), ResultFor(id), question, outside));
+    }
+
+    [Fact]
+    public void What_has_thrown_is_kept_and_is_resolved_once()
+    {
+        var checker = new FailureChecker();
+        var thrown = new KeptCommand("a", nameof(Alarm), []);
+        checker.OnThrown(5, thrown, Bell);
+        checker.OnApplied(null, ServiceData.Blank.With(new FailedCommand(5, 0, "Error", thrown), timerBytesMax: 1_000));
+        Red("the failed entries", "should be [5]", () => checker.OnApplied(null, ServiceData.Blank));
+        checker.OnResolved(5, Bell);
+        Red("an order", "is not kept", () => checker.OnResolved(5, Bell));
     }
 
     [Fact]
@@ -125,6 +182,7 @@ public sealed class ServiceCheckerTests
     /// <summary>The books have what no node has, so the <see cref="ServiceJudge"/> waits in vain.</summary>
     [Theory]
     [InlineData("""SetAlarm:{"Alarm":{"Key":"a","DelayMs":0,"Token":1}}""", "a timer does not fire")]
+    [InlineData("""Ask:{"Matter":{"Key":"c","Token":1},"HasDeadline":false}""", "a call does not end")]
     [InlineData("""Note:{"Token":1}""", "a handler does not get its events")]
     public void A_calm_cluster_fires_its_timers_and_serves_its_handlers(string call, string reason)
     {
@@ -135,7 +193,7 @@ public sealed class ServiceCheckerTests
         Assert.Equal("", ServiceJudge.FindUndone(world, Ms(100)));
         ServiceCommand[] entries = [new ServiceCommand.Configure(1_000, [Clerk]), CallText.Read(OwnMachine.Unescape(call))];
         foreach ((int i, ServiceCommand entry) in entries.Index())
-            books.OnApplying(new MachineStep(StepKind.Service, Context with { Index = 1 + i }, entry.Encode([]).Span[1..].ToArray()));
+            books.OnApplying(new MachineStep(StepKind.Service, Context with { Index = 1 + i, Level = FeatureLevel.Fifth }, entry.Encode([]).Span[1..].ToArray()));
         Red("LIVE", reason, ServiceJudge.FindUndone(world, Ms(100)));
     }
 
@@ -151,18 +209,19 @@ public sealed class ServiceCheckerTests
         RunResult drawn = Simulator.Run(plan, new RunOptions { Recording = recording });
 
         Assert.Equal("passed", drawn.Describe());
-        Assert.All([Quantity.FiredTimers, Quantity.HandledEvents, Quantity.EventPages], quantity => Assert.NotEqual(0, drawn.Contents![quantity]));
+        Assert.All([Quantity.FiredTimers, Quantity.ProposedResults, Quantity.HandledEvents, Quantity.EventPages],
+            quantity => Assert.NotEqual(0, drawn.Contents![quantity]));
         Assert.Equal(drawn.Summary, ScenarioRunner.Run("service", ScenarioWriter.Write(plan, [], recording, [])).Run.Summary);
     }
 
     private static TimerChecker WithBell()
     {
         var checker = new TimerChecker();
-        checker.OnApplied(Ms(0), null, new(new SetAlarm(Bell), 0L, null), [new("a", Ms(100), Bell)]);
+        checker.OnApplied(default, null, new(new SetAlarm(Bell), 0L, null), [new("a", Ms(100), Bell)]);
         return checker;
     }
 
-    private static void Fire(TimerChecker checker, TimeSpan time) => checker.OnApplied(time, "a", new(Bell, null, null), []);
+    private static void Fire(TimerChecker checker, TimeSpan time) => checker.OnApplied(new(time, 0), "a", new(Bell, null, null), []);
 
     private EventPage PageOf(params int[] numbers) =>
         new(EventPageStatus.Ok, [.. numbers.Select(number => _history.All[number - 1])], _history.All[numbers[^1] - 1].Position, _history.All[^1].Position);

@@ -1,8 +1,8 @@
 namespace DEngine;
 
 /// <summary>
-/// Thrown by an <see cref="ICallHandler{TRequest, TAnswer}"/> to say that a call has certainly not happened, and that no repeat would help. The service gets
-/// <see cref="CallOutcome.Failed"/> with the message.
+/// Thrown by the handler of a call, or by its stand-in in a simulation, to say that a call has certainly not happened, and that no repeat would help.
+/// The service gets <see cref="CallOutcome.Failed"/> with the message.
 /// </summary>
 /// <param name="message">Its first 1,000 characters go into the log.</param>
 /// <param name="innerException">Stays in this process.</param>

@@ -1,0 +1,40 @@
+using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Services;
+using DEngine.Protocol.Services;
+using DEngine.Simulation.Invariants;
+using static DEngine.Simulation.Machines.Services.AlarmService;
+
+namespace DEngine.Simulation.Machines.Services;
+
+/// <summary>
+/// A call stays pending until the service gets its result, and the service gets one result. That is an outcome which the outside world has given for this very
+/// call, or "unknown" after its deadline (U12). The checker goes by the commands of the <see cref="AlarmService"/> alone.
+/// </summary>
+internal sealed class CallChecker
+{
+    private readonly SortedDictionary<string, (CallId Id, TimeSpan MadeAt, object Request)> _pending = new(StringComparer.Ordinal);
+
+    /// <summary>The service gets the result of a pending call.</summary>
+    public void OnResult(TimeSpan time, KeptCommand result, object request, OutsideWorld outside)
+    {
+        if (!_pending.Remove(result.Key, out (CallId Id, TimeSpan MadeAt, object Request) call) || !call.Request.Equals(request))
+            throw Wrong($"the call {result.Key} gets a result although it has had one, or was never made");
+        if (result.Outcome == CallOutcome.Unknown && (request is not Question || time < call.MadeAt + Patience))
+            throw Wrong($"the call {result.Key} was made at {call.MadeAt}, and is given up early, at {time}");
+        if (result.Outcome != CallOutcome.Unknown && !outside.HasGiven(call.Id, result.Outcome!.Value, result.Body.Span))
+            throw Wrong($"the call {result.Key} of entry {call.Id.Index} gets an outcome that the outside world has not given for it");
+    }
+
+    /// <param name="context">Of the entry.</param>
+    /// <param name="done">The command; null: it has thrown, or was dropped.</param>
+    /// <param name="shown">The calls that the service has afterwards.</param>
+    public void OnApplied(in ApplyContext context, object? done, IEnumerable<CallId> shown)
+    {
+        if (RequestOf(done) is { } request && !_pending.TryAdd(request.Matter.Key, (new CallId(request.Matter.Key, context.Index, context.Origin), context.Time, request)))
+            throw Wrong($"the call {request.Matter.Key} is made while one with that key is pending");
+        if (!shown.OrderBy(id => id.Key, StringComparer.Ordinal).SequenceEqual(_pending.Values.Select(call => call.Id)))
+            throw Wrong($"the pending calls are [{string.Join(", ", shown)}], and should be [{string.Join(", ", _pending.Values.Select(call => call.Id))}]");
+    }
+
+    private static ViolationException Wrong(string what) => new($"{what} (U12)");
+}

@@ -1,0 +1,42 @@
+using DEngine.Core.StateMachine.Services;
+using DEngine.Simulation.Invariants;
+using static DEngine.Simulation.Machines.Services.AlarmService;
+
+namespace DEngine.Simulation.Machines.Services;
+
+/// <summary>
+/// A timer or a result that throws is kept until an operator retries or drops it, which happens once. A failed timer also goes when its key is set or cancelled,
+/// and the oldest goes, and is counted, when there is no room (U13).
+/// </summary>
+internal sealed class FailureChecker
+{
+    private readonly List<(long Index, bool IsTimer, string Key, object Command)> _kept = [];
+    private long _dropped;
+
+    /// <summary>An operator's order runs or drops the command that has thrown at an index.</summary>
+    public void OnResolved(long index, object command)
+    {
+        if (_kept.RemoveAll(kept => kept.Index == index && kept.Command.Equals(command)) == 0) throw Wrong($"an order finds {command} of entry {index}, which is not kept");
+    }
+
+    public void OnThrown(long index, KeptCommand thrown, object command)
+    {
+        _kept.Add((index, thrown.IsTimer, thrown.Key, command));
+        if (_kept.Count(kept => kept.IsTimer) <= FailedTimersMax) return;
+        _kept.RemoveAt(_kept.FindIndex(kept => kept.IsTimer));
+        _dropped++;
+    }
+
+    /// <param name="done">The command; null: it has thrown, or was dropped.</param>
+    /// <param name="shown">What the service has afterwards.</param>
+    public void OnApplied(object? done, ServiceData shown)
+    {
+        string? replaced = done switch { SetAlarm set => set.Alarm.Key, Snooze snooze => snooze.Alarm.Key, Cancel cancel => cancel.Key, _ => null };
+        _kept.RemoveAll(kept => kept.IsTimer && kept.Key == replaced);
+        long[] indexes = [.. shown.Failed.Select(failed => failed.Index)], expected = [.. _kept.Select(kept => kept.Index)];
+        if (!indexes.SequenceEqual(expected)) throw Wrong($"the failed entries are [{string.Join(' ', indexes)}], and should be [{string.Join(' ', expected)}]");
+        if (shown.DroppedTimers != _dropped) throw Wrong($"{shown.DroppedTimers} failed timers count as dropped, and {_dropped} were");
+    }
+
+    private static ViolationException Wrong(string what) => new($"{what} (U13)");
+}
