@@ -102,7 +102,7 @@ internal sealed class RestoredCluster
     {
         Start(position);
         SimulatedNode started = _world.Nodes[position];
-        bool IsRunning() => started.OwnReplica?.IsRunning != false;
+        bool IsRunning() => started.OwnReplica?.IsRunning != false && started.Node?.Machines?.Set.Find(OwnMachine.PartnerName)?.IsRunning != false;
         if (!IsRunning() && !_world.RunUntil(_world.Queue.Now + (_plan.Node.Raft.ElectionTimeoutMax * 100), IsRunning))
             throw new ViolationException($"BAK {started.Id} is restored, and its state machine does not come to run: {Phases.Describe(_world)}");
 

@@ -202,6 +202,9 @@ internal enum Quantity : byte
     /// <summary>Times that a service's handler has handled an event.</summary>
     HandledEvents,
 
+    /// <summary>Events that a handler has passed on to another service.</summary>
+    RelayedEvents,
+
     /// <summary>Reads of a service's events that have brought some.</summary>
     EventPages,
 

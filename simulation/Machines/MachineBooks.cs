@@ -8,6 +8,7 @@ using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Services;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Machines.Outages;
 using DEngine.Simulation.Machines.Services;
 
 namespace DEngine.Simulation.Machines;
@@ -40,6 +41,8 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
     public MachineClock Clock { get; private set; } = new();
 
     public DeliveryChecker Deliveries { get; } = new();
+
+    public BacklogChecker Backlog { get; private set; } = new();
 
     public EventReader Reader { get; } = new();
 
@@ -79,7 +82,7 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
     /// <summary>This cluster is restored from a backup of another. The entries keep their times, and handlers, reader and outside world remember all.</summary>
     public void Inherit(MachineBooks old)
     {
-        (Clock, _keys, Outside) = (old.Clock, old._keys, old.Outside.Copy());
+        (Clock, _keys, Backlog, Outside) = (old.Clock, old._keys, old.Backlog, old.Outside.Copy());
         IsRestored = true;
         Deliveries.Inherit(old.Deliveries);
         Reader.Inherit(old.Reader);

@@ -10,7 +10,10 @@ namespace DEngine.Simulation.Machines;
 /// <param name="CreateModel">Makes the judge of one run.</param>
 internal sealed record OwnMachine(Func<IStateMachine> Create, Func<Dice, byte[]> MakeCommand, Func<Action<Applied<IStateMachine, byte[], byte[]>>> CreateModel)
 {
-    public const string Name = "own";
+    public const string Name = "own", PartnerName = "partner";
+
+    /// <summary>Makes a second service, which runs beside it and has no reference replica; null: there is none.</summary>
+    public Func<IStateMachine>? CreatePartner { get; init; }
 
     /// <summary>Makes an empty one of the release before; null: all nodes run one release.</summary>
     public Func<IStateMachine>? CreateOld { get; init; }

@@ -45,16 +45,17 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMa
     private int _restores;
 
     public WatchedMachine(NodeId node, IStateMachine store, MachineBooks books, bool isWitness, IStateMachine? own = null, bool isOldCode = false)
-        : this(node, store, own ?? books.Create(), books.Clock) =>
+        : this(node, store, own ?? books.Create(), books.Own.CreatePartner?.Invoke(), books.Clock) =>
         (_books, _isWitness, _events) = (books, isWitness, isOldCode ? null : new EventChecker(node));
 
-    private WatchedMachine(NodeId node, IStateMachine store, IStateMachine own, MachineClock clock, string name = OwnMachine.Name)
+    private WatchedMachine(NodeId node, IStateMachine store, IStateMachine own, IStateMachine? partner, MachineClock clock, string name = OwnMachine.Name)
     {
         (_node, _store, _own, _clock) = (node, store, own, clock);
 
         // Every other node has one more, which is never used (U2).
         NamedStateMachine[] unused = node.Value % 2 == 0 ? [new NamedStateMachine("unused", new Ledger())] : [];
-        _set = new StateMachineSet(store, [new NamedStateMachine(name, _own, this), .. unused]);
+        NamedStateMachine[] second = partner is null ? [] : [new NamedStateMachine(OwnMachine.PartnerName, partner)];
+        _set = new StateMachineSet(store, [new NamedStateMachine(name, _own, this), .. second, .. unused]);
     }
 
     public ulong StateDigest => _set.StateDigest;
@@ -76,10 +77,11 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMa
 
     /// <summary>The same without judging, for a tool that works on entries which need not be committed.</summary>
     public static IStateMachine Unwatched(IStateMachine store, MachineBooks? books) =>
-        books is null ? store : new WatchedMachine(new NodeId(1), store, books.Create(), books.Clock);
+        books is null ? store : new WatchedMachine(new NodeId(1), store, books.Create(), books.Own.CreatePartner?.Invoke(), books.Clock);
 
     /// <summary>Like <see cref="Unwatched"/>, for a tool that lacks the application's code, as the server's program does.</summary>
-    public static IStateMachine WithoutCode(IStateMachine store, MachineBooks books) => new WatchedMachine(new NodeId(1), store, new Ledger(), books.Clock, name: "other");
+    public static IStateMachine WithoutCode(IStateMachine store, MachineBooks books) =>
+        new WatchedMachine(new NodeId(1), store, new Ledger(), partner: null, books.Clock, name: "other");
 
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {

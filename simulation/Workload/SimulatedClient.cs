@@ -376,7 +376,7 @@ internal sealed class SimulatedClient : ISessionPort
     {
         TimeSpan now = _world.Queue.Now;
         operation.Answer = outcome;
-        if (RefusalCodec.Read(outcome, reply) is { Cause: RefusalCause.MemoryBudget or RefusalCause.HeapFull or RefusalCause.EventBound })
+        if (RefusalCodec.Read(outcome, reply) is { Cause: RefusalCause.MemoryBudget or RefusalCause.HeapFull or RefusalCause.EventBound or RefusalCause.FedMachineFull })
         {
             MemoryChecker.OnRefused(operation.Command);
             _world.Contents.Add(Quantity.MemoryRefusals);

@@ -1,4 +1,5 @@
 using DEngine.Core.StateMachine.Services;
+using DEngine.Simulation.Machines.Outages;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Runs;
 using DEngine.Simulation.Scenarios.Steps;
@@ -27,6 +28,7 @@ internal static class ServiceJudge
     {
         if (world.Machine is not { } books) return "";
         books.MayWorkUnasked = true;
+        if (BacklogJudge.FindBacklog(world, patience) is { Length: > 0 } backlog) return backlog;
         for (int turn = 0; turn < Turns; turn++)
         {
             if (FindEndlessCall(world, patience) is { Length: > 0 } endless) return endless;
@@ -35,6 +37,13 @@ internal static class ServiceJudge
         }
 
         books.MayWorkUnasked = false;
+
+        // The last parcels bring about answers.
+        for (int turn = 0; turn < Turns; turn++)
+        {
+            if (BacklogJudge.FindBacklog(world, patience) is { Length: > 0 } rest) return rest;
+        }
+
         while (books.Deliveries.FindBehind(books.EventsOf(world.States)) is { } handler)
         {
             int handled = books.Deliveries.HandledCount;

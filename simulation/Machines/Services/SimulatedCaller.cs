@@ -44,14 +44,13 @@ internal sealed class SimulatedCaller
     private TimeSpan Now => _world.Queue.Now;
 
     /// <summary>Before each pass of the node.</summary>
-    /// <param name="submit">Proposes an entry, without a session.</param>
-    public void Run(Action<ServiceCommand> submit)
+    public void Run()
     {
-        _attempts.RemoveAll(attempt => Advance(attempt, submit));
+        _attempts.RemoveAll(Advance);
         if (_copy is { } copy && Befalls(RepeatChance / 10))
         {
             _copy = null;
-            submit(copy);
+            _node.Submit(_node.OwnReplica!, copy);
         }
 
         if (!_node.IsLeader || !_world.Machine!.MayWorkUnasked) return;
@@ -79,7 +78,7 @@ internal sealed class SimulatedCaller
     }
 
     /// <returns>Whether the attempt is over.</returns>
-    private bool Advance(Attempt attempt, Action<ServiceCommand> submit)
+    private bool Advance(Attempt attempt)
     {
         (CallQueue queue, TriedCall tried) = (attempt.Queue, attempt.Tried);
         if (attempt.Proposals == 0)
@@ -109,7 +108,7 @@ internal sealed class SimulatedCaller
             return true;
         }
 
-        submit(attempt.End!);
+        _node.Submit(_node.OwnReplica!, attempt.End!);
         (attempt.Proposals, attempt.ProposedAt, attempt.ProposedIndex) = (attempt.Proposals + 1, Now, _node.Node!.Raft.Log.LastIndex);
         _world.Contents.Add(Quantity.ProposedResults);
         _world.OnMoment(_node, Moment.Call);

@@ -32,8 +32,7 @@ internal sealed class SimulatedHost(SimulatedWorld world, SimulatedNode node, Se
     private MachineBooks Books => world.Machine!;
 
     /// <summary>Before each pass of the node.</summary>
-    /// <param name="submit">Proposes an entry, without a session.</param>
-    public void Run(Action<ServiceCommand> submit)
+    public void Run()
     {
         Node running = node.Node!;
         if (_random.Chance(ReadChance)) ServeReader();
@@ -44,22 +43,22 @@ internal sealed class SimulatedHost(SimulatedWorld world, SimulatedNode node, Se
             _resolveChance = _random.Chance(0.5) ? 0.002 : 0.03;
         }
 
-        if (!world.IsSettled && _random.Chance(_resolveChance)) Resolve(submit);
+        if (!world.IsSettled && _random.Chance(_resolveChance)) Resolve();
         foreach (Handler handler in _handlers)
         {
             Finish(handler);
             Begin(handler);
             if (running.AppliedIndex < handler.ReportedAt || handler.Cursor.Progress is not { } progress) continue;
-            submit(progress);
+            node.Submit(node.OwnReplica!, progress);
             handler.ReportedAt = running.Raft.Log.LastIndex;
         }
     }
 
-    private void Resolve(Action<ServiceCommand> submit)
+    private void Resolve()
     {
         if (service.Published.Failed.ToArray() is not [_, ..] failed) return;
         if (_order is null || _random.Chance(0.8)) _order = new(failed[_random.Next(failed.Length)].Index, IsRetry: _random.Chance(0.7));
-        submit(_order);
+        node.Submit(node.OwnReplica!, _order);
         world.Contents.Add(Quantity.ResolvedFailures);
     }
 

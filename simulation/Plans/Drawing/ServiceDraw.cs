@@ -1,4 +1,6 @@
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Machines;
+using DEngine.Simulation.Machines.Outages;
 using DEngine.Simulation.Machines.Services;
 
 namespace DEngine.Simulation.Plans.Drawing;
@@ -6,7 +8,7 @@ namespace DEngine.Simulation.Plans.Drawing;
 /// <summary>Draws in which runs there is a service. The few runs about many keys or long values stay as they are.</summary>
 internal static class ServiceDraw
 {
-    private const double Share = 0.15;
+    private const double Share = 0.15, PairShare = 0.25;
 
     /// <summary>Its events, timers, calls and idempotency keys, and the users that call it.</summary>
     private const long StateBytes = 12 << 10;
@@ -16,10 +18,14 @@ internal static class ServiceDraw
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Deployment, -1);
         if (plan is not { Machine: null, Workload: { Ebbs: false, ValueLengthMax: < 1 << 20 } } || !plan.Profile.Picks(Feature.Service, Share, ref random)) return plan;
 
+        // The idempotency keys of two services that answer each other outgrow a small disk.
+        OwnMachine machine = random.Chance(0.5) ? AlarmService.Plain : AlarmService.Faults;
+        if (plan is { IsForming: true, OldNodes: 0, Disk.CapacityBytes: long.MaxValue } && random.Chance(PairShare)) machine = RelayService.Pair;
+
         // A new cluster of new programs takes calls from its start. The others take them once an operator has raised the feature level.
         return RoomDraw.WithRoomFor(plan, StateBytes) with
         {
-            Machine = random.Chance(0.5) ? AlarmService.Plain : AlarmService.Faults,
+            Machine = machine,
             Workload = plan.Workload.With(ClientFunction.Add, plan.Workload.TotalWeight) with { CounterCount = Math.Max(1, plan.Workload.CounterCount) },
             Faults = plan is { IsForming: false, Faults.Updates: Updates.None } ? plan.Faults with { Updates = Updates.Upgrade } : plan.Faults,
         };

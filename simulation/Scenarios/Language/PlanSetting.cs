@@ -10,6 +10,7 @@ using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Sessions;
 using DEngine.Protocol.Identity;
 using DEngine.Simulation.Machines;
+using DEngine.Simulation.Machines.Outages;
 using DEngine.Simulation.Machines.Services;
 using DEngine.Simulation.Plans;
 using DEngine.Storage.Wal;
@@ -241,10 +242,10 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
 
     private static string WordOf(OwnMachine? own) => own is null ? "no" : own == Warehouse.Own ? "json" : own == Ledger.Own ? "yes"
         : own == Meter.Releases ? "releases" : own == Meter.Faults ? "faults"
-        : own == AlarmService.Plain ? "service" : own == AlarmService.Faults ? "service-faults" : "application";
+        : own == AlarmService.Plain ? "service" : own == AlarmService.Faults ? "service-faults" : own == RelayService.Pair ? "two-services" : "application";
 
     private static OwnMachine? ReadMachine(OwnMachine? given, Words words) => words.Skip("json") ? Warehouse.Own : words.Skip("releases") ? Meter.Releases
-        : words.Skip("service") ? AlarmService.Plain : words.Skip("service-faults") ? AlarmService.Faults
+        : words.Skip("service") ? AlarmService.Plain : words.Skip("service-faults") ? AlarmService.Faults : words.Skip("two-services") ? RelayService.Pair
         : words.Skip("faults") ? Meter.Faults : words.Skip("application") ? given ?? ApplicationMachine.Missing : YesNo(words) ? given ?? Ledger.Own : null;
 
     private static Hardship ReadHardship(Words words) => Array.FindIndex(HardshipWords, word => words.Skip(word)) is >= 0 and var found

@@ -11,6 +11,7 @@ using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Answers;
 using DEngine.Simulation.Machines;
+using DEngine.Simulation.Machines.Outages;
 using DEngine.Simulation.Machines.Services;
 using DEngine.Simulation.Plans;
 
@@ -22,7 +23,7 @@ internal sealed partial class SimulatedNode
     private const double NewCodeChance = 0.8;
 
     /// <summary>The service of the newest life, and what the application runs beside it before each pass.</summary>
-    private (ServiceCore? Service, Action<Action<ServiceCommand>>? Run) _host;
+    private (ServiceCore? Service, Action? Run) _host;
 
     /// <summary>This life runs the application's release before.</summary>
     public bool RunsOldCode { get; private set; }
@@ -37,8 +38,20 @@ internal sealed partial class SimulatedNode
     /// <summary>The embedding application sends a command to the service, and waits for no answer.</summary>
     public void Call(ServiceCommand.Call call)
     {
-        SubmitToService(call);
+        Submit(OwnReplica!, call);
         OnInput();
+    }
+
+    /// <summary>Proposes an entry for a service, without a session.</summary>
+    /// <param name="service">Of this node.</param>
+    /// <param name="command">The entry.</param>
+    /// <param name="sender">The service whose handler sends it; null: no handler does.</param>
+    public void Submit(Replica service, ServiceCommand command, string? sender = null)
+    {
+        ReadOnlyMemory<byte> payload = command.Encode(service.Prefix).Fill(0, 0, 0);
+        if (sender is not null) Running.Machines!.Feeds.Mark(payload, sender);
+        _conduct!.Begin(Now);
+        Running.SubmitCommand(OfNobody, EntryKind.Command, payload, Now);
     }
 
     /// <summary>Each start may be an update or a rollback, until faults end.</summary>
@@ -83,17 +96,13 @@ internal sealed partial class SimulatedNode
         if (OwnReplica is not { Outage: null, Record.IsUsed: true, Code: { Service: { } service } code }) return;
         if (_host.Service != service)
         {
+            DeterministicRandom random = _draws.Of(Concern.Deployment, 2 + Position, Life);
             _host = (service, new SimulatedCaller(_world, _plan, this, service, _draws.Of(Concern.Outside, 1 + Position, Life)).Run);
-            if (code.Machine is AlarmService) _host.Run += new SimulatedHost(_world, this, service, _draws.Of(Concern.Deployment, 2 + Position, Life)).Run;
+            if (code.Machine is AlarmService) _host.Run += new SimulatedHost(_world, this, service, random).Run;
+            if (code.Machine is RelayService) _host.Run += new RelayHost(_world, _plan, this, random).Run;
         }
 
-        _host.Run!(SubmitToService);
-    }
-
-    private void SubmitToService(ServiceCommand command)
-    {
-        _conduct!.Begin(Now);
-        Running.SubmitCommand(OfNobody, EntryKind.Command, command.Encode(OwnReplica!.Prefix).Fill(0, 0, 0), Now);
+        _host.Run!();
     }
 
     private void OnHalted(MachineHalted halted)

@@ -1,0 +1,36 @@
+using DEngine.Simulation.Runs;
+using DEngine.Simulation.World;
+
+namespace DEngine.Simulation.Machines.Outages;
+
+/// <summary>When the outside world is back, two services work their backlog off without an operator, while timers and callers go on (U14).</summary>
+internal static class BacklogJudge
+{
+    /// <summary>Waits until each service has taken the parcels that the other has emitted by now.</summary>
+    /// <param name="world">Its faults are over.</param>
+    /// <param name="patience">For each parcel.</param>
+    /// <returns>Empty: they have, or the run has no two services.</returns>
+    public static string FindBacklog(SimulatedWorld world, TimeSpan patience)
+    {
+        if (world.Machine!.Own.CreatePartner is null) return "";
+        RelayService.Tally[]? owed = null;
+        long missing = long.MaxValue;
+        bool HasMoved()
+        {
+            if (world.LeaderOr(-1) is not (>= 0 and var leader) || RelayHost.PairOf(world.Nodes[leader]) is not { } pair) return false;
+            RelayService.Tally[] now = Array.ConvertAll(pair, RelayHost.TallyOf);
+            owed ??= now;
+            long before = missing;
+            missing = Math.Min(missing, Math.Max(0, owed[0].Sent - now[1].Taken) + Math.Max(0, owed[1].Sent - now[0].Taken));
+            return missing < before;
+        }
+
+        while (missing > 0)
+        {
+            if (!world.RunUntil(world.Queue.Now + patience, HasMoved))
+                return $"LIVE two services do not work their backlog off (U14): [{string.Join<RelayService.Tally>(", ", owed ?? [])}]: {Phases.Describe(world)}";
+        }
+
+        return "";
+    }
+}

@@ -1,0 +1,97 @@
+using DEngine.Core.Nodes;
+using DEngine.Core.StateMachine.Replicas;
+using DEngine.Core.StateMachine.Services;
+using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Services;
+using DEngine.Simulation.Contents;
+using DEngine.Simulation.Machines.Services;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.World;
+using DEngine.Simulation.World.Nodes;
+
+namespace DEngine.Simulation.Machines.Outages;
+
+/// <summary>
+/// The application around the two <see cref="RelayService"/>s of one process. While its node leads, it runs their handlers and keeps the partner busy with
+/// orders, as clients do with the own service. One handler or both need the outside world, which is away for much of the run.
+/// </summary>
+internal sealed class RelayHost(SimulatedWorld world, RunPlan plan, SimulatedNode node, DeterministicRandom random)
+{
+    private readonly OutsideOutage _outage = OutsideOutage.Draw(plan, chance: 1);
+    private DeterministicRandom _random = random;
+    private Courier[] _couriers = [];
+    private long _term;
+    private long _unappliedMax;
+    private TimeSpan _ordersAt;
+
+    private MachineBooks Books => world.Machine!;
+
+    /// <summary>The own service of a node and its partner; null: they do not both run.</summary>
+    public static Replica[]? PairOf(SimulatedNode node) =>
+        node.OwnReplica is { Outage: null } own && node.Node!.Machines!.Set.Find(OwnMachine.PartnerName) is { Outage: null } partner ? [own, partner] : null;
+
+    public static RelayService.Tally TallyOf(Replica replica) => ((RelayService)replica.Code!.Machine).State;
+
+    /// <summary>Before each pass of the node.</summary>
+    public void Run()
+    {
+        Node running = node.Node!;
+        if (!node.IsLeader || PairOf(node) is not [var own, var partner] pair) return;
+        if (_term != running.Raft.Term)
+        {
+            (_term, _unappliedMax) = (running.Raft.Term, 0);
+            _couriers = [new(own, partner, NeedsOutside: plan.Seed % 3 != 0), new(partner, own, NeedsOutside: plan.Seed % 3 != 1)];
+            Books.Backlog.OnNewLeader();
+        }
+
+        long unapplied = running.Raft.Log.LastIndex - running.AppliedIndex;
+        if (unapplied > _unappliedMax) Books.Backlog.Allow(unapplied - _unappliedMax);
+        _unappliedMax = Math.Max(_unappliedMax, unapplied);
+        Books.Backlog.Judge(pair.Sum(replica => replica.Code!.Service!.Published.Events.Bytes), [TallyOf(own), TallyOf(partner)]);
+
+        foreach (Courier courier in _couriers) Run(courier, running);
+        if (!Books.MayWorkUnasked || world.Queue.Now < _ordersAt) return;
+        _ordersAt = world.Queue.Now + _random.Between(TimeSpan.Zero, plan.Node.Raft.ElectionTimeoutMax);
+        node.Submit(partner, CallText.Read(RelayService.OrderText));
+    }
+
+    /// <summary>A handler sends each event that it is given, and again until the other service has it. A new leader repeats some, under the same keys.</summary>
+    private void Run(Courier courier, Node running)
+    {
+        if (running.AppliedIndex >= courier.ReportedAt && courier.Cursor.Progress is { } progress)
+        {
+            node.Submit(courier.From, progress);
+            courier.ReportedAt = running.Raft.Log.LastIndex;
+        }
+
+        if (running.AppliedIndex < courier.SentAt) return;
+        if (courier.Sent is { } sent && sent == courier.Cursor.Next() && TallyOf(courier.To).Taken >= ParcelIn(sent, courier.From).Number)
+        {
+            if (courier.From.Name == OwnMachine.Name) Books.Deliveries.OnHandled(RelayService.Courier, sent);
+            courier.Cursor.OnHandled();
+            world.Contents.Add(Quantity.RelayedEvents);
+        }
+
+        if (courier.Cursor.Next() is not { } next || (courier.NeedsOutside && _outage.IsOn(world))) return;
+        ServiceCommand.Call delivery = CallText.Read(RelayService.DeliveryOf(ParcelIn(next, courier.From), next));
+        node.Submit(courier.To, CallText.Numbered(delivery, _random.NextUInt64()), sender: courier.From.Name);
+        (courier.Sent, courier.SentAt) = (next, running.Raft.Log.LastIndex);
+    }
+
+    private static RelayService.Parcel ParcelIn(StoredEvent stored, Replica from) =>
+        (RelayService.Parcel)from.Code!.Service!.Messages.Find(stored.Name)!.Format.Read(stored.Json.Span)!;
+
+    private sealed record Courier(Replica From, Replica To, bool NeedsOutside)
+    {
+        public HandlerCursor Cursor { get; } = new(From.Code!.Service!, RelayService.Courier);
+
+        /// <summary>The event that it has sent last.</summary>
+        public StoredEvent? Sent { get; set; }
+
+        /// <summary>It knows what has come of <see cref="Sent"/> when the node has applied this index.</summary>
+        public long SentAt { get; set; }
+
+        /// <summary>Its next progress waits until the node has applied this index.</summary>
+        public long ReportedAt { get; set; }
+    }
+}

@@ -1,0 +1,55 @@
+using DEngine.Simulation.Contents;
+using DEngine.Simulation.Machines.Outages;
+using DEngine.Simulation.Machines.Services;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.Runs;
+using DEngine.Simulation.Scenarios;
+using DEngine.Simulation.Scenarios.Language;
+using DEngine.Simulation.World;
+using static DEngine.Simulation.Tests.Invariants.Stage;
+
+namespace DEngine.Simulation.Tests.Machines;
+
+/// <summary>Two services answer each other, and the outside world is away for a long time.</summary>
+public sealed class OutageTests
+{
+    /// <summary>The seed says whether one handler needs the outside world, the other, or both.</summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void An_outage_takes_bounded_memory_and_ends_by_itself_and_its_scenario_is_the_same_run(ulong seed)
+    {
+        RunPlan plain = PlainPlan.Create();
+        WorkloadPlan load = plain.Workload.With(ClientFunction.Add, plain.Workload.TotalWeight) with { CounterCount = 1, OperationsMax = 300, ThinkTimeMax = Ms(50) };
+        RunPlan plan = plain with { Seed = seed, Machine = RelayService.Pair, IsForming = true, Workload = load, SafetyPhase = Ms(6_000) };
+        var recording = new RunScript();
+        RunResult drawn = Simulator.Run(plan, new RunOptions { Recording = recording });
+
+        Assert.Equal("passed", drawn.Describe());
+        Assert.All([Quantity.RelayedEvents, Quantity.MemoryRefusals], quantity => Assert.NotEqual(0, drawn.Contents![quantity]));
+        Assert.Equal(drawn.Summary, ScenarioRunner.Run("outage", ScenarioWriter.Write(plan, [], recording, [])).Run.Summary);
+    }
+
+    [Fact]
+    public void Events_beyond_the_bounds_and_a_parcel_out_of_its_turn_are_noticed()
+    {
+        var checker = new BacklogChecker();
+        checker.Judge(6 * RelayService.EventBytesMax, [new(Sent: 1, Taken: 1, Stray: 0)]);
+        Red("OWN", "bytes of events", () => checker.Judge(7 * RelayService.EventBytesMax, []));
+        Red("XO", "applies parcel 1", () => checker.Judge(0, [new(Sent: 1, Taken: 1, Stray: 1)]));
+    }
+
+    [Fact]
+    public void A_backlog_that_stays_is_noticed()
+    {
+        // With this seed both handlers need the outside world.
+        RunPlan plan = PlainPlan.Create() with { Seed = 2, Machine = RelayService.Pair, IsForming = true };
+        var world = new SimulatedWorld(plan, new RunScript());
+        world.Begin();
+        world.RunUntil(OutsideOutage.Draw(plan, chance: 1).From + Ms(500));
+        Red("LIVE", "do not work their backlog off", BacklogJudge.FindBacklog(world, Ms(100)));
+        world.Settle();
+        Assert.Equal("", BacklogJudge.FindBacklog(world, Ms(100)));
+    }
+}
