@@ -28,6 +28,12 @@ internal sealed class RestoredCluster
     /// <summary>Operations of the disk that a restore of a small backup takes, about.</summary>
     private const int RestoreOperations = 20;
 
+    /// <summary>Of the commands that the backup lacks.</summary>
+    private const int RepeatsMax = 24;
+
+    private const double RepeatChance = 0.8;
+
+    private readonly IEnumerable<byte[]> _lost;
     private readonly Backup _backup;
     private readonly SnapshotId _id;
     private readonly RunPlan _plan;
@@ -51,6 +57,8 @@ internal sealed class RestoredCluster
         _plan = _plan with { Node = old.Node with { Snapshots = quick } };
         _world = new SimulatedWorld(_plan, new RunScript());
         if (oldBooks is not null) _world.Machine!.Inherit(oldBooks);
+        _lost = (oldBooks?.Committed ?? []).Where(step => step is { Kept: null, IsQuery: false } && step.Context.Index > backup.Last.Index)
+            .Take(RepeatsMax).Select(step => step.Command);
         _world.Checker.Inherit(backup.Entries);
         var store = new OnceOnlyStore(backup.Of, _plan.TreeFill);
         _reference = new Applier(_world.Machine is { } books ? new WatchedMachine(backup.Of, store, books, isWitness: false) : store, _plan.Node.Sessions);
@@ -127,10 +135,16 @@ internal sealed class RestoredCluster
         Propose();
     }
 
-    /// <summary>All voters run. The calls that were pending in the backup are made again, and end.</summary>
+    /// <summary>All voters run. Callers repeat most commands that the backup lacks. The calls of those, and the calls that were pending, all end.</summary>
     public void EndCalls()
     {
-        if (_world.Machine is not { Own.Answerers.IsEmpty: false }) return;
+        if (_world.Machine is not { Own.Answerers.IsEmpty: false } books) return;
+        foreach (byte[] command in _lost)
+        {
+            if (_world.LeaderOr(-1) is >= 0 and var leader && _random.Chance(RepeatChance)) _world.Nodes[leader].Call(books.CallOf(command, _random.NextUInt64()));
+            _world.RunUntil(_world.Queue.Now + _plan.Node.Raft.HeartbeatInterval);
+        }
+
         if (ServiceJudge.FindEndlessCall(_world, _plan.Node.Raft.ElectionTimeoutMax * 100) is { Length: > 0 } endless) throw new ViolationException(endless);
     }
 

@@ -30,6 +30,9 @@ public sealed record Applied<TState, TCommand, TReply>(ApplyContext Context, TCo
     /// <summary>Null: the entry is no operator's order about a command that has thrown.</summary>
     internal ServiceCommand.Resolve? Order { get; init; }
 
+    /// <summary>It is a query and its result, and has no entry of its own.</summary>
+    internal bool IsQuery { get; init; }
+
     /// <summary>What the service has called.</summary>
     internal OutsideWorld? Outside { get; init; }
 

@@ -1,3 +1,4 @@
+using System.Text;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Named;
@@ -26,6 +27,9 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
     private readonly Dictionary<CommittedStates, ReferenceReplica> _replicas = [];
     private readonly Dictionary<int, MachineClient> _clients = [];
     private readonly HashSet<long> _poisoned = [];
+
+    /// <summary>By the body of a command.</summary>
+    private readonly Dictionary<string, DeadlineAim> _aims = [];
     private EventKeyChecker _keys = new();
     private int _commands;
     private int _results;
@@ -60,7 +64,7 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
     /// <summary>Whether leaders may fire timers, and make or give up calls. It depends on how often they have, until the end of the run sets it.</summary>
     public bool MayWorkUnasked { get => _mayWorkUnasked ?? Fires + _results < FiresAtFirst + (FiresPerCommand * _commands); set => _mayWorkUnasked = value; }
 
-    /// <summary>The commands of the branch on which the cluster goes on, in the order of the log.</summary>
+    /// <summary>What the model has seen of the branch on which the cluster goes on, in order.</summary>
     public IReadOnlyList<Applied<IStateMachine, byte[], byte[]>> Committed => _replicas.GetValueOrDefault(branches.Current)?.Applied ?? [];
 
     /// <summary>The highest version under which a command has been written.</summary>
@@ -99,10 +103,34 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
     /// <summary>The entry for a call. It comes from the network if the service exposes the command, and else from the embedding application.</summary>
     /// <param name="text">See <see cref="CallText"/>.</param>
     /// <param name="number">Differs for each call of the run.</param>
-    public ServiceCommand.Call CallOf(byte[] text, ulong number)
+    /// <param name="aim">Where it is to land.</param>
+    public ServiceCommand.Call CallOf(byte[] text, ulong number, DeadlineAim aim = DeadlineAim.None)
     {
         ServiceCommand.Call call = CallText.Numbered(CallText.Read(text), number);
-        return call with { IsRemote = ((IServiceHolder)ReplicaOf(branches.Current).Machine).Service.Messages.Find(call.Message)?.IsExposed == true };
+        call = call with { IsRemote = ServiceOf(branches.Current).Messages.Find(call.Message)?.IsExposed == true };
+        if (aim != DeadlineAim.None) _aims[Encoding.Latin1.GetString(call.EncodeBody())] = aim;
+        return call;
+    }
+
+    /// <summary>A node is about to apply an entry for the service. Only now is its time known, so only now can a skip bring it to a deadline exactly.</summary>
+    public void Aim(in ApplyContext context, byte[] body)
+    {
+        if (_aims.Count == 0 || !_aims.Remove(Encoding.Latin1.GetString(body), out DeadlineAim aim)) return;
+        (ServiceCore service, var call) = (ServiceOf(branches.Of(PositionOf(context))), (ServiceCommand.Call)ServiceCommand.TryRead(body)!);
+        Clock.SkipBefore(context, unaimed => Deadlines.SkipFor(service, ServiceTime.Of(unaimed), call.Json.Span, aim, own.TimeSkipMax));
+    }
+
+    /// <param name="text">See <see cref="CallText"/>.</param>
+    public bool IsQuery(byte[] text) => ServiceOf(branches.Current).Messages.Find(CallText.Read(text).Message) is QueryType;
+
+    /// <summary>The reference replica answers a client's query, unless the service has had no entry yet.</summary>
+    public void Query(int client, byte[] text, DeadlineAim aim)
+    {
+        ReferenceReplica replica = ReplicaOf(branches.Current);
+        if (replica.LastUpTo(long.MaxValue) is not { } last) return;
+        Clock.Skip(Deadlines.SkipFor(ServiceOf(branches.Current), ServiceTime.Of(Clock.After(last.Context)), CallText.Read(text).Json.Span, aim, own.TimeSkipMax));
+        byte[] reply = replica.Query(text, Clock.After(last.Context));
+        ClientOf(client)?.OnReply(text, reply);
     }
 
     /// <summary>A client has the answer to a call. It must be the reference's reply, or say that the replica has halted.</summary>
@@ -192,6 +220,8 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
         if (!_clients.TryGetValue(client, out MachineClient? known)) _clients.Add(client, known = own.CreateClient());
         return known;
     }
+
+    private ServiceCore ServiceOf(CommittedStates branch) => ((IServiceHolder)ReplicaOf(branch).Machine).Service;
 
     /// <summary>That of a new branch begins with the commands that have survived.</summary>
     private ReferenceReplica ReplicaOf(CommittedStates branch)

@@ -19,6 +19,19 @@ internal sealed class MachineClock
     /// <summary>Affects only entries that no replica has applied yet, so that all replicas are told the same time for an entry.</summary>
     public void Skip(TimeSpan time) => _skips.Add((_newestIndex, Limit(_skips[^1].Total + time)));
 
+    /// <summary>Skips right before an entry, unless a replica has applied that one or a later one.</summary>
+    /// <param name="context">Of the entry.</param>
+    /// <param name="skipFrom">Gives the skip for the context that the entry would have without it.</param>
+    public void SkipBefore(in ApplyContext context, Func<ApplyContext, TimeSpan> skipFrom)
+    {
+        if (context.Index <= _newestIndex) return;
+        _newestIndex = context.Index - 1;
+        Skip(skipFrom(Later(context, SkippedBefore(context.Index))));
+    }
+
+    /// <summary>A context that a replica was told, moved by what has been skipped since. No later entry has an earlier time.</summary>
+    public ApplyContext After(in ApplyContext told) => Later(told, SkippedBefore(told.Index + 1) - SkippedBefore(told.Index));
+
     public TimeSpan SkippedBefore(long index) => _skips[^1].AfterIndex < index ? _skips[^1].Total : _skips.FindLast(skip => skip.AfterIndex < index).Total;
 
     public TimeSpan TimeOf(long index, TimeSpan stamp) => Limit(stamp + SkippedBefore(index));
@@ -27,7 +40,12 @@ internal sealed class MachineClock
     public ApplyContext Shift(in ApplyContext context)
     {
         _newestIndex = Math.Max(_newestIndex, context.Index);
-        TimeSpan time = TimeOf(context.Index, context.Time);
+        return Later(context, SkippedBefore(context.Index));
+    }
+
+    private static ApplyContext Later(in ApplyContext context, TimeSpan skipped)
+    {
+        TimeSpan time = Limit(context.Time + skipped);
         long skippedMs = (time - context.Time).Ticks / TimeSpan.TicksPerMillisecond;
         return context with { Time = time, DateMs = context.DateMs == 0 ? 0 : Math.Min(context.DateMs + skippedMs, DateMsMax) };
     }

@@ -6,8 +6,8 @@ using DEngine.Core.StateMachine;
 namespace DEngine.Simulation.Machines;
 
 /// <summary>
-/// How often a sweep reached each kind of command, reply, event and timer. Each committed command counts once, and a kind that never occurred is absent.
-/// <see cref="MachineSimulation.KindOf"/> says what a kind is.
+/// How often a sweep reached each kind of command, reply, event, timer and call. Each committed command counts once, and a kind that never occurred is
+/// absent. <see cref="MachineSimulation.KindOf"/> says what a kind is.
 /// </summary>
 public sealed class MachineCoverage
 {
@@ -18,6 +18,8 @@ public sealed class MachineCoverage
     private readonly SortedDictionary<string, int> _replies = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, int> _events = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, int> _timers = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, int> _calls = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, int> _queries = new(StringComparer.Ordinal);
     private readonly Func<object, string?>? _kindOf;
     private readonly List<TimeSpan> _runTimes = [];
 
@@ -35,6 +37,12 @@ public sealed class MachineCoverage
     /// <summary>The timers that have fired, by the kind of their command, such as <c>Expire</c>. They are not among the <see cref="Commands"/>.</summary>
     public IReadOnlyDictionary<string, int> Timers => _timers;
 
+    /// <summary>The calls that have ended, by the kind of their request and their outcome, such as <c>Charge: Unknown</c>.</summary>
+    public IReadOnlyDictionary<string, int> Calls => _calls;
+
+    /// <summary>By kind. They are not among the <see cref="Commands"/>, but their results are among the <see cref="Replies"/>.</summary>
+    public IReadOnlyDictionary<string, int> Queries => _queries;
+
     /// <summary>The counts as a table, below a line with the cluster time that the runs have reached.</summary>
     public override string ToString()
     {
@@ -43,7 +51,8 @@ public sealed class MachineCoverage
         var text = new StringBuilder();
         text.Append(CultureInfo.InvariantCulture, $"runs: {times.Length}; cluster time: median {Show(times[times.Length / 2])}, longest {Show(times[^1])}");
         (string, SortedDictionary<string, int>)[] tables = [("commands", _commands), ("replies", _replies), ("events", _events), ("timers", _timers)];
-        foreach ((string title, SortedDictionary<string, int> counts) in tables)
+        (string, SortedDictionary<string, int> Counts)[] ofServices = [("calls", _calls), ("queries", _queries)];
+        foreach ((string title, SortedDictionary<string, int> counts) in tables.Concat(ofServices.Where(table => table.Counts.Count > 0)))
         {
             text.Append('\n').Append(title).Append(counts.Count == 0 ? ": none" : "");
             foreach ((string kind, int count) in counts) text.Append(CultureInfo.InvariantCulture, $"\n{count,8}  {kind}");
@@ -61,9 +70,10 @@ public sealed class MachineCoverage
         {
             (object? command, object? reply, string? failure) = decode(applied.Command, applied.Reply);
             string kind = KindOf(command);
-            Count(applied.TimerKey is null ? _commands : _timers, kind);
+            if (applied.Kept?.Outcome is { } outcome) Count(_calls, $"{kind}: {outcome}");
+            else Count(applied.IsQuery ? _queries : applied.Kept is null ? _commands : _timers, kind);
             if (failure is not null) Count(_replies, $"{kind}: threw {failure}");
-            else if (reply is not null || applied.TimerKey is null) Count(_replies, $"{kind}: {KindOf(reply)}");
+            else if (reply is not null || applied.Kept is null) Count(_replies, $"{kind}: {KindOf(reply)}");
             foreach (IEvent stored in applied.StoredEvents) Count(_events, KindOf(stored));
             foreach (StateMachineEvent emitted in applied.Events) Count(_events, KindOf(emitted));
         }

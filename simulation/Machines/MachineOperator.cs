@@ -17,7 +17,11 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, Machin
     private readonly TimeSpan _pause = plan.Node.Raft.ElectionTimeoutMax;
     private TimeSpan _nextAt;
     private TimeSpan? _helplessSince;
+    private TimeSpan? _raisableSince;
     private int _adoptions;
+
+    /// <summary>A raise is hardest on work in progress, so it waits a little for a pending call, or in a service without calls for a timer.</summary>
+    private bool AwaitsWork => books.Own.IsService && !world.IsSettled && (books.Own.Answerers.IsEmpty ? books.Data.Timers.Count : books.Data.PendingCalls.Count) == 0;
 
     /// <summary>What it tells the leader now; null: nothing.</summary>
     public MachineControl? Decide(SimulatedNode leader)
@@ -45,6 +49,13 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, Machin
 
         int Announced(NodeId member) => keeper.Set.Registry.CodeOf(member, OwnMachine.Name)?.Version ?? 0;
         bool isDue = leader.Node.Raft.Membership.Members.ToArray().All(member => member.IsWitness || Announced(member.Id) > record.Code.Version);
+
+        _raisableSince = isDue ? _raisableSince ?? now : null;
+        if (now - _raisableSince < 4 * _pause && AwaitsWork)
+        {
+            _nextAt = now;
+            return null;
+        }
 
         // While faults last it also asks too early, which must be refused.
         return isDue || (!world.IsSettled && now.Ticks / _pause.Ticks % 4 == 0) ? new MachineControl.Raise(OwnMachine.Name) : null;

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Services;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Machines.Services;
 using DEngine.Simulation.Plans;
@@ -17,10 +18,13 @@ public sealed class MachineSimulation
 {
     private const string WorkloadFailure = "CRASH the workload has thrown";
 
+    /// <summary>In half of the runs a fault strikes so often when a call has had its effect, or its outcome is on its way to the log.</summary>
+    private const double CallStrikeChance = 0.05;
+
     private static readonly TimeSpan TimeSkipLimit = TimeSpan.FromDays(1000);
 
-    private readonly OwnMachine _own;
     private readonly Func<byte[], byte[], MachineCoverage.Decoded> _decode;
+    private OwnMachine _own;
 
     private MachineSimulation(OwnMachine own, Func<byte[], byte[], MachineCoverage.Decoded> decode) =>
         (_own, _decode) = (own with { NeedsNewCluster = true }, decode);
@@ -52,11 +56,11 @@ public sealed class MachineSimulation
     /// <summary>What the latest <see cref="Sweep"/> has reached, also if it has failed.</summary>
     public MachineCoverage Coverage { get; private set; } = new(kindOf: null);
 
-    /// <summary>A simulation of a <see cref="ReplicatedService{TState}"/>. Its timers fire; its queries and the host's event handlers do not run.</summary>
+    /// <summary>A simulation of a <see cref="ReplicatedService{TState}"/>. Its timers fire, and its calls are made; the host's handlers do not run.</summary>
     /// <param name="create">Makes an empty service.</param>
-    /// <param name="workload">Draws a client's next command, from its arguments alone. It sees the state, and the replies that this client has received.</param>
-    /// <param name="model">Makes the judge of one run, which sees each command and each fired timer; null: the nodes are only compared with each other.</param>
-    /// <param name="mayThrow">False: a command or a timer that throws fails the run. True: it is a refusal, which the model does not see.</param>
+    /// <param name="workload">Draws a client's next command or query, from its arguments alone. It sees the state, and the replies that this client has received.</param>
+    /// <param name="model">Makes the judge of one run, which sees each <see cref="ServiceStep{TState}"/>; null: the nodes are only compared with each other.</param>
+    /// <param name="mayThrow">False: a step that throws fails the run. True: it is a refusal, which the model does not see.</param>
     public static MachineSimulation OfService<TState>(
         Func<ReplicatedService<TState>> create, Func<Dice, ClientView<TState, object, object?>, object> workload, Func<Action<ServiceStep<TState>>>? model = null,
         bool mayThrow = false)
@@ -85,13 +89,22 @@ public sealed class MachineSimulation
             return applied =>
             {
                 (object? command, object? reply, string? failure) = codec.Decode(applied.Command, applied.Reply);
-                TState state = ((ReplicatedService<TState>)applied.State).State;
-                if (failure is null)
-                    judge?.Invoke(new(applied.Context, command!, reply, state) { Events = applied.StoredEvents, Timers = applied.Timers, TimerKey = applied.TimerKey });
-                else if (!mayThrow)
-                    throw new InvalidOperationException($"The handler has thrown {failure}; if it is meant to, say mayThrow: true");
+                if (failure is null) judge?.Invoke(StepOf(applied, command!, reply));
+                else if (!mayThrow) throw new InvalidOperationException($"The handler has thrown {failure}; if it is meant to, say mayThrow: true");
             };
         }
+
+        ServiceStep<TState> StepOf(Applied<IStateMachine, byte[], byte[]> applied, object command, object? reply) =>
+            new(applied.Context, command, reply ?? codec.AnswerIn(applied.Kept), ((ReplicatedService<TState>)applied.State).State)
+            {
+                Events = applied.StoredEvents,
+                Timers = applied.Timers,
+                TimerKey = applied.TimerKey,
+                CallKey = applied.Kept is { IsTimer: false } result ? result.Key : null,
+                Outcome = applied.Kept?.Outcome,
+                PendingCalls = [.. ((IServiceHolder)applied.State).Service.Applied.PendingCalls.All.Select(call => call.Id.Key)],
+                Effects = applied.Outside!.Effects,
+            };
     }
 
     /// <summary>A simulation of a <see cref="JsonStateMachine{TState, TCommand, TReply}"/>.</summary>
@@ -198,13 +211,32 @@ public sealed class MachineSimulation
         return new MachineSimulation(_own with { CreateOld = createOld }, _decode) { ShrinkEffort = ShrinkEffort, TimeSkipMax = TimeSkipMax, KindOf = KindOf };
     }
 
+    /// <summary>
+    /// Says how the outside world answers one type of the service's calls. It is asked once for each key, and a repeat of the key gets the same outcome, also in a
+    /// cluster that is restored from a backup. The simulator delays, repeats and loses requests and answers.
+    /// </summary>
+    /// <param name="answer">Gives the answer from its arguments alone, or throws a <see cref="CallFailedException"/> to fail the call for good.</param>
+    /// <returns>This simulation.</returns>
+    /// <exception cref="InvalidOperationException">The service has no such call.</exception>
+    public MachineSimulation Answer<TRequest, TAnswer>(Func<Dice, TRequest, TAnswer> answer)
+        where TRequest : ICall<TAnswer>
+    {
+        ArgumentNullException.ThrowIfNull(answer);
+        CallType type = CallTypes().FirstOrDefault(type => type.Format.Type == typeof(TRequest))
+            ?? throw new InvalidOperationException($"The service has no call {typeof(TRequest).Name}. Add it with AddCall in the service's constructor.");
+        _own = _own with { Answerers = _own.Answerers.SetItem(type.Name, new Answerer((dice, request) => answer(dice, (TRequest)request))) };
+        return this;
+    }
+
     /// <summary>Runs seeds one after the other, on the calling thread. <see cref="Coverage"/> then says what they have reached.</summary>
     /// <param name="seeds">How many; 1 and up.</param>
     /// <param name="first">The first of them.</param>
     /// <exception cref="SimulationFailedException">A seed has failed. It has been shrunk.</exception>
+    /// <exception cref="InvalidOperationException">A type of call has no <see cref="Answer"/>.</exception>
     public void Sweep(int seeds, ulong first = 1)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(seeds, 1);
+        CheckAnswers();
         Coverage = new MachineCoverage(KindOf);
         var counting = new RunOptions { OnEnd = world => Coverage.AddRun(world.Machine!.Committed, _decode) };
         for (ulong seed = first; seed - first < (ulong)seeds; seed++)
@@ -226,8 +258,10 @@ public sealed class MachineSimulation
     /// <summary>Runs the scenario of an earlier failure, as a regression test.</summary>
     /// <exception cref="FormatException">The text is no scenario.</exception>
     /// <exception cref="SimulationFailedException">It still fails.</exception>
+    /// <exception cref="InvalidOperationException">A type of call has no <see cref="Answer"/>.</exception>
     public void Replay(string scenario)
     {
+        CheckAnswers();
         using var page = new StringWriter();
         ScenarioResult result = Report.Write(Parse(scenario), page);
         if (result.IsAsExpected) return;
@@ -244,6 +278,16 @@ public sealed class MachineSimulation
         {
             throw new ViolationException($"{WorkloadFailure} {failure.GetType().Name}: {failure.Message}", failure);
         }
+    }
+
+    private IEnumerable<CallType> CallTypes() => _own.IsService ? ((IServiceHolder)_own.Create()).Service.Messages.All.OfType<CallType>() : [];
+
+    private void CheckAnswers()
+    {
+        if (CallTypes().FirstOrDefault(type => !_own.Answerers.ContainsKey(type.Name)) is not { } unanswered) return;
+        (string request, string answer) = (unanswered.Format.Type.Name, unanswered.Answer!.Type.Name);
+        throw new InvalidOperationException(
+            $"The service can call {request}, and nothing says how the outside world answers. Say so with Answer<{request}, {answer}>((dice, request) => ...).");
     }
 
     private Scenario Parse(string text)
@@ -272,6 +316,7 @@ public sealed class MachineSimulation
 
         // Only a new cluster of new programs is at the newest feature level from its first command on.
         plan = plan with { IsForming = true, OldNodes = 0, Faults = plan.Faults with { Updates = Updates.None } };
+        if (!_own.Answerers.IsEmpty && seed % 2 == 0) plan = plan with { Faults = plan.Faults.With(Moment.Call, CallStrikeChance) };
         return plan with { Machine = _own with { TimeSkipMax = TimeSkipMax }, Workload = load, Disk = plan.Disk with { CapacityBytes = long.MaxValue } };
     }
 }

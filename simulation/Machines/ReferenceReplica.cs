@@ -30,7 +30,7 @@ internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<ISt
 
     public IStateMachine Machine => machine;
 
-    /// <summary>The commands, fired timers and results of calls that the model has accepted, in the order of the log.</summary>
+    /// <summary>The commands, fired timers, results of calls and queries that the model has accepted, in order.</summary>
     public IReadOnlyList<Applied<IStateMachine, byte[], byte[]>> Applied => _applied;
 
     public EventHistory Events { get; } = new();
@@ -117,6 +117,41 @@ internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<ISt
         return !hasHalted;
     }
 
+    /// <summary>Runs a query, and shows it to the model.</summary>
+    /// <param name="text">See <see cref="CallText"/>.</param>
+    /// <param name="context">Of the last step, with the time of the query.</param>
+    /// <returns>A <see cref="ServiceReply"/>.</returns>
+    public byte[] Query(byte[] text, ApplyContext context)
+    {
+        ServiceCommand.Call query = CallText.Read(text);
+        var type = (QueryType)_service!.Messages.Find(query.Message)!;
+        var reply = new ArrayBufferWriter<byte>();
+        Exception? thrown = null;
+        try
+        {
+#pragma warning disable RS0030 // The date comes from the log, and no clock is read.
+            var asked = new QueryContext { Time = context.Time, UtcNow = context.UtcNow };
+#pragma warning restore RS0030
+            ServiceReply.Write(reply, ServiceStatus.Ok, type.Answer!.Write(type.Run(type.Format.Read(query.Json.Span)!, asked), "result", isStrict: false));
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            ServiceReply.Write(reply, ServiceStatus.Failed, Encoding.UTF8.GetBytes((thrown = failure).GetType().Name));
+        }
+
+        Applied<IStateMachine, byte[], byte[]> applied = Describe(context, text, reply.WrittenSpan.ToArray()) with { IsQuery = true };
+        try
+        {
+            Judge(applied);
+            return applied.Reply;
+        }
+        catch (Exception wrong) when (wrong is not OutOfMemoryException)
+        {
+            string what = $"{Show(text)}, is answered {ShowReply(StepKind.Service, applied.Reply)}";
+            throw new ViolationException($"MODEL a query after entry {context.Index}, {what}: {wrong.Message.ReplaceLineEndings(" ")}", thrown ?? wrong);
+        }
+    }
+
     void IStateMachineObserver.OnEvent(StateMachineEvent emitted) => _emitted.Add(emitted);
 
     void IStateMachineObserver.OnRestored()
@@ -137,16 +172,24 @@ internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<ISt
     private void Judge(ReferenceStep taken, KeptCommand? kept, ServiceCommand.Resolve? order, int storedBefore)
     {
         byte[] reply = kept is { Message: "" } ? CallText.AsJsonMachineReply(taken.Reply) : taken.Reply;
-        Applied<IStateMachine, byte[], byte[]> applied = new(taken.Context, taken.Command, reply, machine)
+        Judge(Describe(taken.Context, taken.Command, reply) with
         {
             Events = taken.Events,
             StoredEvents = [.. Events.All.Skip(storedBefore).Select(stored => (IEvent)_service!.EmittedType(stored.Name).Format.Read(stored.Json.Span)!)],
-            Timers = Data.Timers.Count == 0 ? [] : new TimerList(Data.Timers, _service!, ServiceTime.Of(taken.Context)),
             TimerKey = kept is { IsTimer: true } ? kept.Key : null,
             Kept = kept,
             Order = order,
-            Outside = outside,
-        };
+        });
+    }
+
+    private Applied<IStateMachine, byte[], byte[]> Describe(in ApplyContext context, byte[] command, byte[] reply) => new(context, command, reply, machine)
+    {
+        Timers = Data.Timers.Count == 0 ? [] : new TimerList(Data.Timers, _service!, ServiceTime.Of(context)),
+        Outside = outside,
+    };
+
+    private void Judge(Applied<IStateMachine, byte[], byte[]> applied)
+    {
         model(applied);
         _applied.Add(applied);
     }

@@ -164,6 +164,7 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMa
     private ReadOnlyMemory<byte> Take(StepKind kind, in ApplyContext context, ReadOnlySpan<byte> command, byte[] body)
     {
         var kept = new ArrayBufferWriter<byte>();
+        if (kind == StepKind.Service) _books?.Aim(context, body);
         ApplyContext shifted = _clock.Shift(context);
         _set.Apply(shifted, command, kept);
         Judge(new MachineStep(kind, shifted with { Version = Version }, body), kept.WrittenMemory);

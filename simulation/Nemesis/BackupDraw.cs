@@ -20,10 +20,13 @@ internal sealed class BackupDraw(RunPlan plan, SimulatedWorld world)
 
     private bool MixesDirectories => plan.Faults.WeightOf(FaultKind.Directory) > 0;
 
+    /// <summary>A restore is what makes a service repeat a call under another key.</summary>
+    private bool CallsOutside => plan.Machine is { Answerers.IsEmpty: false, CreateOld: null };
+
     public void Begin()
     {
         DeterministicRandom random = _draws.Of(Concern.Backups);
-        if (plan.Faults.TotalWeight == 0 || !(MixesDirectories || random.Chance(Share))) return;
+        if (plan.Faults.TotalWeight == 0 || !(MixesDirectories || CallsOutside || random.Chance(Share))) return;
         _leftAfterFaults = 2;
         ScheduleNext(ref random);
     }

@@ -8,17 +8,21 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Nemesis;
 
-/// <summary>When an operator updates which node, puts one back, or asks for the newest feature level.</summary>
+/// <summary>When an operator updates which node, puts one back, rolls the release of a service out, or asks for the newest feature level.</summary>
 internal sealed class UpdateDraw(RunPlan plan, SimulatedWorld world)
 {
     private const int TurnsPerRun = 24;
 
     private readonly Draws _draws = new(plan.Seed);
+
+    /// <summary>Faults alone seldom restart every node while clients work, and then the version would be raised with nothing in progress, or never.</summary>
+    private readonly bool _rollsOut =
+        plan is { Machine: { IsService: true, CreateOld: not null }, Faults.SparesProcesses: false } && new Draws(plan.Seed).Of(Concern.Rollout).Chance(0.7);
     private long _turns;
 
     public void ScheduleNext()
     {
-        if (plan.Faults.Updates == Updates.None) return;
+        if (plan.Faults.Updates == Updates.None && !_rollsOut) return;
         DeterministicRandom random = _draws.Of(Concern.Programs, 1, ++_turns);
         world.Queue.FirstAfter(random.Between(new TimeSpan(1), plan.SafetyPhase * 2 / TurnsPerRun), new SimulationEvent(EventKind.UpdateDue));
     }
@@ -28,11 +32,21 @@ internal sealed class UpdateDraw(RunPlan plan, SimulatedWorld world)
         if (world.IsSettled) return;
         DeterministicRandom random = _draws.Of(Concern.Programs, 2, _turns);
         ScheduleNext();
+        if (_rollsOut) RollOut();
+        if (plan.Faults.Updates == Updates.None) return;
         bool isRolling = plan.Faults.Updates == Updates.Rolling;
         SimulatedNode[] old = Array.FindAll(world.Nodes.ToArray(), node => node.Installed.Level < FeatureLevel.Newest);
         if (isRolling && old.Length > 0 && random.Chance(0.6)) Install(old[random.Next(old.Length)].Position, FeatureLevel.Newest, ref random);
         else if (isRolling && random.Chance(0.15)) PutBack(ref random);
         else if (world.LeaderOr(-1) is >= 0 and var leader && world.Members.Level < FeatureLevel.Newest) Upgrade(leader, isRolling, ref random);
+    }
+
+    /// <summary>A node that restarts usually gets the new release.</summary>
+    private void RollOut()
+    {
+        DeterministicRandom random = _draws.Of(Concern.Rollout, 1, _turns);
+        SimulatedNode? old = Array.Find(world.Nodes.ToArray(), node => node is { Node: not null, RunsOldCode: true, MayRunNewCode: true });
+        if (old is not null && random.Chance(0.7)) Restart(old.Position, ref random);
     }
 
     /// <summary>Nodes that go back just then have not got the entry, and the leader still takes them for new.</summary>
@@ -47,6 +61,11 @@ internal sealed class UpdateDraw(RunPlan plan, SimulatedWorld world)
     private void Install(int node, FeatureLevel level, ref DeterministicRandom random)
     {
         world.Perform(new InstallStep(node, level));
+        Restart(node, ref random);
+    }
+
+    private void Restart(int node, ref DeterministicRandom random)
+    {
         TimeSpan down = random.Between(TimeSpan.FromMilliseconds(1), plan.Node.Raft.ElectionTimeoutMin);
         world.Perform(random.Chance(0.5) ? new StopStep(node, down) : new CrashStep(node, Unsynced.Stays, down));
     }

@@ -224,4 +224,10 @@ internal enum Concern
 
     /// <summary>When the outside world is away; and, by node and life, what befalls the calls to it.</summary>
     Outside = 4760,
+
+    /// <summary>Which commands are aimed at a deadline; by client and operation.</summary>
+    Aim,
+
+    /// <summary>In which runs the release of a service is rolled out; and, by turn, how.</summary>
+    Rollout,
 }

@@ -12,6 +12,7 @@ using DEngine.Simulation.Invariants.Answers;
 using DEngine.Simulation.Machines;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Plans.Drawing;
+using DEngine.Simulation.Scenarios.Steps;
 using DEngine.Simulation.World;
 
 namespace DEngine.Simulation.Workload;
@@ -24,6 +25,15 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
     private readonly StoreClient _store = new(world, plan, client);
 
     private string Client => $"client {client}";
+
+    /// <summary>A service's query is answered at once. Gives what is left of the operation: then only the addition that has carried the query.</summary>
+    public OperationStep AnswerQuery(OperationStep step)
+    {
+        if (!IsForService(step) || !world.Machine!.IsQuery(OwnMachine.Unescape(step.Value))) return step;
+        world.Machine.Clock.Skip(step.TimeSkip);
+        world.Machine.Query(client, OwnMachine.Unescape(step.Value), step.Aim);
+        return step with { Value = "", TimeSkip = TimeSpan.Zero, Aim = DeadlineAim.None };
+    }
 
     /// <summary>It begins; gives its command, which is empty for one that only asks.</summary>
     public byte[] Begin(ClientOperation operation, TimeSpan now)
@@ -147,12 +157,14 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
     }
 
     /// <summary>A command for a service takes the place of the addition that proposes it.</summary>
-    private bool IsCall(ClientOperation operation) => plan.Machine is { IsService: true } && operation is { Function: ClientFunction.Add, Step.Value.Length: > 0 };
+    private bool IsCall(ClientOperation operation) => IsForService(operation.Step);
+
+    private bool IsForService(OperationStep step) => plan.Machine is { IsService: true } && step is { Function: ClientFunction.Add, Value.Length: > 0 };
 
     private byte[] BeginCall(ClientOperation operation)
     {
         ulong number = (operation.Number * (ulong)plan.Workload.ClientCount) + (ulong)client;
-        return world.Machine!.CallOf(OwnMachine.Unescape(operation.Step.Value), number).Encode(NamePrefix.Of(OwnMachine.Name)).Span.ToArray();
+        return world.Machine!.CallOf(OwnMachine.Unescape(operation.Step.Value), number, operation.Step.Aim).Encode(NamePrefix.Of(OwnMachine.Name)).Span.ToArray();
     }
 
     private long CountMin(ClientOperation operation) => operation.CountedOn == world.States ? operation.CountMin : 0;

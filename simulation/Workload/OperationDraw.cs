@@ -56,6 +56,7 @@ internal sealed class OperationDraw(RunPlan plan, int client, MachineBooks? book
 
             // A scenario does not list the operations after the faults, so a skip among them could not be read or replayed.
             TimeSkip = function == ClientFunction.Add && isUnderFaults ? _timeSkips.Draw(now, ref random) : TimeSpan.Zero,
+            Aim = function == ClientFunction.Add && isUnderFaults ? _timeSkips.DrawAim(now, client, number) : DeadlineAim.None,
             Consistency = asks ? consistency : ReadConsistency.Linearizable,
             FromFollower = fromFollower,
             ThroughNode = !asks && throughNode,

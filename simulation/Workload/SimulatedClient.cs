@@ -284,7 +284,7 @@ internal sealed class SimulatedClient : ISessionPort
         if (!_waiting.TryDequeue(out OperationStep? step)) return;
         TimeSpan now = _world.Queue.Now;
         _routing = _draws.Of(Concern.Routing, Index, step.Number);
-        var operation = new ClientOperation(step, now) { GiveUpAt = now + PatienceWith(step), Acknowledged = _world.Reads.Acknowledged };
+        var operation = new ClientOperation(_book.AnswerQuery(step), now) { GiveUpAt = now + PatienceWith(step), Acknowledged = _world.Reads.Acknowledged };
         _current = Latest = operation;
         if (step.Via is { } via) _endpoint = via;
         else if (step.FromFollower || _routing.Chance(0.3)) MoveOn();

@@ -1,4 +1,5 @@
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Machines;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Plans.Drawing;
 
@@ -12,7 +13,7 @@ internal sealed class TimeSkipDraw(RunPlan plan)
     /// <summary>Shorter pauses occur in every run anyway.</summary>
     private const long ShortestMs = 100;
 
-    private const long CommandsPerSkip = 4;
+    private const long CommandsPerSkip = 4, CommandsPerAim = 4;
 
     /// <summary>A run begins without skips. State builds up meanwhile, and commands meet timeouts that have not expired.</summary>
     private readonly TimeSpan _from = new Draws(plan.Seed).Of(Concern.Operation, subject: -1).Between(TimeSpan.Zero, plan.SafetyPhase * 0.75);
@@ -23,5 +24,13 @@ internal sealed class TimeSkipDraw(RunPlan plan)
         if (longestMs == 0 || now < _from || random.Next(CommandsPerSkip) != 0) return TimeSpan.Zero;
         long upToMs = longestMs >> (int)random.Next(1 + long.Log2(longestMs / ShortestMs));
         return TimeSpan.FromMilliseconds(random.Between(upToMs / 2, upToMs));
+    }
+
+    /// <summary>The deadlines of a service are known, so some of its commands are aimed at them. Half of those land exactly at one.</summary>
+    public DeadlineAim DrawAim(TimeSpan now, int client, long number)
+    {
+        DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Aim, client, number);
+        if (plan.Machine is not { IsService: true, TimeSkipMax.Ticks: > 0 } || now < _from || random.Next(CommandsPerAim) != 0) return DeadlineAim.None;
+        return random.Chance(0.5) ? DeadlineAim.At : random.Chance(0.5) ? DeadlineAim.Before : DeadlineAim.After;
     }
 }

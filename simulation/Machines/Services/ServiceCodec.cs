@@ -12,10 +12,13 @@ internal sealed class ServiceCodec(IServiceHolder holder)
     public byte[] Encode(object command, string idempotencyKey = "")
     {
         ArgumentNullException.ThrowIfNull(command);
-        return _messages.Find(command.GetType()) is { Role: MessageRole.Command } type
+        return _messages.Find(command.GetType()) is { Role: MessageRole.Command or MessageRole.Query } type
             ? CallText.Write(new ServiceCommand.Call(type.Name, idempotencyKey, type.Format.Write(command, "command"), IsRemote: false))
-            : throw new ArgumentException($"{command.GetType().Name} is no command of the service. A workload draws only what was added by AddCommand.");
+            : throw new ArgumentException($"{command.GetType().Name} is no command of the service. A workload draws only what was added by AddCommand or AddQuery.");
     }
+
+    /// <summary>Null: it is a timer, or a call that has no answer.</summary>
+    public object? AnswerIn(KeptCommand? kept) => kept is { Outcome: CallOutcome.Answered } ? _messages.Find(kept.Message)!.Answer!.Read(kept.Body.Span) : null;
 
     /// <param name="command">See <see cref="CallText"/>.</param>
     /// <param name="reply">A <see cref="ServiceReply"/>.</param>

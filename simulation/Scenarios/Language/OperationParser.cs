@@ -1,4 +1,5 @@
 using DEngine.Protocol.Messages;
+using DEngine.Simulation.Machines;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Scenarios.Steps;
 using DEngine.Simulation.Workload;
@@ -72,9 +73,10 @@ internal sealed class OperationParser(RunPlan plan)
         string value = function is ClientFunction.Write or ClientFunction.Cas or ClientFunction.Append ? words.Next("a value") : "";
         if (function == ClientFunction.Add && words.Skip("proposing")) value = ProposalText.ReadCommand(words);
         TimeSpan timeSkip = function == ClientFunction.Add ? ProposalText.ReadSkip(words) : TimeSpan.Zero;
+        DeadlineAim aim = function == ClientFunction.Add ? ProposalText.ReadAim(words) : DeadlineAim.None;
         if (words.Skip("length")) value = value.PadRight((int)words.Number("length", 1, 1 << 20), '.');
         if (function is ClientFunction.Write or ClientFunction.Cas or ClientFunction.Append) CheckUnique(words, value, (client, number));
-        var step = new OperationStep(client, number, function, key) { Value = value, TimeSkip = timeSkip, Expected = expected, Consistency = consistency };
+        var step = new OperationStep(client, number, function, key) { Value = value, TimeSkip = timeSkip, Aim = aim, Expected = expected, Consistency = consistency };
         return ReadRoute(words, step);
     }
 

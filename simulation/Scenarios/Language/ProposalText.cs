@@ -10,7 +10,10 @@ namespace DEngine.Simulation.Scenarios.Language;
 /// </summary>
 internal static class ProposalText
 {
-    private const string Json = "json", Skipping = "skipping";
+    private const string Json = "json", Skipping = "skipping", Aiming = "aiming";
+
+    /// <summary>By <see cref="DeadlineAim"/>.</summary>
+    private static readonly string[] Aims = ["", "before", "at", "after"];
 
     /// <summary>A command's bytes for people.</summary>
     public static string Show(ReadOnlySpan<byte> command) => OwnMachine.Escape([.. HasChecksum(command) ? command[..^sizeof(uint)] : command]);
@@ -23,11 +26,20 @@ internal static class ProposalText
 
     public static TimeSpan ReadSkip(Words words) => words.Skip(Skipping) ? words.Time($"the time after '{Skipping}'") : TimeSpan.Zero;
 
+    public static string WriteAim(DeadlineAim aim) => aim == DeadlineAim.None ? "" : $" {Aiming} {Aims[(int)aim]}";
+
+    public static DeadlineAim ReadAim(Words words)
+    {
+        if (!words.Skip(Aiming)) return DeadlineAim.None;
+        string word = words.Next($"'before', 'at' or 'after' behind '{Aiming}'");
+        return Array.IndexOf(Aims, word) is > 0 and var aim ? (DeadlineAim)aim : throw words.Wrong($"'{word}' is no aim; say 'before', 'at' or 'after'");
+    }
+
     /// <returns>The whole command, by <see cref="OwnMachine.Escape"/>.</returns>
     public static string ReadCommand(Words words)
     {
         string word = words.Next("a command");
-        bool isJson = word == Json && words.Peek is not ("" or Skipping or "length" or "from" or "through" or "via" or "for");
+        bool isJson = word == Json && words.Peek is not ("" or Skipping or Aiming or "length" or "from" or "through" or "via" or "for");
         if (isJson) word = words.Next("a command");
         word = string.Concat(Encoding.UTF8.GetBytes(word).Select(part => part < 0x80 ? $"{(char)part}" : $"%{part:X2}"));
         byte[] command;

@@ -169,7 +169,7 @@ internal static class StepWriter
         if (step.Function == ClientFunction.Cas) text.Append(' ').Append(step.Expected ?? "last");
         if (step.Function is ClientFunction.Write or ClientFunction.Cas or ClientFunction.Append) text.Append(' ').Append(WriteValue(step.Value));
         if (step is { Function: ClientFunction.Add, Value.Length: > 0 }) text.Append(" proposing ").Append(ProposalText.WriteCommand(step.Value));
-        if (step.Function == ClientFunction.Add) text.Append(ProposalText.WriteSkip(step.TimeSkip));
+        if (step.Function == ClientFunction.Add) text.Append(ProposalText.WriteSkip(step.TimeSkip)).Append(ProposalText.WriteAim(step.Aim));
         return WriteRoute(text, step);
     }
 

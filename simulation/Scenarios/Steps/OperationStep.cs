@@ -1,3 +1,4 @@
+using DEngine.Simulation.Machines;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Workload;
 
@@ -15,6 +16,9 @@ internal sealed record OperationStep(int Client, long Number, ClientFunction Fun
 
     /// <summary>Of an addition that carries a command: the time that the own state machine's clock skips when the operation begins.</summary>
     public TimeSpan TimeSkip { get; init; }
+
+    /// <summary>Of a command or a query for a service: more time is skipped right before it is applied, so that it lands there.</summary>
+    public DeadlineAim Aim { get; init; }
 
     /// <summary>A read's or a scan's promise.</summary>
     public Protocol.Messages.ReadConsistency Consistency { get; init; } = Protocol.Messages.ReadConsistency.Linearizable;

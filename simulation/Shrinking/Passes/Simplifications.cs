@@ -125,6 +125,7 @@ internal static class Simplifications
         yield return operation with { ThroughNode = false };
         yield return operation with { FromFollower = false };
         if (operation.Store != StoreAction.None) yield break;
+        if (operation.Aim != default) yield return operation with { Aim = default };
         if (operation.TimeSkip > TimeSpan.Zero)
         {
             foreach (TimeSpan skip in Rounding.Of(operation.TimeSkip).Prepend(operation.TimeSkip / 10).Prepend(TimeSpan.Zero))

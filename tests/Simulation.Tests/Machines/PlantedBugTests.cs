@@ -1,0 +1,101 @@
+using DEngine.Simulation.Machines;
+using Xunit.Abstractions;
+using static DEngine.Simulation.Tests.Machines.Shop;
+
+namespace DEngine.Simulation.Tests.Machines;
+
+/// <summary>With default settings, 20 seeds find the mistakes that services typically have, and a correct service passes.</summary>
+public sealed class PlantedBugTests(ITestOutputHelper output)
+{
+    private const int Seeds = 20;
+
+    [Fact]
+    public void The_correct_service_passes_and_its_calls_and_queries_are_counted()
+    {
+        MachineSimulation simulation = Of(Flaw.None);
+        simulation.Sweep(Seeds);
+        output.WriteLine(simulation.Coverage.ToString());
+
+        Assert.Equal(["Charge: Answered", "Charge: Failed", "Charge: Unknown"], simulation.Coverage.Calls.Keys);
+        Assert.Equal(["IsHeld"], simulation.Coverage.Queries.Keys);
+        Assert.Equal(["Hold", "Pay"], simulation.Coverage.Commands.Keys);
+    }
+
+    [Fact]
+    public void The_correct_release_passes() => Of(Flaw.None, version: 2).UpdatedFrom(() => new Shop()).Sweep(Seeds);
+
+    [Fact]
+    public void A_mistake_at_the_exact_millisecond_of_a_deadline_is_found_and_replayed()
+    {
+        string scenario = Find(Of(Flaw.RefusesAtDeadline), "a payment is judged wrongly").Scenario;
+
+        Assert.Contains(" aiming at", scenario, StringComparison.Ordinal);
+        Assert.Contains("judged wrongly", Assert.Throws<SimulationFailedException>(() => Of(Flaw.RefusesAtDeadline).Replay(scenario)).Run.Reason, StringComparison.Ordinal);
+        Of(Flaw.None).Replay(scenario);
+    }
+
+    [Fact]
+    public void A_wrong_upgrade_of_work_in_progress_is_found() =>
+        Find(Of(Flaw.RaiseForgetsTimers, version: 2).UpdatedFrom(() => new Shop()), "a hold outlives its timer");
+
+    /// <summary>After a restore, a counter or an index may also give an order the key that another order has had.</summary>
+    [Theory]
+    [InlineData(nameof(Flaw.KeyFromGuid))]
+    [InlineData(nameof(Flaw.KeyFromCounter))]
+    [InlineData(nameof(Flaw.KeyFromIndex))]
+    [InlineData(nameof(Flaw.NewKeyAfterUnknown))]
+    public void A_double_charge_is_found(string flaw) => Find(Of(Enum.Parse<Flaw>(flaw)), "an order is not charged once");
+
+    [Fact]
+    public void A_mistake_in_a_query_is_found() => Find(Of(Flaw.QueryIgnoresTime), "a query is answered wrongly");
+
+    [Theory]
+    [InlineData("before", -1)]
+    [InlineData("at", 0)]
+    [InlineData("after", 1)]
+    public void A_command_is_aimed_at_the_deadline_that_it_is_about(string aim, int offsetMs)
+    {
+        TimeSpan? offset = null;
+        MachineSimulation.OfService(() => new Shop(), Shop.Workload, () => step => offset = step.Command is Pay ? step.Context.Time - step.State[8].Until : offset)
+            .Answer<Charge, Receipt>(Bank).Replay($$"""
+            own-machine application
+            until somebody leads
+            wait 1s
+            c0 add count0 proposing Hold:{"Id":7}
+            until c0 ok
+            c0 add count0 proposing Hold:{"Id":8} skipping 60s
+            until c0 ok
+            c0 add count0 proposing Pay:{"Id":8} aiming {{aim}}
+            until c0 ok
+            """);
+        Assert.Equal(TimeSpan.FromMilliseconds(offsetMs), offset);
+    }
+
+    [Fact]
+    public void A_call_without_an_answer_is_explained()
+    {
+        var simulation = MachineSimulation.OfService(() => new Shop(), Shop.Workload);
+        Assert.Contains("Answer<Charge, Receipt>(", Assert.Throws<InvalidOperationException>(() => simulation.Sweep(seeds: 1)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void What_an_answer_throws_by_mistake_is_the_inner_exception()
+    {
+        // The OutsideWorld lets only a CallFailedException pass as an outcome.
+        MachineSimulation simulation = Of(Flaw.None).Answer<Charge, Receipt>((_, _) => throw new FormatException("no card"));
+        Assert.IsType<FormatException>(Find(simulation, "the answer to Charge has thrown").InnerException);
+    }
+
+    private static MachineSimulation Of(Flaw flaw, int version = 1) =>
+        MachineSimulation.OfService(() => new Shop(flaw, version), Shop.Workload, CreateModel).Answer<Charge, Receipt>(Bank);
+
+    private SimulationFailedException Find(MachineSimulation simulation, string reason)
+    {
+        // Shrinking comes after the finding, and takes most of the time.
+        simulation.ShrinkEffort = 0;
+        SimulationFailedException found = Assert.Throws<SimulationFailedException>(() => simulation.Sweep(Seeds));
+        output.WriteLine($"seed {found.Run.Seed}: {found.Run.Reason}");
+        Assert.Contains(reason, found.Run.Reason, StringComparison.Ordinal);
+        return found;
+    }
+}
