@@ -1,3 +1,4 @@
+using DEngine;
 using DEngine.Simulation.Machines;
 using Xunit;
 
@@ -6,13 +7,14 @@ namespace Tickets.Tests;
 public sealed class BoxOfficeTests
 {
     [Fact]
-    public void Each_seat_is_sold_once_and_each_hold_lasts_its_time_whatever_fails()
+    public void Each_seat_is_sold_and_paid_once_and_each_hold_lasts_its_time_whatever_fails()
     {
-        var simulation = MachineSimulation.OfService(() => new BoxOffice(), NextCommand, () => new Model().Check);
+        var simulation = MachineSimulation.OfService(() => new BoxOffice(), NextCommand, () => new Model().Check)
+            .Answer<Charge, Receipt>((dice, charge) => dice.Next(4) == 0 ? throw new CallFailedException("No funds.") : new Receipt($"for {charge.Card}"));
         simulation.Sweep(seeds: 5);
 
         // A sweep proves nothing about what it has never reached.
-        Assert.All(["Held", "Sold", "Released", "Expired"], name => Assert.Contains(name, simulation.Coverage.Events));
+        Assert.All(["Held", "Sold", "Declined", "InDoubt", "Released", "Expired"], name => Assert.Contains(name, simulation.Coverage.Events));
         Assert.All(["Hold: null", "Confirm: False"], reply => Assert.Contains(reply, simulation.Coverage.Replies));
     }
 
@@ -29,7 +31,7 @@ public sealed class BoxOfficeTests
         };
     }
 
-    /// <summary>Knows only what guests were told, and never looks at the service's state.</summary>
+    /// <summary>Knows only what guests were told and what the bank has done, and never looks at the service's state.</summary>
     private sealed class Model
     {
         private readonly Dictionary<int, (string Guest, Guid Id, TimeSpan Until)> _held = [];
@@ -52,9 +54,17 @@ public sealed class BoxOfficeTests
                     Assert.Equal(_ordered.GetValueOrDefault(confirm.Seat).Order == confirm, isTaken);
                     Assert.Empty(step.Events);
                     break;
-                case (Charge charge, Receipt):
+                case (Charge charge, Receipt receipt):
+                    Assert.Contains(new CallEffect(step.CallKey!, charge, receipt), step.Effects);
                     Assert.True(_sold.Add(charge.Seat), "The seat is sold twice.");
                     Assert.Equal([new Sold(charge.Seat, _ordered[charge.Seat].Guest)], step.Events);
+                    break;
+                case (Charge charge, _) when step.Outcome == CallOutcome.Failed:
+                    Assert.True(_ordered.Remove(charge.Seat, out var declined));
+                    Assert.Equal([new Declined(charge.Seat, declined.Guest, "No funds.")], step.Events);
+                    break;
+                case (Charge charge, _):
+                    Assert.Equal([new InDoubt(charge.Seat, _ordered[charge.Seat].Guest)], step.Events);
                     break;
                 case (Release release, bool isReleased):
                     Assert.Equal(IsHeld(release.Seat, release.ReservationId), isReleased);
@@ -65,6 +75,9 @@ public sealed class BoxOfficeTests
                     Assert.Equal([new Expired(expire.Seat, EndHold(expire.Seat))], step.Events);
                     break;
             }
+
+            // No card is charged twice.
+            Assert.Distinct(step.Effects.Select(effect => effect.Request));
 
             // Every hold has a timer, so none lasts for ever.
             Assert.Equal(_held.Values.Select(hold => hold.Until).Order(), step.Timers.Select(timer => timer.Due));
