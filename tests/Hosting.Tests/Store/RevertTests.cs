@@ -34,6 +34,21 @@ public sealed class RevertTests(CoordinationNode node) : IClassFixture<Coordinat
     }
 
     [Fact]
+    public async Task Reading_again_names_the_reverted_keys_that_another_writer_has_changed_since()
+    {
+        long then = (await Store.CommitAsync(Txn.Do(Txn.Put("u/busy", "1"), Txn.Put("u/collected", "1"), Txn.Put("u/other", "1"), Txn.Put("u/stays", "1")))).Revision;
+        await Store.DeleteRangeAsync(KeyRange.Prefix("u/"));
+        await Store.CommitAsync(Txn.Do(Txn.Put("u/new", "2"), Txn.Put("u/z", "2")));
+        using RevertPlan plan = await Store.PlanRevertAsync(KeyRange.Prefix("u/"), then);
+        await Store.PutAsync("u/busy", "3");
+        await plan.ApplyAsync();
+        Assert.Empty(await plan.ReadUndoneAsync().ToArrayAsync());
+
+        await Store.CommitAsync(Txn.Do(Txn.Delete("u/collected"), Txn.Put("u/new", "2"), Txn.Put("u/other", "4"), Txn.Put("u/stays", "1"), Txn.Put("u/unseen", "4")));
+        Assert.Equal(["u/collected", "u/new", "u/other"], await plan.ReadUndoneAsync().Select(change => change.KeyText).ToArrayAsync());
+    }
+
+    [Fact]
     public async Task A_key_that_changes_after_the_plan_is_left_alone_and_reported()
     {
         long then = (await Store.CommitAsync(Txn.Do(Txn.Put("c/gone", "1"), Txn.Put("c/other", "1"), Txn.Put("c/quiet", "1")))).Revision;

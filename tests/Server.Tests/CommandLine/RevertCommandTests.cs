@@ -70,6 +70,28 @@ public sealed class RevertCommandTests(ServedNode node, SecuredNode secured) : I
         Assert.Equal("a/changed\tnew\na/lock\tv\na/new\tnew\n", (await Run("scan", "a/")).Out);
     }
 
+    [Fact]
+    public async Task It_says_what_to_stop_under_Kubernetes_and_fails_with_the_keys_that_a_collector_deletes_again()
+    {
+        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(1);
+        IKeyValueClient store = cluster[1].Client;
+        long then = (await store.CommitAsync(Txn.Do(Txn.Put("/registry/owned", "1"), Txn.Put("/registry/owner", "1")))).Revision;
+        await store.DeleteRangeAsync(KeyRange.Prefix("/registry/"));
+        string[] revert = ["revert", "--prefix", "/registry/", "--revision", $"{then}"];
+        Session listed = await Session.RunWith([.. revert, "--dry-run"], cluster.Endpoints[0]);
+        Assert.Equal(0, listed.ExitCode);
+        Assert.Contains("Stop every kube-controller-manager", listed.Error, StringComparison.Ordinal);
+
+        Task<Session> running = Session.RunWith([.. revert, "--yes", "--settle", "3s"], cluster.Endpoints[0]);
+        await Waiting.UntilAsync(async () => await store.GetAsync("/registry/owned") is not null);
+        await store.DeleteAsync("/registry/owned");
+        Session session = await running;
+
+        Assert.Equal(1, session.ExitCode);
+        Assert.Equal(["undone\t/registry/owned"], session.Out.Split('\n').Where(line => line.StartsWith("undone", StringComparison.Ordinal)));
+        Assert.Contains("1 key did not stay reverted", session.Error, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("yes\n", "old")]
     [InlineData("\n", "new")]
@@ -98,6 +120,7 @@ public sealed class RevertCommandTests(ServedNode node, SecuredNode secured) : I
     [InlineData("--revision 1 --yes", "either --prefix PREFIX or --all")]
     [InlineData("--all --prefix p/ --revision 1 --yes", "either --prefix PREFIX or --all")]
     [InlineData("--prefix p/ --yes", "give --revision N or --at TIME")]
+    [InlineData("--prefix p/ --revision 1 --yes --settle soon", "--settle takes a time")]
     [InlineData("--prefix p/ --revision 0 --yes", "a whole number from 1")]
     [InlineData("--prefix p/ --revision 999999999 --yes", "lies in the future")]
     [InlineData("--prefix p/ --revision 1 --history 1 --yes", "--history goes with --from")]

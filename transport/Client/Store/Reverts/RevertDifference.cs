@@ -29,6 +29,25 @@ internal static class RevertDifference
         async ValueTask<KeyValueEntry?> NextAsync() => await then.MoveNextAsync().ConfigureAwait(false) ? then.Current : null;
     }
 
+    /// <summary>Those of some changes, in order of key, whose keys are not as the change has left them.</summary>
+    public static async IAsyncEnumerable<RevertChange> ReadUndoneAsync(
+        IKeyValueClient client, KeyRange keys, IEnumerable<RevertChange> changes, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        IAsyncEnumerator<KeyValueEntry> present = ReadPresentAsync(client, keys, cancellationToken).GetAsyncEnumerator(cancellationToken);
+        await using ConfiguredAsyncDisposable ending = present.ConfigureAwait(false);
+        bool hasMore = await present.MoveNextAsync().ConfigureAwait(false);
+        foreach (RevertChange change in changes)
+        {
+            while (hasMore && present.Current.Key.Span.SequenceCompareTo(change.Key.Span) < 0) hasMore = await present.MoveNextAsync().ConfigureAwait(false);
+            if (!IsInEffect(change, hasMore && present.Current.Key.Span.SequenceEqual(change.Key.Span) ? present.Current : null)) yield return change;
+        }
+    }
+
+    /// <param name="change">Of one key.</param>
+    /// <param name="now">That key; null: it does not exist.</param>
+    public static bool IsInEffect(in RevertChange change, KeyValueEntry? now) =>
+        change.Action == RevertAction.Delete ? now is null : now is { Lease: 0 } entry && entry.Value.Span.SequenceEqual(change.Value.Span);
+
     private static RevertChange Missing(in KeyValueEntry old) => old.Lease != 0 ? new(RevertAction.Leased, old.Key, default, 0) : new(RevertAction.Restore, old.Key, old.Value, 0);
 
     private static RevertChange? ChangeOf(KeyValueEntry? old, in KeyValueEntry now) =>

@@ -13,10 +13,15 @@ public sealed class RevertPlan : IDisposable
     private readonly RevertSpool _spool = new();
     private readonly long[] _counts = new long[(int)RevertAction.Leased + 1];
     private readonly RevertWriter _writer;
+    private readonly IKeyValueClient _client;
+    private readonly KeyRange _keys;
+
+    /// <summary>The keys that were left alone because they had changed, in order.</summary>
+    private readonly List<ReadOnlyMemory<byte>> _conflicts = [];
     private long _bytes;
 
-    private RevertPlan(IKeyValueClient client, long revision, long undoRevision) =>
-        (_writer, Revision, UndoRevision) = (new RevertWriter(client, _spool.Read()), revision, undoRevision);
+    private RevertPlan(IKeyValueClient client, KeyRange keys, long revision, long undoRevision) =>
+        (_client, _keys, _writer, Revision, UndoRevision) = (client, keys, new RevertWriter(client, _spool.Read()), revision, undoRevision);
 
     /// <summary>The revision whose state the keys get. A revert that was broken off is completed by a new plan for this revision.</summary>
     public long Revision { get; }
@@ -62,12 +67,21 @@ public sealed class RevertPlan : IDisposable
     {
         while (await _writer.WriteNextAsync(cancellationToken).ConfigureAwait(false) is { } conflicts)
         {
+            _conflicts.AddRange(conflicts.Select(static conflict => conflict.Key));
             if (onConflict is not null) conflicts.ForEach(onConflict);
             OnProgress?.Invoke(Progress);
         }
 
         return Progress;
     }
+
+    /// <summary>
+    /// Reads the range again, and gives the reverted keys that another writer has changed since, in order of key. Call it some seconds after
+    /// <see cref="ApplyAsync"/>, so that programs which watch the keys have had time to react.
+    /// </summary>
+    /// <exception cref="DEngineException">The keys could not be read; trying again is always safe.</exception>
+    public IAsyncEnumerable<RevertChange> ReadUndoneAsync(CancellationToken cancellationToken = default) =>
+        RevertDifference.ReadUndoneAsync(_client, _keys, ReadReverted(), cancellationToken);
 
     /// <inheritdoc/>
     public void Dispose()
@@ -91,7 +105,7 @@ public sealed class RevertPlan : IDisposable
     internal static async Task<RevertPlan> MakeAsync(
         IKeyValueClient client, KeyRange keys, long revision, IAsyncEnumerable<KeyValueEntry> past, CancellationToken cancellationToken)
     {
-        var plan = new RevertPlan(client, revision, await ReadStoreRevisionAsync(client, keys, cancellationToken).ConfigureAwait(false));
+        var plan = new RevertPlan(client, keys, revision, await ReadStoreRevisionAsync(client, keys, cancellationToken).ConfigureAwait(false));
         try
         {
             await foreach (RevertChange change in RevertDifference.ReadAsync(client, keys, past, cancellationToken).ConfigureAwait(false))
@@ -108,6 +122,16 @@ public sealed class RevertPlan : IDisposable
         {
             plan.Dispose();
             throw;
+        }
+    }
+
+    private IEnumerable<RevertChange> ReadReverted()
+    {
+        (long left, int conflicts) = (Progress.Reverted + Progress.Conflicts, 0);
+        foreach (RevertChange change in _spool.Read().Where(static change => change.Action != RevertAction.Leased).TakeWhile(_ => left-- > 0))
+        {
+            if (conflicts < _conflicts.Count && _conflicts[conflicts].Span.SequenceEqual(change.Key.Span)) conflicts++;
+            else yield return change;
         }
     }
 }

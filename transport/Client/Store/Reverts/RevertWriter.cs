@@ -100,6 +100,6 @@ internal sealed class RevertWriter(IKeyValueClient client, IEnumerable<RevertCha
     {
         RangeOptions newest = new() { Consistency = ReadConsistency.Linearizable };
         IReadOnlyList<KeyValueEntry> found = (await client.GetRangeAsync(KeyRange.Key(change.Key), newest, cancellationToken).ConfigureAwait(false)).Entries;
-        return change.Action == RevertAction.Delete ? found.Count == 0 : found is [{ Lease: 0 } entry] && entry.Value.Span.SequenceEqual(change.Value.Span);
+        return RevertDifference.IsInEffect(change, found is [var entry] ? entry : null);
     }
 }

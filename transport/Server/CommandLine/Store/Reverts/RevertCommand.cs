@@ -15,6 +15,7 @@ internal sealed class RevertCommand(Terminal terminal)
         Put the keys of a prefix back as they were, while the cluster serves
         It takes the old values from history, or with --from from an archive. It lists what it would change, and asks.
         Keys with a lease, now or then, are left alone. So is a key that changes after it was listed (exit code 1).
+        At the end it reads the keys again, and lists those that did not stay (exit code 1).
         """;
 
     private const string NothingChanged = "Nothing was changed.";
@@ -28,15 +29,28 @@ internal sealed class RevertCommand(Terminal terminal)
     private readonly Option<string?> _history = ArchivePointOptions.MakeHistory("With --from: the history in which to look, if the point lies in several");
     private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Only list what would change" };
     private readonly Option<bool> _yes = new("--yes") { Description = "Do not ask" };
+    private readonly Option<TimeSpan?> _settle = new("--settle")
+    {
+        Description = "Wait so long before the keys are read again. Default: 1s, and 10s for Kubernetes' keys",
+        HelpName = "TIME",
+        CustomParser = ParsePause,
+    };
 
     public Command Build()
     {
-        Command command = new("revert", Description) { _prefix, _all, _revision, _at, _from, _history, _dryRun, _yes };
+        Command command = new("revert", Description) { _prefix, _all, _revision, _at, _from, _history, _dryRun, _yes, _settle };
         _options.AddTo(command);
         TimeOption.Exclude(command, _revision, _at);
         command.Validators.Add(Validate);
         command.SetAction(RunAsync);
         return command;
+    }
+
+    private static TimeSpan? ParsePause(ArgumentResult result)
+    {
+        if (Duration.Seconds(result.Tokens[0].Value) is >= 0 and <= 3600 and var seconds) return TimeSpan.FromSeconds(seconds);
+        result.AddError("--settle takes a time from 0 to 1h, such as 30s");
+        return null;
     }
 
     private static int ExitCodeOf(Exception error) => error switch
@@ -86,11 +100,16 @@ internal sealed class RevertCommand(Terminal terminal)
                 using RevertPlan plan = await PlanAsync(client, parsed, cancellationToken).ConfigureAwait(false);
                 report = ReportOf(parsed, plan);
                 report.ShowPlan(cancellationToken);
+                bool isOfKubernetes = RevertCheck.IsOfKubernetes(plan);
+                if (isOfKubernetes)
+                    terminal.Warn(RevertCheck.KubernetesWarning);
                 if (parsed.GetValue(_dryRun))
                     return ExitCode.Done;
                 if (asks && plan.Count > 0 && !await AskAsync(plan, cancellationToken).ConfigureAwait(false))
                     return terminal.Fail(ExitCode.No, $"the answer was not yes. {NothingChanged}");
-                return report.ShowResult(await ApplyAsync(plan, report, cancellationToken).ConfigureAwait(false));
+                RevertResult result = await ApplyAsync(plan, report, cancellationToken).ConfigureAwait(false);
+                TimeSpan pause = parsed.GetValue(_settle) ?? RevertCheck.DefaultPause(isOfKubernetes);
+                return report.ShowResult(result, await RevertCheck.FindUndoneAsync(plan, pause, cancellationToken).ConfigureAwait(false));
             }
         }
         catch (Exception e) when (e is DEngineException or CommandFailedException or IOException or UnauthorizedAccessException or OperationCanceledException)

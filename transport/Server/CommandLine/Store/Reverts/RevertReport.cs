@@ -30,7 +30,7 @@ internal sealed class RevertReport(Terminal terminal, bool isJson, RevertPlan pl
         foreach (RevertChange change in plan.ReadChanges())
         {
             cancellationToken.ThrowIfCancellationRequested();
-            ShowKey(NameOf(change.Action), change);
+            ShowKey(NameOf(change.Action), change.Key);
         }
 
         if (isJson)
@@ -57,17 +57,21 @@ internal sealed class RevertReport(Terminal terminal, bool isJson, RevertPlan pl
         terminal.Out.WriteLine($"or undo it with: {undo}");
     }
 
-    public void ShowConflict(RevertChange change) => ShowKey("conflict", change);
+    public void ShowConflict(RevertChange change) => ShowKey("conflict", change.Key);
 
+    /// <param name="result">Of the writes.</param>
+    /// <param name="undone">The reverted keys that did not stay.</param>
     /// <returns>The exit code.</returns>
-    public int ShowResult(RevertResult result)
+    public int ShowResult(RevertResult result, List<ReadOnlyMemory<byte>> undone)
     {
+        foreach (ReadOnlyMemory<byte> key in undone) ShowKey("undone", key);
         if (isJson)
         {
             WriteJson(json =>
             {
                 json.WriteNumber("reverted"u8, result.Reverted);
                 json.WriteNumber("conflicts"u8, result.Conflicts);
+                json.WriteNumber("undone"u8, undone.Count);
                 json.WriteNumber("undo_revision"u8, plan.UndoRevision);
             });
         }
@@ -77,8 +81,11 @@ internal sealed class RevertReport(Terminal terminal, bool isJson, RevertPlan pl
             terminal.Out.WriteLine($"to undo: {undo}");
         }
 
-        return result.Conflicts == 0 ? ExitCode.Done
-            : terminal.Fail(ExitCode.No, $"{Keys(result.Conflicts)} changed after the plan was made, and stayed as the other writer left them. To revert those too: {again}");
+        if (result.Conflicts > 0)
+            terminal.Warn($"{Keys(result.Conflicts)} changed after the plan was made, and stayed as the other writer left them. To revert those too: {again}");
+        if (undone.Count > 0)
+            terminal.Warn($"{Keys(undone.Count)} did not stay reverted, because of another writer. If that is not wanted, stop the writer, and revert again: {again}");
+        return result.Conflicts + undone.Count == 0 ? ExitCode.Done : ExitCode.No;
     }
 
     public static string Keys(long count) => count == 1 ? "1 key" : $"{count} keys";
@@ -92,19 +99,19 @@ internal sealed class RevertReport(Terminal terminal, bool isJson, RevertPlan pl
         _ => throw new ArgumentOutOfRangeException(nameof(action)),
     };
 
-    private void ShowKey(string action, RevertChange change)
+    private void ShowKey(string action, ReadOnlyMemory<byte> key)
     {
         if (!isJson)
         {
             // A list that people check must not be forged by a key with a line end in it, so a pipe gets the quoted form too.
-            terminal.Out.WriteLine($"{action}\t{ScreenText.Show(change.Key.Span)}");
+            terminal.Out.WriteLine($"{action}\t{ScreenText.Show(key.Span)}");
             return;
         }
 
         WriteJson(json =>
         {
             json.WriteString("action"u8, action);
-            JsonAnswer.WriteKey(json, change.Key.Span);
+            JsonAnswer.WriteKey(json, key.Span);
         });
     }
 
