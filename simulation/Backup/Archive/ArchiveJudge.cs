@@ -117,8 +117,12 @@ internal sealed class ArchiveJudge(SimulatedWorld world, RunPlan plan, Simulated
     /// <summary>Dates help to tell which history came last, so wrong clocks may leave that choice to the operator. They never cause a wrong answer.</summary>
     private void JudgeLastPoint()
     {
-        var finder = new PointFinder(archive.Files, ArchiveCatalog.Read(archive.Files));
-        FoundPoint? found = world.WallClocks.WrongCount > 0 || world.HasClockFault ? TryFind(finder, new RestorePoint()) : finder.Find(new RestorePoint());
+        var catalog = ArchiveCatalog.Read(archive.Files);
+        var finder = new PointFinder(archive.Files, catalog);
+
+        // A leader that has missed the start of a history goes on with the one before, which a restore cannot tell from a copy.
+        bool mayAsk = world.WallClocks.WrongCount > 0 || world.HasClockFault || HistoryOverlap.In(catalog) is not null;
+        FoundPoint? found = mayAsk ? TryFind(finder, new RestorePoint()) : finder.Find(new RestorePoint());
         if (found is { } point && (point.Index != world.States.LastIndex || !world.States.Contains(point.Span.Last.Position)))
             throw new ViolationException($"it is {point}, and the cluster is at {world.States.Last}");
     }

@@ -45,7 +45,10 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
         if (point is { Revision: not null, At: not null }) throw new ArgumentException("Set either Revision or At, not both.", nameof(point));
         IReadOnlyList<ArchiveSpan> spans = SpansOf(point.History);
         if (point.History is null) RefuseSeveralClusters();
-        return point.Revision is { } revision ? FindRevision(spans, revision) : point.At is { } at ? FindDate(spans, at) : FindLast(spans, point.History is not null);
+        FoundPoint found = point.Revision is { } revision ? FindRevision(spans, revision)
+            : point.At is { } at ? FindDate(spans, at) : FindLast(spans, point.History is not null);
+        if (point.History is null) RefuseOverlap(found);
+        return found;
     }
 
     public static bool IsNamed(ArchiveHistory history, string name) =>
@@ -61,6 +64,19 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
             .Select(static history => $"--history {history.Id} (last written at {Show(DateTimeOffset.FromUnixTimeMilliseconds(history.Item2))})");
         throw new RestorePointException(
             $"The archive has several clusters, because of a restore or because they share it. Choose one: {string.Join(", or ", choices)}. 'dengine backup list' shows all histories.");
+    }
+
+    private void RefuseOverlap(FoundPoint found)
+    {
+        if (HistoryOverlap.In(catalog) is not { } overlap) return;
+
+        // The first file that reaches the point is no older than the point.
+        if (found.Span.Fulls.Concat(found.Span.Runs).Where(file => file.Last.Index >= found.Index).Min(static file => file.Last.DateMs) < overlap.SinceMs) return;
+        IEnumerable<string> choices = overlap.Histories.Take(ChoicesShownMax)
+            .Select(static history => $"--history {history.History.Id} (last written at {Show(DateTimeOffset.FromUnixTimeMilliseconds(history.LastMs))})");
+        throw new RestorePointException(
+            $"Two histories of the cluster were written side by side from {Show(DateTimeOffset.FromUnixTimeMilliseconds(overlap.SinceMs))} on, as when a copy of a data "
+            + $"directory runs with the same backup.to. Choose one: {string.Join(", or ", choices)}. 'dengine backup log --history ID' shows what each has.");
     }
 
     private FoundPoint FindLast(IReadOnlyList<ArchiveSpan> spans, bool isHistoryNamed)

@@ -1,0 +1,28 @@
+using DEngine.Protocol.Archive;
+
+namespace DEngine.Storage.Archive;
+
+/// <summary>Histories of one cluster that were written at the same time, as by a copied disk. No file tells which of them, or of those that follow, is the original.</summary>
+/// <param name="SinceMs">The date from which two histories went on side by side.</param>
+/// <param name="Histories">All that have files of that date or later, each with its last date, the newest first.</param>
+internal sealed record HistoryOverlap(long SinceMs, IReadOnlyList<(ArchiveHistory History, long LastMs)> Histories)
+{
+    /// <returns>Null: each history begins after the one before it has ended.</returns>
+    public static HistoryOverlap? In(ArchiveCatalog catalog)
+    {
+        (ArchiveHistory History, long FirstMs, long LastMs)[] periods =
+        [
+            .. catalog.Files.GroupBy(static file => file.History)
+                .Select(static files => (files.Key, FirstMs: files.Min(static file => file.Last.DateMs), files.Max(static file => file.Last.DateMs)))
+                .OrderBy(static period => period.FirstMs),
+        ];
+        for (int i = 1; i < periods.Length; i++)
+        {
+            long sinceMs = periods[i].FirstMs;
+            if (sinceMs >= periods[i - 1].LastMs) continue;
+            return new(sinceMs, [.. periods.Skip(i - 1).OrderByDescending(static period => period.LastMs).Select(static period => (period.History, period.LastMs))]);
+        }
+
+        return null;
+    }
+}
