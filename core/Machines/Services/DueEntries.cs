@@ -39,5 +39,5 @@ internal readonly record struct DueEntries(ServiceCore Service, ServiceTime Now,
             inOrder.Take(countMax).TakeWhile(static next => next.Left <= TimeSpan.Zero);
     }
 
-    private TimeSpan? LeftOf(PendingCall call) => (Service.Messages.Find(call.Message) as CallType)?.LeftAt(call, Now);
+    private TimeSpan? LeftOf(PendingCall call) => Service.AreCallsHeld ? null : (Service.Messages.Find(call.Message) as CallType)?.LeftAt(call, Now);
 }

@@ -63,6 +63,9 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
     /// <summary>The same on every node. The simulator makes them small.</summary>
     public IdempotencyBounds KeyBounds { get; set; } = IdempotencyBounds.Usual;
 
+    /// <summary>This node makes no calls, so it gives none up either. The host sets it before the node starts.</summary>
+    public bool AreCallsHeld { get; set; }
+
     /// <summary>As of the last entry applied.</summary>
     public abstract ServiceData Applied { get; protected set; }
 

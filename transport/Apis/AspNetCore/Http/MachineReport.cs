@@ -34,6 +34,7 @@ internal sealed class MachineReport(StateMachineDetails details, ClusterView vie
         MachineJson.WriteTimers(json, details);
         MachineJson.WriteFailed(json, details);
         MachineJson.WriteEvents(json, events);
+        json.WriteBoolean("handlers_are_held"u8, details.AreHandlersHeld);
         json.WriteBoolean("handlers_are_from_leader"u8, leadersHandlers is not null || view.IsLeader);
         MachineJson.WriteHandlers(json, details, leadersHandlers);
     }

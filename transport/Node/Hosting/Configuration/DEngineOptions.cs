@@ -55,6 +55,9 @@ public sealed class DEngineOptions
     /// <summary><c>[backup]</c></summary>
     public BackupOptions Backup { get; set; } = new();
 
+    /// <summary><c>[handlers]</c></summary>
+    public HandlersOptions Handlers { get; set; } = new();
+
     /// <summary><c>[monitoring]</c></summary>
     public MonitoringOptions Monitoring { get; set; } = new();
 
@@ -82,6 +85,6 @@ public sealed class DEngineOptions
         (ReadConsistency, Persistence, Snapshot, Backpressure) = (other.ReadConsistency, other.Persistence, other.Snapshot, other.Backpressure);
         (Promotion, Watch, Limits, Store, Memory) = (other.Promotion, other.Watch, other.Limits, other.Store, other.Memory);
         (Storage, Monitoring, Tls, Auth) = (other.Storage, other.Monitoring, other.Tls, other.Auth);
-        Backup = other.Backup;
+        (Backup, Handlers) = (other.Backup, other.Handlers);
     }
 }

@@ -4,7 +4,7 @@ namespace DEngine.DependencyInjection;
 
 /// <summary>
 /// Healthy while this node is ready, see <see cref="EmbeddedEngine.GetReadinessAsync(CancellationToken)"/>, and no leader service hangs. Degraded while it is
-/// ready with a halted state machine, a handler is stuck, a timer or a call's result has failed, or the archive is late.
+/// ready with a halted state machine, a handler is stuck or held, a timer or a call's result has failed, or the archive is late.
 /// </summary>
 internal sealed class EngineHealthCheck(EngineHost host) : IHealthCheck
 {

@@ -33,8 +33,8 @@ internal sealed class EngineHost(IServiceProvider provider) : IHostedLifecycleSe
 
     public IHealthCheck CreateHealthCheck() => new EngineHealthCheck(this);
 
-    public Task SuperviseAsync(LeaderRuns service, CancellationToken stoppingToken) =>
-        new LeaderService(Engine.Parts.Tenures, service.Type.Name, (term, tenure) => service.RunAsync(new Fence(term), tenure), StopTimeout).RunAsync(stoppingToken);
+    public Task SuperviseAsync(LeaderRuns service, CancellationToken stoppingToken) => Engine.Parts.Handlers.Hold is not null ? Task.CompletedTask
+        : new LeaderService(Engine.Parts.Tenures, service.Type.Name, (term, tenure) => service.RunAsync(new Fence(term), tenure), StopTimeout).RunAsync(stoppingToken);
 
     public Task StartingAsync(CancellationToken cancellationToken)
     {

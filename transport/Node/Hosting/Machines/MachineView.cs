@@ -57,6 +57,7 @@ internal sealed class MachineView
         (string name, MachineCalls calls) = (_status.Name, handlers.Find(_status.Name)!.Calls);
         details = details with
         {
+            AreHandlersHeld = handlers.Hold is not null,
             TimerCount = timers.Count,
             Timers = new PrintableList<StateMachineTimer>(timers.InOrderAt(_time).Take(timersMax).Select(Describe)),
             Events = log.Events.IsEmpty ? new(0, null, null, 0, log.BytesMax) : new(log.Events.Count, log.Events[0].Position, log.Newest, log.Bytes, log.BytesMax),

@@ -230,6 +230,8 @@ internal static class ConfigurationSchema
             "Between two full backups. Many writes bring the next one forward."),
         Integer("backup.keep_days", 0, 36_500, "days", o => o.Backup.KeepDays, (o, v) => o.Backup.KeepDays = v,
             "Every point of this period stays restorable, and older files are deleted. 0 deletes nothing."),
+        Boolean(FieldPaths.HoldHandlers, o => o.Handlers.Hold, (o, v) => o.Handlers.Hold = v,
+            "Runs no event handler, call or leader service, as for [a drill](../operating/archive.md#rehearse-a-restore). Their work waits."),
         Boolean("monitoring.prometheus_enabled", o => o.Monitoring.PrometheusEnabled, (o, v) => o.Monitoring.PrometheusEnabled = v,
             "Whether metrics and health are also served on a separate port."),
         Integer(FieldPaths.PrometheusPort, 1, 65_535, "", o => o.Monitoring.PrometheusPort, (o, v) => o.Monitoring.PrometheusPort = v, "The separate port."),

@@ -18,6 +18,7 @@ internal static class FieldPaths
     public const string StorageLog = "storage.log";
     public const string StorageStateMachine = "storage.state_machine";
     public const string BackupTo = "backup.to";
+    public const string HoldHandlers = "handlers.hold";
     public const string PrometheusPort = "monitoring.prometheus_port";
     public const string EnableTls = "tls.enable_tls";
     public const string EnableMtls = "tls.enable_mtls";

@@ -1,3 +1,4 @@
+using DEngine.Configuration.Schema;
 using DEngine.Core.StateMachine.Services;
 using DEngine.DependencyInjection;
 using DEngine.Engine;
@@ -37,14 +38,20 @@ internal sealed partial class NodeHandlers
     /// <summary>Handlers run only on the leader.</summary>
     public bool IsLeading => _board.Current.Leader?.NodeId == _context.NodeId;
 
+    /// <summary>What it means that this node's handlers are held, and how to end that; null: they are not.</summary>
+    public string? Hold => !_context.Options.Handlers.Hold ? null
+        : $"Event handlers, calls and leader services are held on node {_context.NodeId}, and their work waits. "
+            + $"To let them run, remove {FieldPaths.HoldHandlers} and restart the node.";
+
     /// <summary>One text for each event handler that is stuck. Only the leader has any.</summary>
     public IEnumerable<string> StuckEvents => AtLeader(static machine => machine.Recorded.Select(machine.ProblemOf));
 
     /// <summary>The same for each type of call.</summary>
     public IEnumerable<string> StuckCalls => AtLeader(static machine => machine.Calls.Messages.Select(machine.Calls.ProblemOf));
 
-    /// <summary>All that waits for an operator. Only the leader has any.</summary>
-    public IEnumerable<string> Problems => StuckEvents.Concat(StuckCalls).Concat(AtLeader(static machine => [machine.ProblemOfFailed]));
+    /// <summary>All that waits for an operator. A follower has only its hold.</summary>
+    public IEnumerable<string> Problems =>
+        StuckEvents.Concat(StuckCalls).Concat(AtLeader(static machine => [machine.ProblemOfFailed])).Append(Hold).OfType<string>();
 
     public MachineHandlers? Find(string name) => Machines.FirstOrDefault(machine => machine.Name == name);
 
@@ -63,6 +70,12 @@ internal sealed partial class NodeHandlers
     public void Start(StoreService service, LeaderTenures tenures, Action<Exception> onFatal)
     {
         if (Machines.Count > 0) _ = VitalTask.RunAsync(() => LogMissingAsync(service), onFatal);
+        if (Hold is { } hold)
+        {
+            Held(_context.Log, _context.NodeId, hold);
+            return;
+        }
+
         IHandlerRunner[] runners = [.. Machines.SelectMany(machine => machine.Runners), .. Machines.SelectMany(machine => machine.Calls.Runners)];
         if (runners.Length == 0) return;
         var leading = new LeaderService(tenures, "EventHandlers", RunAsync, _context.Services.HandlerStopTimeout);
@@ -93,4 +106,7 @@ internal sealed partial class NodeHandlers
 
     [LoggerMessage(724, LogLevel.Warning, "[Node {Node}] {Problem}")]
     private static partial void Missing(ILogger logger, uint node, string? problem);
+
+    [LoggerMessage(881, LogLevel.Warning, "[Node {Node}] {Hold}")]
+    private static partial void Held(ILogger logger, uint node, string hold);
 }

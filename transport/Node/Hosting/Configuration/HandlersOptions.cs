@@ -1,0 +1,11 @@
+namespace DEngine.Configuration;
+
+/// <summary>The application's code that acts on the outside world (<c>[handlers]</c>).</summary>
+public sealed class HandlersOptions
+{
+    /// <summary>
+    /// This node runs no event handler, call handler or leader service, and gives no call up. Their work waits; commands, queries and timers go on. For a drill,
+    /// or a look at a restored cluster: give it to every node. Default false.
+    /// </summary>
+    public bool Hold { get; set; }
+}
