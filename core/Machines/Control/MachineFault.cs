@@ -45,6 +45,9 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
         "A member that has its default is not stored, so another default would change stored data. Put the old default back. "
         + "For another value, set the member in your code, such as in OnVersionRaised.";
 
+    /// <summary>Begins the cause of a halt after a restore. That has no kind of its own, because a cluster below feature level 0.5 could not report one.</summary>
+    public const string OfRestore = "its restored state may not be the old cluster's, because ";
+
     public static MachineFault Read(BinaryReader reader) => new(reader.ReadEnum<HaltKind>(), reader.ReadInt64(), reader.ReadString());
 
     /// <summary>An exception as part of a <see cref="Cause"/>. Its message may hold users' text, which must not forge lines of a log.</summary>
@@ -66,6 +69,9 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
     {
         HaltKind.Command =>
             $"Mend the application's code and restart it, or leave the command out on all nodes: `dengine machine skip {name} {Index}` (SkipCommandAsync).",
+        HaltKind.Differs when Cause.StartsWith(OfRestore, StringComparison.Ordinal) =>
+            "Nothing is lost: start the first release that had that version, or restore a point behind the next full backup. "
+            + $"To go on with the state that `dengine machine show {name}` prints: `dengine machine adopt {name} {node.Value}` (AdoptStateAsync).",
         HaltKind.Differs => $"{WhereToLook} The node takes the state from a member that runs. If it halts again, roll its code back before you stop "
             + $"another node. Only if no member runs, and this code is right, give its state to all: `dengine machine adopt {name} {node.Value}` (AdoptStateAsync).",
         HaltKind.Save => "Its commands are kept. Mend the application's code and restart it.",

@@ -1,4 +1,5 @@
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Control;
 
@@ -29,7 +30,7 @@ internal enum StepKind : byte
     /// <summary>The state of the node whose id is the subject is the right one.</summary>
     Adopt = 8,
 
-    /// <summary>Apply the bytes as the body of a <see cref="Protocol.Services.ServiceCommand"/>. From feature level 0.4 on.</summary>
+    /// <summary>Apply the bytes as the body of a <see cref="ServiceCommand"/>. From feature level 0.4 on.</summary>
     Service = 9,
 }
 
@@ -44,6 +45,22 @@ internal readonly record struct MachineStep(
 
     /// <summary>Of a <see cref="StepKind.Version"/>.</summary>
     public int PreviousVersion => (Subject > 0 ? (int)Subject : Context.Version) - 1;
+
+    /// <summary>It runs a handler of the application, and is not just the engine's bookkeeping.</summary>
+    public bool RunsCode => Kind is StepKind.Command or StepKind.Version
+        || (Kind == StepKind.Service && (ServiceCommand.IsCall(Bytes.Span) || ServiceCommand.IsForKept(Bytes.Span)));
+
+    /// <summary>The oldest version whose branch a step that <see cref="RunsCode"/> needs.</summary>
+    public int OldestVersion => Kind == StepKind.Version ? PreviousVersion : Context.Version;
+
+    /// <summary>See <see cref="EndOfArchive"/>.</summary>
+    public bool EndsArchive => Kind == StepKind.RepliesAgreed && Subject == 0;
+
+    /// <summary>
+    /// Follows the last step that a restore has taken from an archive. It has the form of an agreement on no check, which release 0.4.0 passes over, so it can be
+    /// written at every feature level.
+    /// </summary>
+    public static MachineStep EndOfArchive(in MachineStep last) => new(StepKind.RepliesAgreed, last.Context);
 
     public static MachineStep Read(BinaryReader reader) =>
         new(reader.ReadEnum<StepKind>(), ReadContext(reader), reader.ReadBlock(), reader.ReadInt64(), reader.ReadUInt64(), reader.ReadUInt32());

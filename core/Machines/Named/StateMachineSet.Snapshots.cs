@@ -66,6 +66,9 @@ public sealed partial class StateMachineSet
         }
     }
 
+    /// <inheritdoc cref="Replica.EndArchive"/>
+    internal void EndArchive() => Array.ForEach(_replicas, static replica => replica.EndArchive());
+
     private sealed class SetCapture(List<IStateCapture> parts) : IStateCapture
     {
         private int _current;

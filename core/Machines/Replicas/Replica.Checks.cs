@@ -43,12 +43,12 @@ internal sealed partial class Replica
         if (_newest is not { } check || check.Index != step.Subject) return;
         if (step.Kind == StepKind.RepliesAgreed)
         {
-            if (check.Result.Replies != step.Digest) Halt(HaltKind.Differs, check.Index, $"its replies up to entry {check.Index} are not those that a majority gave");
+            if (check.Result.Replies != step.Digest) HaltDiffering(check.Index, $"its replies up to entry {check.Index} are not those that a majority gave");
             return;
         }
 
-        if (step.Shape != code!.Shape) return;
-        check.AgreedState = step.Digest;
+        if (step.Shape != code!.Shape && !_archived.Has(step.Index)) return;
+        (check.AgreedState, check.AgreedShape) = (step.Digest, step.Shape);
         if (check.Capture is null)
         {
             Compare(check);
@@ -61,9 +61,14 @@ internal sealed partial class Replica
 
     private void Compare(OwnCheck check)
     {
-        if (check.Result.Shape != 0 && check.AgreedState is { } agreed && agreed != check.Result.State)
-            Halt(HaltKind.Differs, check.Index, $"its state at entry {check.Index} is not the one that a majority had");
+        if (check.Result.Shape == 0 || check.AgreedState is not { } agreed) return;
+        if (agreed != check.Result.State && check.AgreedShape == check.Result.Shape)
+            HaltDiffering(check.Index, $"its state at entry {check.Index} is not the one that a majority had");
+        else
+            _archived.OnCompared(check.Index, isEqual: agreed == check.Result.State);
     }
+
+    private void HaltDiffering(long index, string cause) => Halt(_archived.Has(index) ? _archived.FaultAt(index, cause) : new MachineFault(HaltKind.Differs, index, cause));
 
     private MachineJob.Read? BeginHash()
     {
@@ -120,6 +125,8 @@ internal sealed partial class Replica
         public IStateCapture? Capture { get; set; }
 
         public ulong? AgreedState { get; set; }
+
+        public uint AgreedShape { get; set; }
 
         public void DropCapture()
         {

@@ -13,6 +13,7 @@ internal sealed partial class Replica
     /// <summary>Its last good state, from a halt until it has saved a newer one; null: that is in the snapshot.</summary>
     private MachineImage? _image;
     private MachineImage? _fetched;
+    private ArchivedCommands _archived = new([]);
     private MachineJob? _job;
     private bool _wantsRebuild;
     private bool _hasChangedDefault;
@@ -106,6 +107,12 @@ internal sealed partial class Replica
             return;
         }
 
+        if (_adoptedAt == 0 && _archived.Fault is { } unconfirmed)
+        {
+            Halt(unconfirmed);
+            return;
+        }
+
         _phase = Phase.Running;
         _skipped.Clear();
         Publish(set.PublishedIndex);
@@ -138,6 +145,7 @@ internal sealed partial class Replica
         _next = CountUpTo(_image.Index);
         _skipped.Clear();
         _adoptedAt = 0;
+        _archived = new ArchivedCommands(_journal.Skip(_next));
         foreach (MachineStep step in _journal.Skip(_next))
         {
             if (step.Kind == StepKind.Skip && step.Subject > _image.Index) _skipped.Add(step.Subject);
@@ -160,6 +168,7 @@ internal sealed partial class Replica
         DropChecks();
         DropOffer();
         if (step.Index < _adoptedAt || (step.Kind == StepKind.Skip && _skipped.Contains(step.Subject))) return;
+        if (step.Kind == StepKind.Adopt && _archived.Has(step.Index)) return;
         if (IsOwnAdoption(step)) WantsSnapshot = true;
         else if (step.Kind == StepKind.Skip) Halt(HaltKind.Overruled, step.Index, $"it has applied entry {step.Subject}, which an operator has skipped");
         else Halt(HaltKind.Overruled, step.Index, $"an operator has chosen the state of node {step.Subject} at entry {step.Index}");

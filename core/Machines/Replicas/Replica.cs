@@ -88,6 +88,12 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
         return steps;
     }
 
+    /// <summary>For a tool that writes a point of an archive as a backup: marks where the steps end that the restored nodes have to confirm.</summary>
+    public void EndArchive()
+    {
+        if (!IsRunning && _journal is [.., var last]) _journal.Add(MachineStep.EndOfArchive(last));
+    }
+
     public void Publish(long appliedIndex)
     {
         if (!IsRunning) return;
@@ -111,12 +117,14 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
 
     private static bool IsOrder(MachineStep step) => step.Kind is StepKind.Skip or StepKind.Adopt;
 
-    private bool IsOwnAdoption(in MachineStep step) => step.Kind == StepKind.Adopt && step.Subject == set.Node.Value;
+    /// <summary>An adoption in an archive names a node of the old cluster, whose id a restored node may have too.</summary>
+    private bool IsOwnAdoption(in MachineStep step) => step.Kind == StepKind.Adopt && step.Subject == set.Node.Value && !_archived.Has(step.Index);
 
     private void Execute(in MachineStep step, IBufferWriter<byte>? reply)
     {
         Recent.OnExecuting(step, code?.Service);
         if (HaltsAsOutdated(step.Context.Version, step.Index)) return;
+        _archived.OnExecuting(step, code!.Version);
         try
         {
             switch (step.Kind)
@@ -199,14 +207,15 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
         return true;
     }
 
-    private void Halt(HaltKind kind, long index, string cause, Exception? failure = null)
+    private void Halt(HaltKind kind, long index, string cause, Exception? failure = null) => Halt(new MachineFault(kind, index, cause), failure);
+
+    private void Halt(MachineFault fault, Exception? failure = null)
     {
-        var fault = new MachineFault(kind, index, cause);
         bool isNews = fault != Fault;
         Fault = fault;
 
         // A state that cannot be read may be another release's, as after a rollback. The code has no such excuse for what it makes itself.
-        if (kind is HaltKind.Command or HaltKind.Differs or HaltKind.Save && !_journal.Skip(CountUpTo(index)).Any(IsOrder)) CodeFault ??= fault;
+        if (fault.Kind is HaltKind.Command or HaltKind.Differs or HaltKind.Save && !_journal.Skip(CountUpTo(fault.Index)).Any(IsOrder)) CodeFault ??= fault;
         Stop();
         if (isNews) set.Tell(new MachineHalted(name, Outage!, failure));
     }

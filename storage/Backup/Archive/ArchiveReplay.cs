@@ -124,6 +124,7 @@ internal sealed class ArchiveReplay : IDisposable
     public void WriteBackup(Action<ReadOnlyMemory<byte>> receive)
     {
         RecallMachines();
+        (_machine as IMachineSetHolder)?.Set.EndArchive();
         using SnapshotCapture capture = Applier.Capture(level: Applier.Level);
         var writer = new BackupWriter(capture);
         while (writer.Next() is { IsEmpty: false } bytes) receive(bytes);

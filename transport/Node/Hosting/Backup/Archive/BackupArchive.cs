@@ -154,7 +154,9 @@ public sealed class BackupArchive : IDisposable
     {
         ArchiveFile full = point.Span.FullFor(point.Index);
         Action<long> onRead = Meter(ArchiveReplay.BytesToRead(point.Span, full, point.Index), progress, cancellationToken);
-        var scratch = new ScratchReplay(Files, point.Span, ScratchDirectory, Services, onRead);
+
+        // Only a node holds the application's commands against the cluster's comparisons, so they are left to the restored nodes.
+        var scratch = new ScratchReplay(Files, point.Span, ScratchDirectory, services: null, onRead);
         try
         {
             scratch.Replay.Load(full);

@@ -71,7 +71,7 @@ internal sealed class ArchivedSteps
             foreach (MachineStep step in replica.TakeJournal().Where(_ => replica.Name == _name))
             {
                 if (step.Kind == StepKind.Skip) _skipped.Add(step.Subject);
-                else if (step.Kind != StepKind.Adopt && step.Index <= _end.Index) _waiting.Enqueue(step);
+                else if (step.Kind != StepKind.Adopt && !step.EndsArchive && step.Index <= _end.Index) _waiting.Enqueue(step);
             }
         }
     }

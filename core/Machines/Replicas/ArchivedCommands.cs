@@ -1,0 +1,59 @@
+using DEngine.Core.StateMachine.Control;
+
+namespace DEngine.Core.StateMachine.Replicas;
+
+/// <summary>
+/// Judges whether the steps from an archive have given the state that the old cluster had (B5). Code of a step's own version is trusted as at a restart. Later
+/// code may have dropped that version's branch, and no step holds an adopted state, so those count only once a later state has the hash that the cluster agreed on.
+/// </summary>
+internal sealed class ArchivedCommands
+{
+    private readonly long _lastIndex;
+    private readonly int _newestVersion;
+    private (long Index, string Reason) _doubt;
+    private long _confirmedIndex;
+
+    /// <param name="steps">That a replica is about to take. Those up to the last <see cref="MachineStep.EndsArchive"/> are from an archive.</param>
+    public ArchivedCommands(IEnumerable<MachineStep> steps)
+    {
+        int version = 0;
+        foreach (MachineStep step in steps)
+        {
+            version = Math.Max(version, step.Context.Version);
+            if (step.EndsArchive) (_lastIndex, _newestVersion) = (step.Index, version);
+        }
+    }
+
+    /// <summary>Why the state may not be the old cluster's, after all steps; null: it is.</summary>
+    public MachineFault? Fault => _doubt.Index <= _confirmedIndex ? null
+        : FaultAt(_doubt.Index, $"{_doubt.Reason}, and {(_confirmedIndex == 0 ? "no comparison of the old cluster confirms the result"
+            : $"the old cluster's comparisons confirm the result only up to entry {_confirmedIndex}")}");
+
+    public bool Has(long index) => index <= _lastIndex;
+
+    /// <param name="index">Of the entry.</param>
+    /// <param name="reason">A clause that names it.</param>
+    public MachineFault FaultAt(long index, string reason) =>
+        new(HaltKind.Differs, index, $"{MachineFault.OfRestore}{reason}. The restored point needs version {_newestVersion} of its code");
+
+    public void OnExecuting(in MachineStep step, int codeVersion)
+    {
+        if (!Has(step.Index)) return;
+        if (step.Kind == StepKind.Adopt)
+            Doubt(step.Index, $"an operator has adopted a node's state at entry {step.Index}, which the archive's log does not hold");
+        else if (step.RunsCode && step.OldestVersion < codeVersion)
+            Doubt(step.Index, $"entry {step.Index} needs the behaviour of version {step.OldestVersion}, which this program of version {codeVersion} may have dropped");
+    }
+
+    /// <summary>States of different shapes are often written alike, because a member that has its default is not stored.</summary>
+    public void OnCompared(long checkIndex, bool isEqual)
+    {
+        if (isEqual) _confirmedIndex = Math.Max(_confirmedIndex, checkIndex);
+        else Doubt(checkIndex, $"this program has another type of state, and writes the state at entry {checkIndex} differently");
+    }
+
+    private void Doubt(long index, string reason)
+    {
+        if (index > _doubt.Index) _doubt = (index, reason);
+    }
+}
