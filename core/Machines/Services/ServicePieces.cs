@@ -143,21 +143,27 @@ internal sealed class ServiceRestore<TState>(JsonRestore<TState> state) : IState
 
     public void Read(ReadOnlySpan<byte> piece)
     {
-        if (piece is not [var kind, ..] || !Enum.IsDefined((ServicePiece)kind))
-        {
-            state.Read(piece);
-            return;
-        }
+        if (ServiceDataReader.TryAdd(Data, piece) is { } data) Data = data;
+        else state.Read(piece);
+    }
 
-        Data = Fields.Read(piece[1..], reader =>
+    public void Dispose() => state.Dispose();
+}
+
+/// <summary>Reads the pieces of a <see cref="ServiceData"/>, which needs none of the application's code.</summary>
+internal static class ServiceDataReader
+{
+    /// <returns>Null: the piece is one of the application's state.</returns>
+    /// <exception cref="InvalidDataException">The piece cannot be read.</exception>
+    public static ServiceData? TryAdd(ServiceData data, ReadOnlySpan<byte> piece)
+    {
+        if (piece is not [var kind, ..] || !Enum.IsDefined((ServicePiece)kind)) return null;
+        return Fields.Read(piece[1..], reader =>
         {
-            ServiceData data = Data;
             while (reader.BaseStream.Position < reader.BaseStream.Length) data = ReadItem((ServicePiece)kind, reader, data);
             return data;
         });
     }
-
-    public void Dispose() => state.Dispose();
 
     private static ServiceData ReadItem(ServicePiece kind, BinaryReader reader, ServiceData data) => kind switch
     {

@@ -87,6 +87,8 @@ internal static partial class OfflineBackups
         ILogger log = new ForgivingLoggers(services?.LoggerFactory ?? NullLoggerFactory.Instance).CreateLogger(EngineLog.EngineCategory);
         if (content.WhyNoStart is { } reason) RestoredWithWarning(log, target.FullPath, $"no node can start from it: {reason}");
         if ((WarningOfRoom(target) ?? WarningOfPages(target)) is { } warning) RestoredWithWarning(log, target.FullPath, warning);
+        foreach (string need in content.Machines.Needs) RestoredMachine(log, target.FullPath, need);
+        foreach (string ofMachines in content.Machines.Warnings) RestoredWithWarning(log, target.FullPath, ofMachines);
         return content.Verifier.Last.Index + bumpRevision;
     }
 
@@ -182,4 +184,7 @@ internal static partial class OfflineBackups
 
     [LoggerMessage(810, LogLevel.Warning, "The backup is restored to {Directory}, but {Warning}")]
     private static partial void RestoredWithWarning(ILogger logger, string directory, string warning);
+
+    [LoggerMessage(880, LogLevel.Information, "The backup is restored to {Directory}. {Need}")]
+    private static partial void RestoredMachine(ILogger logger, string directory, string need);
 }

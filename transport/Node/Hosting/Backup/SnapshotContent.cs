@@ -26,6 +26,8 @@ internal sealed class SnapshotContent
     /// <summary>Empty: it is whole, and a node could start from it.</summary>
     public IReadOnlyList<string> Damage { get; private set; }
 
+    public MachineSurvey Machines { get; private init; } = new();
+
     public bool IsOfEtcd { get; private init; }
 
     /// <summary>The damage of a file whose pieces can all be read, and which still gives no state. The application's code would not change this verdict.</summary>
@@ -56,12 +58,13 @@ internal sealed class SnapshotContent
         List<SnapshotChunkFound> chunks = [];
         string wrong = "";
         var old = new OldContent();
+        var machines = new MachineSurvey();
         SnapshotVerifier verifier = null!;
         verifier = new SnapshotVerifier((in SnapshotChunkFound chunk, ReadOnlySpan<byte> payload) =>
         {
             chunks.Add(chunk);
             if (wrong.Length == 0 && chunk.IsSound && chunk.Section != SnapshotSection.End)
-                wrong = TryRead(restore, verifier.IsOld ? old : null, chunk, payload);
+                wrong = TryRead(restore, verifier.IsOld ? old : null, machines, chunk, payload);
         });
         bool isOfEtcd;
         try
@@ -79,7 +82,7 @@ internal sealed class SnapshotContent
             return new SnapshotContent(verifier, chunks) { Damage = [other.Message] };
         }
 
-        SnapshotContent content = new(verifier, chunks) { IsOfEtcd = isOfEtcd && !verifier.IsWhole };
+        SnapshotContent content = new(verifier, chunks) { IsOfEtcd = isOfEtcd && !verifier.IsWhole, Machines = machines };
         if (verifier.IsWhole && wrong.Length > 0)
             content.Damage = [wrong];
         else if (verifier.IsWhole)
@@ -103,7 +106,7 @@ internal sealed class SnapshotContent
         }
     }
 
-    private static string TryRead(SnapshotRestore restore, OldContent? old, in SnapshotChunkFound chunk, ReadOnlySpan<byte> payload)
+    private static string TryRead(SnapshotRestore restore, OldContent? old, MachineSurvey machines, in SnapshotChunkFound chunk, ReadOnlySpan<byte> payload)
     {
         try
         {
@@ -111,6 +114,8 @@ internal sealed class SnapshotContent
                 restore.Read(chunk.Section, payload);
             else
                 old.Translate(chunk.Section, payload, restore.Read);
+            if (old is null && chunk.Section == SnapshotSection.State)
+                machines.Read(payload);
             return "";
         }
         catch (InvalidDataException unusable)

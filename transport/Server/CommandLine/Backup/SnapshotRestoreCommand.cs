@@ -38,6 +38,8 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
     /// <summary>As one word of a shell.</summary>
     private static string WordOf(string text) => text.All(static sign => char.IsAsciiLetterOrDigit(sign) || "/._-:".Contains(sign)) ? text : ScreenText.Quote(text);
 
+    private static string NeedsOf(SnapshotContent content) => string.Concat(content.Machines.Needs.Select(static need => Environment.NewLine + need));
+
     private int Run(ParseResult parsed)
     {
         (string? file, string? config, string? directory) = (parsed.GetValue(_file), parsed.GetValue(_config), parsed.GetValue(_directory));
@@ -53,8 +55,9 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
 
             using ArchiveTask? task = file is null ? new ArchiveTask(terminal) : null;
             using OfflineDirectory target = new(directory ?? DataDirectory.Of(config!, terminal));
-            (string report, string? warning) = task is null ? FromFile(file!, target, parsed.GetValue(_bump)) : FromArchive(parsed, target, task);
+            (string report, string? warning, MachineSurvey machines) = task is null ? FromFile(file!, target, parsed.GetValue(_bump)) : FromArchive(parsed, target, task);
             terminal.Out.WriteLine(report);
+            foreach (string ofMachines in machines.Warnings) terminal.Warn(ofMachines);
             if (warning is not null) terminal.Warn(warning);
             return ExitCode.Done;
         }
@@ -88,17 +91,17 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
         }
     }
 
-    private static (string Report, string? Warning) FromFile(string file, OfflineDirectory target, long bump)
+    private static (string Report, string? Warning, MachineSurvey Machines) FromFile(string file, OfflineDirectory target, long bump)
     {
         (SnapshotContent content, string? warning) = OfflineBackups.Restore(target, () => file, bump);
         string next = bump == 0 ? "Restore the same file"
             : $"Revisions go on from {content.Verifier.Last.Index + bump}. Restore the same file with --bump-revision {bump}";
         return ($"restored everything up to entry {content.Verifier.Last.Index} of term {content.Verifier.Last.Term} to {target.FullPath}: "
-            + $"{content.Keys} keys, {content.Sessions} sessions. {next} for every node of the new cluster, then start them", warning);
+            + $"{content.Keys} keys, {content.Sessions} sessions. {next} for every node of the new cluster, then start them{NeedsOf(content)}", warning, content.Machines);
     }
 
     /// <summary>Saves the point as a temporary backup, and restores that.</summary>
-    private (string Report, string? Warning) FromArchive(ParseResult parsed, OfflineDirectory target, ArchiveTask task)
+    private (string Report, string? Warning, MachineSurvey Machines) FromArchive(ParseResult parsed, OfflineDirectory target, ArchiveTask task)
     {
         (string location, long bump) = (parsed.GetValue(_archive.From)!, parsed.GetValue(_bump));
         (RestorePoint point, DateTimeOffset time) = (new(), default);
@@ -110,10 +113,10 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
         task.EndBar();
         string where = parsed.GetValue(_config) is null ? "--data-dir DIR" : "--config FILE";
         return ($"restored revision {point.Revision} of history {point.History}, the state of {PointFinder.Show(time)}, to {target.FullPath}: "
-            + $"{content.Keys} keys, {content.Sessions} sessions.{(bump == 0 ? "" : $" Revisions go on from {point.Revision + bump}.")}{Environment.NewLine}"
+            + $"{content.Keys} keys, {content.Sessions} sessions.{(bump == 0 ? "" : $" Revisions go on from {point.Revision + bump}.")}{NeedsOf(content)}{Environment.NewLine}"
             + $"Restore exactly this point for every other node of the new cluster, then start them:{Environment.NewLine}"
             + $"  dengine snapshot restore --from {WordOf(location)} --revision {point.Revision} --history {point.History}"
-            + $"{(bump == 0 ? "" : $" --bump-revision {bump}")} {where}", warning);
+            + $"{(bump == 0 ? "" : $" --bump-revision {bump}")} {where}", warning, content.Machines);
 
         string Replay()
         {

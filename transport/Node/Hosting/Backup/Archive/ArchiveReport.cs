@@ -17,6 +17,12 @@ public sealed record ArchiveReport
 
     /// <summary>How many files were deleted before their turn came, as a running cluster does with those that have expired.</summary>
     public required int DeletedFiles { get; init; }
+
+    /// <summary>
+    /// The application's state machines in the archive. Their files are checked, but not whether today's code comes to the cluster's state from them:
+    /// <see cref="MachineReplay"/> does that.
+    /// </summary>
+    public IReadOnlyList<string> UncheckedStateMachines { get; init; } = [];
 }
 
 /// <summary>Why revisions of an archive cannot be restored.</summary>

@@ -11,6 +11,7 @@ internal sealed class ArchiveVerifier(BackupArchive archive, IProgress<double>? 
     private readonly HashSet<ArchiveFile> _opened = [];
     private readonly HashSet<ArchiveFile> _deleted = [];
     private readonly List<ArchiveFinding> _damage = [];
+    private readonly SortedSet<string> _machines = new(StringComparer.Ordinal);
     private int _fullBackups;
     private long _entries;
 
@@ -41,6 +42,7 @@ internal sealed class ArchiveVerifier(BackupArchive archive, IProgress<double>? 
             FullBackups = _fullBackups,
             Entries = _entries,
             DeletedFiles = _deleted.Count,
+            UncheckedStateMachines = [.. _machines],
         };
     }
 
@@ -55,6 +57,7 @@ internal sealed class ArchiveVerifier(BackupArchive archive, IProgress<double>? 
             if (replay.Applier.AppliedIndex == lastIndex || !Check(run, () => replay.ApplyThrough(Math.Min(run.Last.Index, lastIndex)))) break;
         }
 
+        _machines.UnionWith(scratch.Machines.Registry.Records.Where(static named => named.Value.IsUsed).Select(static named => named.Key));
         _entries += replay.Applier.AppliedIndex - full.Last.Index;
     }
 

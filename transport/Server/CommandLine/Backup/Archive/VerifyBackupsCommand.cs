@@ -19,6 +19,9 @@ internal sealed class VerifyBackupsCommand(Terminal terminal) : BackupCommand(te
                 json.WriteNumber("full_backups", report.FullBackups);
                 json.WriteNumber("entries", report.Entries);
                 json.WriteNumber("deleted_files", report.DeletedFiles);
+                json.WriteStartArray("unchecked_state_machines");
+                foreach (string name in report.UncheckedStateMachines) json.WriteStringValue(name);
+                json.WriteEndArray();
                 Write(json, "findings", report.Findings);
             }));
         }
@@ -36,6 +39,12 @@ internal sealed class VerifyBackupsCommand(Terminal terminal) : BackupCommand(te
     {
         foreach (ArchiveFinding finding in report.Findings) Terminal.Out.WriteLine($"{(finding.IsFailure ? "FAULT" : "note")} in history {finding.History}: {finding.Message}");
         if (report.DeletedFiles > 0) Terminal.Out.WriteLine($"note: {Count(report.DeletedFiles, "file was", "files were")} deleted meanwhile, and not read");
+        if (report.UncheckedStateMachines.Count > 0)
+        {
+            Terminal.Out.WriteLine($"not checked: whether your code restores {string.Join(", ", report.UncheckedStateMachines.Select(static name => $"\"{name}\""))}. "
+                + "This command does not run services; a drill does, and so does MachineReplay in a test");
+        }
+
         string verdict = report.IsSound ? "the archive is sound" : $"the archive has {Count(report.Findings.Count(static finding => finding.IsFailure), "fault", "faults")}";
         Terminal.Out.WriteLine($"read {Count(report.FullBackups, "full backup", "full backups")} and replayed {Count(report.Entries, "entry", "entries")}: {verdict}");
     }

@@ -1,0 +1,99 @@
+using DEngine.Configuration.Schema;
+using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Named;
+using DEngine.Core.StateMachine.Replicas;
+using DEngine.Core.StateMachine.Services;
+using DEngine.Protocol.Services;
+
+namespace DEngine.Directories;
+
+/// <summary>What a restore tells about the state machines in a backup. It reads their pieces without the application's code.</summary>
+internal sealed class MachineSurvey
+{
+    private readonly List<Part> _parts = [];
+
+    /// <summary>Null below feature level 0.2, which has neither versions nor services.</summary>
+    private MachineRegistry? _registry;
+
+    /// <summary>One line for each state machine whose code has a version, or has commands to apply.</summary>
+    public IEnumerable<string> Needs => _parts.Select(static part => part.Need).OfType<string>();
+
+    /// <summary>Of states that the backup cannot give, and of work for the outside world.</summary>
+    public IEnumerable<string> Warnings => _parts.Select(static part => part.Adoption).Append(Work).OfType<string>();
+
+    private string? Work => _parts.Select(static part => part.Work).OfType<string>().ToArray() is [_, ..] work
+        ? $"this state has work for the outside world, which the old cluster may have done already: {string.Join("; ", work)}. The application does it when it starts. "
+            + $"For a drill, or to look first, start it with {FieldPaths.HoldHandlers} = true (DENGINE__HANDLERS__HOLD=true)"
+        : null;
+
+    /// <param name="piece">The next one of a snapshot's state. Those of the store are passed over.</param>
+    /// <exception cref="InvalidDataException">The piece cannot be read.</exception>
+    public void Read(ReadOnlySpan<byte> piece)
+    {
+        if (piece.StartsWith(SetPieces.Registry)) _registry = Fields.Read(piece[SetPieces.Registry.Length..], MachineRegistry.Read);
+        else if (_registry is null || MachineName.Of(piece) is not { } name) return;
+        else if (piece.StartsWith(SetPieces.Steps)) _parts.LastOrDefault()?.ReadSteps(piece[SetPieces.Steps.Length..]);
+        else if (_parts is [.., var last] && last.Name == name) last.ReadState(piece[NamePrefix.LengthOf(name)..]);
+        else _parts.Add(new Part(name, _registry.RecordOf(name).Code.Version));
+    }
+
+    private sealed class Part(string name, int version)
+    {
+        /// <summary>Null: the pieces are those of an application's own state machine.</summary>
+        private ServiceData? _data = ServiceData.Blank;
+        private bool _hasServiceSteps;
+        private long _commands;
+        private int _oldestVersion = int.MaxValue;
+        private long _adoptedAt;
+
+        public string Name => name;
+
+        public string? Need => _commands == 0 ? version == 0 ? null : $"\"{name}\" needs version {version} of its code, or a later one that reads its state."
+            : $"\"{name}\" needs {(version == 0 ? "the code that the cluster ran" : $"version {version} of its code")}"
+                + $"{(_oldestVersion < version ? $", with the branches from version {_oldestVersion} on" : "")}: "
+                + $"the application applies {Count(_commands, "command")} when it starts.";
+
+        public string? Adoption => _adoptedAt == 0 ? null
+            : $"a node's state of \"{name}\" was adopted at entry {_adoptedAt}, and the log does not hold that state. Unless the commands give it, \"{name}\" halts. "
+                + "A point behind the next full backup has it";
+
+        public string? Work
+        {
+            get
+            {
+                ServiceData data = _data ?? ServiceData.Blank;
+                (long Count, string What)[] kinds =
+                [
+                    (data.PendingCalls.Count, "pending call"), (data.Timers.Count, "timer"), (data.Events.Handlers.Sum(static handler => handler.Pending), "unhandled event"),
+                    (_hasServiceSteps || !data.IsBlank ? _commands : 0, "unapplied command"),
+                ];
+                string[] found = [.. kinds.Where(static kind => kind.Count > 0).Select(static kind => Count(kind.Count, kind.What))];
+                return found.Length == 0 ? null : $"\"{name}\" has {string.Join(", ", found)}";
+            }
+        }
+
+        public void ReadState(ReadOnlySpan<byte> piece)
+        {
+            try
+            {
+                if (_data is not null) _data = ServiceDataReader.TryAdd(_data, piece) ?? _data;
+            }
+            catch (InvalidDataException)
+            {
+                _data = null;
+            }
+        }
+
+        public void ReadSteps(ReadOnlySpan<byte> piece)
+        {
+            foreach (MachineStep step in Fields.Read(piece, static reader => reader.ReadList(() => MachineStep.Read(reader))))
+            {
+                _hasServiceSteps |= step.Kind == StepKind.Service;
+                if (step.Kind == StepKind.Adopt) _adoptedAt = step.Index;
+                if (step.RunsCode) (_commands, _oldestVersion) = (_commands + 1, Math.Min(_oldestVersion, step.OldestVersion));
+            }
+        }
+
+        private static string Count(long count, string what) => $"{count} {what}{(count == 1 ? "" : "s")}";
+    }
+}
