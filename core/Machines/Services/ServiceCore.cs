@@ -37,13 +37,13 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
     /// <summary>Is called when <see cref="Published"/> has other events than before. It must not block. The host sets it before the node starts.</summary>
     public Action? OnEventsPublished { get; set; }
 
-    /// <summary>The same for its pending calls, and for <see cref="HoldsCalls"/>.</summary>
+    /// <summary>The same for its pending calls, and for <see cref="IsCongested"/>.</summary>
     public Action? OnCallsPublished { get; set; }
 
     /// <summary>
     /// The leader begins no attempt, because a result may emit and call again, and so is a producer like a timer (U14). Attempts under way go on. Any thread reads it.
     /// </summary>
-    public bool HoldsCalls
+    public bool IsCongested
     {
         get;
         set

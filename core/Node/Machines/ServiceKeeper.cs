@@ -35,7 +35,7 @@ internal sealed class ServiceKeeper(MachineKeeper machines, RaftNode raft, Machi
         NextDeadline = null;
         foreach (Replica replica in machines.Set.Replicas)
         {
-            if (replica.Code?.Service is { Applied.PendingCalls.Count: > 0 } calling) calling.HoldsCalls = !mayPropose || machines.GateOf(replica).Room.HasLongQueue;
+            if (replica.Code?.Service is { Applied.PendingCalls.Count: > 0 } calling) calling.IsCongested = !mayPropose || machines.GateOf(replica).Room.HasLongQueue;
         }
 
         if (!mayPropose || !raft.TakesProposals || raft.Membership.Level < FeatureLevel.Fourth) return;

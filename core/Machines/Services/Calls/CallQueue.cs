@@ -52,7 +52,7 @@ internal sealed class CallQueue
         }
     }
 
-    private bool HasPlace => _running < _concurrency && !_service.HoldsCalls;
+    private bool HasPlace => _running < _concurrency && !_service.IsCongested;
 
     private bool IsDown => _failuresInARow >= DownFailures;
 
