@@ -248,9 +248,9 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
 
         // A handler sends all its commands for one event with one key. Others can guess that key, and must not be able to take it.
         string? owner = call.IsOfHandler ? $"\0{type.Name}" : context.Caller;
-        string key = RememberedCalls.KeyOf(owner, call.IdempotencyKey);
+        string key = RememberedKeys.KeyOf(owner, call.IdempotencyKey);
         var fingerprint = new MessageFingerprint(type, call.Json, context.Level);
-        if (KeySpellings.Find(Applied.Calls, owner, call.IdempotencyKey, context.Level) is { } first)
+        if (KeySpellings.Find(Applied.Keys, owner, call.IdempotencyKey, context.Level) is { } first)
         {
             if (fingerprint.Matches(first.Fingerprint)) ServiceReply.Write(reply, ServiceStatus.Ok, first.Reply);
             else ServiceReply.Write(reply, ServiceStatus.KeyReused, []);
@@ -259,7 +259,7 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
 
         CommandOutcome outcome = type.Run(call.Json.Span, context);
         if (outcome.Failure is null)
-            Applied = Applied with { Calls = Applied.Calls.With(new(key, fingerprint.Value, context.Time, outcome.Reply), KeyBounds) };
+            Applied = Applied with { Keys = Applied.Keys.With(new(key, fingerprint.Value, context.Time, outcome.Reply), KeyBounds) };
         Answer(outcome, reply);
     }
 

@@ -11,7 +11,7 @@ internal enum ServicePiece : byte
     Header = 2,
     Timers = 3,
     Events = 4,
-    Calls = 5,
+    Keys = 5,
 
     // From feature level 0.5 on.
     DatedTimers = 6,
@@ -44,7 +44,7 @@ internal sealed class ServiceCapture(IStateCapture state, ServiceData data, int 
         Split(ServicePiece.Header, [data], Write, pieceBytes)
             .Concat(Split(ServicePiece.Timers, data.Timers.Delayed, Write, pieceBytes))
             .Concat(Split(ServicePiece.Events, data.Events.Events, Write, pieceBytes))
-            .Concat(Split(ServicePiece.Calls, data.Calls.All, Write, pieceBytes))
+            .Concat(Split(ServicePiece.Keys, data.Keys.All, Write, pieceBytes))
             .Concat(Split(ServicePiece.DatedTimers, data.Timers.Dated, Write, pieceBytes))
             .Concat(Split(ServicePiece.PendingCalls, data.PendingCalls.All, Write, pieceBytes))
             .Concat(Split(ServicePiece.Failed, data.FailedTimers.All.Concat(data.FailedResults.All), Write, pieceBytes))
@@ -123,7 +123,7 @@ internal sealed class ServiceCapture(IStateCapture state, ServiceData data, int 
         writer.WriteBlock(stored.Json.Span);
     }
 
-    private static void Write(BinaryWriter writer, RememberedCall call)
+    private static void Write(BinaryWriter writer, RememberedKey call)
     {
         writer.Write(call.Key);
         writer.Write(call.Fingerprint);
@@ -191,9 +191,9 @@ internal static class ServiceDataReader
                 new EventPosition(data.Events.Newest.Number + 1, reader.ReadUInt64()), reader.ReadInt64(), reader.ReadInt64(), reader.ReadName(), reader.ReadBlock())),
         },
         ServicePiece.DroppedEvents => data with { Events = data.Events with { Past = DroppedEvents.Read(reader) } },
-        ServicePiece.Calls => data with
+        ServicePiece.Keys => data with
         {
-            Calls = data.Calls.Restored(new(reader.ReadString(), reader.ReadUInt64(), new TimeSpan(reader.ReadInt64()), reader.ReadBlock())),
+            Keys = data.Keys.Restored(new(reader.ReadString(), reader.ReadUInt64(), new TimeSpan(reader.ReadInt64()), reader.ReadBlock())),
         },
         _ => throw Fields.Unreadable(),
     };
@@ -203,6 +203,6 @@ internal static class ServiceDataReader
         (ulong digest, long nextSequence) = (reader.ReadUInt64(), reader.ReadInt64());
         var events = new EventLog(new EventPosition(reader.ReadInt64(), reader.ReadUInt64()), [], Bytes: 0, reader.ReadInt64(),
             [.. reader.ReadList(() => new HandlerPosition(new HandlerId(reader.ReadString(), reader.ReadString()), reader.ReadInt64(), reader.ReadInt64()))]);
-        return new ServiceData(TimerSet.EmptyAt(nextSequence), events, RememberedCalls.Empty, digest);
+        return new ServiceData(TimerSet.EmptyAt(nextSequence), events, RememberedKeys.Empty, digest);
     }
 }

@@ -11,12 +11,12 @@ internal static class KeySpellings
 {
     /// <summary>The call that is remembered under a key in either spelling; null: none.</summary>
     /// <param name="calls">Of the service.</param>
-    /// <param name="owner">See <see cref="RememberedCalls.KeyOf"/>.</param>
+    /// <param name="owner">See <see cref="RememberedKeys.KeyOf"/>.</param>
     /// <param name="key">As the caller has written it.</param>
     /// <param name="level">Of the entry.</param>
-    public static RememberedCall? Find(RememberedCalls calls, string? owner, string key, FeatureLevel level) =>
-        calls.Find(RememberedCalls.KeyOf(owner, key))
-        ?? (level >= FeatureLevel.Fifth ? calls.Find(RememberedCalls.KeyOf(owner, Unquote(key) ?? Quote(key))) : null);
+    public static RememberedKey? Find(RememberedKeys calls, string? owner, string key, FeatureLevel level) =>
+        calls.Find(RememberedKeys.KeyOf(owner, key))
+        ?? (level >= FeatureLevel.Fifth ? calls.Find(RememberedKeys.KeyOf(owner, Unquote(key) ?? Quote(key))) : null);
 
     private static string Quote(string key) =>
         $"\"{key.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";

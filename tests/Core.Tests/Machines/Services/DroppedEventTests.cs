@@ -63,7 +63,7 @@ public sealed class DroppedEventTests
 
             replicas.Add(_board.RestoredIn(new Board()));
             Assert.All(replicas, replica => Assert.Equal(_board.Snapshot(), replica.Snapshot()));
-            if (entry < 6) Assert.All(_board.Snapshot(), piece => Assert.InRange(piece[0], 0, (byte)ServicePiece.Calls));
+            if (entry < 6) Assert.All(_board.Snapshot(), piece => Assert.InRange(piece[0], 0, (byte)ServicePiece.Keys));
         }
 
         Assert.Equal(EventPageStatus.Lost, Read(early).Status);
