@@ -39,7 +39,7 @@ internal abstract class MessageFormat
     public abstract byte[] Normalize(ReadOnlySpan<byte> json, FeatureLevel level);
 
     /// <summary>See <see cref="MeaningHash"/>.</summary>
-    public abstract ulong HashMeaning(object? message);
+    public abstract ulong HashMeaning(ReadOnlySpan<byte> json);
 
     public abstract byte[] WritePlain(object? message);
 
@@ -69,9 +69,10 @@ internal sealed class MessageFormat<T>(JsonFormat<T> stored, JsonSerializerOptio
 
     public override byte[] Normalize(ReadOnlySpan<byte> json, FeatureLevel level) => stored.Normalize(json, level);
 
-    public override ulong HashMeaning(object? message)
+    public override ulong HashMeaning(ReadOnlySpan<byte> json)
     {
-        using (new JsonScope(stored.Rules).Enter()) return new MeaningHash(stored.Exact.Options).Of(message, stored.First);
+        object? message = Read(json);
+        using (new JsonScope(stored.Rules).Enter()) return new MeaningHash(new SilentMembers(json)).Of(message, stored.First);
     }
 
     public override byte[] WritePlain(object? message) => JsonSerializer.SerializeToUtf8Bytes((T)message!, Plain);

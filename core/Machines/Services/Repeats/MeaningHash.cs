@@ -12,8 +12,8 @@ namespace DEngine.Core.StateMachine.Services;
 /// A hash of what a message says, however it is spelled. Members, the keys of a dictionary and the items of a set have no order. A number has no scale, and a
 /// date no offset. <see cref="SilentMembers"/> do not count. Snapshots hold these hashes, so only a new feature level may change them.
 /// </summary>
-/// <param name="exact">The options by which the message has been read.</param>
-internal sealed class MeaningHash(JsonSerializerOptions exact)
+/// <param name="silent">Of the message.</param>
+internal sealed class MeaningHash(SilentMembers silent)
 {
     private static readonly JsonDocumentOptions Deep = new() { MaxDepth = RoundTrip.DepthMax };
 
@@ -45,12 +45,11 @@ internal sealed class MeaningHash(JsonSerializerOptions exact)
     private List<ulong> OfMembers(JsonElement owner, JsonTypeInfo? declared)
     {
         JsonTypeInfo? type = DerivedTypeOf(owner, declared) ?? declared, keyType = Inside(type, type?.KeyType), itemType = Inside(type, type?.ElementType);
-        SilentMembers? silent = type is { Kind: JsonTypeInfoKind.Object } ? new SilentMembers(owner, type, exact) : null;
         List<ulong> members = [];
         foreach (JsonProperty member in owner.EnumerateObject())
         {
-            JsonPropertyInfo? property = silent?.PropertyOf(member);
-            if (property is not null && silent!.Has(property, member.Value)) continue;
+            JsonPropertyInfo? property = type is { Kind: JsonTypeInfoKind.Object } ? SilentMembers.PropertyOf(member, type) : null;
+            if (property is not null && silent.Has(property, member.Value, type!)) continue;
             var hash = default(StateHash);
             hash.Add(OfText(JsonMarshal.GetRawUtf8PropertyName(member), keyType));
             hash.Add(OfValue(member.Value, property is { CustomConverter: null } ? Inside(type, property.PropertyType) : itemType));

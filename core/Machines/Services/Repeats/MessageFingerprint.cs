@@ -29,7 +29,7 @@ internal readonly struct MessageFingerprint
     private ulong OfMeaning()
     {
         var hash = default(StateHash);
-        hash.Add(_type.Format.HashMeaning(_type.Format.Read(_json.Span)));
+        hash.Add(_type.Format.HashMeaning(_json.Span));
         hash.Add(Encoding.UTF8.GetBytes(_type.Name));
         return hash.Value();
     }

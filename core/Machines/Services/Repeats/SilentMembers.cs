@@ -1,5 +1,3 @@
-using System.Buffers;
-using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -8,67 +6,45 @@ using DEngine.Core.StateMachine.Json;
 namespace DEngine.Core.StateMachine.Services;
 
 /// <summary>
-/// The members of one written object that say nothing: a computed property, and an optional property with the value that it gets when a caller leaves it out.
-/// A release may add either, and the commands of its callers still mean what they did.
+/// The members of a command that say nothing: a computed property, and an optional property that is null or that the entry does not name. A release may add either,
+/// and the commands of its callers still mean what they did. No initializer decides this, because its value may differ between nodes and days.
 /// </summary>
-/// <param name="owner">The object.</param>
-/// <param name="type">Its contract.</param>
-/// <param name="exact">Read it alike on every node, whatever the culture.</param>
-internal sealed class SilentMembers(JsonElement owner, JsonTypeInfo type, JsonSerializerOptions exact)
+internal sealed class SilentMembers
 {
-    private JsonElement? _bare;
+    private readonly HashSet<string> _named = new(StringComparer.OrdinalIgnoreCase);
+
+    /// <param name="entry">The command's JSON, as the log has it.</param>
+    public SilentMembers(ReadOnlySpan<byte> entry)
+    {
+        var lenient = new JsonReaderOptions { MaxDepth = RoundTrip.DepthMax, AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip };
+        for (var reader = new Utf8JsonReader(entry, lenient); reader.Read();)
+        {
+            if (reader.TokenType == JsonTokenType.PropertyName) _named.Add(NameAt(ref reader));
+        }
+    }
 
     /// <summary>Null: the member is extension data, or names a derived type.</summary>
-    public JsonPropertyInfo? PropertyOf(JsonProperty member) =>
-        type.Properties.FirstOrDefault(property => !property.IsExtensionData && member.NameEquals(property.Name));
+    public static JsonPropertyInfo? PropertyOf(JsonProperty member, JsonTypeInfo owner) =>
+        owner.Properties.FirstOrDefault(property => !property.IsExtensionData && member.NameEquals(property.Name));
 
-    public bool Has(JsonPropertyInfo property, JsonElement value)
+    public bool Has(JsonPropertyInfo property, JsonElement value, JsonTypeInfo owner)
     {
-        if (IsGiven(property)) return false;
-        JsonObjectCreationHandling creation =
-            property.ObjectCreationHandling ?? type.PreferredPropertyObjectCreationHandling ?? type.Options.PreferredObjectCreationHandling;
-        if (property is { Set: null, AssociatedParameter: null } && creation != JsonObjectCreationHandling.Populate) return true;
-        JsonElement bare = _bare ??= WithoutOptionalProperties();
-        return bare.ValueKind != JsonValueKind.Object ? value.ValueKind == JsonValueKind.Null
-            : bare.TryGetProperty(property.Name, out JsonElement usual) && IsSame(value, usual);
+        if (property.IsRequired || property.AssociatedParameter is { IsMemberInitializer: false }) return false;
+        JsonObjectCreationHandling creation = property.ObjectCreationHandling ?? owner.PreferredPropertyObjectCreationHandling ?? owner.Options.PreferredObjectCreationHandling;
+        bool isComputed = property is { Set: null, AssociatedParameter: null } && creation != JsonObjectCreationHandling.Populate;
+        return isComputed || value.ValueKind == JsonValueKind.Null || !_named.Contains(property.Name);
     }
 
-    private static bool IsGiven(JsonPropertyInfo property) => property.IsRequired || property.AssociatedParameter is { IsMemberInitializer: false };
-
-    private static bool IsSame(JsonElement value, JsonElement usual)
+    private static string NameAt(ref Utf8JsonReader reader)
     {
         try
         {
-            return JsonElement.DeepEquals(value, usual);
+            return reader.GetString()!;
         }
-        catch (ArgumentOutOfRangeException)
+        catch (InvalidOperationException)
         {
-            // A JsonElement may hold a number whose exponent is too long to compare.
-            return false;
-        }
-    }
-
-    /// <summary>Only running an initializer shows its value. Undefined: the type refuses to be made so.</summary>
-    [SuppressMessage("Design", "CA1031", Justification = "The constructors of the application's messages may throw anything.")]
-    private JsonElement WithoutOptionalProperties()
-    {
-        var given = new ArrayBufferWriter<byte>();
-        using (var writer = new Utf8JsonWriter(given))
-        {
-            writer.WriteStartObject();
-            foreach (JsonProperty member in owner.EnumerateObject().Where(member => PropertyOf(member) is { } property && IsGiven(property)))
-                member.WriteTo(writer);
-            writer.WriteEndObject();
-        }
-
-        try
-        {
-            byte[] bare = JsonSerializer.SerializeToUtf8Bytes(JsonSerializer.Deserialize(given.WrittenSpan, exact.GetTypeInfo(type.Type)), type);
-            return JsonElement.Parse(bare, new JsonDocumentOptions { MaxDepth = RoundTrip.DepthMax });
-        }
-        catch (Exception unfit) when (unfit is not OutOfMemoryException)
-        {
-            return default;
+            // The key of a dictionary may be no valid Unicode. No property has such a name.
+            return "";
         }
     }
 }

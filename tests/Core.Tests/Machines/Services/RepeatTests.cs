@@ -12,7 +12,7 @@ public sealed partial class RepeatTests
     [Theory]
     [InlineData("{'Amount':1.0,'Text':'a'}", "{'Text':'\\u0061','Amount':1.00}")]
     [InlineData("{'Amount':100}", "{'Amount':1e2}")]
-    [InlineData("{}", "{'Amount':-0.00,'Priority':5,'Note':null}")]
+    [InlineData("{}", "{'Amount':-0.00,'Note':null}")]
     [InlineData("{'Prices':{'a':1,'b':2.50}}", "{'Prices':{'b':2.5,'a':1}}")]
     [InlineData("{'Sorted':{'a':1.0,'b':2}}", "{'Sorted':{'b':2,'a':1}}")]
     [InlineData("{'Tags':['a','b']}", "{'Tags':['b','a']}")]
@@ -47,6 +47,19 @@ public sealed partial class RepeatTests
     {
         var till = new LoneService(new Till<Pay>());
         Assert.Equal([ServiceStatus.Ok, ServiceStatus.KeyReused], [till.Send("Pay", first, "k").Status, till.Send("Pay", other, "k").Status]);
+    }
+
+    [Fact]
+    public void Replicas_remember_the_same_whatever_an_initializer_gives_on_each()
+    {
+        LoneService[] replicas = [.. Enumerable.Range(0, 8).Select(_ => new LoneService(new Till<MarkedBuy>()))];
+        for (int first = 0; first < replicas.Length; first++)
+        {
+            MarkedBuy.NextMark = first;
+            replicas[first].Send("Buy", "{'Mark':7}", "k");
+        }
+
+        Assert.All(replicas, replica => Assert.Equal(replicas[0].Snapshot(), replica.Snapshot()));
     }
 
     [Theory]
@@ -113,6 +126,15 @@ public sealed partial class RepeatTests
     private sealed record Card(DateTimeOffset? Until = null) : Means;
 
     private sealed record Cash : Means;
+
+    /// <summary>Its caller's process gives it a new mark each time.</summary>
+    [MessageName("Buy")]
+    private sealed record MarkedBuy : ICommand<int>
+    {
+        public int Mark { get; init; } = NextMark++;
+
+        public static int NextMark { get; set; }
+    }
 
     [MessageName("Buy")]
     private sealed record OldBuy(string Item, int Count) : ICommand<int>;
