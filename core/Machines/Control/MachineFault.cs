@@ -70,8 +70,8 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
         HaltKind.Command =>
             $"Mend the application's code and restart it, or leave the command out on all nodes: `dengine machine skip {name} {Index}` (SkipCommandAsync).",
         HaltKind.Differs when Cause.StartsWith(OfRestore, StringComparison.Ordinal) =>
-            "Nothing is lost: start the first release that had that version, or restore a point behind the next full backup. "
-            + $"To go on with the state that `dengine machine show {name}` prints: `dengine machine adopt {name} {node.Value}` (AdoptStateAsync).",
+            "Nothing is lost: restore a point behind the next full backup, or, unless the cause is a raise or an adoption, start the first release that had that version. "
+            + $"To go on with what this code makes of all restored commands, and check that yourself: `dengine machine adopt {name} {node.Value}` (AdoptStateAsync).",
         HaltKind.Differs => $"{WhereToLook} The node takes the state from a member that runs. If it halts again, roll its code back before you stop "
             + $"another node. Only if no member runs, and this code is right, give its state to all: `dengine machine adopt {name} {node.Value}` (AdoptStateAsync).",
         HaltKind.Save => "Its commands are kept. Mend the application's code and restart it.",

@@ -14,7 +14,7 @@ internal sealed class SharedEventReads
     /// <summary>By service, while a request is under way.</summary>
     private readonly Dictionary<string, Wait> _waits = [];
 
-    /// <summary>Two queues, so that readers at the present never wait behind those that read the past.</summary>
+    /// <summary>Two queues, so that a reader that has caught up never waits behind those that read the past. A new reader counts as one of those.</summary>
     private readonly EventQueues _recent = new(), _behind = new();
 
     /// <summary>A page that <see cref="EventPage.Serves"/> a position. It may begin before that position, and may be empty.</summary>
