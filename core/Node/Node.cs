@@ -125,9 +125,9 @@ public sealed partial class Node
             var writer = new ArchiveWriter(_raft, _applier, archive, _options.Archive)
             {
                 Store = _storeKeeper?.Store,
-                Machines = Machines,
+                Runs = new RunSchedule(_raft, _applier, _options.Archive, _options.DigestSpacing),
+                Fulls = new FullSchedule(_raft, _applier, Machines, _options.Archive),
                 Capture = Capture,
-                DigestSpacing = _options.DigestSpacing,
             };
             Archive = new ArchiveKeeper(_raft, writer, _sender, _options.Archive, _options.Snapshots, now);
         }

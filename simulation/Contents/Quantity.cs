@@ -243,4 +243,10 @@ internal enum Quantity : byte
 
     /// <summary>Full backups that were deleted from the archive for their age.</summary>
     ExpiredBackups,
+
+    /// <summary>Merged files for which runs were deleted.</summary>
+    ArchiveMerges,
+
+    /// <summary>Full backups that were kept without their log.</summary>
+    MonthlyBackups,
 }

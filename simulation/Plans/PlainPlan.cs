@@ -13,9 +13,12 @@ internal static class PlainPlan
     public static ArchiveOptions Archive { get; } = new()
     {
         RunInterval = TimeSpan.FromMilliseconds(50),
+        IdleRunInterval = TimeSpan.Zero,
         FullInterval = TimeSpan.FromHours(1),
         BytesBetweenFullsMin = 1_000_000_000,
         Period = TimeSpan.Zero,
+        FilesPerMerge = 0,
+        SurveyInterval = TimeSpan.FromMinutes(10),
         Pause = TimeSpan.FromMilliseconds(100),
     };
 

@@ -41,6 +41,8 @@ public sealed class PurityTests
 
     private const string OfPages = "callers' threads read pages and fill the cache, while the snapshots' thread moves and deletes them";
 
+    private const string OfMerges = "the archive's merged files: a function from bytes to bytes";
+
     private const string OfRealDisk = "RealDisk alone, which SourceTests holds to its files";
 
     [Fact]
@@ -67,6 +69,8 @@ public sealed class PurityTests
     public void Storage_is_pure_but_for_the_real_disk() => MustBePure(
         "DEngine.Storage",
         new Excepted("System.DateTimeOffset", "RawNodeOptions: the host hands in its wall clock; and the dates in an archive, which come from the log"),
+        new Excepted("System.IO.Compression.BrotliDecoder", OfMerges),
+        new Excepted("System.IO.Compression.BrotliEncoder", OfMerges),
         new Excepted("System.IO.Directory", OfRealDisk),
         new Excepted("System.IO.DirectoryInfo", OfRealDisk),
         new Excepted("System.IO.DirectoryNotFoundException", OfRealDisk),

@@ -118,6 +118,7 @@ internal sealed partial class Replica
         Publish(set.PublishedIndex);
         if (!IsRunning) return;
         WantsSnapshot = true;
+        if (RedefinedIndex > 0) RedefinedIndex = Math.Max(RedefinedIndex, set.PublishedIndex);
         code!.OnReplaced();
         OnRunning(set.PublishedIndex);
     }

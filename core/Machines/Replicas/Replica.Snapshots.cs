@@ -76,6 +76,7 @@ internal sealed partial class Replica
         DropOffer();
         (_journalAfter, _replies, _adoptedAt) = (index, part?.Header.Replies ?? 0, 0);
         (_image, _fetched, _job, _saving, _wantsRebuild) = (null, null, null, null, false);
+        RedefinedIndex = Record.IsUsed ? index : 0;
         code?.Bytes = part?.Bytes ?? 0;
         if (HaltsForChangedDefault(index) || (part is not null && HaltsAsOutdated(Record.Code.Version, index)))
         {

@@ -54,6 +54,11 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
     /// <summary>The node should write a snapshot, so that no restart takes the old steps again.</summary>
     public bool WantsSnapshot { get; set; }
 
+    /// <summary>
+    /// No raise, skip or adoption is known to have taken effect after this entry. A snapshot does not say whether one lies within it, so its end counts as one.
+    /// </summary>
+    public long RedefinedIndex { get; private set; }
+
     /// <summary>While it is halted, they end with the last command that it has executed.</summary>
     public RecentCommands Recent { get; } = new();
 
@@ -70,6 +75,8 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
     {
         long newest = _journal.Count > 0 ? _journal[^1].Index : _journalAfter;
         Invariant.Holds(step.Index >= newest && step.Index > _journalAfter, "a replica's journal is in the order of the log (U8)", step.Index, newest);
+
+        if (step.Kind is StepKind.Version or StepKind.Skip or StepKind.Adopt) RedefinedIndex = step.Index;
 
         // The bytes are part of a frame of many entries, which a long journal must not keep alive.
         _journal.Add(IsRunning ? step : step with { Bytes = step.Bytes.ToArray() });

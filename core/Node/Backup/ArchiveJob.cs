@@ -46,7 +46,9 @@ internal abstract class ArchiveJob
 
         public ulong Digest => digest;
 
-        public long Bytes { get; set; }
+        public long LastIndex { get; } = previous.Index + entries.Count;
+
+        public LoggedRun Written { get; set; }
     }
 
     /// <summary>Records that entries were dropped before they were archived.</summary>
@@ -62,6 +64,23 @@ internal abstract class ArchiveJob
         public SnapshotCapture Capture => capture;
 
         public long Bytes { get; set; }
+    }
+
+    /// <summary>Writes consecutive files as one of a higher tier, unless the only source is such a file. It reads that back, and deletes the replaced files.</summary>
+    internal sealed class Merge(ArchiveHistory history, IReadOnlyList<LoggedRun> sources, int tier, IReadOnlyList<LoggedRun> replaced) : ArchiveJob
+    {
+        public ArchiveHistory History => history;
+
+        public IReadOnlyList<LoggedRun> Sources => sources;
+
+        public int Tier => tier;
+
+        public IReadOnlyList<LoggedRun> Replaced => replaced;
+
+        /// <summary>Set when it has been read back, also if the deletion then fails.</summary>
+        public LoggedRun? Merged { get; set; }
+
+        public bool IsFileMissing { get; set; }
     }
 
     /// <summary>Lists the files of one cluster, and finds those that no point within the period before <paramref name="now"/> needs.</summary>
@@ -80,7 +99,12 @@ internal abstract class ArchiveJob
 
         public TimeSpan Period => period;
 
+        public MonthlyRetention Monthly { get; init; }
+
         public IReadOnlyList<SurveyedHistory> Histories { get; set; } = [];
+
+        /// <summary>How many were listed.</summary>
+        public long Files { get; set; }
 
         /// <summary>The job that deletes what has expired; null: nothing has.</summary>
         public Prune? Expired { get; set; }
@@ -93,6 +117,9 @@ internal abstract class ArchiveJob
 
         public IReadOnlyList<(ArchiveHistory History, long LastIndex)> Logs => logs;
 
+        /// <summary>The empty files that say which backups stay without their log. They are written before that log is deleted.</summary>
+        public IReadOnlyList<string> Marks { get; init; } = [];
+
         public long Deleted { get; set; }
     }
 }
@@ -104,5 +131,6 @@ internal readonly record struct ArchiveTip(ArchiveHistory History, ArchivePoint 
 /// <param name="Tip">Where its runs and gaps end, or its first backup if that is later.</param>
 /// <param name="RestorableIndex">The last entry that can be restored; 0: it has no full backup.</param>
 /// <param name="NewestFull">The point of that backup.</param>
-/// <param name="BytesSinceFull">Of the runs behind it.</param>
-internal readonly record struct SurveyedHistory(ArchiveTip Tip, long RestorableIndex, ArchivePoint NewestFull, long BytesSinceFull);
+/// <param name="BytesSinceFull">Of the runs behind it, before compression.</param>
+/// <param name="RunsSinceFull">Those runs.</param>
+internal readonly record struct SurveyedHistory(ArchiveTip Tip, long RestorableIndex, ArchivePoint NewestFull, long BytesSinceFull, IReadOnlyList<LoggedRun> RunsSinceFull);

@@ -23,6 +23,9 @@ internal sealed class ArchiveKeeper(RaftNode raft, ArchiveWriter writer, Message
     /// <summary>The entry by whose stamp the age is measured; null: none waits, or none is known.</summary>
     private (long Index, TimeSpan Stamp)? _waiting;
 
+    /// <summary>The last write when the archive last had all writes, and the idle entries that followed it.</summary>
+    private (long WriteIndex, long AppliedIndex) _idle;
+
     /// <summary>Since when the archive alone keeps entries in the log; null: it keeps none.</summary>
     private TimeSpan? _holdingSince;
     private ArchiveNotice _told;
@@ -35,6 +38,9 @@ internal sealed class ArchiveKeeper(RaftNode raft, ArchiveWriter writer, Message
 
     /// <inheritdoc cref="ArchiveProgress.RestorableIndex"/>
     public long RestorableIndex => _progress.RestorableIndex;
+
+    /// <summary>As of the last pass: the last write, if the archive is not known to have it and no other node leads; else 0.</summary>
+    public long UnarchivedIndex { get; private set; }
 
     public void OnNotice(NodeId from, in ArchiveNotice notice)
     {
@@ -53,7 +59,9 @@ internal sealed class ArchiveKeeper(RaftNode raft, ArchiveWriter writer, Message
         // After an accepted loss the same indexes stand for other entries.
         if (_progress.Tip is { } known && !known.History.IsOf(raft.MembershipAt(appliedIndex).History)) (_progress.Tip, _progress.RestorableIndex) = (null, 0);
         if (writer.Tick(isTrusted, now) && _progress.Tip is { } tip) Tell(new ArchiveNotice(raft.Term, tip.History, tip.Point, RestorableIndex), now);
-        if (RestorableIndex >= appliedIndex) (_restorableAt, _waiting) = (now, null);
+        long lastWrite = writer.LastWrite.Index;
+        UnarchivedIndex = RestorableIndex < lastWrite && writer.IsResponsible ? lastWrite : 0;
+        if (RestorableIndex >= lastWrite) (_restorableAt, _waiting, _idle) = (now, null, (lastWrite, appliedIndex));
         else if (RestorableIndex > 0) DateOldestWrite(now);
         Age = now > _restorableAt ? now - _restorableAt : TimeSpan.Zero;
     }
@@ -87,7 +95,7 @@ internal sealed class ArchiveKeeper(RaftNode raft, ArchiveWriter writer, Message
     private void DateOldestWrite(TimeSpan now)
     {
         RaftLog log = raft.Log;
-        long oldest = RestorableIndex + 1;
+        long oldest = Math.Max(RestorableIndex, RestorableIndex >= _idle.WriteIndex ? _idle.AppliedIndex : 0) + 1;
         if (oldest >= log.FirstIndex && oldest != _waiting?.Index) (_restorableAt, _waiting) = (now, (oldest, log[oldest].Stamp.Time));
 
         // An entry that left the log before it was dated is at least as old as the first one that is left.

@@ -1,79 +1,88 @@
-using DEngine.Core.Log;
-using DEngine.Core.Nodes.Machines;
 using DEngine.Core.Raft;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Archive;
 using DEngine.Protocol.Identity;
-using DEngine.Protocol.Log;
 
 namespace DEngine.Core.Archive;
 
 /// <summary>
-/// Decides what a leader writes to the archive. Runs of applied entries follow each other from the tip on (B1). Beside them, one long job at a time lists the
-/// archive, deletes expired files, or writes a full backup. A deposed leader's jobs may still finish: what they write is true as well.
+/// Decides what a node writes to the archive. A leader's runs of applied entries follow each other from the tip on (B1). Beside them, one long job at a time lists
+/// the archive, deletes expired files, writes a full backup, or merges runs. Applied entries are true whichever node writes them. So a deposed leader's jobs may
+/// finish, and any node may write a full backup that it is asked for, or its last runs before it stops.
 /// </summary>
 internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort port, ArchiveOptions options)
 {
-    /// <summary>Runs of so many times the state's size call for a full backup.</summary>
-    private const int RunBytesPerStateByte = 4;
-
-    /// <summary>After a long job has failed, the next waits so many times as long as that one took, so that a failing archive costs the node little.</summary>
+    /// <summary>After a full backup has failed, the next waits so many times as long as that one took, so that a failing archive costs the node little.</summary>
     private const int PausePerFailure = 4;
 
-    /// <summary>Measuring the entries that wait walks over them, so it happens only so many times in a run's interval.</summary>
-    private const int LooksPerInterval = 50;
-
-    private readonly List<Entry> _entries = [];
-    private ArchiveJob? _short;
+    private readonly MergePlanner _merges = new(options);
+    private ArchiveJob.Advance? _short;
     private ArchiveJob? _long;
-    private TimeSpan _lookAt;
-    private TimeSpan _runAt;
     private TimeSpan _longAt;
     private TimeSpan _surveyAt;
+    private TimeSpan _mergeAt;
     private long _term;
-    private bool _isFailing;
+    private bool _isTrusted;
+    private bool _isLeaving;
+    private bool _areRunsFailing;
+    private bool _areFullsFailing;
 
-    /// <summary>This term's leader has listed the archive, so the four fields below are known.</summary>
+    /// <summary>This term's leader has listed the archive, so <see cref="Fulls"/> and the fields below are known.</summary>
     private bool _hasSurveyed;
-
-    /// <summary>The newest full backup, if the runs reach from it to the tip; null: one is needed.</summary>
-    private ArchivePoint? _full;
-    private long _bytesSinceFull;
     private long _gapEnd;
     private ArchiveJob.Prune? _expired;
+
+    /// <summary>A new history, and where the one before it ends. The gap between them is its first file.</summary>
+    private ArchiveTip? _opening;
+
+    /// <summary>When the first listing began that no successful one has followed; null: there is none.</summary>
+    private TimeSpan? _surveyTriedAt;
 
     /// <summary>What views had retained on disk when the running backup began; null: none runs, or it has been abandoned.</summary>
     private long? _retainedAtCapture;
 
     public ArchiveProgress Progress { get; } = new();
 
+    public LastWrite LastWrite { get; } = new();
+
+    public required RunSchedule Runs { private get; init; }
+
+    public required FullSchedule Fulls { private get; init; }
+
     /// <summary>Null: the node has no key-value store.</summary>
     public required IStore? Store { private get; init; }
-
-    /// <summary>Null: the node has no named state machines.</summary>
-    public required MachineKeeper? Machines { private get; init; }
 
     /// <summary>Captures the applied state for a backup.</summary>
     public required Func<SnapshotCapture> Capture { private get; init; }
 
-    /// <summary>The distance of the entries whose digests the applier remembers longest.</summary>
-    public required int DigestSpacing { private get; init; }
-
     /// <summary>Gaps that this node has recorded.</summary>
     public long Gaps { get; private set; }
 
-    /// <summary>Jobs of this node that have failed.</summary>
+    /// <summary>Jobs of this node that have failed. Merges do not count, because the archive is whole without them.</summary>
     public long Failures { get; private set; }
 
-    /// <summary>A restore keeps the commands to state machines in memory, so a cluster that has any takes its backups sooner.</summary>
-    private long BytesBetweenFullsMin => options.BytesBetweenFullsMin / (Machines is { Set.Replicas.IsEmpty: false } ? 16 : 1);
+    /// <summary>As of the last pass.</summary>
+    public ArchiveDuties Duties { get; private set; }
+
+    public bool IsFullDue => IsWriting && Fulls.DueSince is not null;
+
+    /// <summary>A long job is under way.</summary>
+    public bool IsBusy => _long is not null;
+
+    /// <summary>No other node is known that would archive what this one has applied.</summary>
+    public bool IsResponsible => (raft.IsLeader || raft.Leader.IsNone) && HasDates;
 
     private bool IsWriting => raft.IsLeader && raft.Term == _term;
 
+    private bool HasDates => applier.Level >= options.LevelMin && applier.DateMs != 0 && History.IsFormed && !applier.LacksData;
+
     /// <summary>The leader's first entry names its branch, so the applied entries are then of the log's present history.</summary>
-    private bool MayWrite => raft.IsLeader && applier.Applied.Term == raft.Term && applier.Level >= FeatureLevel.Fourth && applier.DateMs != 0 && History.IsFormed;
+    private bool MayWrite => raft.IsLeader && applier.Applied.Term == raft.Term && HasDates;
+
+    /// <summary>The tip, if this node may go on from it without being the writer.</summary>
+    private ArchiveTip? OwnTip => _isTrusted && HasDates && Progress.Tip is { } tip && !IsForeign(tip.Point) ? tip : null;
 
     private HistoryId History => raft.MembershipAt(applier.AppliedIndex).History;
 
@@ -83,31 +92,63 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
     /// <returns>Whether this node is the one that writes the archive.</returns>
     public bool Tick(bool isTrusted, TimeSpan now)
     {
+        (_isTrusted, Duties) = (isTrusted, default);
+        LastWrite.Follow(raft.Log, applier.AppliedIndex);
         AbandonFullIfInTheWay();
-        if (!isTrusted || !MayWrite) return false;
+        if (!isTrusted || !MayWrite)
+        {
+            if (_isLeaving && _short is null && IsResponsible && OwnTip is { } known && Runs.TryLook(now)) Advance(known, mayRecordGap: false, now);
+            return false;
+        }
+
         if (_term != raft.Term) BeginTerm(now);
-        if (_short is null && now >= _lookAt && Progress.Tip is { } tip) Advance(tip, now);
+        if (_hasSurveyed) Fulls.Tick(LastWrite.Index, now);
+        if (_short is null && (Progress.Tip ?? _opening) is { } tip && Runs.TryLook(now)) Advance(tip, _hasSurveyed, now);
         if (_long is null && now >= _longAt) BeginLongJob(now);
+        if (_long is null && now >= _mergeAt && _hasSurveyed && applier.Level >= FeatureLevel.Fifth && Progress.Tip is { History: var history }
+            && _merges.Plan(history, now) is { } merge)
+            Submit(merge, now);
+        Duties = new ArchiveDuties(Fulls.Newest?.DateMs is { } dateMs ? TimeSpan.FromMilliseconds(Math.Max(0, PresentAt(now).DateMs - dateMs)) : null,
+            (now - Fulls.DueSince) ?? default, (now - _surveyTriedAt) ?? default);
         return true;
     }
 
     /// <summary>Has the waiting entries written without waiting for the interval, for a node that is about to stop.</summary>
-    /// <returns>Whether waiting can still bring an entry up to that index into the archive.</returns>
+    /// <returns>Whether waiting can still bring an entry up to that index into the archive, or a backup that a state machine needs.</returns>
     public bool Hurry(long index, TimeSpan now)
     {
-        _runAt = _lookAt = now;
-        return MayWrite && Progress.RestorableIndex < index;
+        _isLeaving = true;
+        Runs.RunAt(now);
+        if (MayWrite) return Progress.RestorableIndex < index || Fulls.IsOwedToMachines;
+        return IsResponsible && OwnTip?.Point.Index is { } tip && tip < index && tip >= raft.Log.Base.Index;
     }
+
+    /// <summary>Begins a full backup that an operator has asked for.</summary>
+    /// <returns>Null: not yet; ask again.</returns>
+    public ArchiveJob.Full? TryBeginFull(TimeSpan now)
+    {
+        _mergeAt = now + options.Pause;
+        bool isKnown = !raft.IsLeader || (IsWriting && _hasSurveyed);
+        return _long is null && isKnown && applier.CanCapture && OwnTip is { } tip ? BeginFull(tip.History, now) : null;
+    }
+
+    /// <summary>Whether a job has not come back yet.</summary>
+    public bool IsUnderWay(ArchiveJob job) => job == _long || job == _short;
 
     public void OnDone(ArchiveJob job, TimeSpan now)
     {
         if (job.IsLong) (_long, _retainedAtCapture) = (null, null);
         else _short = null;
-        if (job is ArchiveJob.Run) _entries.Clear();
-        if (job.Failure is not null) Failures++;
-        if (!IsWriting || job.Begun.Term != _term) return;
-        if (job is { Failure: null } and (ArchiveJob.Advance or ArchiveJob.Full)) _isFailing = false;
-        if (job.Failure is not null) OnFailed(job, now);
+        if (job is ArchiveJob.Run) Runs.OnRunEnded();
+        if (job is { Failure: not null } and not ArchiveJob.Merge) Failures++;
+        if (!IsWriting || job.Begun.Term != _term)
+        {
+            if (_isLeaving && job is ArchiveJob.Run last) OnLastRun(last, now);
+            return;
+        }
+
+        if (job is ArchiveJob.Merge merge) OnMerged(merge, now);
+        else if (job.Failure is not null) OnFailed(job, now);
         else if (job is ArchiveJob.Advance advance) OnAdvanced(advance, now);
         else if (job is ArchiveJob.Full full) OnFullWritten(full, now);
         else if (job is ArchiveJob.Survey survey) OnSurveyed(survey, now);
@@ -115,43 +156,44 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
 
     private void BeginTerm(TimeSpan now)
     {
-        (_term, _hasSurveyed, _full, _gapEnd, _expired) = (raft.Term, false, null, 0, null);
-        _lookAt = _runAt = _longAt = _surveyAt = now;
+        (_term, _hasSurveyed, _gapEnd, _expired, _opening, _surveyTriedAt) = (raft.Term, false, 0, null, null, null);
+        _longAt = _surveyAt = now;
+        Runs.RunAt(now);
+        Fulls.BeginTerm();
+        _merges.BeginTerm();
         if (Progress.Tip is { } told && IsForeign(told.Point)) (Progress.Tip, Progress.RestorableIndex) = (null, 0);
     }
 
-    private void Advance(ArchiveTip tip, TimeSpan now)
+    private ArchivePoint PresentAt(TimeSpan now)
     {
-        _lookAt = now + (options.RunIntervalOnShortDisk / LooksPerInterval);
-        if (raft.IsRoomShort && _runAt > now + options.RunIntervalOnShortDisk) _runAt = now + options.RunIntervalOnShortDisk;
-        RaftLog log = raft.Log;
-        long first = tip.Point.Index + 1;
-        if (first > applier.AppliedIndex) return;
-        if (first < log.FirstIndex)
-        {
-            // The listing may show that the last leader came further than it has told.
-            if (_hasSurveyed) Submit(new ArchiveJob.Gap(tip.History, tip.Point) { Last = Applied }, now);
-            return;
-        }
+        TimeSpan time = raft.ClusterTimeAt(now);
+        return Applied with { Time = time, DateMs = applier.Date!.Value.DateMsAt(time) };
+    }
 
-        long last = first - 1 + log.CountFitting(first, (int)(applier.AppliedIndex - tip.Point.Index), options.RunBytesMax, out long bytes);
-        bool isCut = last < applier.AppliedIndex;
-        if (now < _runAt && !isCut && bytes < options.RunBytesMax / 2) return;
-        if (isCut && last - (last % DigestSpacing) >= first) last -= last % DigestSpacing;
-        log.Range(first, (int)(last - tip.Point.Index), out ReadOnlySpan<Entry> front, out ReadOnlySpan<Entry> back);
-        _entries.AddRange(front);
-        _entries.AddRange(back);
-        _runAt = isCut ? now : now + options.RunInterval;
-        Submit(new ArchiveJob.Run(tip.History, tip.Point, _entries, applier.TryGetDigest(last, out ulong digest) ? digest : 0), now);
+    /// <param name="tip">Where the runs go on.</param>
+    /// <param name="mayRecordGap">Only after a listing, which may show that the last leader came further than it has told.</param>
+    /// <param name="now">The instant of the pass.</param>
+    private void Advance(ArchiveTip tip, bool mayRecordGap, TimeSpan now)
+    {
+        long index = tip.Point.Index;
+        if (index >= applier.AppliedIndex) return;
+        if (index < raft.Log.Base.Index)
+        {
+            if (mayRecordGap) Submit(new ArchiveJob.Gap(tip.History, tip.Point) { Last = Applied }, now);
+        }
+        else if (Runs.Cut(tip, isIdle: index >= LastWrite.Index && index >= Fulls.Newest?.Index, now) is { } run)
+        {
+            Submit(run, now);
+        }
     }
 
     private void BeginLongJob(TimeSpan now)
     {
         if (now >= _surveyAt)
         {
-            TimeSpan time = raft.ClusterTimeAt(now);
-            ArchivePoint present = Applied with { Time = time, DateMs = applier.Date!.Value.DateMsAt(time) };
-            Submit(new ArchiveJob.Survey(History.Root, Progress.Tip, present, options.Period) { RestorableIndex = Progress.RestorableIndex }, now);
+            _surveyTriedAt ??= now;
+            MonthlyRetention monthly = applier.Level >= FeatureLevel.Fifth ? options.Monthly : default;
+            Submit(new ArchiveJob.Survey(History.Root, Progress.Tip, PresentAt(now), options.Period) { RestorableIndex = Progress.RestorableIndex, Monthly = monthly }, now);
         }
         else if (_expired is not null)
         {
@@ -159,19 +201,21 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
             Submit(_expired, now);
             _expired = null;
         }
-        else if (Progress.Tip is { } tip && IsFullDue() && applier.CanCapture)
+        else if (Progress.Tip is { } tip && IsFullDue && applier.CanCapture)
         {
-            _retainedAtCapture = Store?.Views.RetiredDiskBytes;
-            SnapshotCapture capture = Capture();
-            capture.ArchivedMembers = raft.MembershipAt(applier.AppliedIndex);
-            Submit(new ArchiveJob.Full(tip.History, Applied, capture), now);
+            _ = BeginFull(tip.History, now);
         }
     }
 
-    /// <summary>An idle cluster takes none: its last backup still has its state. Elapsed time pauses while a cluster is down, and the date may step back, so either counts.</summary>
-    private bool IsFullDue() => _full is not { } full || (applier.AppliedIndex > full.Index
-        && (applier.Time - full.Time >= options.FullInterval || applier.DateMs - full.DateMs >= options.FullInterval.TotalMilliseconds
-            || _bytesSinceFull > Math.Max(BytesBetweenFullsMin, RunBytesPerStateByte * (raft.StateBytes + (Machines?.LargestBytes ?? 0)))));
+    private ArchiveJob.Full BeginFull(ArchiveHistory history, TimeSpan now)
+    {
+        _retainedAtCapture = Store?.Views.RetiredDiskBytes;
+        SnapshotCapture capture = Capture();
+        capture.ArchivedMembers = raft.MembershipAt(applier.AppliedIndex);
+        var full = new ArchiveJob.Full(history, Applied, capture);
+        Submit(full, now);
+        return full;
+    }
 
     /// <summary>A backup keeps the pages that die while it is written. A slow archive must not fill the node's disk with them (B3).</summary>
     private void AbandonFullIfInTheWay()
@@ -184,65 +228,120 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
     private void Submit(ArchiveJob job, TimeSpan now)
     {
         job.Begun = (_term, now);
-        if (job.IsLong) _long = job;
-        else _short = job;
+        if (job is ArchiveJob.Advance advance) _short = advance;
+        else _long = job;
         port.Submit(job);
     }
+
+    private void SurveyBy(TimeSpan instant) => _surveyAt = instant < _surveyAt ? instant : _surveyAt;
 
     private void OnFailed(ArchiveJob job, TimeSpan now)
     {
         // A listing costs the node nothing, and runs may be waiting for it.
         if (job is ArchiveJob.Full) _longAt = now + options.Pause + ((now - job.Begun.At) * PausePerFailure);
         else if (job.IsLong) _longAt = now + options.Pause;
-        else _lookAt = _runAt = now + options.Pause;
+        else Runs.RunAt(now + options.Pause);
 
         // Whatever has made a write fail may have taken files along. One listing for each series of failures finds that out.
-        if (job is not (ArchiveJob.Advance or ArchiveJob.Full) || _isFailing) return;
-        (_isFailing, _surveyAt) = (true, now);
+        if (job is ArchiveJob.Advance ? !_areRunsFailing : job is ArchiveJob.Full && !_areFullsFailing) SurveyBy(now);
+        _areRunsFailing |= job is ArchiveJob.Advance;
+        _areFullsFailing |= job is ArchiveJob.Full;
     }
 
     private void OnAdvanced(ArchiveJob.Advance job, TimeSpan now)
     {
-        if (Progress.Tip is not { } tip || tip.History != job.History || tip.Point.Index >= job.Last.Index) return;
-        Progress.Tip = tip with { Point = job.Last };
-        _lookAt = now;
-        if (job is ArchiveJob.Run run) _bytesSinceFull += run.Bytes;
-        else (_gapEnd, Gaps) = (job.Last.Index, Gaps + 1);
-        if (_full?.Index < _gapEnd) _full = null;
-        if (_full is not null) OnRestorable(job.Last.Index);
+        _areRunsFailing = false;
+        if (job is ArchiveJob.Gap) Gaps++;
+        if ((Progress.Tip ?? _opening) is not { } tip || tip.History != job.History || tip.Point.Index >= job.Last.Index) return;
+        (Progress.Tip, _opening) = (tip with { Point = job.Last }, null);
+        Runs.LookAt(now);
+        if (job is ArchiveJob.Run run)
+        {
+            Fulls.OnRun(run.Written.Bytes);
+            if (applier.Level >= FeatureLevel.Fifth) _merges.Add(run.Written);
+        }
+        else
+        {
+            _gapEnd = job.Last.Index;
+        }
+
+        if (Fulls.Newest?.Index < _gapEnd) Fulls.OnHole();
+        if (Fulls.Newest is not null) OnRestorable(job.Last.Index);
+    }
+
+    /// <summary>A node that does not lead has listed nothing, so it relies on what the last leader has told it.</summary>
+    private void OnLastRun(ArchiveJob.Run job, TimeSpan now)
+    {
+        if (job.Failure is not null) Runs.RunAt(now + options.Pause);
+        if (job.Failure is not null || Progress.Tip != new ArchiveTip(job.History, job.Previous)) return;
+        if (Progress.RestorableIndex >= job.Previous.Index) OnRestorable(job.Last.Index);
+        Progress.Tip = new ArchiveTip(job.History, job.Last);
     }
 
     private void OnFullWritten(ArchiveJob.Full job, TimeSpan now)
     {
+        _areFullsFailing = false;
         OnRestorable(job.Point.Index);
         if (job.Point.Index < _gapEnd) return;
-        (_full, _bytesSinceFull) = (job.Point, 0);
+        Fulls.OnWritten(job.Point);
+        _merges.OnFull(job.Point.Index);
         OnRestorable(Progress.Tip!.Value.Point.Index);
 
         // Older files may have become needless, and they take space until they are deleted.
-        if (options.Period != TimeSpan.Zero && _surveyAt > now + options.RunInterval) _surveyAt = now + options.RunInterval;
+        if (options.Period != TimeSpan.Zero) SurveyBy(now + options.RunInterval);
+    }
+
+    private void OnMerged(ArchiveJob.Merge job, TimeSpan now)
+    {
+        _merges.OnDone(job, now);
+        if (job.IsFileMissing) SurveyBy(now);
     }
 
     private void OnSurveyed(ArchiveJob.Survey job, TimeSpan now)
     {
-        (_hasSurveyed, _surveyAt, _expired) = (true, now + options.SurveyInterval, job.Expired);
+        (_hasSurveyed, _surveyAt, _surveyTriedAt, _expired) = (true, now + options.SurveyIntervalAfter(job.Histories.Count, job.Files), null, job.Expired);
+        SurveyedHistory? found = FindLongest(
+            job, listed => Progress.Tip is { } known ? listed.History == known.History : listed.History.IsOf(History) && IsInLog(listed.Point));
+        if (found is { } other && IsForeign(other.Tip.Point)) (found, Progress.Tip) = (null, null);
+
+        // The listing may lack any run that this leader has written meanwhile, so it is judged only up to the tip before it, unless it shows another node's runs.
+        long judgedIndex = Math.Max(_gapEnd, job.Tip?.Point.Index ?? 0);
+        if (found is { Tip: var end } && !(Progress.Tip?.Point.Index >= end.Point.Index) && !(Progress.Tip is not null && IsBeingWritten(end)))
+            (Progress.Tip, judgedIndex) = (end, Math.Max(judgedIndex, end.Point.Index));
+        if (Progress.Tip is null) BeginHistory(job);
+        else _opening = null;
+
+        bool isWhole = found?.RestorableIndex >= judgedIndex;
+        if (isWhole) Fulls.OnListed(found!.Value.NewestFull, found.Value.BytesSinceFull);
+        else Fulls.OnHole();
+        _merges.OnListed(found?.RunsSinceFull ?? [], found is null ? long.MaxValue : job.Tip?.Point.Index ?? 0);
+        Progress.RestorableIndex = Math.Max(isWhole ? Progress.Tip!.Value.Point.Index : 0, found?.RestorableIndex ?? 0);
+    }
+
+    private bool IsBeingWritten(ArchiveTip end) => _short is ArchiveJob.Run run && run.Begun.Term == _term && run.LastIndex == end.Point.Index;
+
+    /// <summary>Only a log that provably continues a folder may add to it (B2). A node that was put back to an older image of its disk must not.</summary>
+    private void BeginHistory(ArchiveJob.Survey job)
+    {
+        if (_opening is not null) return;
+        var history = new ArchiveHistory(History.Root, History.Branch, (uint)applier.Digest);
+
+        // The log may just have dropped the end of the last history. The entries since are lost then, and a gap says so before anything else is written.
+        if (FindLongest(job, listed => listed.History.IsOf(History)) is { Tip.Point: var end } && end.Index < raft.Log.Base.Index && !IsForeign(end))
+            _opening = new ArchiveTip(history, end);
+        else
+            Progress.Tip = new ArchiveTip(history, Applied);
+    }
+
+    private static SurveyedHistory? FindLongest(ArchiveJob.Survey job, Func<ArchiveTip, bool> isWanted)
+    {
         SurveyedHistory? found = null;
         foreach (SurveyedHistory listed in job.Histories)
         {
-            bool isOwn = Progress.Tip is { } known ? listed.Tip.History == known.History : listed.Tip.History.IsOf(History) && IsInLog(listed.Tip.Point);
-            if (isOwn && !(found?.Tip.Point.Index >= listed.Tip.Point.Index)) found = listed;
+            if (isWanted(listed.Tip) && !(found?.Tip.Point.Index >= listed.Tip.Point.Index)) found = listed;
         }
 
-        if (found is { } other && IsForeign(other.Tip.Point)) (found, Progress.Tip) = (null, null);
-        if (found is { } own && !(Progress.Tip?.Point.Index >= own.Tip.Point.Index)) Progress.Tip = own.Tip;
-
-        // Only a log that provably continues a folder may add to it (B2). A node that was put back to an older image of its disk must not.
-        Progress.Tip ??= new ArchiveTip(new ArchiveHistory(History.Root, History.Branch, (uint)applier.Digest), Applied);
-
-        // Runs that were written during the listing may be missing from it. If it shows a hole among them, the price is one needless backup.
-        bool isWhole = found?.RestorableIndex >= Math.Max(_gapEnd, Math.Max(job.Tip?.Point.Index ?? 0, found?.Tip.Point.Index ?? 0));
-        (_full, _bytesSinceFull) = isWhole ? (found!.Value.NewestFull, found.Value.BytesSinceFull) : default((ArchivePoint?, long));
-        Progress.RestorableIndex = Math.Max(isWhole ? Progress.Tip.Value.Point.Index : 0, found?.RestorableIndex ?? 0);
+        return found;
     }
 
     private void OnRestorable(long index) => Progress.RestorableIndex = Math.Max(Progress.RestorableIndex, index);
@@ -253,3 +352,9 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
     /// <summary>Whether this log is known to differ at a point. Of an entry before its base it knows only that the term cannot be higher.</summary>
     private bool IsForeign(in ArchivePoint point) => point.Index >= raft.Log.Base.Index ? !IsInLog(point) : point.Position.Term > raft.Log.Base.Term;
 }
+
+/// <summary>How a leader keeps up with its long jobs. On another node all is default.</summary>
+/// <param name="FullAge">Of the newest full backup from which runs lead to the tip; null: none is known.</param>
+/// <param name="FullOverdue">How long a full backup has been due.</param>
+/// <param name="ListingOverdue">How long the leader has been trying to list the archive.</param>
+internal readonly record struct ArchiveDuties(TimeSpan? FullAge, TimeSpan FullOverdue, TimeSpan ListingOverdue);

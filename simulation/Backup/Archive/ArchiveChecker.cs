@@ -2,6 +2,7 @@ using DEngine.Core.Archive;
 using DEngine.Core.Nodes;
 using DEngine.Core.Raft;
 using DEngine.Protocol.Archive;
+using DEngine.Protocol.Log;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Answers;
@@ -27,7 +28,7 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
     private readonly HashSet<long> _forfeited = [];
     private readonly HashSet<ArchiveHistory> _histories = [];
 
-    /// <summary>What leaders have left out before a new history, because the entry behind the listed runs was forfeited. No file records such a gap.</summary>
+    /// <summary>What leaders have left out before a new history, because the entry behind the listed runs was forfeited.</summary>
     private readonly List<(long FirstIndex, long LastIndex)> _skipped = [];
     private List<Stretch> _present = [];
 
@@ -136,7 +137,9 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
             if (isHole && !isSkipped && !_forfeited.Contains(unlogged) && !gaps.Any(gap => _forfeited.Any(index => index >= gap.FirstIndex && index <= missing)))
                 throw new ViolationException($"ARC revisions {missing} to {stretch.FirstIndex - 1} were never archived, although no node had a reason to drop them");
             bool hasLaterRun = archive.Copy.Files.Any(file => file.Kind == ArchiveFileKind.Run && file.History == reached && file.FirstIndex > missing);
-            if (isHole && hasLaterRun && gaps.Length == 0)
+            bool isNewHistory = stretch.History != reached && (stretch.History.Root, stretch.History.Branch) == (reached.Root, reached.Branch);
+            bool hasOpeningGap = archive.Copy.Files.Any(file => file.Kind == ArchiveFileKind.Gap && file.History == stretch.History);
+            if (isHole && gaps.Length == 0 && (hasLaterRun || (isNewHistory && !hasOpeningGap)))
                 throw new ViolationException($"ARC revisions {missing} to {stretch.FirstIndex - 1} were never archived, and no gap says so");
             if (isHole) world.Contents.Add(Quantity.ArchiveGaps);
             if (stretch.LastIndexOn(world.States, world.Branches) is var last && last > reach) (reach, reached) = (last, stretch.History);
@@ -179,6 +182,9 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
         if (claimed > 0 && !_ever.Exists(stretch => stretch.Contains(claimed) && (claimed > applied || stretch.LastIndexOn(branch, world.Branches) >= claimed)))
             throw new ViolationException($"ARC {node.Id} says that revision {claimed} can be restored, which the archive has never been able to");
         long oldest = LastIndexOn(branch, _ever) + 1;
+
+        // Entries that only record elapsed time are no writes.
+        while (oldest > 1 && oldest <= applied && branch.EntryAt(oldest).Kind == EntryKind.Noop && branch.EntryAt(oldest).Term == branch.EntryAt(oldest - 1).Term) oldest++;
         if (oldest > applied || world.HasClockFault) return;
         TimeSpan least = branch.EntryAt(applied).Stamp.Time - branch.EntryAt(oldest).Stamp.Time;
         if (least > node.Now - seen.AppliedAt[(int)oldest - 1]) least = node.Now - seen.AppliedAt[(int)oldest - 1];

@@ -1,6 +1,9 @@
 using System.Buffers;
 using DEngine.Core.Replication;
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Named;
+using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
@@ -33,7 +36,7 @@ internal sealed class ArchiveJudge(SimulatedWorld world, RunPlan plan, Simulated
     public string FindLag(TimeSpan quiet)
     {
         // A backup that has failed late is followed by a pause of several times its duration.
-        TimeSpan patience = quiet + (archive.JobTimeMax * 6) + (plan.Node.Archive.RunInterval * 4);
+        TimeSpan patience = quiet + (archive.JobTimeMax * 6) + (plan.Node.Archive.RunInterval * 4) + plan.Node.Archive.IdleRunInterval;
         for (TimeSpan at = world.Queue.Now, end = at + patience; DescribeLag() is { } lag; world.RunUntil(at += plan.Node.Raft.HeartbeatInterval))
         {
             if (at > end) return $"LIVE {lag} after {patience.TotalSeconds:F3} s of quiet: {Phases.Describe(world)}";
@@ -43,6 +46,7 @@ internal sealed class ArchiveJudge(SimulatedWorld world, RunPlan plan, Simulated
         if (!IsWritten || world.Divergence.WrongCount > 0 || archive.Checker.LastRestorableIndex() < world.States.LastIndex) return "";
         archive.Checker.JudgeHoles();
         Within("the last point", JudgeLastPoint);
+        Within("the last point", JudgeLastCommands);
         return "";
     }
 
@@ -84,6 +88,8 @@ internal sealed class ArchiveJudge(SimulatedWorld world, RunPlan plan, Simulated
         return dates;
     }
 
+    private static Replica? ReplicaIn(IStateMachine machine) => (machine as IMachineSetHolder)?.Set.Find(OwnMachine.Name);
+
     private static FoundPoint? TryFind(PointFinder finder, RestorePoint point)
     {
         try
@@ -104,6 +110,7 @@ internal sealed class ArchiveJudge(SimulatedWorld world, RunPlan plan, Simulated
         long last = archive.Checker.LastRestorableIndex();
         if (last < world.States.LastIndex) return $"the archive ends at revision {last} of {world.States.LastIndex}";
         if (world.Nodes[leader].Node!.Archive!.Writer.Progress.Tip?.Point.Index < last) return $"the runs do not reach the backup of revision {last}";
+        if (world.Nodes[leader].Node!.Archive!.Writer.IsFullDue) return "a full backup is due";
         foreach (SimulatedNode node in world.Nodes)
         {
             if (!world.TakesPart(node) || node.IsWitness || world.Network.IsCut(leader, node.Position) || node.Node?.Archive is not { } keeper) continue;
@@ -127,6 +134,24 @@ internal sealed class ArchiveJudge(SimulatedWorld world, RunPlan plan, Simulated
             throw new ViolationException($"it is {point}, and the cluster is at {world.States.Last}");
     }
 
+    /// <summary>Later code need not repeat what came before a raise, a skip or an adoption, so the last point is restored without one (B6).</summary>
+    private void JudgeLastCommands()
+    {
+        if (world.Machine is not { } books || world.Nodes[world.LeaderOr(-1)].Node!.Machines?.Set.Find(OwnMachine.Name) is not { IsRunning: true }) return;
+        ArchiveSpan span = ArchiveCatalog.Read(archive.Files).Spans.Where(span => world.States.Contains(span.Last.Position))
+            .MaxBy(static span => (span.Last.Index, span.Fulls[^1].Last.Index))!;
+        IStateMachine machine = WatchedMachine.WithoutCode(new OnceOnlyStore(Tool, plan.TreeFill), books);
+        using var scratch = new SimulatedDisk();
+        using var replay = new ArchiveReplay(archive.Files, span, machine, scratch, plan.Node.Sessions);
+        replay.Load(span.Fulls[^1]);
+        replay.ApplyThrough(span.Last.Index);
+        foreach (MachineStep step in ReplicaIn(machine)?.TakeJournal() ?? [])
+        {
+            if (step.Kind is StepKind.Version or StepKind.Skip or StepKind.Adopt)
+                throw new ViolationException($"no full backup follows the step {step.Kind} at entry {step.Index}");
+        }
+    }
+
     /// <summary>Each backup is loaded, and one replay from the first of them passes every point.</summary>
     private void JudgeSpan(IArchive files, ArchiveSpan span)
     {
@@ -135,7 +160,8 @@ internal sealed class ArchiveJudge(SimulatedWorld world, RunPlan plan, Simulated
         {
             var store = new OnceOnlyStore(Tool, plan.TreeFill);
             using var scratch = new SimulatedDisk();
-            using var replay = new ArchiveReplay(files, span, WatchedMachine.Unwatched(store, world.Machine), scratch, plan.Node.Sessions) { Limits = plan.Node.Limits };
+            IStateMachine machine = WatchedMachine.Unwatched(store, world.Machine);
+            using var replay = new ArchiveReplay(files, span, machine, scratch, plan.Node.Sessions) { Limits = plan.Node.Limits };
             replay.Load(full);
             for (long index = full.Last.Index, last = full == span.Fulls[0] ? span.Last.Index : index; index <= last; index++)
             {
@@ -143,6 +169,7 @@ internal sealed class ArchiveJudge(SimulatedWorld world, RunPlan plan, Simulated
                 if (!branch.Contains(replay.Applier.Applied)) throw new ViolationException($"{replay.Applier.Applied} is not of the same log as {span.Last.Position}");
                 ReadPromises.OnRestored(branch, Tool, store.Inner.View());
                 ReadPromises.JudgeCounts(branch, Tool, replay.Applier.SessionCount, store.Inner.View());
+                if (ReplicaIn(machine) is { IsRunning: true, Code: { } code }) world.Machine!.OnPublished(Tool, index, code.Machine);
                 world.Contents.Add(Quantity.RestoredPoints);
             }
 

@@ -7,6 +7,7 @@ namespace DEngine.Simulation.Archives;
 internal sealed class MemoryArchive : IArchive
 {
     private readonly SortedDictionary<string, (ArchiveFile File, byte[] Bytes)> _files = new(StringComparer.Ordinal);
+    private readonly SortedSet<string> _marks = new(StringComparer.Ordinal);
 
     public string Location => "the simulated archive";
 
@@ -27,8 +28,9 @@ internal sealed class MemoryArchive : IArchive
 
     public IEnumerable<ArchiveItem> List(string prefix) =>
     [
-        .. _files.Where(named => named.Key.StartsWith(prefix, StringComparison.Ordinal) && !Unlisted.Contains(named.Value.File))
+        .. _files.Where(named => IsIn(named.Key, prefix) && !Unlisted.Contains(named.Value.File))
             .Select(static named => new ArchiveItem(named.Key, named.Value.Bytes.Length)),
+        .. _marks.Where(mark => IsIn(mark, prefix)).Select(static mark => new ArchiveItem(mark, 0)),
     ];
 
     public Stream Open(string name) => _files.TryGetValue(name, out (ArchiveFile, byte[] Bytes) stored) ? new MemoryStream(stored.Bytes) : throw new FileNotFoundException(name);
@@ -37,7 +39,7 @@ internal sealed class MemoryArchive : IArchive
 
     public void Delete(IReadOnlyList<string> names)
     {
-        foreach (string name in names.Take(DeletionsMax)) _files.Remove(name);
+        foreach (string name in names.Take(DeletionsMax)) _ = _files.Remove(name) || _marks.Remove(name);
         if (names.Count > DeletionsMax) throw new IOException("The deletion was interrupted.");
     }
 
@@ -45,8 +47,18 @@ internal sealed class MemoryArchive : IArchive
     {
     }
 
+    private static bool IsIn(string name, string prefix) =>
+        prefix is ['*', .. var part] ? name.Split('/')[0].Contains(part, StringComparison.Ordinal) : name.StartsWith(prefix, StringComparison.Ordinal);
+
     private void Put(string name, byte[] bytes)
     {
+        // The copy has every log, so none of its backups is kept without one.
+        if (name.EndsWith(ArchiveFile.MonthlyMark, StringComparison.Ordinal))
+        {
+            _marks.Add(name);
+            return;
+        }
+
         _files[name] = (ArchiveFile.TryParse(name, bytes.Length) ?? throw new InvalidDataException($"No listing would show {name}."), bytes);
         Copy?.Put(name, bytes);
     }

@@ -81,6 +81,8 @@ internal sealed class SimulatedArchive
         ArchiveJob.Run => Quantity.ArchiveRuns,
         ArchiveJob.Full => Quantity.ArchiveBackups,
         ArchiveJob.Survey => Quantity.ArchiveListings,
+        ArchiveJob.Merge => Quantity.ArchiveMerges,
+        ArchiveJob.Prune { Marks.Count: > 0 } => Quantity.MonthlyBackups,
         _ => null,
     };
 

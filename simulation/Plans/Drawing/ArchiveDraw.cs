@@ -25,6 +25,13 @@ internal static class ArchiveDraw
             SurveyInterval = random.Chance(0.5) ? TimeSpan.FromHours(1) : timeout * random.Between(2, 20),
             Pause = timeout,
         };
+        DeterministicRandom upkeep = new Draws(plan.Seed).Of(Concern.Archive, 5);
+        options = options with
+        {
+            FilesPerMerge = upkeep.Chance(0.2) ? 0 : (int)upkeep.Between(2, 4),
+            IdleRunInterval = upkeep.Chance(0.5) ? TimeSpan.Zero : timeout * upkeep.Between(2, 30),
+            Monthly = upkeep.Chance(0.5) ? default : new MonthlyRetention((int)upkeep.Between(1, 4), timeout * upkeep.Between(5, 40)),
+        };
 
         // Nothing is archived below feature level 0.4. A new cluster of new programs begins there, and in the others an operator raises the level.
         return plan with

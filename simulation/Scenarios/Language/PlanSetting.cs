@@ -84,6 +84,10 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Count("archive-full-bytes", p => (int)p.Node.Archive.BytesBetweenFullsMin, (p, n) => WithArchive(p, p.Node.Archive with { BytesBetweenFullsMin = n })),
         Time("archive-period", p => p.Node.Archive.Period, (p, t) => WithArchive(p, p.Node.Archive with { Period = t })),
         Period("archive-listing", p => p.Node.Archive.SurveyInterval, (p, t) => WithArchive(p, p.Node.Archive with { SurveyInterval = t })),
+        Time("archive-idle-interval", p => p.Node.Archive.IdleRunInterval, (p, t) => WithArchive(p, p.Node.Archive with { IdleRunInterval = t })),
+        Count("archive-merge", p => p.Node.Archive.FilesPerMerge, (p, n) => WithArchive(p, p.Node.Archive with { FilesPerMerge = n }), min: 0),
+        Count("archive-months", p => p.Node.Archive.Monthly.Months, (p, n) => WithMonthly(p, p.Node.Archive.Monthly with { Months = n }), min: 0),
+        Time("archive-month", p => p.Node.Archive.Monthly.MonthLength, (p, t) => WithMonthly(p, p.Node.Archive.Monthly with { MonthLength = t })),
         Period("archive-pause", p => p.Node.Archive.Pause, (p, t) => WithArchive(p, p.Node.Archive with { Pause = t })),
         Count("old-minor", p => p.OldLevel.Minor, (p, n) => p with { OldLevel = new FeatureLevel(0, (byte)n) }, 1, FeatureLevel.Newest.Minor - 1),
         Count("budget", p => (int)(p.Node.Memory?.Bytes ?? 0), (p, n) => WithMemory(p, n, p.Node.Memory?.DataBytes ?? n), 0),
@@ -264,6 +268,8 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
 
     private static RunPlan WithMemory(RunPlan plan, long bytes, long dataBytes) =>
         plan with { Node = plan.Node with { Memory = bytes == 0 ? null : new MemoryBudget(bytes) { DataBytes = dataBytes } } };
+
+    private static RunPlan WithMonthly(RunPlan plan, MonthlyRetention monthly) => WithArchive(plan, plan.Node.Archive with { Monthly = monthly });
 
     private static RunPlan WithArchive(RunPlan plan, ArchiveOptions archive) => plan with { Node = plan.Node with { Archive = archive } };
 

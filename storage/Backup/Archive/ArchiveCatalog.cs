@@ -5,6 +5,8 @@ namespace DEngine.Storage.Archive;
 /// <summary>What one listing of an archive shows, by the names of its files alone. Files of other names are left out.</summary>
 internal sealed class ArchiveCatalog
 {
+    private const int ListingsMax = 4;
+
     private ArchiveCatalog(List<ArchiveFile> files)
     {
         Files = files;
@@ -17,12 +19,28 @@ internal sealed class ArchiveCatalog
     /// <summary>All that can be restored, by the date at which it begins.</summary>
     public IReadOnlyList<ArchiveSpan> Spans { get; }
 
-    /// <remarks>Of the runs that begin alike the longest comes first, and the others are then not needed.</remarks>
-    public static ArchiveCatalog Read(IArchive archive, string prefix = "") => new(
-    [
-        .. archive.List(prefix).Select(static item => ArchiveFile.TryParse(item.Name, item.Bytes)).OfType<ArchiveFile>()
-            .OrderBy(static file => (file.History.Root, file.History.Branch, file.History.Number, file.FirstIndex, -file.Last.Index, file.Last.Position.Term, file.Last.Digest)),
-    ]);
+    /// <summary>A listing takes time, and may miss both a merged file and the runs that it replaces. So lost entries count only if the next listing lacks them too.</summary>
+    public static ArchiveCatalog Read(IArchive archive, string prefix = "")
+    {
+        ArchiveHole[] before = [];
+        for (int listings = 1; ; listings++)
+        {
+            ArchiveCatalog catalog = ReadOnce(archive, prefix);
+            ArchiveHole[] lost = [.. catalog.Spans.Select(catalog.HoleAfter).OfType<ArchiveHole>().Where(static hole => !hole.IsRecorded)];
+            if (listings == ListingsMax || !lost.Except(before).Any()) return catalog;
+            before = lost;
+        }
+    }
+
+    /// <summary>Lists only the folder of one history. If that has no files it lists all, so that a refusal can name the others.</summary>
+    /// <param name="archive">A cluster may be writing it.</param>
+    /// <param name="history">Its id or its folder; null: all.</param>
+    public static ArchiveCatalog ReadHistory(IArchive archive, string? history)
+    {
+        if (history is null || !history.All(static letter => char.IsAsciiHexDigit(letter) || letter == '-')) return Read(archive);
+        ArchiveCatalog own = Read(archive, "*" + string.Concat(history.Select(char.ToLowerInvariant)));
+        return own.Spans.Any(span => PointFinder.IsNamed(span.History, history)) ? own : Read(archive);
+    }
 
     /// <summary>The entries behind a span that no run has, up to the next file of its history; null: the history ends with the span.</summary>
     public ArchiveHole? HoleAfter(ArchiveSpan span)
@@ -32,15 +50,36 @@ internal sealed class ArchiveCatalog
         return next?.Kind switch
         {
             null => null,
+            _ when span.Fulls[^1].IsMonthly => new ArchiveHole(span.History, first, NextFullIndex() - 1, IsRecorded: true) { IsExpired = true },
             ArchiveFileKind.Gap when next.FirstIndex <= first => new ArchiveHole(span.History, first, next.Last.Index, IsRecorded: true),
             ArchiveFileKind.Full => HoleBefore(next),
             _ => new ArchiveHole(span.History, first, next.FirstIndex - 1, IsRecorded: false),
         };
 
+        long NextFullIndex() => (Spans.FirstOrDefault(later => later.History == span.History && later.First.Index >= first)?.First ?? next!.Last).Index;
+
         // A backup may be written before the runs that lead to it. They are missing only if later ones are there.
         ArchiveHole? HoleBefore(ArchiveFile full) => Files.Any(file => file.History == span.History && file.Kind != ArchiveFileKind.Full && file.Last.Index >= first)
             ? new ArchiveHole(span.History, first, full.Last.Index, IsRecorded: false)
             : null;
+    }
+
+    /// <remarks>Of the runs that begin alike the longest comes first, and the others are then not needed.</remarks>
+    private static ArchiveCatalog ReadOnce(IArchive archive, string prefix)
+    {
+        (List<ArchiveFile> files, HashSet<string> marks) = ([], []);
+        foreach ((string name, long bytes) in archive.List(prefix))
+        {
+            if (ArchiveFile.TryParse(name, bytes) is { } file) files.Add(file);
+            else if (name.EndsWith(ArchiveFile.MonthlyMark, StringComparison.Ordinal)) marks.Add(name);
+        }
+
+        return new(
+        [
+            .. files.Select(file => file.Kind == ArchiveFileKind.Full && marks.Contains(file.Name + ArchiveFile.MonthlyMark) ? file with { IsMonthly = true } : file)
+                .OrderBy(static file =>
+                    (file.History.Root, file.History.Branch, file.History.Number, file.FirstIndex, -file.Last.Index, file.Last.Position.Term, file.Last.Digest)),
+        ]);
     }
 
     private static IEnumerable<ArchiveSpan> SpansOf(IEnumerable<ArchiveFile> history)
@@ -87,7 +126,10 @@ internal sealed record ArchiveSpan(IReadOnlyList<ArchiveFile> Fulls, IReadOnlyLi
 /// <param name="IsRecorded">The cluster has recorded that it could not archive them. Otherwise files have been lost.</param>
 internal readonly record struct ArchiveHole(ArchiveHistory History, long FirstIndex, long LastIndex, bool IsRecorded)
 {
-    public override string ToString() => IsRecorded
-        ? $"Entries {FirstIndex} to {LastIndex} were never archived, because the archive did not keep up."
+    /// <summary>They followed a monthly backup, and were deleted for their age.</summary>
+    public bool IsExpired { get; init; }
+
+    public override string ToString() => IsExpired ? $"The entries behind the monthly backup of revision {FirstIndex - 1} have expired."
+        : IsRecorded ? $"Entries {FirstIndex} to {LastIndex} were never archived, because the archive did not keep up."
         : $"Entries {FirstIndex} to {LastIndex} are missing: the file {History.Folder}/{FirstIndex:D12}-*.log is not there.";
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using DEngine.Core.Archive;
 using DEngine.Protocol.Archive;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
@@ -12,7 +13,7 @@ internal enum ArchiveFileKind
     /// <summary>A backup, in the format of every other backup.</summary>
     Full,
 
-    /// <summary>Committed entries: see <see cref="ArchiveRun"/>.</summary>
+    /// <summary>Committed entries, as they were written or merged: see <see cref="ArchiveRun"/>.</summary>
     Run,
 
     /// <summary>An empty file that stands for entries which were never archived.</summary>
@@ -31,17 +32,42 @@ internal sealed record ArchiveFile(ArchiveHistory History, ArchiveFileKind Kind,
     /// <summary>Follows the name of a file that is still being written, in a place where that has a name at all.</summary>
     public const string PartialMark = ".partial-";
 
+    /// <summary>Follows a backup's name in that of an empty file, which says that the backup is kept without its log.</summary>
+    public const string MonthlyMark = ".monthly";
+
     private const string DateFormat = "yyyyMMdd'T'HHmmssfff'Z'";
+
+    private const string MergedExtension = "logs";
 
     private static readonly string[] Extensions = ["snap", "log", "gap"];
 
     /// <summary>As listed.</summary>
     public long Bytes { get; init; }
 
+    /// <inheritdoc cref="LoggedRun.Tier"/>
+    public int Tier { get; init; }
+
+    /// <summary>What a merged file has before compression; 0 for any other.</summary>
+    public long MergedBytes { get; init; }
+
+    /// <summary>The listing has this backup's <see cref="MonthlyMark"/>.</summary>
+    public bool IsMonthly { get; init; }
+
+    public LoggedRun Logged => new(FirstIndex, Last, DateMsMin, DateMsMax, Tier, Tier > 0 ? MergedBytes : Bytes);
+
     public string Name => string.Create(
         CultureInfo.InvariantCulture,
         $"{History.Folder}/{FirstIndex:D12}-{Last.Index:D12}-{Last.Date.ToString(DateFormat, CultureInfo.InvariantCulture)}-{Last.Position.Term}-"
-        + $"{Last.Time.Ticks / TimeSpan.TicksPerMillisecond}-{Last.DateMs - DateMsMin}-{DateMsMax - Last.DateMs}-{Last.Digest:x16}.{Extensions[(int)Kind]}");
+        + $"{Last.Time.Ticks / TimeSpan.TicksPerMillisecond}-{Last.DateMs - DateMsMin}-{DateMsMax - Last.DateMs}-{Last.Digest:x16}{Ending}");
+
+    private string Ending => Tier > 0 ? string.Create(CultureInfo.InvariantCulture, $"-{MergedBytes}-{Tier}.{MergedExtension}") : $".{Extensions[(int)Kind]}";
+
+    public static ArchiveFile Of(ArchiveHistory history, LoggedRun run) => new(history, ArchiveFileKind.Run, run.FirstIndex, run.Last, run.DateMsMin, run.DateMsMax)
+    {
+        Bytes = run.Tier > 0 ? 0 : run.Bytes,
+        Tier = run.Tier,
+        MergedBytes = run.Tier > 0 ? run.Bytes : 0,
+    };
 
     public static ArchiveFile Full(ArchiveHistory history, ArchivePoint point) => new(history, ArchiveFileKind.Full, point.Index, point, point.DateMs, point.DateMs);
 
@@ -51,18 +77,24 @@ internal sealed record ArchiveFile(ArchiveHistory History, ArchiveFileKind Kind,
     /// <returns>Null: no archive has a file of this name.</returns>
     public static ArchiveFile? TryParse(string name, long bytes = 0)
     {
-        if (name.Split('/', '-', '.') is not [var root, var branch, var number, var first, var last, var date, var term, var time, var back, var ahead, var digest, var extension]
-            || Array.IndexOf(Extensions, extension) is not (>= 0 and var kind)
+        if (name.Split('/', '-', '.')
+                is not [var root, var branch, var number, var first, var last, var date, var term, var time, var back, var ahead, var digest, .. var rest]
+            || rest switch { [var extension] => Array.IndexOf(Extensions, extension), [_, _, MergedExtension] => (int)ArchiveFileKind.Run, _ => -1 }
+                is not (>= 0 and var kind)
             || !DateTimeOffset.TryParseExact(date, DateFormat, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset lastDate))
             return null;
         long dateMs = lastDate.ToUnixTimeMilliseconds();
         var point = new ArchivePoint(new LogPosition(Number(term), Number(last)), TimeSpan.FromMilliseconds(Number(time)), dateMs, Hexadecimal(digest));
         var history = new ArchiveHistory(Hexadecimal(root), Hexadecimal(branch), (uint)Hexadecimal(number));
         var file = new ArchiveFile(history, (ArchiveFileKind)kind, Number(first), point, dateMs - Number(back), dateMs + Number(ahead)) { Bytes = bytes };
+        if (rest is [var mergedBytes, var tier, _]) file = file with { MergedBytes = Number(mergedBytes), Tier = (int)Math.Min(Number(tier), LoggedRun.TierMax) };
 
         // A part that cannot be read becomes 0, and so changes the name.
         return file.Name == name && file.FirstIndex > 0 && file.FirstIndex <= point.Index && file.DateMsMin > 0 && file.DateMsMax <= EntryDate.MsMax ? file : null;
     }
+
+    /// <summary>Whether this is a merged file for which the other one may have been deleted.</summary>
+    public bool Replaces(ArchiveFile run) => History == run.History && Tier > run.Tier && FirstIndex <= run.FirstIndex && Last.Index >= run.Last.Index;
 
     private static long Number(string text) => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number) && number <= 1L << 48 ? number : 0;
 

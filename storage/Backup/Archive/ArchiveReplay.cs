@@ -24,6 +24,7 @@ internal sealed class ArchiveReplay : IDisposable
     private const int BatchEntries = 256;
 
     private readonly IArchive _archive;
+    private readonly RunReader _reader;
     private readonly ArchiveSpan _span;
     private readonly IStateMachine _machine;
 
@@ -47,6 +48,7 @@ internal sealed class ArchiveReplay : IDisposable
         (_archive, _span, _machine) = (archive, span, machine);
         Applier = new Applier(machine, sessions ?? new SessionOptions());
         _machineParts = new SnapshotFiles(scratch);
+        _reader = new RunReader(archive);
     }
 
     public Applier Applier { get; }
@@ -164,7 +166,7 @@ internal sealed class ArchiveReplay : IDisposable
     private void ReadNextRun()
     {
         ArchiveFile file = _runs.Dequeue();
-        var run = ArchiveRun.Read(_archive, file);
+        ArchiveRun run = _reader.Read(file);
         OnRead?.Invoke(file.Bytes);
         _run = (file, run);
         if (!run.Entries.Contains(Applier.Applied)) throw Differs(file);

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.IO.Compression;
 using System.Text;
 using DEngine.Core.Archive;
 using DEngine.Core.Log;
@@ -23,7 +24,12 @@ internal sealed record ArchiveRun(ArchivePoint Previous, RaftLog Entries)
     /// <summary>A run is handed over in pieces of this size, so that writing it allocates nothing large.</summary>
     private const int PieceBytes = 64 << 10;
 
+    /// <summary>Of Brotli. Higher qualities cost the leader several times as much.</summary>
+    private const int Quality = 4, WindowBits = 22;
+
     private static ReadOnlySpan<byte> Magic => "ENGARUN1"u8;
+
+    private static ReadOnlySpan<byte> MergedMagic => "ENGARUN2"u8;
 
     /// <summary>The name that a job's file gets.</summary>
     public static ArchiveFile Describe(ArchiveJob.Run job)
@@ -51,12 +57,12 @@ internal sealed record ArchiveRun(ArchivePoint Previous, RaftLog Entries)
     {
         var piece = new ArrayBufferWriter<byte>(PieceBytes + (PieceBytes / 4));
         var fields = new FieldWriter(piece);
-        (uint checksum, long bytes, ArchivePoint previous) = (ChecksumOf(name), 0, job.Previous);
+        (uint checksum, long bytes) = (ChecksumOf(name), 0);
         piece.Write(Magic);
-        fields.Numbers(previous.Position.Term, previous.Time.Ticks / TimeSpan.TicksPerMillisecond, previous.DateMs, (long)previous.Digest);
+        Write(fields, job.Previous);
         foreach (Entry entry in job.Entries)
         {
-            fields.Numbers(entry.Term, (long)entry.Kind, entry.Stamp.Level.Value, entry.Stamp.Time.Ticks / TimeSpan.TicksPerMillisecond).Bytes(entry.Payload.Span);
+            Write(fields, entry);
             if (piece.WrittenCount < limits.Of(StepLimit.RunPieceBytes, PieceBytes)) continue;
             (checksum, bytes) = (Crc32C.Compute(piece.WrittenSpan, checksum), bytes + piece.WrittenCount);
             upload.Write(piece.WrittenMemory);
@@ -70,29 +76,74 @@ internal sealed record ArchiveRun(ArchivePoint Previous, RaftLog Entries)
         return bytes + piece.WrittenCount;
     }
 
+    /// <summary>Writes the entries as a compressed file of a tier.</summary>
+    public static ArchiveFile WriteMerged(IArchive archive, ArchiveJob.Run job, int tier)
+    {
+        var plain = new ArrayBufferWriter<byte>();
+        var fields = new FieldWriter(plain);
+        Write(fields, job.Previous);
+        foreach (Entry entry in job.Entries) Write(fields, entry);
+        ArchiveFile file = Describe(job) with { Tier = tier, MergedBytes = plain.WrittenCount };
+        byte[] bytes = new byte[MergedMagic.Length + BrotliEncoder.GetMaxCompressedLength(plain.WrittenCount) + sizeof(uint)];
+        MergedMagic.CopyTo(bytes);
+        if (!BrotliEncoder.TryCompress(plain.WrittenSpan, bytes.AsSpan(MergedMagic.Length..^sizeof(uint)), out int count, Quality, WindowBits))
+            throw new IOException($"{file.Name} cannot be compressed.");
+        count += MergedMagic.Length;
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(count), Crc32C.Compute(bytes.AsSpan(0, count), ChecksumOf(file.Name)));
+        using IArchiveUpload upload = archive.Create(file.Name);
+        upload.Write(bytes.AsMemory(0, count + sizeof(uint)));
+        upload.Complete();
+        return file;
+    }
+
     /// <exception cref="InvalidDataException">The file is missing, short or damaged, or of a newer feature level.</exception>
     public static ArchiveRun Read(IArchive archive, ArchiveFile file)
     {
-        if (file.Bytes < Magic.Length + sizeof(uint) || file.Bytes > FileBytesMax) throw ArchiveDamage.Of(archive, file, $"it has {file.Bytes} bytes, which no run has");
-        byte[] bytes = new byte[file.Bytes];
-        using (Stream source = ArchiveDamage.Open(archive, file))
-        {
-            if (source.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false) < bytes.Length) throw ArchiveDamage.Of(archive, file, "it ends early");
-        }
-
-        Memory<byte> content = bytes.AsMemory(..^sizeof(uint));
-        if (Crc32C.Compute(content.Span, ChecksumOf(file.Name)) != BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(content.Length)))
+        ReadOnlyMemory<byte> bytes = ReadBytes(archive, file), content = bytes[..^sizeof(uint)];
+        if (Crc32C.Compute(content.Span, ChecksumOf(file.Name)) != BinaryPrimitives.ReadUInt32LittleEndian(bytes.Span[content.Length..]))
             throw ArchiveDamage.Of(archive, file, "its checksum is wrong, so it was cut, changed or renamed");
-        return (content.Span.StartsWith(Magic) ? Parse(new FieldReader(content[Magic.Length..]), file) : null)
-            ?? throw new InvalidDataException($"{file.Name} in {archive.Location} is of a format that this program does not know. Use the program that wrote it.");
+        ArchiveRun? run = file.Tier == 0
+            ? content.Span.StartsWith(Magic) ? Parse(content[Magic.Length..], file) : null
+            : content.Span.StartsWith(MergedMagic) ? ParseMerged(content.Span[MergedMagic.Length..], file) : null;
+        return run ?? throw new InvalidDataException($"{file.Name} in {archive.Location} is of a format that this program does not know. Use the program that wrote it.");
     }
 
-    private static ArchiveRun? Parse(FieldReader fields, ArchiveFile file)
+    private static void Write(FieldWriter fields, in ArchivePoint previous) =>
+        fields.Numbers(previous.Position.Term, previous.Time.Ticks / TimeSpan.TicksPerMillisecond, previous.DateMs, (long)previous.Digest);
+
+    private static void Write(FieldWriter fields, in Entry entry) =>
+        fields.Numbers(entry.Term, (long)entry.Kind, entry.Stamp.Level.Value, entry.Stamp.Time.Ticks / TimeSpan.TicksPerMillisecond).Bytes(entry.Payload.Span);
+
+    /// <summary>The listed size is only a hint: the place may store a file in another form than it gives back.</summary>
+    private static ReadOnlyMemory<byte> ReadBytes(IArchive archive, ArchiveFile file)
     {
+        long count = file.Bytes;
+        if (count <= FileBytesMax)
+        {
+            var bytes = new ArrayBufferWriter<byte>((int)file.Bytes + 1);
+            using Stream source = ArchiveDamage.Open(archive, file);
+            while (bytes.WrittenCount <= FileBytesMax && source.Read(bytes.GetSpan()) is > 0 and var read) bytes.Advance(read);
+            count = bytes.WrittenCount;
+            if (count >= Magic.Length + sizeof(uint) && count <= FileBytesMax) return bytes.WrittenMemory;
+        }
+
+        throw ArchiveDamage.Of(archive, file, $"it has {count} bytes, which no run has");
+    }
+
+    private static ArchiveRun? ParseMerged(ReadOnlySpan<byte> compressed, ArchiveFile file)
+    {
+        if (file.MergedBytes > FileBytesMax) return null;
+        byte[] plain = new byte[file.MergedBytes];
+        return BrotliDecoder.TryDecompress(compressed, plain, out int count) && count == plain.Length ? Parse(plain, file) : null;
+    }
+
+    private static ArchiveRun? Parse(ReadOnlyMemory<byte> content, ArchiveFile file)
+    {
+        var fields = new FieldReader(content);
         long timeMsMax = EntryStamp.TimeMax.Ticks / TimeSpan.TicksPerMillisecond;
         var previous = new ArchivePoint(
             new LogPosition(fields.Number(min: 1), file.FirstIndex - 1), TimeSpan.FromMilliseconds(fields.Number(0, timeMsMax)), fields.Number(1, EntryDate.MsMax), (ulong)fields.Number());
-        var entries = new RaftLog((int)Math.Min(file.Last.Index - previous.Index, file.Bytes), previous.Position);
+        var entries = new RaftLog((int)Math.Min(file.Last.Index - previous.Index, content.Length), previous.Position);
 
         // The store copies a value at once if it would keep a large array alive, which makes a replay several times slower.
         var slabs = new PayloadSlabs();

@@ -17,8 +17,10 @@ internal static class ArchiveSurvey
     {
         SortedDictionary<string, Listed> histories = new(StringComparer.Ordinal);
         List<(string Name, ArchiveFile Meant)> unfinished = [];
+        SortedSet<string> marks = new(StringComparer.Ordinal);
         foreach ((string name, long bytes) in archive.List(ArchiveHistory.PrefixOf(job.Root)))
         {
+            job.Files++;
             if (ArchiveFile.TryParse(name, bytes) is { } file)
             {
                 if (!histories.TryGetValue(file.History.Folder, out Listed? listed)) histories[file.History.Folder] = listed = new Listed(file);
@@ -28,41 +30,67 @@ internal static class ArchiveSurvey
             {
                 unfinished.Add((name, meant));
             }
+            else if (name.EndsWith(ArchiveFile.MonthlyMark, StringComparison.Ordinal) && ArchiveFile.TryParse(name[..^ArchiveFile.MonthlyMark.Length]) is not null)
+            {
+                marks.Add(name);
+            }
         }
 
-        job.Histories = [.. histories.Values.Select(static listed => listed.Summarize())];
-        job.Expired = FindExpired(job, histories.Values, unfinished);
+        job.Histories = [.. histories.Values.Select(listed => listed.Summarize(marks))];
+        job.Expired = FindExpired(job, histories.Values, unfinished, marks);
     }
 
     /// <summary>Backups go first, so that a deletion which is interrupted leaves no span that begins and then breaks off.</summary>
     public static void Prune(IArchive archive, ArchiveJob.Prune job, StepLimits limits = default)
     {
-        IEnumerable<string> runs = job.Logs.SelectMany(log => archive.List(log.History.Folder).Select(static item => item.Name)
-            .Where(name => ArchiveFile.TryParse(name) is { Kind: not ArchiveFileKind.Full } file && file.Last.Index <= log.LastIndex));
-        foreach (string[] names in job.Names.Concat(runs).Chunk(limits.Of(StepLimit.DeletedFiles, DeletionBatch)))
+        Delete(job.Names);
+
+        // A place that is full has room for these now.
+        foreach (string mark in job.Marks)
         {
-            archive.Delete(names);
-            job.Deleted += names.Length;
+            using IArchiveUpload upload = archive.Create(mark);
+            upload.Complete();
+        }
+
+        Delete(job.Logs.SelectMany(log => archive.List(log.History.Folder).Select(static item => item.Name)
+            .Where(name => ArchiveFile.TryParse(name) is { Kind: not ArchiveFileKind.Full } file && file.Last.Index <= log.LastIndex)));
+
+        void Delete(IEnumerable<string> all)
+        {
+            foreach (string[] names in all.Chunk(limits.Of(StepLimit.DeletedFiles, DeletionBatch)))
+            {
+                archive.Delete(names);
+                job.Deleted += names.Length;
+            }
         }
     }
 
-    private static ArchiveJob.Prune? FindExpired(ArchiveJob.Survey job, ICollection<Listed> histories, List<(string Name, ArchiveFile Meant)> unfinished)
+    private static ArchiveJob.Prune? FindExpired(
+        ArchiveJob.Survey job, ICollection<Listed> histories, List<(string Name, ArchiveFile Meant)> unfinished, SortedSet<string> marks)
     {
         // Only a history with a backup of its own can take the place of the older ones.
         if (histories.FirstOrDefault(listed => listed.History == job.Tip?.History) is not { NewestFull: { } newest } own) return null;
         List<string> names = [.. unfinished.Where(upload => IsOwn(upload.Meant.History) && upload.Meant.Last.Time < newest.Last.Time).Select(static upload => upload.Name)];
         List<(ArchiveHistory, long)> logs = [];
+        List<string> newMarks = [];
+        HashSet<ArchiveFile> monthly = FindMonthly(histories.Where(listed => IsOwn(listed.History)).SelectMany(static listed => listed.Fulls), job.Monthly);
         foreach (Listed listed in histories.Where(listed => IsOwn(listed.History)))
         {
             // A history that has ended goes as a whole. Any other is kept from its last backup before the period on.
             bool hasEnded = listed != own && IsOld(listed.Last);
             ArchiveFile? kept = hasEnded ? null : listed.Fulls.Where(full => IsOld(full.Last)).MaxBy(static full => full.Last.Index);
             long lastIndex = hasEnded ? listed.Last.Index : kept?.Last.Index ?? 0;
-            names.AddRange(listed.Fulls.Where(full => full != kept && full.Last.Index <= lastIndex).OrderBy(static full => full.Last.Index).Select(static full => full.Name));
+            foreach (ArchiveFile full in listed.Fulls.Where(full => full != kept && full.Last.Index <= lastIndex).OrderBy(static full => full.Last.Index))
+            {
+                string mark = full.Name + ArchiveFile.MonthlyMark;
+                if (!monthly.Contains(full)) names.AddRange(marks.Contains(mark) ? [full.Name, mark] : [full.Name]);
+                else if (!marks.Contains(mark)) newMarks.Add(mark);
+            }
+
             if (listed.FirstLogEnd <= lastIndex) logs.Add((listed.History, lastIndex));
         }
 
-        return names.Count + logs.Count > 0 ? new ArchiveJob.Prune(names, logs) : null;
+        return names.Count + logs.Count + newMarks.Count > 0 ? new ArchiveJob.Prune(names, logs) { Marks = newMarks } : null;
 
         // All clusters that were migrated from release 0.1.0-preview have the same root.
         bool IsOwn(ArchiveHistory history) => history == own.History || history.Root != Applier.MigratedBranch;
@@ -71,10 +99,24 @@ internal static class ArchiveSurvey
         bool IsOld(ArchivePoint point) => job.Period != TimeSpan.Zero && job.Now.DateMs - point.DateMs > job.Period.TotalMilliseconds && job.Now.Time - point.Time > job.Period;
     }
 
+    /// <summary>Months count only if they have a backup, so neither an idle year nor a clock that jumps ahead deletes the older ones.</summary>
+    private static HashSet<ArchiveFile> FindMonthly(IEnumerable<ArchiveFile> fulls, MonthlyRetention retention)
+    {
+        return [.. fulls.GroupBy(MonthOf).OrderByDescending(static month => month.Key).Take(retention.Months).Select(static month => month.MinBy(First)!)];
+
+        static (long, long, uint) First(ArchiveFile full) => (full.Last.DateMs, full.Last.Index, full.History.Number);
+
+#pragma warning disable RS0030 // The date comes from the log. No clock is read.
+        long MonthOf(ArchiveFile full) => retention.MonthLength == TimeSpan.Zero
+            ? (full.Last.Date.Year * 12) + full.Last.Date.Month
+            : full.Last.DateMs * TimeSpan.TicksPerMillisecond / retention.MonthLength.Ticks;
+#pragma warning restore RS0030
+    }
+
     /// <summary>The files of one history so far.</summary>
     private sealed class Listed(ArchiveFile first)
     {
-        private readonly List<(long FirstIndex, long LastIndex, long Bytes)> _runsSinceFull = [];
+        private readonly List<LoggedRun> _runsSinceFull = [];
         private ArchivePoint _lastLogged;
 
         public ArchiveHistory History => first.History;
@@ -95,24 +137,27 @@ internal static class ArchiveSurvey
             {
                 Fulls.Add(file);
                 if (isSinceFull) NewestFull = file;
-                _runsSinceFull.RemoveAll(run => run.LastIndex <= file.Last.Index);
+                _runsSinceFull.RemoveAll(run => run.Last.Index <= file.Last.Index);
                 return;
             }
 
             FirstLogEnd = Math.Min(FirstLogEnd, file.Last.Index);
             if (file.Last.Index > _lastLogged.Index) _lastLogged = file.Last;
-            if (isSinceFull && file.Kind == ArchiveFileKind.Run) _runsSinceFull.Add((file.FirstIndex, file.Last.Index, file.Bytes));
+            if (isSinceFull && file.Kind == ArchiveFileKind.Run) _runsSinceFull.Add(file.Logged);
         }
 
-        public SurveyedHistory Summarize()
+        public SurveyedHistory Summarize(SortedSet<string> marks)
         {
-            if (NewestFull is not { Last: var full }) return new SurveyedHistory(new ArchiveTip(History, _lastLogged), 0, default, 0);
-            _runsSinceFull.Sort();
-            long reach = _runsSinceFull.Aggregate(full.Index, static (reached, run) => run.FirstIndex <= reached + 1 ? Math.Max(reached, run.LastIndex) : reached);
+            if (NewestFull is not { Last: var full }) return new SurveyedHistory(new ArchiveTip(History, _lastLogged), 0, default, 0, []);
+            (long reach, long bytes) = (full.Index, 0);
+            foreach (LoggedRun run in _runsSinceFull.OrderBy(static run => (run.FirstIndex, -run.Last.Index)))
+            {
+                if (run.FirstIndex <= reach + 1 && run.Last.Index > reach) (reach, bytes) = (run.Last.Index, bytes + run.Bytes);
+            }
 
-            // A backup may be ahead of the runs, and the entries between are still owed. Only those before the first backup are not.
-            ArchivePoint firstFull = Fulls.MinBy(static file => file.Last.Index)!.Last;
-            return new SurveyedHistory(new ArchiveTip(History, firstFull.Index > _lastLogged.Index ? firstFull : _lastLogged), reach, full, _runsSinceFull.Sum(static run => run.Bytes));
+            // A backup may be ahead of the runs, and the entries between are still owed. Only those before the first backup that has its log are not.
+            ArchivePoint firstFull = Fulls.Where(file => !marks.Contains(file.Name + ArchiveFile.MonthlyMark)).MinBy(static file => file.Last.Index)?.Last ?? full;
+            return new SurveyedHistory(new ArchiveTip(History, firstFull.Index > _lastLogged.Index ? firstFull : _lastLogged), reach, full, bytes, _runsSinceFull);
         }
     }
 }

@@ -17,6 +17,9 @@ internal static class ArchiveWork
             case ArchiveJob.Gap gap:
                 using (IArchiveUpload upload = archive.Create(ArchiveFile.Gap(gap.History, gap.Previous, gap.Last).Name)) upload.Complete();
                 break;
+            case ArchiveJob.Merge merge:
+                ArchiveMerge.Do(archive, merge);
+                break;
             case ArchiveJob.Survey survey:
                 ArchiveSurvey.Do(archive, survey);
                 break;
@@ -48,7 +51,7 @@ internal static class ArchiveWork
     {
         ArchiveFile file = ArchiveRun.Describe(job);
         using IArchiveUpload upload = archive.Create(file.Name);
-        job.Bytes = ArchiveRun.Write(job, file.Name, upload, limits);
+        job.Written = file.Logged with { Bytes = ArchiveRun.Write(job, file.Name, upload, limits) };
         upload.Complete();
         job.Last = file.Last;
     }

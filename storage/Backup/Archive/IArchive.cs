@@ -11,7 +11,7 @@ internal interface IArchive : IDisposable
 
     /// <summary>
     /// The files whose folders begin with a prefix, read as they are enumerated. Any order is right. A reader needs least memory if a folder's files come in
-    /// order of name, or its backups first.
+    /// order of name, or its backups first. A '*' at the start of the prefix stands for any beginning of a folder's name.
     /// </summary>
     IEnumerable<ArchiveItem> List(string prefix);
 

@@ -129,7 +129,7 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
     {
         foreach (ArchiveFile file in span.Runs.Where(file => file.DateMsMin <= atMs && atMs < file.DateMsMax))
         {
-            var run = ArchiveRun.Read(archive, file);
+            ArchiveRun run = new RunReader(archive).Read(file);
             for (ArchivePoint point = run.Previous, next; point.Index < file.Last.Index; point = next)
             {
                 next = ArchiveRun.After(point, run.Entries[point.Index + 1]);

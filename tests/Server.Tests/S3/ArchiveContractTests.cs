@@ -80,6 +80,7 @@ public sealed class ArchiveContractTests(S3Server server) : IDisposable
         foreach (string name in names) archive.Write(name, [1]);
         Assert.Equal(names, archive.Names());
         Assert.Equal(names[..8], archive.Names("1-1-"));
+        Assert.Equal(names[12..16], archive.Names("*3-1"));
         archive.Delete([.. names[..9], "1-1-1/none"]);
         Assert.Equal(names[9..], archive.Names());
         Assert.Throws<FileNotFoundException>(() => archive.Open(names[0]));

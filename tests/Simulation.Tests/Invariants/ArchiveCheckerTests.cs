@@ -98,6 +98,23 @@ public sealed class ArchiveCheckerTests
         Red("ARC", "no node had a reason to drop them", Checker.JudgeHoles);
     }
 
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 2)]
+    public void A_run_that_a_listing_lacks_costs_a_full_backup_only_if_it_was_written_before_the_listing(bool isWrittenMeanwhile, int backups)
+    {
+        ArchiveFile[] runs = [.. Files.Files.Where(file => file.Kind == ArchiveFileKind.Run)];
+        var tip = new ArchiveTip(LastRun.History, isWrittenMeanwhile ? ArchiveRun.Read(Files, runs[^2]).Previous : LastRun.Last);
+        int leader = _stage.World.LeaderOr(-1) + 1;
+        var survey = new ArchiveJob.Survey(tip.History.Root, tip, LastRun.Last, TimeSpan.Zero) { Begun = (_stage.Node(leader).Raft.Term, default) };
+        Files.Unlisted = [runs[^2]];
+        ArchiveWork.Do(Files, survey);
+        Files.Unlisted = [];
+        _stage.Node(leader).Archive!.OnDone(survey, _stage[leader].Now);
+        _stage.World.RunUntil(_stage.World.Queue.Now + Ms(500));
+        Assert.Equal(backups, Files.Files.Count(file => file.Kind == ArchiveFileKind.Full));
+    }
+
     private void WriteEmpty(ArchiveFile file)
     {
         using IArchiveUpload upload = Files.Create(file.Name);

@@ -20,10 +20,10 @@ internal sealed class S3Archive(S3Address address, S3Limits limits) : IArchive
     public IEnumerable<ArchiveItem> List(string prefix)
     {
         // Folder by folder, so that other things in the bucket are not listed, however many they are.
-        List<string> folders = [.. Pages(address.Folder + prefix).SelectMany(static page => page.CommonPrefixes ?? []).Distinct()];
+        List<string> folders = [.. Pages(address.Folder + prefix.Split('*')[0]).SelectMany(static page => page.CommonPrefixes ?? []).Distinct()];
         return
             from folder in folders
-            where folder.AsSpan(address.Folder.Length).Count('-') == 2
+            where folder.AsSpan(address.Folder.Length).Count('-') == 2 && folder.AsSpan(address.Folder.Length).Contains(prefix.TrimStart('*'), StringComparison.Ordinal)
             from page in Pages(folder)
             from file in page.S3Objects ?? []
             where file.Key != folder

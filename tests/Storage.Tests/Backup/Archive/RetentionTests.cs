@@ -46,6 +46,34 @@ public sealed class RetentionTests
     }
 
     [Fact]
+    public void The_first_backup_of_each_of_the_last_months_stays_without_its_log_and_the_leader_goes_on_from_the_newest()
+    {
+        const int Day = 24;
+        var archive = new Listing([]);
+        for (int day = 1; day <= 200; day++)
+        {
+            archive.Create(ArchiveFile.Full(Own, At(day * Day)).Name).Dispose();
+            archive.Create(new ArchiveFile(Own, ArchiveFileKind.Run, ((day - 1) * Day) + 1, At(day * Day), At((day - 1) * Day).DateMs, At(day * Day).DateMs).Name).Dispose();
+            if (Survey(day * Day).Expired is { } prune) ArchiveWork.Do(archive, prune);
+        }
+
+        // The 200 days end on 3 August 2027, so that month's first backup still has its log.
+        var catalog = ArchiveCatalog.Read(archive);
+        Assert.Equal(["5-1", "6-1", "7-1", "7-26"], catalog.Spans.Select(span => $"{span.First.Date.Month}-{span.First.Date.Day}"));
+        Assert.All(catalog.Spans.SkipLast(1), span => Assert.True(span.Runs.Count == 0 && catalog.HoleAfter(span) is { IsExpired: true }));
+
+        ArchiveWork.Do(archive, Survey(1000 * Day).Expired!);
+        Assert.Equal((null, At(200 * Day)), (Survey(1000 * Day).Expired, Survey(1000 * Day).Histories[0].Tip.Point));
+
+        ArchiveJob.Survey Survey(int hour)
+        {
+            var survey = new ArchiveJob.Survey(Own.Root, new ArchiveTip(Own, At(hour)), At(hour), TimeSpan.FromDays(7)) { Monthly = new MonthlyRetention(4) };
+            ArchiveWork.Do(archive, survey);
+            return survey;
+        }
+    }
+
+    [Fact]
     public void A_clock_that_jumps_ahead_deletes_nothing()
     {
         List<string> names = Write(Own, 1, 100, new Random(1));
@@ -140,13 +168,13 @@ public sealed class RetentionTests
         public List<string> Deleted { get; } = [];
 
         public IEnumerable<ArchiveItem> List(string prefix) =>
-            _files.Where(file => file.Key.StartsWith(prefix, StringComparison.Ordinal)).Select(file => new ArchiveItem(file.Key, file.Value.Length));
+            [.. _files.Where(file => file.Key.StartsWith(prefix, StringComparison.Ordinal)).Select(file => new ArchiveItem(file.Key, file.Value.Length))];
 
         public Stream Open(string name) => new MemoryStream(_files[name].ToArray());
 
         public IArchiveUpload Create(string name) => new Upload(_files[name] = new MemoryStream());
 
-        public void Delete(IReadOnlyList<string> names) => Deleted.AddRange(names);
+        public void Delete(IReadOnlyList<string> names) => Deleted.AddRange(names.Where(_files.Remove));
 
         public void Dispose()
         {

@@ -14,4 +14,10 @@ public sealed class BackupOptions
 
     /// <summary>Every point of so many days stays restorable. Default 7, range 0 to 36500; 0 deletes nothing.</summary>
     public int KeepDays { get; set; } = 7;
+
+    /// <summary>The first full backup of each of so many months stays beyond that, without its log. From feature level 0.5 on. Default 0, range 0 to 1200.</summary>
+    public int KeepMonthly { get; set; }
+
+    /// <summary>Whether the leader merges old runs into larger, compressed files, for which it reads and deletes. From feature level 0.5 on. Default true.</summary>
+    public bool Merge { get; set; } = true;
 }

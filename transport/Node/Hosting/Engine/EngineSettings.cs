@@ -79,6 +79,8 @@ internal static class EngineSettings
             RunInterval = TimeSpan.FromSeconds(options.Backup.IntervalSecs),
             FullInterval = TimeSpan.FromHours(options.Backup.FullIntervalHours),
             Period = TimeSpan.FromDays(options.Backup.KeepDays),
+            Monthly = new MonthlyRetention(options.Backup.KeepMonthly),
+            FilesPerMerge = options.Backup.Merge ? ArchiveOptions.DefaultFilesPerMerge : 0,
         },
         OwnSession = new SessionClientOptions
         {

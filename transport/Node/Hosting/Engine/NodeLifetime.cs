@@ -124,6 +124,7 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
         await StopAcceptingAsync().ConfigureAwait(false);
         if (Archive is not null) await EndAsync(Archive.FlushAsync, PartPatience).ConfigureAwait(false);
         await EndAsync(Loop.StopAsync, context.Services.HandOverTimeout + LoopPatience).ConfigureAwait(false);
+        Archive?.WarnOfUnarchivedWrites();
         storage.Machines.EndEvents();
         await EndAsync(CloseHttpAsync, PartPatience).ConfigureAwait(false);
         await EndAsync(() => Port.DisposeAsync().AsTask(), PartPatience).ConfigureAwait(false);

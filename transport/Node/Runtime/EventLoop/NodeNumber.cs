@@ -157,6 +157,18 @@ public sealed class NodeNumber
     internal static readonly NodeNumber BackupRevision = new(
         "backup_revision", "Last revision that the archive can restore; 0: none is known", static node => node.Archive?.RestorableIndex ?? 0);
 
+    internal static readonly NodeNumber BackupFullAgeSeconds = new(
+        "backup_full_age_seconds", "Age of the newest full backup from which the archive's log goes on; -1: there is none, or this node does not write the archive",
+        static node => (long?)node.Archive?.Writer.Duties.FullAge?.TotalSeconds ?? -1, unit: "s");
+
+    internal static readonly NodeNumber BackupFullOverdueSeconds = new(
+        "backup_full_overdue_seconds", "How long a full backup has been due at this leader",
+        static node => (long?)node.Archive?.Writer.Duties.FullOverdue.TotalSeconds ?? 0, unit: "s");
+
+    internal static readonly NodeNumber BackupListingOverdueSeconds = new(
+        "backup_listing_overdue_seconds", "How long this leader has been trying to list the archive, to see that its files are there",
+        static node => (long?)node.Archive?.Writer.Duties.ListingOverdue.TotalSeconds ?? 0, unit: "s");
+
     internal static readonly NodeNumber BackupGaps = new(
         "backup_gaps", "Gaps that this node has recorded in the archive", static node => node.Archive?.Writer.Gaps ?? 0, metric: "backup_gaps_total", counterScale: 1);
 

@@ -34,7 +34,7 @@ function* warningsOf(state) {
   for (const member of state.members.filter(member => member.problem)) yield `Node ${member.id} ${problemOf(member)[0]}`;
   if (!state.seen_by_leader) yield 'The leader does not report on its members';
   if (state.halted_state_machines) yield `This node has halted ${count(state.halted_state_machines, 'state machine')}`;
-  if (state.backup_late) yield `The archive lacks the writes of the last ${duration(state.backup_age_seconds)}`;
+  if (state.backup_late) yield state.backup_age_seconds > 60 ? `The archive lacks the writes of the last ${duration(state.backup_age_seconds)}` : 'A full backup or a listing of the archive is overdue';
   if (state.relies_on_witness) yield 'New writes may have only one full copy';
   if (state.store_quota_bytes && state.store_live_bytes >= 0.9 * state.store_quota_bytes) {
     yield `The store has used ${size(state.store_live_bytes)} of its ${size(state.store_quota_bytes)}`;

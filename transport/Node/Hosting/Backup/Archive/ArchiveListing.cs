@@ -35,18 +35,20 @@ internal sealed record ArchiveListing(IReadOnlyList<string> Histories, IReadOnly
 
     private static ArchiveListing ReadOnce(IArchive archive, string? history)
     {
-        var catalog = ArchiveCatalog.Read(archive);
+        var catalog = ArchiveCatalog.ReadHistory(archive, history);
         ArchiveFile[] files = FilesOf(archive, catalog, history);
         ArchiveFile newest = files.MaxBy(static file => (file.Last.DateMs, file.Last.Index))!;
         IGrouping<ArchiveHistory, ArchiveFile>[] histories = [.. files.GroupBy(static file => file.History).OrderBy(static own => own.Min(static file => file.DateMsMin))];
         return new ArchiveListing(
             [.. histories.Select(static own => own.Key.Id).Distinct()],
             [.. catalog.Spans.Where(span => history is null || PointFinder.IsNamed(span.History, history)).Select(RestorableSpan.Of)],
-            [.. histories.SelectMany(own => HolesIn([.. own], newest))]);
+            [.. histories.SelectMany(own => HolesIn([.. own.Where(static file => !file.IsMonthly)], newest).Distinct())]);
     }
 
+    /// <remarks>The files are those of one history without its monthly backups, behind which no log is expected.</remarks>
     private static List<ArchiveFinding> HolesIn(ArchiveFile[] files, ArchiveFile newest)
     {
+        if (files.Length == 0) return [];
         ArchiveHistory history = files[0].History;
         long[] fulls = [.. files.Where(static file => file.Kind == ArchiveFileKind.Full).Select(static file => file.Last.Index)];
         if (fulls.Length == 0) return [WithoutFull(files[0].FirstIndex, files.Max(static file => file.Last.Index))];
@@ -54,6 +56,7 @@ internal sealed record ArchiveListing(IReadOnlyList<string> Histories, IReadOnly
         // Files before the first backup expire one by one, so none counts as lost there.
         ArchiveFile[] gaps = [.. files.Where(static file => file.Kind == ArchiveFileKind.Gap)];
         List<ArchiveFinding> holes = [.. gaps.Where(gap => gap.Last.Index <= fulls[0]).Select(gap => Hole(gap.FirstIndex, gap.Last.Index, isRecorded: true))];
+        if (holes is [.., var early] && early.LastRevision + 1 < fulls[0]) holes.Add(WithoutFull(early.LastRevision + 1, fulls[0] - 1));
         long reach = fulls[0];
         foreach ((ArchiveFile firstRun, long last) in ChainsOf(files))
         {

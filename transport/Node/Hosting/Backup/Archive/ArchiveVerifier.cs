@@ -18,7 +18,7 @@ internal sealed class ArchiveVerifier(BackupArchive archive, IProgress<double>? 
     /// <param name="history">Null: all.</param>
     public ArchiveReport Verify(string? history)
     {
-        var catalog = ArchiveCatalog.Read(archive.Files);
+        var catalog = ArchiveCatalog.ReadHistory(archive.Files, history);
         ArchiveFile[] files = ArchiveListing.FilesOf(archive.Files, catalog, history);
         Action<long> onRead = BackupArchive.Meter(files.Sum(static file => file.Bytes), progress, cancellationToken);
         foreach (ArchiveSpan span in catalog.Spans.Where(span => history is null || PointFinder.IsNamed(span.History, history)))

@@ -147,7 +147,7 @@ public sealed class BackupArchive : IDisposable
     }
 
     /// <summary>Blocks.</summary>
-    internal FoundPoint Find(RestorePoint? point) => new PointFinder(Files, ArchiveCatalog.Read(Files)).Find(point ?? new RestorePoint());
+    internal FoundPoint Find(RestorePoint? point) => new PointFinder(Files, ArchiveCatalog.ReadHistory(Files, point?.History)).Find(point ?? new RestorePoint());
 
     /// <summary>Builds the state at a point. The caller disposes of it, and trusts it only after <see cref="ArchiveReplay.ConfirmRestOfRun"/>. Blocks.</summary>
     internal ScratchReplay ReplayTo(FoundPoint point, IProgress<double>? progress, CancellationToken cancellationToken)

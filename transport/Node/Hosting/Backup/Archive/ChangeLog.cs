@@ -11,7 +11,7 @@ internal sealed class ChangeLog(BackupArchive archive, ArchivedChangeFilter filt
 
     public void Read(IProgress<double>? progress, CancellationToken cancellationToken)
     {
-        var catalog = ArchiveCatalog.Read(archive.Files);
+        var catalog = ArchiveCatalog.ReadHistory(archive.Files, filter.History);
         IReadOnlyList<ArchiveSpan> spans = new PointFinder(archive.Files, catalog).SpansOf(filter.History);
         long bytes = spans.Sum(span => PartsOf(span).Sum(part => ArchiveReplay.BytesToRead(span, part.Full, part.LastIndex)));
         Action<long> onRead = BackupArchive.Meter(bytes, progress, cancellationToken);
@@ -24,6 +24,7 @@ internal sealed class ChangeLog(BackupArchive archive, ArchivedChangeFilter filt
 
         foreach (ArchiveSpan span in spans)
         {
+            if (span != spans[0]) TellGapBefore(span, catalog);
             foreach ((ArchiveFile full, long lastIndex) in PartsOf(span)) Replay(span, full, lastIndex, onRead);
             TellHoleAfter(span, catalog);
         }
@@ -66,6 +67,17 @@ internal sealed class ChangeLog(BackupArchive archive, ArchivedChangeFilter filt
             if (Overlaps(entry.Index, entry.Index, dateMs, dateMs)) changes.Tell(entry, status);
         });
         scratch.Replay.ConfirmRestOfRun();
+    }
+
+    /// <summary>A history begins with a gap if the log has dropped the end of the one before it.</summary>
+    private void TellGapBefore(ArchiveSpan span, ArchiveCatalog catalog)
+    {
+        if (catalog.Files.First(file => file.History == span.History) is not { Kind: ArchiveFileKind.Gap } gap
+            || catalog.Spans.First(other => other.History == span.History) != span)
+            return;
+        var hole = new ArchiveHole(span.History, gap.FirstIndex, gap.Last.Index, IsRecorded: true);
+        long sinceMs = catalog.Files.FirstOrDefault(file => file.History.Root == span.History.Root && file.Last.Index == gap.FirstIndex - 1)?.Last.DateMs ?? gap.Last.DateMs;
+        TellHole(ArchivedChangeKind.Gap, span.History, (gap.FirstIndex, sinceMs), span.First, hole.ToString());
     }
 
     /// <summary>The changes are unknown up to the next full backup, although the archive may have entries before that.</summary>

@@ -22,8 +22,6 @@ internal sealed class DirectoryArchive(string root) : IArchive
 
                 // Another node may delete a file meanwhile.
                 .Where(static file => file.Exists).Select(file => new ArchiveItem($"{folder.Name}/{file.Name}", file.Length)));
-
-        static bool IsBackup(FileInfo file) => file.Extension == ".snap";
     }
 
     public Stream Open(string name) => Guarded(() =>
@@ -43,8 +41,9 @@ internal sealed class DirectoryArchive(string root) : IArchive
     {
         ThrowIfAbsent();
 
-        // The failure makes the leader list the archive at once, so it does not go on adding runs that nothing leads to.
-        if (Interlocked.Exchange(ref _lastWritten, null) is { } last && !File.Exists(last))
+        // The failure makes the leader list the archive at once, so it does not go on adding runs that nothing leads to. A file that is gone from beside its
+        // backups has been merged by another leader.
+        if (Interlocked.Exchange(ref _lastWritten, null) is { } last && !File.Exists(last) && !FilesIn(new FileInfo(last).Directory!).Any(IsBackup))
             throw new IOException($"{last} was written last, and is gone. Files have been deleted, or a share has been mounted or unmounted there.");
         return Guarded(() => new Upload(PathOf(name), path => Volatile.Write(ref _lastWritten, path)));
     }
@@ -74,6 +73,8 @@ internal sealed class DirectoryArchive(string root) : IArchive
             throw new IOException(refused.Message, refused);
         }
     }
+
+    private static bool IsBackup(FileInfo file) => file.Extension == ".snap";
 
     private static IEnumerable<FileInfo> FilesIn(DirectoryInfo folder) => Guarded(() =>
     {

@@ -16,7 +16,7 @@ namespace DEngine.Archive;
 /// <summary>Connects a node's loop with its <see cref="Archiver"/>, and tells people how the archive is doing: in the log, and for health checks.</summary>
 internal sealed partial class NodeArchive : IDisposable
 {
-    private const long RepeatMs = 60_000;
+    private const long RepeatMs = 60_000, MergeRepeatMs = 24 * 60 * RepeatMs;
 
     /// <summary>The archive is late when it is so many intervals behind, and a minute at least.</summary>
     private const int LateIntervals = 6;
@@ -31,29 +31,32 @@ internal sealed partial class NodeArchive : IDisposable
 
     /// <summary>By the kind of job: its last failure, and when that was logged. The next success of that kind removes it.</summary>
     private readonly ConcurrentDictionary<Type, (string Text, long LoggedAtMs)> _failures = new();
+    private readonly bool _merges;
     private NodeLoop? _loop;
+    private volatile ArchiveHealth? _health;
+
+    /// <summary>Set when the node begins to stop.</summary>
+    private volatile ArchiveKeeper? _keeper;
 
     private NodeArchive(IArchive archive, DEngineOptions options, ILogger log, Action<Exception> onFatal)
     {
-        (_node, _log, _onFatal) = (options.Cluster.NodeId, log, onFatal);
+        (_node, _log, _onFatal, _merges) = (options.Cluster.NodeId, log, onFatal, options.Backup.Merge);
         _lateSeconds = Math.Max(60, LateIntervals * options.Backup.IntervalSecs);
         Archiver = new Archiver(archive, _node, OnDone);
     }
 
     public Archiver Archiver { get; }
 
-    /// <summary>Why the last restorable point is too old; null: it is not.</summary>
-    public string? Problem => _loop?.Counters[NodeNumber.BackupAgeSeconds] is { } age && age > _lateSeconds
-        ? $"The writes of the last {age} s cannot be restored from the archive {Archiver.Location}. {Cause}"
-        : null;
+    /// <summary>Why a restore would not work as planned; null: it would.</summary>
+    public string? Problem => _health?.FindProblem(Obstacle);
 
-    private bool IsFailing => _failures.Keys.Any(static kind => kind != typeof(ArchiveJob.Prune));
+    /// <summary>Why nothing can be written yet; null: it can.</summary>
+    public string? Obstacle => NeedsUpgrade ? "The archive needs feature level 0.4: run 'dengine upgrade'." : null;
+
+    /// <summary>Why this node, if it leads, cannot list the archive; null: it can, or it does not lead.</summary>
+    public string? ListingFailure => _loop!.Counters.Role == Role.Leader ? FailureOf(typeof(ArchiveJob.Survey)) : null;
 
     private bool NeedsUpgrade => _loop!.Counters.Members is { IsInitial: false } members && members.Level < FeatureLevel.Fourth;
-
-    private string Cause => NeedsUpgrade ? "The archive needs feature level 0.4: run 'dengine upgrade'."
-        : _loop!.Counters.Role != Role.Leader ? "The leader writes it: see that node's log, and that it has backup.to."
-        : _failures.Values.Select(static failure => failure.Text).FirstOrDefault() ?? "It is slow, or a full backup is still being written.";
 
     /// <returns>Null: the node has no archive.</returns>
     /// <exception cref="ConfigurationException">This program cannot use the place.</exception>
@@ -73,23 +76,38 @@ internal sealed partial class NodeArchive : IDisposable
     {
         _loop = loop;
         if (NeedsUpgrade) WaitsForUpgrade(_log, _node, Archiver.Location);
+        _health = new ArchiveHealth(loop.Counters, Archiver.Location, _lateSeconds, FailureOf);
+        if (!_merges) MergesNothing(_log, _node, Archiver.Location);
         Archiver.Start();
     }
 
-    /// <summary>Gives a leader that is about to stop a moment to archive what it has applied. Otherwise that waits for the next leader.</summary>
+    /// <summary>Gives a node that is about to stop a moment to archive what it has applied, unless another node leads.</summary>
     public async Task FlushAsync()
     {
         using var patience = new CancellationTokenSource(FlushPatience);
-        long applied = _loop!.Counters[NodeNumber.AppliedIndex];
+        (long applied, long failures) = (_loop!.Counters[NodeNumber.AppliedIndex], _loop.Counters[NodeNumber.BackupFailures]);
         try
         {
-            while (!IsFailing && await _loop.CallAsync((node, now) => node.Archive!.Writer.Hurry(applied, now), patience.Token).ConfigureAwait(false))
+            while (await _loop.CallAsync(Hurry, patience.Token).ConfigureAwait(false))
                 await Task.Delay(FlushPause, patience.Token).ConfigureAwait(false);
         }
         catch (Exception ended) when (ended is OperationCanceledException or ObjectDisposedException)
         {
             // The entries stay in the log.
         }
+
+        // What has failed before the stop gets one more try.
+        bool Hurry(Node node, TimeSpan now)
+        {
+            ArchiveWriter writer = (_keeper = node.Archive!).Writer;
+            return writer.Failures == failures && writer.Hurry(applied, now);
+        }
+    }
+
+    /// <summary>Call it when the loop has ended.</summary>
+    public void WarnOfUnarchivedWrites()
+    {
+        if (_keeper is { UnarchivedIndex: > 0 } keeper) LeavesWritesOut(_log, _node, keeper.UnarchivedIndex, Archiver.Location, keeper.RestorableIndex);
     }
 
     public void Dispose() => Archiver.Dispose();
@@ -99,8 +117,11 @@ internal sealed partial class NodeArchive : IDisposable
         ArchiveJob.Full => "write a full backup to",
         ArchiveJob.Survey => "list",
         ArchiveJob.Prune => "delete old files from",
+        ArchiveJob.Merge => "merge runs in",
         _ => "write to",
     };
+
+    private string? FailureOf(Type kind) => _failures.TryGetValue(kind, out (string Text, long) failure) ? failure.Text : null;
 
     private void OnDone(ArchiveJob job, Exception? failure)
     {
@@ -123,15 +144,20 @@ internal sealed partial class NodeArchive : IDisposable
 
     private void OnFailed(ArchiveJob job, string text)
     {
-        long nowMs = Environment.TickCount64;
-        bool isLogged = _failures.TryGetValue(job.GetType(), out (string Text, long LoggedAtMs) last) && nowMs - last.LoggedAtMs < RepeatMs;
+        // Two leaders have met at the same runs, or files are lost, which the next listing reports.
+        if (job is ArchiveJob.Merge { IsFileMissing: true }) return;
+        (long nowMs, long repeatMs) = (Environment.TickCount64, job is ArchiveJob.Merge ? MergeRepeatMs : RepeatMs);
+        bool isLogged = _failures.TryGetValue(job.GetType(), out (string Text, long LoggedAtMs) last) && nowMs - last.LoggedAtMs < repeatMs;
         _failures[job.GetType()] = (text, isLogged ? last.LoggedAtMs : nowMs);
-        if (!isLogged) Failed(_log, _node, Describe(job), Archiver.Location, text.TrimEnd('.'));
+        if (isLogged) return;
+        if (job is ArchiveJob.Merge) CannotMerge(_log, _node, Archiver.Location, text.TrimEnd('.'));
+        else Failed(_log, _node, Describe(job), Archiver.Location, text.TrimEnd('.'));
     }
 
     private void OnSucceeded(ArchiveJob job)
     {
-        if (_failures.TryRemove(job.GetType(), out _) && job is ArchiveJob.Run or ArchiveJob.Survey) WorksAgain(_log, _node, Describe(job), Archiver.Location);
+        if (_failures.TryRemove(job.GetType(), out _) && job is ArchiveJob.Run or ArchiveJob.Survey or ArchiveJob.Merge)
+            WorksAgain(_log, _node, Describe(job), Archiver.Location);
         if (job is ArchiveJob.Full full) FullWritten(_log, _node, full.Point.Index, full.Bytes, Archiver.Location, full.History.Id);
         if (job is ArchiveJob.Gap gap) GapRecorded(_log, _node, gap.Previous.Index + 1, gap.Last.Index);
         if (job is ArchiveJob.Survey { RestorableIndex: > 0 } survey && !survey.Histories.Any(listed => listed.RestorableIndex >= survey.RestorableIndex))
@@ -154,6 +180,17 @@ internal sealed partial class NodeArchive : IDisposable
 
     [LoggerMessage(804, LogLevel.Information, "[Node {Node}] Deleted {Count} files from the archive {Location} that no point within backup.keep_days needs")]
     private static partial void Pruned(ILogger logger, uint node, long count, string location);
+
+    [LoggerMessage(860, LogLevel.Warning, "[Node {Node}] Cannot merge runs in the archive {Location}: {Failure}. The archive stays whole, in many small files that are slow "
+        + "to restore. Let the nodes read and delete there, or set backup.merge = false")]
+    private static partial void CannotMerge(ILogger logger, uint node, string location, string failure);
+
+    [LoggerMessage(861, LogLevel.Information, "[Node {Node}] backup.merge is false, so the archive {Location} keeps a small file for each run")]
+    private static partial void MergesNothing(ILogger logger, uint node, string location);
+
+    [LoggerMessage(862, LogLevel.Warning, "[Node {Node}] This node stops at revision {Revision} without a successor, and the archive {Location} is only known to reach "
+        + "revision {Archived}. Before you give up the data directories, start the cluster and run 'dengine backup now', or compare 'dengine backup list'")]
+    private static partial void LeavesWritesOut(ILogger logger, uint node, long revision, string location, long archived);
 
     [LoggerMessage(806, LogLevel.Warning, "[Node {Node}] The archive {Location} can no longer restore revision {Revision}. Files have been deleted, a share is not "
         + "mounted, or the nodes do not have the same place. A new full backup follows")]

@@ -1,0 +1,59 @@
+using DEngine.Core.Archive;
+using DEngine.Protocol.Archive;
+using DEngine.Protocol.Log;
+
+namespace DEngine.Storage.Archive;
+
+/// <summary>Writes consecutive runs as one compressed file, reads that back, and only then deletes what it replaces (B7).</summary>
+internal static class ArchiveMerge
+{
+    public static void Do(IArchive archive, ArchiveJob.Merge job)
+    {
+        try
+        {
+            // A single source is a merged file whose runs an earlier job has not deleted.
+            ArchiveFile merged = job.Sources is [var only] ? ArchiveFile.Of(job.History, only) : Write(archive, job);
+            ReadBack(archive, merged, ArchiveFile.Of(job.History, job.Sources[0]));
+            job.Merged = merged.Logged;
+        }
+        catch (InvalidDataException gone) when (gone.InnerException is FileNotFoundException)
+        {
+            job.IsFileMissing = true;
+            throw new IOException("A run is gone. Another leader may have merged it.", gone);
+        }
+
+        archive.Delete([.. job.Replaced.Select(run => ArchiveFile.Of(job.History, run).Name).Distinct()]);
+    }
+
+    private static ArchiveFile Write(IArchive archive, ArchiveJob.Merge job)
+    {
+        (List<Entry> entries, ArchivePoint? previous, ArchivePoint reach) = ([], null, default);
+        foreach (ArchiveFile file in job.Sources.Select(source => ArchiveFile.Of(job.History, source)))
+        {
+            var run = ArchiveRun.Read(archive, file);
+            if (previous is null) previous = reach = run.Previous;
+            bool hasOtherDigest = run.Previous.Index == reach.Index && run.Previous.Digest != reach.Digest && run.Previous.Digest != 0 && reach.Digest != 0;
+            if (!run.Entries.Contains(reach.Position) || hasOtherDigest)
+                throw new IOException($"{file.Name} does not continue the run before it. Run 'dengine backup verify'.");
+            for (long index = reach.Index + 1; index <= file.Last.Index; index++) entries.Add(run.Entries[index]);
+            reach = file.Last;
+        }
+
+        return ArchiveRun.WriteMerged(archive, new ArchiveJob.Run(job.History, previous!.Value, entries, reach.Digest), job.Tier);
+    }
+
+    private static void ReadBack(IArchive archive, ArchiveFile merged, ArchiveFile firstSource)
+    {
+        try
+        {
+            _ = ArchiveRun.Read(archive, merged);
+        }
+        catch (InvalidDataException damage) when (firstSource != merged && damage.InnerException is not FileNotFoundException)
+        {
+            // A reader would prefer it to the sound runs. It stays if another leader has deleted those for a file of the same name.
+            ArchiveDamage.Open(archive, firstSource).Dispose();
+            archive.Delete([merged.Name]);
+            throw new IOException($"{merged.Name} was not read back as it was written, so its runs stay.", damage);
+        }
+    }
+}
