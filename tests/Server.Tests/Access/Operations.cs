@@ -59,6 +59,7 @@ internal static class Operations
         ["/top"] = (Root, ""),
         ["/defrag"] = (Root, "{}"),
         ["/snapshot"] = (Root, ""),
+        ["/backup"] = (Root, "{}"),
         ["/transfer"] = (Root, "{'node_id':1}"),
         ["/accept-loss"] = (Root, "{}"),
         ["/replace"] = (Root, "{'node_id':9}"),

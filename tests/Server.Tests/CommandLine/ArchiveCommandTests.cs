@@ -117,6 +117,21 @@ public sealed class ArchiveCommandTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Backup_now_waits_for_a_full_backup_and_prints_its_point_or_fails_with_the_cause()
+    {
+        long revision = await _node.Put("a", "1");
+        Session taken = await AskAsync("backup", "now");
+        Assert.Equal(0, taken.ExitCode);
+        Assert.Matches($"--revision {revision} --history [0-9a-f]{{8}}", taken.Out);
+        Assert.Single(Directory.GetFiles(Archive, $"{revision:D12}-*.snap", SearchOption.AllDirectories));
+
+        Directory.Move(Archive, PathOf("away"));
+        Session failed = await AskAsync("backup", "now");
+        Assert.Equal(1, failed.ExitCode);
+        Assert.Contains("There is no directory", failed.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task An_archive_that_is_away_shows_its_age_and_leaves_the_node_alive_and_ready()
     {
         long revision = await UntilArchivedAsync(await _node.Put("a", "1"));

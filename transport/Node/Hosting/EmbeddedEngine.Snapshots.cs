@@ -23,6 +23,18 @@ public sealed partial class EmbeddedEngine
         Stream destination, ReadConsistency consistency = ReadConsistency.Linearizable, CancellationToken cancellationToken = default) =>
         Parts.Backups.WriteSnapshotAsync(by: null, destination, consistency, cancellationToken);
 
+    /// <summary>
+    /// Writes a full backup into the archive that <c>backup.to</c> names, and waits until it is there. Any node with data can. The backup has every write that
+    /// was acknowledged before this was called, and it expires like the scheduled ones.
+    /// </summary>
+    /// <param name="cancellationToken">Ends the waiting; a backup that has begun goes on.</param>
+    /// <returns>The backup's point, as <see cref="BackupArchive"/> takes it.</returns>
+    /// <exception cref="InvalidRequestException">The node has no archive, or the cluster's feature level is too low for it.</exception>
+    /// <exception cref="NoLeaderException">No leader could confirm what is up to date.</exception>
+    /// <exception cref="NotReadyException">The node is stopping, or has not learned from the leader where the archive goes on.</exception>
+    /// <exception cref="IOException">The archive has not taken the backup. The message says why.</exception>
+    public Task<RestorePoint> BackUpNowAsync(CancellationToken cancellationToken = default) => Parts.Backups.BackUpNowAsync(by: null, cancellationToken);
+
     /// <summary>Makes the data directory of one node of a new cluster from a backup. Do it for each node but witnesses, before they start.</summary>
     /// <param name="backup">Read to its end; stays the caller's. A copy is kept in the directory meanwhile.</param>
     /// <param name="dbRootDir">As in the node's configuration.</param>

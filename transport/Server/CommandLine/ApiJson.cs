@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using DEngine.Server.CommandLine.Access;
+using DEngine.Server.CommandLine.Archive;
 using DEngine.Server.CommandLine.Cluster;
 using DEngine.Server.CommandLine.KeyValue;
 using DEngine.Server.CommandLine.Leases;
@@ -35,6 +36,7 @@ internal sealed record AcceptLossRequest(uint[] GiveUp, bool? EmptyStore, bool? 
 [JsonSerializable(typeof(TxnAnswer))]
 [JsonSerializable(typeof(RevisionAnswer))]
 [JsonSerializable(typeof(CompactAnswer))]
+[JsonSerializable(typeof(BackupAnswer))]
 [JsonSerializable(typeof(TimesAnswer))]
 [JsonSerializable(typeof(LeaseAnswer))]
 [JsonSerializable(typeof(LeasesAnswer))]

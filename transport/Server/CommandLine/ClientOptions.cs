@@ -11,7 +11,8 @@ namespace DEngine.Server.CommandLine;
 /// <summary>The options of every command that talks to a cluster.</summary>
 /// <param name="terminal">Has the environment, and gets the warnings.</param>
 /// <param name="oneNode">Whether it is meant for one node, which has to be named: no other one is asked in its place.</param>
-internal sealed class ClientOptions(Terminal terminal, bool oneNode)
+/// <param name="isLengthy">Whether the longest timeout is the default.</param>
+internal sealed class ClientOptions(Terminal terminal, bool oneNode, bool isLengthy = false)
 {
     private const string EndpointsVariable = "DENGINE_ENDPOINTS";
     private const string EndpointsDefault = "127.0.0.1:9081,9082,9083";
@@ -31,7 +32,7 @@ internal sealed class ClientOptions(Terminal terminal, bool oneNode)
     {
         Description = "Give up after so many seconds: 10, 0.5, 10s or 500ms",
         HelpName = "SECONDS",
-        DefaultValueFactory = _ => SecondsDefault,
+        DefaultValueFactory = _ => isLengthy ? SecondsMax : SecondsDefault,
         CustomParser = ParseSeconds,
     };
 

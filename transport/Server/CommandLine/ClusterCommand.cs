@@ -10,11 +10,12 @@ namespace DEngine.Server.CommandLine;
 /// <summary>One command that asks the cluster something: options, errors and exit codes are the same for all.</summary>
 /// <param name="terminal">Where it speaks.</param>
 /// <param name="oneNode">Whether it is an order to one node, which cannot be taken back.</param>
-internal abstract class ClusterCommand(Terminal terminal, bool oneNode = false)
+/// <param name="isLengthy">Whether its answer takes as long as the data needs.</param>
+internal abstract class ClusterCommand(Terminal terminal, bool oneNode = false, bool isLengthy = false)
 {
     private static readonly JsonSerializerOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    private readonly ClientOptions _options = new(terminal, oneNode);
+    private readonly ClientOptions _options = new(terminal, oneNode, isLengthy);
 
     protected Terminal Terminal { get; } = terminal;
 

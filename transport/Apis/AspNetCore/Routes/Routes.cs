@@ -15,6 +15,7 @@ internal static class Routes
         RoleApi roles = new(limits);
         ClusterApi cluster = new(node, limits);
         MachinesApi machines = new(node, limits);
+        SnapshotApi snapshots = new(node, limits);
         InspectionApi inspection = new(node);
         ServiceApi services = new(node, limits);
         bool IsCrowded() => node.Parts?.View.Metrics is { } numbers && numbers.ClientConnections >= numbers.ClientConnectionsMax / 2;
@@ -44,7 +45,8 @@ internal static class Routes
         routes.ForRoot(TopApi.Path, Get(new TopApi(node).TopAsync), isJudgedAgain: false);
         routes.ForRoot("/defrag", Post(keys.DefragmentAsync), isJudgedAgain: false);
         routes.ForRoot("/transfer", Order(cluster.TransferAsync));
-        routes.ForRoot("/snapshot", Get(new SnapshotApi(node).SnapshotAsync), isJudgedAgain: false);
+        routes.ForRoot("/snapshot", Get(snapshots.SnapshotAsync), isJudgedAgain: false);
+        routes.ForRoot("/backup", Order(snapshots.BackUpAsync), isJudgedAgain: false);
         routes.ForRescuer("/accept-loss", Order(cluster.AcceptLossAsync));
         routes.ForRoot("/replace", Order(cluster.ReplaceAsync));
         routes.ForRoot("/upgrade", Order(cluster.UpgradeAsync));

@@ -4,9 +4,29 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Server.Http;
 
-/// <summary>Everything replicated as one stream of bytes, for a backup.</summary>
-internal sealed class SnapshotApi(NodeHandle node)
+/// <summary>Everything replicated as one stream of bytes, for a backup, or into the archive.</summary>
+internal sealed class SnapshotApi(NodeHandle node, RequestLimits limits)
 {
+    public async Task BackUpAsync(HttpContext context)
+    {
+        _ = await RequestReader.ReadAsync(context, RequestFields.None, RequestFields.None, limits, limits.BodyBytesMax).ConfigureAwait(false);
+        RestorePoint point;
+        try
+        {
+            point = await node.RequireReady().Backups.BackUpNowAsync(Callers.AdministratorOf(context), context.RequestAborted).ConfigureAwait(false);
+        }
+        catch (IOException failure)
+        {
+            throw new ApiException(ApiError.Conflict(failure.Message));
+        }
+
+        await ApiResponse.WriteAsync(context, point, static (json, point) =>
+        {
+            json.WriteNumber("revision"u8, point.Revision!.Value);
+            json.WriteString("history"u8, point.History);
+        }).ConfigureAwait(false);
+    }
+
     public async Task SnapshotAsync(HttpContext context)
     {
         QueryText query = new(context.Request.QueryString.Value, "consistency");

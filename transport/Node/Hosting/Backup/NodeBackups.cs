@@ -48,6 +48,14 @@ internal sealed class NodeBackups(NodeContext context, StoreService service, Loo
         }
     }
 
+    /// <inheritdoc cref="EmbeddedEngine.BackUpNowAsync"/>
+    public async Task<RestorePoint> BackUpNowAsync(Administrator? by, CancellationToken cancellationToken)
+    {
+        NodeArchive archive = Archive ?? throw new InvalidRequestException("This node has no archive. Set backup.to, or write a file with 'dengine snapshot save'.");
+        _ = await service.ConfirmAsync(ReadConsistency.Linearizable, cancellationToken).ConfigureAwait(false);
+        return await RequestedBackup.WriteAsync(archive, loop, by, cancellationToken).ConfigureAwait(false);
+    }
+
     private async Task<long> WriteCaptureAsync(Administrator? by, Stream destination, ReadConsistency consistency, CancellationToken cancellationToken)
     {
         _ = await service.ConfirmAsync(consistency, cancellationToken).ConfigureAwait(false);

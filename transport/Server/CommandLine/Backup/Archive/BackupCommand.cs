@@ -30,6 +30,7 @@ internal abstract class BackupCommand(Terminal terminal, bool replays)
     public static Command Build(Terminal terminal) =>
         new("backup", "Look into the archive of continuous backups, which backup.to turns on; 'snapshot' saves and restores")
         {
+            new BackupNowCommand(terminal).Build(),
             new ListBackupsCommand(terminal).Build(),
             new VerifyBackupsCommand(terminal).Build(),
             new BackupLogCommand(terminal).Build(),

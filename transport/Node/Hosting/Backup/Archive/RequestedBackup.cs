@@ -1,0 +1,38 @@
+using DEngine.Core.Archive;
+using DEngine.Engine;
+using DEngine.Network.Access;
+
+namespace DEngine.Archive;
+
+/// <summary>Has this node write a full backup into the archive, whether it leads or not, and waits for it.</summary>
+internal static class RequestedBackup
+{
+    /// <summary>How long the node may be without a place for the backup, while no job is under way that could find one.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    public static async Task<RestorePoint> WriteAsync(NodeArchive archive, LoopCalls loop, Administrator? by, CancellationToken cancellationToken)
+    {
+        if (archive.Obstacle is { } obstacle) throw new InvalidRequestException(obstacle);
+        ArchiveJob.Full job = await BeginAsync(archive, loop, by, cancellationToken).ConfigureAwait(false);
+        while (await loop.AskAsync((node, _) => node.Archive!.Writer.IsUnderWay(job), cancellationToken).ConfigureAwait(false))
+            await Task.Delay(LoopCalls.Pause, cancellationToken).ConfigureAwait(false);
+        return job.Failure is { } failure ? throw Failed(archive, failure) : new RestorePoint { Revision = job.Point.Index, History = job.History.Id };
+    }
+
+    private static async Task<ArchiveJob.Full> BeginAsync(NodeArchive archive, LoopCalls loop, Administrator? by, CancellationToken cancellationToken)
+    {
+        for (TimeSpan? since = null; ; await Task.Delay(LoopCalls.Pause, cancellationToken).ConfigureAwait(false))
+        {
+            (ArchiveJob.Full? job, bool isBusy, TimeSpan now) = await loop
+                .AskAsync(by, static (node, now) => (node.Archive!.Writer.TryBeginFull(now), node.Archive.Writer.IsBusy, now), cancellationToken).ConfigureAwait(false);
+            if (job is not null) return job;
+            if (archive.ListingFailure is { } failure) throw Failed(archive, failure);
+            since = isBusy ? now : since ?? now;
+            if (now - since > Patience)
+                throw new NotReadyException("This node has not learned from the leader where the archive goes on. Ask the leader, and see that it has backup.to.");
+        }
+    }
+
+    private static IOException Failed(NodeArchive archive, string failure) =>
+        new($"No full backup was written to the archive {archive.Archiver.Location}: {failure.TrimEnd('.')}.");
+}

@@ -1,0 +1,22 @@
+using System.CommandLine;
+using System.Text.Json;
+
+namespace DEngine.Server.CommandLine.Archive;
+
+/// <summary><c>backup now</c>: has a running node write a full backup into its archive, and waits for it.</summary>
+internal sealed class BackupNowCommand(Terminal terminal) : ClusterCommand(terminal, isLengthy: true)
+{
+    protected override Command Define() => new("now", "Take a full backup into the cluster's archive, and wait for it");
+
+    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
+        cluster.PostUntilDoneAsync("/backup", "{}"u8.ToArray(), cancellationToken);
+
+    protected override int Show(ParseResult parsed, byte[] body)
+    {
+        BackupAnswer answer = JsonSerializer.Deserialize(body, ApiJson.Default.BackupAnswer)!;
+        Terminal.Out.WriteLine($"the archive has a full backup: --revision {answer.Revision} --history {answer.History}");
+        return ExitCode.Done;
+    }
+}
+
+internal sealed record BackupAnswer(long Revision, string History);
