@@ -342,3 +342,29 @@ tests:
       - eval_time: 90m
         expr: *firing
         exp_samples: []
+
+  - name: A leader alerts when it cannot write or list the archive, or write a full backup, but not for an old backup of an idle cluster
+    interval: 1m
+    input_series:
+      - { series: 'dengine_backup_age_seconds{job="dengine",instance="a"}', values: '0+60x15 0x90' }
+      - { series: 'dengine_backup_failures_total{job="dengine",instance="a"}', values: '0+50x15 750x90' }
+      - { series: 'dengine_backup_listing_overdue_seconds{job="dengine",instance="a"}', values: '0x19 0+60x15 0x70' }
+      - { series: 'dengine_backup_full_overdue_seconds{job="dengine",instance="a"}', values: '0+60x70 0x30' }
+      - { series: 'dengine_backup_full_age_seconds{job="dengine",instance="a"}', values: '900000+60x100' }
+    promql_expr_test:
+      - eval_time: 12m
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="DEngineBackupLate"}', value: 1 }
+          - { labels: '{alertname="DEngineLeaderCannotArchive"}', value: 1 }
+      - eval_time: 33m
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="DEngineArchiveUnlisted"}', value: 1 }
+      - eval_time: 65m
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="DEngineFullBackupOverdue"}', value: 1 }
+      - eval_time: 90m
+        expr: *firing
+        exp_samples: []

@@ -231,6 +231,29 @@ groups:
           summary: "The archive of {{ $labels.job }} lacks the writes of the last {{ $value | humanizeDuration }}."
           description: "`dengine cluster` at the leader says why. See docs/operating/archive.md."
 
+      - alert: DEngineLeaderCannotArchive
+        expr: dengine_backup_age_seconds > 120 and increase(dengine_backup_failures_total[5m]) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} leads {{ $labels.job }}, and cannot write the archive."
+          description: "Its log says why. If only {{ $labels.instance }} cannot reach the archive, let another node lead: `dengine transfer`."
+
+      # Raise the bound if a full backup takes more than an hour.
+      - alert: DEngineFullBackupOverdue
+        expr: dengine_backup_full_overdue_seconds > 3600
+        labels: { severity: warning }
+        annotations:
+          summary: "A full backup of {{ $labels.job }} has been due for {{ $value | humanizeDuration }}, so a restore has ever more to replay."
+          description: "`dengine backup now --endpoints {{ $labels.instance }}` tries one, and says why it fails."
+
+      - alert: DEngineArchiveUnlisted
+        expr: dengine_backup_listing_overdue_seconds > 600
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} leads {{ $labels.job }}, and cannot list the archive. Its files may be gone."
+          description: "Check with `dengine backup list --from ARCHIVE`. If only {{ $labels.instance }} cannot reach the archive, let another node lead: `dengine transfer`."
+
       - alert: DEngineBackupGap
         expr: max by (job) (increase(dengine_backup_gaps_total[1h])) > 0
         labels: { severity: warning }
