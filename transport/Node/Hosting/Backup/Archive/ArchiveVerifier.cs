@@ -27,9 +27,11 @@ internal sealed class ArchiveVerifier(BackupArchive archive, IProgress<double>? 
         }
 
         // These lie behind damage or a hole, or another run has their entries too. Their checksums are all that can be checked.
-        foreach (ArchiveFile run in files.Where(file => file.Kind == ArchiveFileKind.Run && !_opened.Contains(file)))
+        ArchiveFile[] others = [.. files.Where(file => file.Kind == ArchiveFileKind.Run && !_opened.Contains(file))];
+        using var fetched = new ReadAheadArchive(archive.Files, others);
+        foreach (ArchiveFile run in others)
         {
-            _ = Check(run, () => ArchiveRun.Read(archive.Files, run));
+            _ = Check(run, () => ArchiveRun.Read(fetched, run));
             onRead(run.Bytes);
         }
 

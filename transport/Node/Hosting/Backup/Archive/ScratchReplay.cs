@@ -27,7 +27,8 @@ internal sealed class ScratchReplay : IDisposable
             _ = Own(pages.CreateSnapshots()).Open();
             Store = pages.Store;
             Machines = Own(new HostedMachines(services).Beside(pages.Store));
-            Replay = Own(new ArchiveReplay(archive, span, Machines, Own(new RealDisk(Path.Combine(_folder, "machines")))) { Pages = pages, OnRead = onRead });
+            IArchive fetched = Own(new ReadAheadArchive(archive, span.Runs));
+            Replay = Own(new ArchiveReplay(fetched, span, Machines, Own(new RealDisk(Path.Combine(_folder, "machines")))) { Pages = pages, OnRead = onRead });
         }
         catch
         {
