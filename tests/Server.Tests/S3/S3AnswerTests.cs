@@ -1,3 +1,4 @@
+using System.Globalization;
 using DEngine.S3;
 
 namespace DEngine.Server.Tests.S3;
@@ -40,7 +41,6 @@ public sealed class S3AnswerTests
     }
 
     [Theory]
-    [InlineData(403, "RequestTimeTooSkewed", "Set the clock")]
     [InlineData(301, "PermanentRedirect", "not in the region us-east-1")]
     [InlineData(400, "AuthorizationHeaderMalformed", "?region=NAME")]
     [InlineData(400, "ExpiredToken", "have expired")]
@@ -51,6 +51,35 @@ public sealed class S3AnswerTests
         using ScriptedServer server = new(_ => (status, ScriptedServer.Error(code)));
         Assert.Contains(advice, FailureOfListing(server.Location), StringComparison.Ordinal);
         Assert.Single(server.Requests);
+    }
+
+    [Fact]
+    public void A_call_that_is_refused_for_a_wrong_clock_is_signed_again_with_the_time_of_the_server()
+    {
+        DateTime serverTime = DateTime.UtcNow.AddHours(3);
+        using ScriptedServer server = new(request => (SignedAt(request.Headers["X-Amz-Date"]!) - serverTime).Duration() < TimeSpan.FromMinutes(15)
+            ? (200, ScriptedServer.EmptyListing)
+            : (403, ScriptedServer.Error("RequestTimeTooSkewed")))
+        { Date = serverTime };
+        using S3Archive archive = Files.OpenS3(server.Location);
+        Assert.Empty(archive.Names());
+
+        static DateTime SignedAt(string text) => DateTime.ParseExact(text, "yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture);
+    }
+
+    [Fact]
+    public void A_clock_that_cannot_be_corrected_is_named()
+    {
+        using ScriptedServer server = new(_ => (403, ScriptedServer.Error("RequestTimeTooSkewed")));
+        Assert.Contains("Set the clock", FailureOfListing(server.Location), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_refused_upload_in_parts_names_the_right_that_a_KMS_key_needs()
+    {
+        using ScriptedServer server = new(_ => (403, ScriptedServer.Error("AccessDenied")));
+        using S3Archive archive = Files.OpenS3(server.Location);
+        Assert.Contains("kms:Decrypt", Assert.ThrowsAny<IOException>(() => archive.Write("f/1", new byte[S3Limits.PartBytes(1) + 1])).Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Amazon.S3;
+using DEngine.Archive;
 using DEngine.S3;
 using DEngine.Storage.Archive;
 
@@ -77,6 +78,23 @@ public sealed class S3LinkTests(S3Server server) : IDisposable
         _link.BytesPerConnection = 0;
         Assert.IsType<S3Failure>(Record.Exception(() => source.CopyTo(Stream.Null)));
         Assert.InRange(_link.Connections, 2, 10);
+    }
+
+    [S3Fact]
+    public void A_reader_outlasts_an_outage_in_the_middle_of_a_file()
+    {
+        using S3Archive place = Open();
+        byte[] bytes = Files.Random(1_000_000);
+        place.Write(Name, bytes);
+        int waits = 0;
+        using PatientArchive archive = new(place, _ => (_link.BytesPerConnection, waits) = (long.MaxValue, waits + 1), CancellationToken.None);
+        _link.BytesPerConnection = 100_000;
+        using Stream source = archive.Open(Name);
+        _link.BytesPerConnection = 0;
+        using MemoryStream copy = new();
+        source.CopyTo(copy);
+        Assert.Equal(bytes, copy.ToArray());
+        Assert.Equal(1, waits);
     }
 
     [S3Fact]

@@ -22,6 +22,7 @@ internal sealed class ScriptedServer : IDisposable
                 HttpListenerContext call = await _listener.GetContextAsync();
                 Requests.Enqueue($"{call.Request.HttpMethod} {call.Request.RawUrl}\n{call.Request.Headers}");
                 (call.Response.StatusCode, string body) = answer(call.Request);
+                if (Date is { } date) call.Response.Headers["Date"] = date.ToString("R");
                 await call.Request.InputStream.CopyToAsync(Stream.Null);
                 call.Response.Close(Encoding.UTF8.GetBytes(body), willBlock: true);
             }
@@ -31,6 +32,9 @@ internal sealed class ScriptedServer : IDisposable
     public string Endpoint { get; } = $"http://127.0.0.1:{FreePorts.Take(1)[0]}";
 
     public string Location => $"s3://backups/a?endpoint={Endpoint}";
+
+    /// <summary>What its clock shows; null: the time.</summary>
+    public DateTime? Date { get; init; }
 
     /// <summary>Each with its first line and its headers.</summary>
     public ConcurrentQueue<string> Requests { get; } = new();

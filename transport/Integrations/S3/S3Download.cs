@@ -5,7 +5,7 @@ namespace DEngine.S3;
 /// <summary>Reads a file once from its beginning. If the connection breaks, it asks for the rest. It ends only where the file ends, and throws otherwise.</summary>
 internal sealed class S3Download : Stream
 {
-    private const string Permission = "s3:GetObject";
+    public const string Permission = "s3:GetObject";
 
     private readonly S3Session _session;
     private readonly string _key;

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text.RegularExpressions;
 using Amazon.Runtime;
+using DEngine.Archive;
 
 namespace DEngine.S3;
 
@@ -10,7 +11,7 @@ namespace DEngine.S3;
 /// Says what has gone wrong with S3, and what to do. It has no inner exception, because the SDK's messages may quote a profile, or an answer that repeats the
 /// request with its token and signature.
 /// </summary>
-internal sealed partial class S3Failure(string message, S3FailureKind kind = S3FailureKind.Lasting) : IOException(message)
+internal sealed partial class S3Failure(string message, S3FailureKind kind = S3FailureKind.Lasting) : IOException(message), IArchiveFailure
 {
     private const int QuoteLengthMax = 400;
 
@@ -18,6 +19,11 @@ internal sealed partial class S3Failure(string message, S3FailureKind kind = S3F
     private const int SecretLengthMin = 5;
 
     public S3FailureKind Kind => kind;
+
+    /// <summary>Whether an earlier call has succeeded. Until then, silence or a closed port more likely means a wrong endpoint than an outage.</summary>
+    public bool IsAfterSuccess { private get; set; }
+
+    public bool IsOutage => kind == S3FailureKind.Busy || (IsAfterSuccess && kind is S3FailureKind.Passing or S3FailureKind.Silent);
 
     public static S3Failure OfCall(Exception error, S3CallFacts call)
     {
@@ -56,17 +62,26 @@ internal sealed partial class S3Failure(string message, S3FailureKind kind = S3F
             ("NoSuchBucket", _) => ($"There is no bucket \"{call.Bucket}\". Create it, or correct its name.", S3FailureKind.Lasting),
             ("InvalidAccessKeyId" or "SignatureDoesNotMatch" or "InvalidToken" or "ExpiredToken", _) =>
                 ("The credentials are wrong or have expired. Check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN, or the profile.", S3FailureKind.Lasting),
-            ("RequestTimeTooSkewed", _) => ("The clocks of this machine and of the server differ too much. Set the clock that is wrong.", S3FailureKind.Lasting),
+            ("RequestTimeTooSkewed", _) => ("The clocks of this machine and of the server differ too much. Set the clock that is wrong.", S3FailureKind.Skewed),
             ("PermanentRedirect" or "AuthorizationHeaderMalformed" or "IllegalLocationConstraintException" or "InvalidRegion", _) or (_, 301) =>
                 ($"The bucket is not in the region {call.Clients.Region}. Name its region with ?region=NAME behind the prefix, or in AWS_REGION.", S3FailureKind.Lasting),
             ("InvalidObjectState", _) => ("The file is in a storage class that cannot be read at once. Restore it in S3 first.", S3FailureKind.Lasting),
-            (_, 401 or 403) => ($"Access is denied. Allow these credentials {call.Permission} in the bucket \"{call.Bucket}\".", S3FailureKind.Lasting),
+            (_, 401 or 403) => ($"Access is denied. Allow these credentials {call.Permission} in the bucket \"{call.Bucket}\".{KmsAdvice(call.Permission)}", S3FailureKind.Lasting),
             (_, 412) => ("The file was replaced while it was read. Try again.", S3FailureKind.Lasting),
-            ("RequestTimeout", _) or (_, 200 or 408 or 429 or (>= 500 and not 501)) => ("The server is busy or out of order. If that lasts, see its log.", S3FailureKind.Passing),
+            ("RequestTimeout", _) or (_, 200 or 408 or 429 or (>= 500 and not 501)) =>
+                ("The server is busy or out of order. If that lasts, see its log.", isOfS3 || refusal.StatusCode != HttpStatusCode.OK ? S3FailureKind.Busy : S3FailureKind.Passing),
             _ => ("Check that the endpoint is that of an S3 server.", S3FailureKind.Unsupported),
         };
         return new S3Failure($"{call.Server} answers \"{words}\". {advice}", kind);
     }
+
+    /// <summary>Amazon refuses in the same words when the credentials lack a right to the bucket's KMS key.</summary>
+    private static string KmsAdvice(string permission) => permission switch
+    {
+        S3Download.Permission => " If the bucket encrypts with a KMS key, they also need kms:Decrypt on that key.",
+        S3Upload.Permission => " If the bucket encrypts with a KMS key, they also need kms:GenerateDataKey on that key, and kms:Decrypt for a file that is uploaded in parts.",
+        _ => "",
+    };
 
     /// <summary>Takes out the secrets, and whatever looks like a signature or like a secret in another encoding.</summary>
     private static string Hide(string text, params string?[] secrets)
@@ -91,6 +106,12 @@ internal enum S3FailureKind
 
     /// <summary>The same call may succeed a moment later.</summary>
     Passing,
+
+    /// <summary>The same, and the server says so itself.</summary>
+    Busy,
+
+    /// <summary>The signature's time is too far from the server's. The SDK has noted the difference, and signs the next call with the server's time.</summary>
+    Skewed,
 
     /// <summary>No byte has moved within the limit.</summary>
     Silent,

@@ -14,6 +14,7 @@ internal sealed class S3Session(S3Address address, S3Limits limits) : IDisposabl
     private readonly Lock _gate = new();
     private S3Clients? _clients;
     private Task<ImmutableCredentials>? _preparing;
+    private volatile bool _hasSucceeded;
     private volatile bool _isDisposed;
 
     public S3Address Address => address;
@@ -30,12 +31,16 @@ internal sealed class S3Session(S3Address address, S3Limits limits) : IDisposabl
             try
             {
                 // The caller's thread may have a synchronization context.
-                return Task.Run(() => call(clients)).GetAwaiter().GetResult();
+                T answer = Task.Run(() => call(clients)).GetAwaiter().GetResult();
+                _hasSucceeded = true;
+                return answer;
             }
             catch (Exception error) when (error is not (S3Failure or OutOfMemoryException))
             {
                 S3Failure failure = _isDisposed ? Closed() : S3Failure.OfCall(error, new S3CallFacts(address.Bucket, clients, credentials, permission, limits.Silence));
-                if (attempt == Pauses.Length || !(failure.Kind == S3FailureKind.Passing || (failure.Kind == S3FailureKind.Silent && outlastsSilence))) throw failure;
+                failure.IsAfterSuccess = _hasSucceeded;
+                bool mayPass = failure.Kind is S3FailureKind.Passing or S3FailureKind.Busy or S3FailureKind.Skewed || (failure.Kind == S3FailureKind.Silent && outlastsSilence);
+                if (attempt == Pauses.Length || !mayPass) throw failure;
             }
 
             Thread.Sleep(Pauses[attempt]);

@@ -6,7 +6,7 @@ namespace DEngine.S3;
 /// <summary>Writes a file of unknown length, and holds one part of it in memory. A file of one part takes one call. S3 shows a file only when it is whole.</summary>
 internal sealed class S3Upload(S3Session session, string key) : IArchiveUpload
 {
-    private const string Permission = "s3:PutObject";
+    public const string Permission = "s3:PutObject";
 
     private readonly PartBuffer _part = new();
     private readonly List<PartETag> _sent = [];
