@@ -3,8 +3,10 @@ namespace DEngine.Storage.Archive;
 /// <summary>The errors that name a file of the archive which cannot be used.</summary>
 internal static class ArchiveDamage
 {
-    public static InvalidDataException Of(IArchive archive, ArchiveFile file, string cause) => new(
-        $"{file.Name} in {archive.Location} is damaged: {cause}. Put a sound copy back. Without one, move the file out of the archive: "
+    public static InvalidDataException Of(IArchive archive, ArchiveFile file, string cause) => Of(archive, file.Name, cause);
+
+    public static InvalidDataException Of(IArchive archive, string name, string cause) => new(
+        $"{name} in {archive.Location} is damaged: {cause}. Put a sound copy back. Without one, move the file out of the archive: "
         + "'dengine backup list' then shows what the other files can restore.");
 
     /// <exception cref="InvalidDataException">The file has gone since it was listed. Its inner exception is a <see cref="FileNotFoundException"/>.</exception>

@@ -35,5 +35,5 @@ internal interface IArchiveUpload : IDisposable
     void Complete();
 }
 
-/// <summary>A file in a listing.</summary>
+/// <summary>A file in a listing, with its stored size. If it is encrypted, reading it gives fewer bytes.</summary>
 internal readonly record struct ArchiveItem(string Name, long Bytes);

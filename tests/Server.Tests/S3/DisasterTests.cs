@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
+using DEngine.Archive;
 using DEngine.Server.Tests.CommandLine;
 using DEngine.Server.Tests.Processes;
 using Xunit.Abstractions;
@@ -70,10 +71,49 @@ public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : I
         }
 
         output.WriteLine($"{Assert.Single(await archive.ListAsync())}");
-        foreach ((string[] option, string state) in _points) Assert.Equal(state, await RestoreAsync(option));
+        foreach ((string[] option, string state) in _points) Assert.Equal(state, await RestoreAsync(_location, option));
         Assert.Equal(5, _points.DistinctBy(static point => point.State).Count());
         Assert.Contains(_said, static text => text.Contains("the archive s3://backups/production: ", StringComparison.Ordinal));
         Assert.DoesNotContain(_said, static text => text.Contains(AwsEnvironment.SecretKey, StringComparison.Ordinal) || text.Contains("Signature=", StringComparison.Ordinal));
+    }
+
+    [S3Fact]
+    public async Task An_encrypted_archive_gives_five_points_as_the_writer_saw_them_while_leaders_are_killed_and_a_key_is_added()
+    {
+        string location = server.LocationOf("encrypted"), keys = Path.GetTempFileName();
+        try
+        {
+            List<string> ids = [BackupArchive.AddKey(keys)];
+            using BackupArchive archive = new(location, new EngineServices().WithS3());
+            using RealCluster cluster = await RealCluster.StartAsync(3, $"[backup]\nto = '{location}'\ninterval_secs = 1\nencryption_key_path = '{keys}'", Talkative);
+            await UntilListedAsync(archive, 1);
+            await using (Writer writer = new(cluster.Addresses))
+            {
+                for (int point = 0; point < 5; point++)
+                {
+                    // Only the nodes that are restarted from here on have the new key.
+                    if (point == 2) ids.Add(BackupArchive.AddKey(keys));
+                    await RestartAsync(cluster, writer, await KillLeaderAsync(cluster));
+                    _points.Add(await (point % 2 == 0 ? writer.MarkRevisionAsync() : writer.MarkTimeAsync()));
+                }
+
+                await writer.WriteOnAsync();
+                await UntilListedAsync(archive, writer.Last.Revision);
+                foreach ((string[] option, string state) in _points) Assert.Equal(state, await RestoreAsync(location, [.. option, "--key", keys]));
+            }
+
+            Assert.Equal(5, _points.DistinctBy(static point => point.State).Count());
+            Session verified = await Session.Run("backup", "verify", "--from", location, "--key", keys);
+            Assert.Equal((0, ""), (verified.ExitCode, verified.Error));
+            Assert.Contains(ids[0], (await Session.Run("backup", "verify", "--from", location)).Error, StringComparison.Ordinal);
+            for (int node = 1; node <= 3; node++) _said.AddRange(cluster[node].Said, cluster.LogOf(node));
+            Assert.All(ids, id => Assert.Contains(_said, text => text.Contains($"with the key {id}", StringComparison.Ordinal)));
+            Assert.All(KeyFile.Read(keys).Keys, key => Assert.DoesNotContain(_said, text => text.Contains(key.ToLine()[^32..], StringComparison.Ordinal)));
+        }
+        finally
+        {
+            File.Delete(keys);
+        }
     }
 
     private static int CountCheckpoints(RealCluster cluster) => Enumerable.Range(1, 3).Sum(node => Regex.Count(cluster.LogOf(node), "Saved a snapshot"));
@@ -129,10 +169,10 @@ public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : I
         await RestartAsync(cluster, writer, leader);
     }
 
-    private async Task<string> RestoreAsync(string[] option)
+    private async Task<string> RestoreAsync(string location, string[] option)
     {
         using RealCluster cluster = new(nodes: 1);
-        Session restore = await Session.Run(["snapshot", "restore", "--from", _location, .. option, "--config", cluster.Configure(1)]);
+        Session restore = await Session.Run(["snapshot", "restore", "--from", location, .. option, "--config", cluster.Configure(1)]);
         Assert.True(restore.ExitCode == 0, restore.Error);
         _said.AddRange(restore.Out, restore.Error);
         output.WriteLine($"{string.Join(' ', option)}: {restore.Out}");

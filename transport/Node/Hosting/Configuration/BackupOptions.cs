@@ -6,6 +6,12 @@ public sealed class BackupOptions
     /// <summary>An existing directory that all nodes reach, or <c>s3://BUCKET/PREFIX</c>. Default null: there is no archive.</summary>
     public string? To { get; set; }
 
+    /// <summary>
+    /// A key file, with whose last key all is encrypted that goes to the archive. <see cref="BackupArchive.AddKey"/> writes it. It is read at the start, and needs
+    /// feature level 0.5. Default null: the archive is not encrypted.
+    /// </summary>
+    public string? EncryptionKeyPath { get; set; }
+
     /// <summary>A write waits at most so many seconds until it is sent to the archive. Default 5, range 1 to 3600.</summary>
     public int IntervalSecs { get; set; } = 5;
 

@@ -68,6 +68,7 @@ internal static class NodeOpener
             storage = await Task.Run(() => EngineStorage.Open(options, services), cancellationToken).ConfigureAwait(false);
             if (storage.Life.Logins.IsRequired && OpenSsl.IsMissing)
                 throw new ConfigurationException([new ConfigurationMistake("start", null, "logins", $"that {OpenSsl.Needed("checking a login")}", "logins only with OpenSSL")]);
+            Archive.NodeEncryption.ThrowIfTooEarly(options.Backup, storage.Recovery.Members);
             storage.BeginPromises(EngineSettings.ToNode(options).Raft.ElectionTimeoutMin);
             return new NodeBuilder(options, services, storage).Build(listener, http);
         }

@@ -15,6 +15,7 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
 {
     private readonly Argument<string?> _file = new("FILE") { Description = "A backup, the same for every node of the new cluster", Arity = ArgumentArity.ZeroOrOne };
     private readonly ArchivePointOptions _archive = new();
+    private readonly Option<string?> _key = KeyOption.Make();
     private readonly Option<string> _config = new("--config") { Description = "The node's configuration, which says where its data directory is", HelpName = "FILE" };
     private readonly Option<string> _directory = new("--data-dir") { Description = "The node's data directory itself: db_root_dir and its id, such as db/1", HelpName = "DIR" };
     private readonly Option<long> _bump = new("--bump-revision")
@@ -31,6 +32,11 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
             _file, _config, _directory, _bump,
         };
         _archive.AddTo(command);
+        command.Add(_key);
+        command.Validators.Add(result =>
+        {
+            if (result.GetResult(_key) is not null && result.GetResult(_archive.From) is null) result.AddError("--key is for an archive: a backup FILE is not encrypted");
+        });
         command.SetAction(Run);
         return command;
     }
@@ -111,16 +117,17 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
             task.Report(share);
         });
         task.EndBar();
+        string key = parsed.GetValue(_key) is { } keyFile ? $" --key {WordOf(keyFile)}" : "";
         string where = parsed.GetValue(_config) is null ? "--data-dir DIR" : "--config FILE";
         return ($"restored revision {point.Revision} of history {point.History}, the state of {PointFinder.Show(time)}, to {target.FullPath}: "
             + $"{content.Keys} keys, {content.Sessions} sessions.{(bump == 0 ? "" : $" Revisions go on from {point.Revision + bump}.")}{NeedsOf(content)}{Environment.NewLine}"
             + $"Restore exactly this point for every other node of the new cluster, then start them:{Environment.NewLine}"
-            + $"  dengine snapshot restore --from {WordOf(location)} --revision {point.Revision} --history {point.History}"
+            + $"  dengine snapshot restore --from {WordOf(location)}{key} --revision {point.Revision} --history {point.History}"
             + $"{(bump == 0 ? "" : $" --bump-revision {bump}")} {where}", warning, content.Machines);
 
         string Replay()
         {
-            using BackupArchive archive = ArchiveFactory.Open(location, target.MakeScratchFolder());
+            using BackupArchive archive = ArchiveFactory.Open(parsed, task, target.MakeScratchFolder());
             using FileStream backup = target.CreateScratchFile("backup");
             task.BeginBar("replaying the archive");
             (point, time) = task.Wait(BackupArchive.RunAsync(() => archive.Save(bytes => backup.Write(bytes.Span), _archive.PointOf(parsed), task, task.Interrupted)));

@@ -106,7 +106,7 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(te
         try
         {
             using var scratch = new ScratchFolder(path);
-            using BackupArchive archive = ArchiveFactory.Open(parsed.GetValue(_archive.From)!, scratch.Path);
+            using BackupArchive archive = ArchiveFactory.Open(parsed, task, scratch.Path);
             task.BeginBar("replaying the archive");
             return task.Wait(BackupArchive.RunAsync(() => archive.Save(receive, _archive.PointOf(parsed), task, task.Interrupted)));
         }

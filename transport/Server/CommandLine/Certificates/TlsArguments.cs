@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using DEngine.Server.CommandLine.Archive;
 using DEngine.Tls;
 
 namespace DEngine.Server.CommandLine.Certificates;
@@ -7,13 +8,19 @@ namespace DEngine.Server.CommandLine.Certificates;
 /// <summary>The TLS options of every command that talks to a cluster, named as curl and etcdctl name them.</summary>
 internal sealed class TlsArguments(Terminal terminal)
 {
+    private const string CertificateName = "--cert";
+
     private readonly Option<string> _authority = Define("--cacert", "Use TLS, and trust the authorities in this PEM file");
-    private readonly Option<string> _certificate = Define("--cert", "Use TLS, and show this certificate, PEM or PFX");
+    private readonly Option<string> _certificate = Define(CertificateName, "Use TLS, and show this certificate, PEM or PFX");
     private readonly Option<string> _key = Define("--key", "The private key of --cert");
     private readonly Option<string> _password = Define("--key-password-file", $"Has the password of --key or of a PFX file, in place of {KeyPassword.Variable}");
 
     /// <summary>Null: clear text. Set when the command has been validated.</summary>
     public TlsCertificates? Certificates { get; private set; }
+
+    /// <summary>Whether a command takes a certificate, and is given one.</summary>
+    public static bool HasCertificate(CommandResult command, Terminal terminal) => command.Command.Options.Any(static option => option.Name == CertificateName)
+        && (command.GetResult(CertificateName) is not null || !string.IsNullOrEmpty(terminal.Variable(VariableOf(CertificateName))));
 
     /// <param name="command">Gets the options.</param>
     /// <param name="endpointsOf">An https endpoint asks for TLS too.</param>
@@ -21,11 +28,13 @@ internal sealed class TlsArguments(Terminal terminal)
     {
         command.Add(_authority);
         command.Add(_certificate);
-        command.Add(_key);
+        command.Add(KeyOption.IsShared(command) ? KeyOption.MakeShared(_key) : (Option)_key);
         command.Add(_password);
         command.Validators.Add(result =>
         {
-            (string? authority, string? certificate, string? key) = (PathOf(result, _authority), PathOf(result, _certificate), PathOf(result, _key));
+            (_, string? givenKey, bool isTooMany) = KeyOption.Read(result, terminal);
+            if (isTooMany && KeyOption.IsShared(command)) result.AddError("--key: give one key file for --from, which may have several keys, and one private key for --cert");
+            (string? authority, string? certificate, string? key) = (PathOf(result, _authority), PathOf(result, _certificate), givenKey ?? ValueOfVariable(_key));
             string? password = certificate is null ? null : PathOf(result, _password);
             try
             {
@@ -45,7 +54,7 @@ internal sealed class TlsArguments(Terminal terminal)
     private static string VariableOf(string option) => $"DENGINE_{option[2..].Replace('-', '_').ToUpperInvariant()}";
 
     private string? PathOf(CommandResult command, Option<string> option) =>
-        command.GetResult(option) is { Tokens: [var given, ..] } ? given.Value
-        : terminal.Variable(VariableOf(option.Name)) is { Length: > 0 } variable ? variable
-        : null;
+        command.GetResult(option) is { Tokens: [var given, ..] } ? given.Value : ValueOfVariable(option);
+
+    private string? ValueOfVariable(Option option) => terminal.Variable(VariableOf(option.Name)) is { Length: > 0 } value ? value : null;
 }

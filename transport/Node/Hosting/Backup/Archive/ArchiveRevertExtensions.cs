@@ -34,7 +34,7 @@ public static class ArchiveRevertExtensions
         // A wrong address or a missing right should show before a long replay.
         _ = await RevertPlan.ReadStoreRevisionAsync(client, keys, cancellationToken).ConfigureAwait(false);
         ulong cluster = (client as IStoreClient)?.Calls.History.Root ?? 0;
-        FoundPoint found = await BackupArchive.RunAsync(() => Find(archive, point, cluster)).WaitAsync(cancellationToken).ConfigureAwait(false);
+        FoundPoint found = await BackupArchive.RunAsync(() => Find(archive.Until(cancellationToken), point, cluster)).WaitAsync(cancellationToken).ConfigureAwait(false);
         using ScratchReplay scratch = await BackupArchive.RunAsync(() => archive.ReplayTo(found, progress, cancellationToken)).ConfigureAwait(false);
         RevertPlan plan = await RevertPlan.MakeAsync(client, keys, found.Index, Read(scratch.Store, keys).ToAsyncEnumerable(), cancellationToken).ConfigureAwait(false);
         try

@@ -11,6 +11,10 @@ public sealed class BackupArchive : IDisposable
     /// <summary>How far a replay may be ahead of the reader of its changes.</summary>
     private const int WaitingChangesMax = 1024;
 
+    private readonly IArchive _place;
+    private readonly Lazy<ArchiveReader> _reader;
+    private CancellationToken _cancellation;
+
     /// <summary>Contacts nothing yet.</summary>
     /// <param name="location">As in <c>backup.to</c>.</param>
     /// <param name="services">With the application's state machines, and with S3 if the archive is there.</param>
@@ -18,20 +22,42 @@ public sealed class BackupArchive : IDisposable
     public BackupArchive(string location, EngineServices? services = null)
     {
         ArgumentNullException.ThrowIfNull(location);
-        (Files, Services) = (ArchiveLocation.Open(location, services), services);
+        (_place, Services) = (ArchiveLocation.Open(location, services), services);
+        _reader = new(() => new ArchiveReader(_place, EncryptionKeyPath is null ? null : KeyFile.Read(EncryptionKeyPath), OnWarning), LazyThreadSafetyMode.PublicationOnly);
     }
 
     /// <summary>Where temporary files go, which take about as much as the store; null: the system's directory for them.</summary>
     public string? ScratchDirectory { get; init; }
 
-    internal IArchive Files { get; }
+    /// <summary>
+    /// The key file of an encrypted archive, as in <c>backup.encryption_key_path</c>. It is read at the first call. A key file that cannot be used, and a key that
+    /// an archived file needs and it lacks, are an <see cref="IOException"/> that names them.
+    /// </summary>
+    public string? EncryptionKeyPath { get; init; }
+
+    /// <summary>
+    /// Told, on any thread, that a call waits for S3 to come back, which it does for ten minutes, and that files are not encrypted although there is a key file.
+    /// </summary>
+    public Action<string>? OnWarning { get; init; }
+
+    internal IArchive Files => _reader.Value.FilesUntil(_cancellation);
 
     internal EngineServices? Services { get; }
+
+    /// <summary>Writes a new key, as <c>dengine backup key</c> does. A file that is there keeps its keys. Afterwards only its owner can read it.</summary>
+    /// <param name="keyFile">For <c>backup.encryption_key_path</c>.</param>
+    /// <returns>The key's id, which is no secret.</returns>
+    /// <exception cref="IOException">The file cannot be written, or has something else than keys.</exception>
+    public static string AddKey(string keyFile)
+    {
+        ArgumentNullException.ThrowIfNull(keyFile);
+        return KeyFile.Add(keyFile).Newest.Id;
+    }
 
     /// <summary>The spans that can be restored, oldest first, by the names of the files alone.</summary>
     /// <exception cref="IOException">The archive cannot be listed.</exception>
     public Task<IReadOnlyList<RestorableSpan>> ListAsync(CancellationToken cancellationToken = default) =>
-        RunAsync<IReadOnlyList<RestorableSpan>>(() => [.. ArchiveCatalog.Read(Files).Spans.Select(RestorableSpan.Of)]).WaitAsync(cancellationToken);
+        RunAsync<IReadOnlyList<RestorableSpan>>(() => [.. ArchiveCatalog.Read(Until(cancellationToken).Files).Spans.Select(RestorableSpan.Of)]).WaitAsync(cancellationToken);
 
     /// <summary>
     /// Writes the state at a point as a backup, with users, leases and the application's state machines. <see cref="EmbeddedEngine.RestoreSnapshotAsync(Stream,
@@ -66,7 +92,7 @@ public sealed class BackupArchive : IDisposable
     /// <exception cref="RestorePointException">The place holds no archive, or not that history.</exception>
     /// <exception cref="IOException">The archive cannot be read, or a temporary file cannot be written.</exception>
     public Task<ArchiveReport> VerifyAsync(string? history = null, IProgress<double>? progress = null, CancellationToken cancellationToken = default) =>
-        RunAsync(() => new ArchiveVerifier(this, progress, cancellationToken).Verify(history));
+        RunAsync(() => new ArchiveVerifier(Until(cancellationToken), progress, cancellationToken).Verify(history));
 
     /// <summary>
     /// Tells who has changed which keys when, oldest first, by a replay from the last full backup before the first wanted change. A command that was refused,
@@ -87,7 +113,7 @@ public sealed class BackupArchive : IDisposable
         {
             try
             {
-                new ChangeLog(this, filter ?? new ArchivedChangeFilter(), Tell).Read(progress, stop.Token);
+                new ChangeLog(Until(stop.Token), filter ?? new ArchivedChangeFilter(), Tell).Read(progress, stop.Token);
                 return true;
             }
             finally
@@ -114,7 +140,7 @@ public sealed class BackupArchive : IDisposable
     }
 
     /// <inheritdoc/>
-    public void Dispose() => Files.Dispose();
+    public void Dispose() => _place.Dispose();
 
     /// <summary>Work on an archive blocks for long, so it gets a thread of its own.</summary>
     internal static Task<T> RunAsync<T>(Func<T> work) => Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
@@ -130,11 +156,19 @@ public sealed class BackupArchive : IDisposable
         };
     }
 
+    /// <summary>The same archive for one piece of work, whose waits during an outage end with a token.</summary>
+    internal BackupArchive Until(CancellationToken cancellationToken)
+    {
+        var view = (BackupArchive)MemberwiseClone();
+        view._cancellation = cancellationToken;
+        return view;
+    }
+
     /// <summary>Does the work of <see cref="SaveAsync"/>, and also gives the point's date. Blocks.</summary>
     internal (RestorePoint Point, DateTimeOffset Time) Save(
         Action<ReadOnlyMemory<byte>> receive, RestorePoint? point, IProgress<double>? progress, CancellationToken cancellationToken)
     {
-        FoundPoint found = Find(point);
+        FoundPoint found = Until(cancellationToken).Find(point);
         using ScratchReplay scratch = ReplayTo(found, progress, cancellationToken);
         var time = DateTimeOffset.FromUnixTimeMilliseconds(scratch.Replay.Applier.DateMs);
         scratch.Replay.WriteBackup(bytes =>
@@ -156,7 +190,7 @@ public sealed class BackupArchive : IDisposable
         Action<long> onRead = Meter(ArchiveReplay.BytesToRead(point.Span, full, point.Index), progress, cancellationToken);
 
         // Only a node holds the application's commands against the cluster's comparisons, so they are left to the restored nodes.
-        var scratch = new ScratchReplay(Files, point.Span, ScratchDirectory, services: null, onRead);
+        var scratch = new ScratchReplay(Until(cancellationToken).Files, point.Span, ScratchDirectory, services: null, onRead);
         try
         {
             scratch.Replay.Load(full);

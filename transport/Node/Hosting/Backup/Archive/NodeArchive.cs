@@ -26,6 +26,7 @@ internal sealed partial class NodeArchive : IDisposable
 
     private readonly uint _node;
     private readonly long _lateSeconds;
+    private readonly FeatureLevel _levelMin;
     private readonly ILogger _log;
     private readonly Action<Exception> _onFatal;
 
@@ -42,7 +43,8 @@ internal sealed partial class NodeArchive : IDisposable
     {
         (_node, _log, _onFatal, _merges) = (options.Cluster.NodeId, log, onFatal, options.Backup.Merge);
         _lateSeconds = Math.Max(60, LateIntervals * options.Backup.IntervalSecs);
-        Archiver = new Archiver(archive, _node, OnDone);
+        _levelMin = NodeEncryption.LevelOf(options.Backup);
+        Archiver = new Archiver(NodeEncryption.Wrap(archive, options, log), _node, OnDone);
     }
 
     public Archiver Archiver { get; }
@@ -51,12 +53,12 @@ internal sealed partial class NodeArchive : IDisposable
     public string? Problem => _health?.FindProblem(Obstacle);
 
     /// <summary>Why nothing can be written yet; null: it can.</summary>
-    public string? Obstacle => NeedsUpgrade ? "The archive needs feature level 0.4: run 'dengine upgrade'." : null;
+    public string? Obstacle => NeedsUpgrade ? $"The archive needs feature level {_levelMin}: run 'dengine upgrade'." : null;
 
     /// <summary>Why this node, if it leads, cannot list the archive; null: it can, or it does not lead.</summary>
     public string? ListingFailure => _loop!.Counters.Role == Role.Leader ? FailureOf(typeof(ArchiveJob.Survey)) : null;
 
-    private bool NeedsUpgrade => _loop!.Counters.Members is { IsInitial: false } members && members.Level < FeatureLevel.Fourth;
+    private bool NeedsUpgrade => _loop!.Counters.Members is { IsInitial: false } members && members.Level < _levelMin;
 
     /// <returns>Null: the node has no archive.</returns>
     /// <exception cref="ConfigurationException">This program cannot use the place.</exception>
@@ -75,7 +77,7 @@ internal sealed partial class NodeArchive : IDisposable
     public void Start(NodeLoop loop)
     {
         _loop = loop;
-        if (NeedsUpgrade) WaitsForUpgrade(_log, _node, Archiver.Location);
+        if (NeedsUpgrade) WaitsForUpgrade(_log, _node, Archiver.Location, _levelMin);
         _health = new ArchiveHealth(loop.Counters, Archiver.Location, _lateSeconds, FailureOf);
         if (!_merges) MergesNothing(_log, _node, Archiver.Location);
         Archiver.Start();
@@ -196,7 +198,7 @@ internal sealed partial class NodeArchive : IDisposable
         + "mounted, or the nodes do not have the same place. A new full backup follows")]
     private static partial void LacksFiles(ILogger logger, uint node, string location, long revision);
 
-    [LoggerMessage(805, LogLevel.Warning, "[Node {Node}] Nothing is written to the archive {Location} until the cluster is at feature level 0.4. "
+    [LoggerMessage(805, LogLevel.Warning, "[Node {Node}] Nothing is written to the archive {Location} until the cluster is at feature level {Level}. "
         + "Update every node, then run 'dengine upgrade'")]
-    private static partial void WaitsForUpgrade(ILogger logger, uint node, string location);
+    private static partial void WaitsForUpgrade(ILogger logger, uint node, string location, FeatureLevel level);
 }

@@ -33,6 +33,7 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
         CheckPortZero();
         CheckPorts();
         CheckMemory();
+        NodeEncryption.Check(options.Backup, ledger, purpose);
         if (purpose == ReadingPurpose.Offline) return;
         CheckArchive();
         CheckDirectory(FieldPaths.DbRootDir, DirectoryToWrite());

@@ -224,6 +224,8 @@ internal static class ConfigurationSchema
             "The shortest time from the start of one verification to the next."),
         Path(FieldPaths.BackupTo, isRequired: false, o => o.Backup.To, (o, v) => o.Backup.To = v,
             "Turns the [archive](../operating/archive.md) on: a directory that all nodes reach, or `s3://BUCKET/PREFIX`."),
+        Path(FieldPaths.BackupKey, isRequired: false, o => o.Backup.EncryptionKeyPath, (o, v) => o.Backup.EncryptionKeyPath = v,
+            "[Encrypts](../operating/archive.md#encrypt-it) what is written from now on, with the last key of this file."),
         Integer("backup.interval_secs", 1, 3600, "s", o => o.Backup.IntervalSecs, (o, v) => o.Backup.IntervalSecs = v,
             "The longest that a write waits until it is sent to the archive."),
         Integer("backup.full_interval_hours", 1, 8760, "hours", o => o.Backup.FullIntervalHours, (o, v) => o.Backup.FullIntervalHours = v,

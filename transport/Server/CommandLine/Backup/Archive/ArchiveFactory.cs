@@ -1,16 +1,24 @@
+using System.CommandLine;
+
 namespace DEngine.Server.CommandLine.Archive;
 
 /// <summary>The one place where a command opens an archive.</summary>
 internal static class ArchiveFactory
 {
-    /// <param name="location">What <c>--from</c> says.</param>
+    /// <param name="parsed">Has <c>--from</c>, and may have <c>--key</c>.</param>
+    /// <param name="task">Shows the warnings, and ends a wait for the archive when it is interrupted.</param>
     /// <param name="scratchDirectory">See <see cref="BackupArchive.ScratchDirectory"/>.</param>
     /// <exception cref="CommandFailedException">The text names no archive that this program can use.</exception>
-    public static BackupArchive Open(string location, string? scratchDirectory = null)
+    public static BackupArchive Open(ParseResult parsed, ArchiveTask task, string? scratchDirectory = null)
     {
         try
         {
-            return new BackupArchive(location, new EngineServices().WithS3()) { ScratchDirectory = scratchDirectory };
+            return new BackupArchive(parsed.GetValue<string>("--from")!, new EngineServices().WithS3())
+            {
+                ScratchDirectory = scratchDirectory,
+                EncryptionKeyPath = task.KeyFileOf(parsed),
+                OnWarning = task.Warn,
+            }.Until(task.Interrupted);
         }
         catch (ArgumentException unusable)
         {

@@ -1,3 +1,4 @@
+using System.CommandLine;
 using DEngine.Server.CommandLine.Import;
 using DEngine.Server.Running;
 
@@ -32,6 +33,9 @@ internal sealed class ArchiveTask : IProgress<double>, IDisposable
 
     public CancellationToken Interrupted { get; }
 
+    /// <summary>The archive's key file, as <c>--key</c> names it; null: none is named.</summary>
+    public string? KeyFileOf(ParseResult parsed) => KeyOption.Read(parsed.CommandResult, _terminal).OfArchive;
+
     /// <summary>What is reported from now on goes to a new bar, which appears with the first report after the delay.</summary>
     public void BeginBar(string title, long delayMs = 0)
     {
@@ -46,6 +50,17 @@ internal sealed class ArchiveTask : IProgress<double>, IDisposable
         {
             _bar?.Dispose();
             (_bar, _step) = (null, null);
+        }
+    }
+
+    /// <summary>Says something on a line of its own. The bar begins anew below it.</summary>
+    public void Warn(string message)
+    {
+        lock (_gate)
+        {
+            _bar?.Dispose();
+            _bar = null;
+            _terminal.Warn(message);
         }
     }
 

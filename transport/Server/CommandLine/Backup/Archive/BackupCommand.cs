@@ -34,6 +34,7 @@ internal abstract class BackupCommand(Terminal terminal, bool replays)
             new ListBackupsCommand(terminal).Build(),
             new VerifyBackupsCommand(terminal).Build(),
             new BackupLogCommand(terminal).Build(),
+            new BackupKeyCommand(terminal).Build(),
         };
 
     /// <summary>One object on one line.</summary>
@@ -83,6 +84,7 @@ internal abstract class BackupCommand(Terminal terminal, bool replays)
         Command command = Define();
         _from.Required = true;
         command.Options.Insert(0, _from);
+        command.Options.Insert(1, KeyOption.Make());
         command.Add(_history);
         command.Add(_json);
         if (replays) command.Add(_scratch);
@@ -99,7 +101,7 @@ internal abstract class BackupCommand(Terminal terminal, bool replays)
             if (replays && !Directory.Exists(within))
                 throw new CommandFailedException(ExitCode.WrongUse, $"there is no directory {within} for temporary files. Name one with --scratch-dir");
             using ScratchFolder? scratch = replays ? new ScratchFolder(Path.Combine(within, Path.GetRandomFileName())) : null;
-            using BackupArchive archive = ArchiveFactory.Open(parsed.GetValue(_from)!, scratch?.Path);
+            using BackupArchive archive = ArchiveFactory.Open(parsed, task, scratch?.Path);
             return Run(archive, task, parsed);
         }
         catch (CommandFailedException refused)

@@ -130,14 +130,14 @@ internal sealed class RevertCommand(Terminal terminal)
     {
         KeyRange keys = KeyRange.Prefix(parsed.GetValue(_prefix) ?? "");
         RestorePoint point = new() { Revision = parsed.GetValue(_revision), At = parsed.GetValue(_at), History = parsed.GetValue(_history) };
-        if (parsed.GetValue(_from) is not { } location)
+        if (parsed.GetValue(_from) is null)
         {
             return await (point.At is { } time ? client.PlanRevertAsync(keys, time, cancellationToken) : client.PlanRevertAsync(keys, point.Revision!.Value, cancellationToken))
                 .ConfigureAwait(false);
         }
 
-        using BackupArchive archive = ArchiveFactory.Open(location);
         using ArchiveTask task = new(terminal);
+        using BackupArchive archive = ArchiveFactory.Open(parsed, task);
         task.BeginBar("reading the archive");
         return task.Wait(client.PlanRevertAsync(keys, archive, point, task, task.Interrupted));
     }
@@ -145,7 +145,8 @@ internal sealed class RevertCommand(Terminal terminal)
     private RevertReport ReportOf(ParseResult parsed, RevertPlan plan)
     {
         string revert = $"dengine revert {(parsed.GetValue(_prefix) is { } prefix ? $"--prefix {ScreenText.Quote(prefix)}" : "--all")}";
-        string source = parsed.GetValue(_from) is { } location ? $" --from {ScreenText.Quote(location)} --history {plan.ArchiveHistory}" : "";
+        string key = KeyOption.Read(parsed.CommandResult, terminal).OfArchive is { } keyFile ? $" --key {ScreenText.Quote(keyFile)}" : "";
+        string source = parsed.GetValue(_from) is { } location ? $" --from {ScreenText.Quote(location)}{key} --history {plan.ArchiveHistory}" : "";
         return new RevertReport(terminal, _options.IsJson(parsed), plan, $"{revert} --revision {plan.Revision}{source}", $"{revert} --revision {plan.UndoRevision}");
     }
 

@@ -33,7 +33,8 @@ public sealed class MachineReplay(BackupArchive archive, string name, Func<IStat
     /// <exception cref="IOException">The archive cannot be read, or a temporary file cannot be written.</exception>
     public ReplayResult Run(CancellationToken cancellationToken = default)
     {
-        FoundPoint end = archive.Find(To);
+        BackupArchive cancellable = archive.Until(cancellationToken);
+        FoundPoint end = cancellable.Find(To);
         if (FromRevision < end.Span.First.Index)
         {
             throw new RestorePointException(
@@ -42,7 +43,7 @@ public sealed class MachineReplay(BackupArchive archive, string name, Func<IStat
         }
 
         ArchiveFile full = end.Span.FullFor(Math.Min(FromRevision ?? end.Span.First.Index, end.Index));
-        using var scratch = new ScratchReplay(archive.Files, end.Span, archive.ScratchDirectory, services: null, _ => cancellationToken.ThrowIfCancellationRequested());
+        using var scratch = new ScratchReplay(cancellable.Files, end.Span, archive.ScratchDirectory, services: null, _ => cancellationToken.ThrowIfCancellationRequested());
         var steps = new ArchivedSteps(scratch, full, end, name);
         using var comparison = new ReleaseComparison(name, create, UpdatedFrom, steps);
         return comparison.Run(cancellationToken);

@@ -1,0 +1,107 @@
+using System.Collections.Concurrent;
+using DEngine.Archive;
+using DEngine.Protocol.Archive;
+using DEngine.Protocol.Primitives;
+using DEngine.S3;
+using DEngine.Server.Tests.Processes;
+using DEngine.Server.Tests.S3;
+using DEngine.Storage.Archive;
+
+namespace DEngine.Server.Tests.Archives;
+
+/// <summary>A reader of an archive that is far away, or is away for a while.</summary>
+public sealed class ArchiveReaderTests
+{
+    private static readonly EngineServices Services = new EngineServices().WithS3();
+
+    [Theory]
+    [InlineData(10, ReadAheadArchive.ThreadsMax)]
+    [InlineData(1000, 10)]
+    public async Task Files_are_fetched_in_parallel_within_the_bound_and_only_one_that_is_opened_fails(int bytes, int parallel)
+    {
+        const int Quick = 8;
+        ArchiveFile[] order = [.. Enumerable.Range(1, 100).Select(index => ArchiveFile.Full(default, new ArchivePoint(new LogPosition(1, index), default, 1, 0)) with { Bytes = bytes })];
+        using SlowPlace place = new([.. order.Select(static file => file.Name)], Quick);
+        using ReadAheadArchive archive = new(place, order) { BytesMax = 10_000 };
+        foreach (ArchiveFile file in order[..Quick]) Assert.Single(archive.Read(file.Name));
+        await Waiting.UntilAsync(() => place.Opened.Count >= Quick + parallel);
+        Assert.Equal(order[..(Quick + parallel)].Select(static file => file.Name), place.Opened.Order(StringComparer.Ordinal));
+
+        place.Answers.Set();
+        for (int i = Quick; i < order.Length - 1; i++) Assert.Equal([(byte)i], archive.Read(order[i].Name));
+        Assert.Throws<FileNotFoundException>(() => archive.Open(order[^1].Name));
+        Assert.Equal(order.Length, place.Opened.Count);
+    }
+
+    [Fact]
+    public async Task A_reader_says_that_it_waits_for_a_busy_server_and_goes_on_when_that_is_back()
+    {
+        ConcurrentQueue<string> warnings = [];
+        using ScriptedServer server = new(_ => warnings.IsEmpty ? (503, ScriptedServer.Error("SlowDown")) : (200, ScriptedServer.EmptyListing));
+        using BackupArchive archive = new(server.Location, Services) { OnWarning = warnings.Enqueue };
+        Assert.Empty(await archive.ListAsync());
+        Assert.Matches("^waiting up to 10 more minutes .*SlowDown", Assert.Single(warnings));
+    }
+
+    [Fact]
+    public async Task A_wait_ends_with_the_token_or_with_the_patience()
+    {
+        using ScriptedServer server = new(_ => (503, ScriptedServer.Error("SlowDown")));
+        using CancellationTokenSource stop = new();
+        using BackupArchive archive = new(server.Location, Services) { OnWarning = _ => stop.Cancel() };
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => archive.SaveAsync(Stream.Null, cancellationToken: stop.Token).WaitAsync(Waiting.Limit));
+
+        using S3Archive place = Files.OpenS3(server.Location);
+        using PatientArchive hasty = new(place, warn: null, CancellationToken.None) { Patience = TimeSpan.FromSeconds(2) };
+        Assert.Contains("has been away", Assert.Throws<IOException>(() => hasty.Names()).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_signal_ends_a_command_that_waits()
+    {
+        using ScriptedServer server = new(_ => (503, ScriptedServer.Error("SlowDown")));
+        using RealNode command = RealNode.Run(RealNode.Executable, "backup", "list", "--from", server.Location);
+        await Waiting.UntilAsync(() => command.Said.Contains("waiting up to", StringComparison.Ordinal), () => command.Said);
+        Assert.Equal(3, await command.TerminateAsync());
+    }
+
+    [Theory]
+    [InlineData(403, "InvalidAccessKeyId")]
+    [InlineData(403, "AccessDenied")]
+    [InlineData(404, "NoSuchBucket")]
+    [InlineData(200, "")]
+    public async Task A_mistake_is_not_waited_for(int status, string code)
+    {
+        using ScriptedServer server = new(_ => (status, code.Length == 0 ? "Welcome" : ScriptedServer.Error(code)));
+        foreach (string location in (string[])[server.Location, $"s3://backups?endpoint={AwsEnvironment.ClosedEndpoint}"])
+        {
+            using BackupArchive archive = new(location, Services) { OnWarning = Assert.Fail };
+            await Assert.ThrowsAnyAsync<IOException>(() => archive.ListAsync());
+        }
+    }
+
+    /// <summary>Each file has its number, and the last is missing. All but the first ones wait for <see cref="Answers"/>.</summary>
+    private sealed class SlowPlace(List<string> files, int quick) : IArchive
+    {
+        public ConcurrentQueue<string> Opened { get; } = [];
+
+        public ManualResetEventSlim Answers { get; } = new();
+
+        public string Location => "a slow place";
+
+        public IEnumerable<ArchiveItem> List(string prefix) => throw new NotSupportedException();
+
+        public Stream Open(string name)
+        {
+            Opened.Enqueue(name);
+            if (files.IndexOf(name) >= quick) Answers.Wait();
+            return name == files[^1] ? throw new FileNotFoundException() : new MemoryStream([(byte)files.IndexOf(name)]);
+        }
+
+        public IArchiveUpload Create(string name) => throw new NotSupportedException();
+
+        public void Delete(IReadOnlyList<string> names) => throw new NotSupportedException();
+
+        public void Dispose() => Answers.Set();
+    }
+}

@@ -1,0 +1,193 @@
+using DEngine.Archive;
+using DEngine.Configuration;
+using DEngine.Protocol.Identity;
+using DEngine.Server.Tests.CommandLine;
+using DEngine.Server.Tests.Processes;
+
+namespace DEngine.Server.Tests.Archives;
+
+/// <summary>What an operator does to encrypt an archive, and to read it.</summary>
+public sealed class EncryptedArchiveTests : IAsyncLifetime
+{
+    private const string Secret = "a value that only the key shows";
+
+    private readonly string _work = Directory.CreateTempSubdirectory("dengine-encrypted-").FullName;
+    private readonly string _address = $"127.0.0.1:{FreePorts.Take(1)[0]}";
+    private EmbeddedEngine? _engine;
+
+    private string Archive => PathOf("archive");
+
+    private string Keys => PathOf("archive.key");
+
+    private string[] ArchivedFiles => [.. Directory.GetFiles(Archive, "*", SearchOption.AllDirectories).Order(StringComparer.Ordinal)];
+
+    public async Task InitializeAsync()
+    {
+        Directory.CreateDirectory(Archive);
+        Assert.Equal(0, (await Session.Run("backup", "key", Keys)).ExitCode);
+    }
+
+    public async Task DisposeAsync()
+    {
+        await StopAsync();
+        Directory.Delete(_work, recursive: true);
+    }
+
+    [Fact]
+    public async Task Every_command_reads_the_archive_with_its_key_and_names_a_key_that_is_missing_or_wrong()
+    {
+        await StartAsync(Keys);
+        long revision = await PutAsync(Secret);
+        await PutAsync("later");
+        Assert.DoesNotContain(ArchivedFiles, static file => File.ReadAllText(file).Contains(Secret, StringComparison.Ordinal));
+        ArchiveKey key = KeyFile.Read(Keys).Newest;
+        BackupArchive.AddKey(PathOf("other.key"));
+        string[][] commands =
+        [
+            ["backup", "verify"], ["backup", "log"], ["snapshot", "save", PathOf("saved")], ["snapshot", "restore", "--data-dir", PathOf("new/1")],
+            ["revert", "--all", "--revision", $"{revision}", "--yes"],
+        ];
+        foreach (string[] command in commands)
+        {
+            foreach (string[] wrong in (string[][])[[], ["--key", PathOf("other.key")]])
+            {
+                Session refused = await RunAsync([.. command, .. wrong]);
+                Assert.NotEqual(0, refused.ExitCode);
+                Assert.Contains($"is encrypted with the key {key.Id}", refused.Error, StringComparison.Ordinal);
+            }
+
+            Session pasted = await RunAsync([.. command, "--key", key.ToLine()]);
+            Assert.Contains("in the place of a key file's name", pasted.Error, StringComparison.Ordinal);
+            Assert.DoesNotContain(key.ToLine()[^32..], $"{pasted}", StringComparison.Ordinal);
+            Session done = await RunAsync([.. command, "--key", Keys]);
+            Assert.True(done.ExitCode == 0, $"{done}");
+            Assert.DoesNotContain("not encrypted", done.Error, StringComparison.Ordinal);
+            if (command[1] == "restore") Assert.Contains(" --key ", done.Out, StringComparison.Ordinal);
+        }
+
+        Assert.Equal(Secret, (await _engine!.Client.GetAsync("key"))?.ValueText);
+        Assert.Equal(0, (await RunAsync("backup", "list")).ExitCode);
+    }
+
+    [Fact]
+    public async Task Beside_a_certificate_the_option_takes_its_private_key_and_the_key_file_in_any_order()
+    {
+        await StartAsync(Keys);
+        await PutAsync(Secret);
+        Assert.Equal(0, (await Session.Run("certs", "init", PathOf("certs"), "localhost")).ExitCode);
+        string[] save = ["snapshot", "save", PathOf("saved"), "--force", "--cert", PathOf("certs/client.pem")], tls = ["--key", PathOf("certs/client-key.pem")];
+        Assert.Contains("no key is given", (await RunAsync([.. save, .. tls])).Error, StringComparison.Ordinal);
+        Assert.Equal(0, (await RunAsync([.. save, .. tls, "--key", Keys])).ExitCode);
+        Assert.Equal(0, (await RunAsync([.. save, "--key", Keys, .. tls])).ExitCode);
+    }
+
+    [Fact]
+    public async Task Points_from_before_the_first_key_and_the_second_stay_restorable_and_clear_files_are_mentioned()
+    {
+        List<long> revisions = [];
+        for (int keys = 0; keys <= 2; keys++)
+        {
+            if (keys == 2) Assert.Contains("now has 2 keys", (await Session.Run("backup", "key", Keys)).Out, StringComparison.Ordinal);
+            await StartAsync(keys == 0 ? null : Keys);
+            revisions.Add(await PutAsync($"with {keys} keys"));
+            await StopAsync();
+        }
+
+        foreach ((int keys, long revision) in revisions.Index())
+        {
+            Session restored = await RunAsync("snapshot", "restore", "--key", Keys, "--revision", $"{revision}", "--data-dir", PathOf($"new{keys}/1"));
+            Assert.Contains("is not encrypted", restored.Error, StringComparison.Ordinal);
+            await using EmbeddedEngine engine = await EmbeddedEngine.StartInDirectoryAsync(PathOf($"new{keys}"));
+            Assert.Equal($"with {keys} keys", (await engine.Client.GetAsync("key"))?.ValueText);
+        }
+
+        await File.WriteAllLinesAsync(PathOf("old.key"), [KeyFile.Read(Keys).Keys[0].ToLine()]);
+        using BackupArchive archive = new(Archive) { EncryptionKeyPath = PathOf("old.key") };
+        Assert.Contains(KeyFile.Read(Keys).Newest.Id, (await Assert.ThrowsAsync<IOException>(() => archive.SaveAsync(Stream.Null))).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_changed_byte_in_any_file_is_named_and_gives_no_state()
+    {
+        await StartAsync(Keys);
+        await PutAsync("first");
+        await PutAsync("second");
+        await StopAsync();
+        using BackupArchive archive = new(Archive) { EncryptionKeyPath = Keys };
+        foreach (string file in ArchivedFiles)
+        {
+            byte[] sound = await File.ReadAllBytesAsync(file);
+            foreach (int at in (int[])[0, sound.Length - 1])
+            {
+                await File.WriteAllBytesAsync(file, [.. sound[..at], (byte)~sound[at], .. sound[(at + 1)..]]);
+                Assert.Contains((await archive.VerifyAsync()).Findings, finding => finding.IsFailure && finding.Message.Contains(Path.GetFileName(file), StringComparison.Ordinal));
+                if (file == ArchivedFiles[^1]) await Assert.ThrowsAsync<InvalidDataException>(() => archive.SaveAsync(Stream.Null));
+            }
+
+            await File.WriteAllBytesAsync(file, sound);
+        }
+    }
+
+    [Fact]
+    public async Task Below_level_0_5_a_key_is_refused_and_the_steps_that_the_refusal_names_lead_to_encryption()
+    {
+        await StartAsync(keys: null, FeatureLevel.Fourth);
+        await PutAsync("old");
+        await StopAsync();
+        Assert.Contains("dengine upgrade", (await Assert.ThrowsAsync<ConfigurationException>(() => StartAsync(Keys))).Message, StringComparison.Ordinal);
+        await StartAsync(keys: null);
+        await _engine!.UpgradeAsync();
+        await StopAsync();
+        await StartAsync(Keys);
+        await PutAsync(Secret);
+        Assert.DoesNotContain(ArchivedFiles, static file => File.ReadAllText(file).Contains(Secret, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_new_node_with_a_key_writes_nothing_while_its_cluster_is_below_level_0_5()
+    {
+        // A leader that stops first archives what it may.
+        await StartAsync(Keys, FeatureLevel.Fourth);
+        await _engine!.Client.PutAsync("key", Secret);
+        await StopAsync();
+        Assert.Empty(ArchivedFiles);
+    }
+
+    [Fact]
+    public async Task A_node_does_not_start_without_its_key_file_and_does_not_repeat_a_key_in_the_setting()
+    {
+        string line = KeyFile.Read(Keys).Newest.ToLine();
+        Assert.Contains("There is no key file", (await Assert.ThrowsAsync<ConfigurationException>(() => StartAsync(PathOf("none")))).Message, StringComparison.Ordinal);
+        Assert.DoesNotContain(line[^32..], (await Assert.ThrowsAsync<ConfigurationException>(() => StartAsync(line))).Message, StringComparison.Ordinal);
+    }
+
+    private string PathOf(string name) => Path.Combine(_work, name);
+
+    private Task<Session> RunAsync(params string[] command) => Session.RunWith([.. command, "--from", Archive], _address);
+
+    private async Task StartAsync(string? keys, FeatureLevel? known = null)
+    {
+        DEngineOptions options = new()
+        {
+            Cluster = { NodeId = 1, ListenAddress = _address, InitialCluster = [new ClusterMember { Id = 1, Address = _address }], DbRootDir = PathOf("db") },
+            Backup = { To = Archive, IntervalSecs = 1, EncryptionKeyPath = keys },
+        };
+        _engine = await EmbeddedEngine.StartAsync(options, new EngineServices { KnownLevel = known ?? FeatureLevel.Newest });
+        await _engine.WaitReadyAsync().WaitAsync(Waiting.Limit);
+    }
+
+    private async Task StopAsync()
+    {
+        if (_engine is not null) await _engine.DisposeAsync();
+        _engine = null;
+    }
+
+    /// <returns>Its revision, when that is in the archive.</returns>
+    private async Task<long> PutAsync(string value)
+    {
+        long revision = await _engine!.Client.PutAsync("key", value);
+        using BackupArchive archive = new(Archive);
+        await Waiting.UntilAsync(async () => (await archive.ListAsync()).Any(span => span.LastRevision >= revision));
+        return revision;
+    }
+}

@@ -1,0 +1,37 @@
+namespace DEngine.Archive;
+
+/// <summary>The content of an encrypted file. It gives no byte before that byte's segment has proved genuine, and ends only where the file was ended.</summary>
+/// <param name="source">Stands behind the header. This disposes of it.</param>
+/// <param name="cipher">This disposes of it.</param>
+/// <param name="damage">Makes the error that names the file.</param>
+internal sealed class DecryptedDownload(Stream source, FileCipher cipher, Func<Exception> damage) : ForwardStream(source)
+{
+    /// <summary>A segment, and the first byte of the next one, which shows that this is not the last.</summary>
+    private readonly byte[] _buffer = new byte[FileCipher.SegmentBytes + FileCipher.TagBytes + 1];
+    private Memory<byte> _unread;
+    private int _bytesAhead;
+    private bool _hasEnded;
+
+    public override int Read(Span<byte> buffer)
+    {
+        if (_unread.IsEmpty && !_hasEnded) ReadSegment();
+        return Take(ref _unread, buffer);
+    }
+
+    protected override void Dispose(bool disposing)
+    {
+        if (disposing) cipher.Dispose();
+        base.Dispose(disposing);
+    }
+
+    private void ReadSegment()
+    {
+        _buffer[0] = _buffer[^1];
+        int count = _bytesAhead + Source.ReadAtLeast(_buffer.AsSpan(_bytesAhead), _buffer.Length - _bytesAhead, throwOnEndOfStream: false);
+        bool isLast = count < _buffer.Length;
+        Memory<byte> segment = _buffer.AsMemory(0, isLast ? count : count - 1);
+        if (!cipher.TryDecrypt(segment.Span, isLast)) throw damage();
+        _unread = segment[..^FileCipher.TagBytes];
+        (_bytesAhead, _hasEnded) = (1, isLast);
+    }
+}

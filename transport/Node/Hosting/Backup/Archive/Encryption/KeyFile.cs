@@ -1,0 +1,132 @@
+using System.Text;
+using DEngine.Configuration.Loading;
+using DEngine.Platform;
+using DEngine.Storage.Disk;
+
+namespace DEngine.Archive;
+
+/// <summary>
+/// The keys of an archive, as the operator keeps them: one in a line, with comments behind '#'. Every failure is an <see cref="IOException"/>, whose message
+/// repeats nothing of the file's content.
+/// </summary>
+internal sealed class KeyFile
+{
+    public const string Allowed = "a file that 'dengine backup key FILE' has written";
+
+    private const int BytesMax = 1 << 20;
+    private const string Heading = "# The keys of a DEngine archive. The last one encrypts. Without a key, the files that it has encrypted cannot be read.";
+
+    private KeyFile(string path, List<ArchiveKey> keys) => (Location, Keys) = (path, keys);
+
+    /// <summary>The file's full path.</summary>
+    public string Location { get; }
+
+    /// <summary>At least one, oldest first.</summary>
+    public IReadOnlyList<ArchiveKey> Keys { get; }
+
+    /// <summary>The one that encrypts.</summary>
+    public ArchiveKey Newest => Keys[^1];
+
+    /// <param name="path">May name a pipe, which is read once.</param>
+    public static KeyFile Read(string path) => Use(path, static fullPath =>
+    {
+        using var file = new FileStream(fullPath, FileMode.Open, FileAccess.Read, FileShare.Read);
+        return Parse(ReadText(file).Text, fullPath) is [_, ..] keys
+            ? new KeyFile(fullPath, keys)
+            : throw new IOException($"The key file {fullPath} has no key. Put the right file there. For a first key, run 'dengine backup key FILE'.");
+    });
+
+    /// <summary>Appends a new key, or makes the file with one. No byte that the file has is written again, so no failure can lose a key.</summary>
+    public static KeyFile Add(string path) => Use(path, static fullPath =>
+    {
+        FileStreamOptions options = new() { Mode = FileMode.OpenOrCreate, Access = FileAccess.ReadWrite, Share = FileShare.None, BufferSize = 0 };
+        if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        using var file = new FileStream(fullPath, options);
+        if (!file.CanSeek || fullPath.StartsWith("/dev/", StringComparison.Ordinal)) throw new IOException($"{fullPath} is no ordinary file, so it cannot keep a key. Name a file.");
+        (string text, Encoding encoding) = ReadText(file);
+        List<ArchiveKey> keys = [.. Parse(text, fullPath), ArchiveKey.Generate()];
+        string before = text.Length == 0 ? $"{Heading}\n" : text.EndsWith('\n') ? "" : "\n";
+        PrivateFiles.Restrict(file.SafeFileHandle);
+        Append(file, encoding.GetBytes($"{before}{keys[^1].ToLine()}\n"));
+        RealDisk.SyncNames(Path.GetDirectoryName(fullPath)!);
+        return new KeyFile(fullPath, keys);
+    });
+
+    /// <summary>Whether a path names an ordinary file with a key in it, however sound the rest is. A pipe is not read.</summary>
+    public static bool IsAt(string path)
+    {
+        try
+        {
+            return new FileInfo(path) is { Exists: true } named && (named.ResolveLinkTarget(returnFinalTarget: true) ?? named) is FileInfo { Exists: true, Length: > 0 and <= BytesMax }
+                && ArchiveKey.IsIn(File.ReadAllText(path));
+        }
+        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            return false;
+        }
+    }
+
+    private static KeyFile Use(string path, Func<string, KeyFile> work)
+    {
+        if (OpenSsl.IsMissing) throw new IOException($"{OpenSsl.Needed("An archive's key")}.");
+        if (ArchiveKey.IsIn(path)) throw new IOException("A key stands in the place of a key file's name. Name the file that has it.");
+        if (string.IsNullOrWhiteSpace(path)) throw new IOException("The name of the key file is empty.");
+        string fullPath = Path.GetFullPath(new PathExpansion(Environment.GetEnvironmentVariable).Expand(path) ?? path);
+        try
+        {
+            return work(fullPath);
+        }
+        catch (FileNotFoundException)
+        {
+            throw new IOException($"There is no key file {fullPath}. Put the archive's key file there. For a first key, run 'dengine backup key FILE'.");
+        }
+        catch (DirectoryNotFoundException)
+        {
+            throw new IOException($"There is no directory for the key file {fullPath}. Check the name, or make the directory.");
+        }
+        catch (UnauthorizedAccessException)
+        {
+            throw new IOException(Directory.Exists(fullPath) ? $"{fullPath} is a directory. Name the key file." : $"This user may not use the key file {fullPath}. Check its owner.");
+        }
+    }
+
+    /// <summary>An editor may have saved the file with a byte order mark, or as UTF-16.</summary>
+    private static (string Text, Encoding Encoding) ReadText(FileStream file)
+    {
+        using var reader = new StreamReader(file, leaveOpen: true);
+        char[] text = new char[BytesMax];
+        int count = reader.ReadBlock(text);
+        return count < text.Length ? (new string(text, 0, count), reader.CurrentEncoding) : throw new IOException($"{file.Name} is too large for a key file. Name {Allowed}.");
+    }
+
+    private static List<ArchiveKey> Parse(string text, string path)
+    {
+        List<ArchiveKey> keys = [];
+        foreach ((int index, string line) in text.ReplaceLineEndings("\n").Split('\n').Index())
+        {
+            // Files that were joined have a byte order mark in the middle.
+            string content = line.Split('#')[0].Replace('\uFEFF', ' ').Trim();
+            if (content.Length == 0) continue;
+            keys.Add(ArchiveKey.TryParse(content)
+                ?? throw new IOException($"Line {index + 1} of {path} is no key, or a key that has been changed. Name {Allowed}, or put a sound copy back."));
+        }
+
+        return keys;
+    }
+
+    private static void Append(FileStream file, byte[] bytes)
+    {
+        long length = file.Seek(0, SeekOrigin.End);
+        try
+        {
+            file.Write(bytes);
+            DurableFile.Sync(file.SafeFileHandle, file.Name);
+        }
+        catch (IOException)
+        {
+            // Half a line would make the whole file unusable.
+            Cleanup.Try(() => file.SetLength(length));
+            throw;
+        }
+    }
+}

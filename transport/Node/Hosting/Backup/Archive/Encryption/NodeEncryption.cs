@@ -1,0 +1,72 @@
+using DEngine.Configuration;
+using DEngine.Configuration.Loading;
+using DEngine.Configuration.Schema;
+using DEngine.Core.Members;
+using DEngine.Protocol.Identity;
+using DEngine.Storage.Archive;
+using Microsoft.Extensions.Logging;
+
+namespace DEngine.Archive;
+
+/// <summary>What <c>backup.encryption_key_path</c> means for a node: in the check of its configuration, and at its start.</summary>
+internal static partial class NodeEncryption
+{
+    /// <summary>The level from which a leader writes the archive. Release 0.4 cannot read encrypted files, and with a key nothing is written in the clear.</summary>
+    public static FeatureLevel LevelOf(BackupOptions options) => options.EncryptionKeyPath is null ? FeatureLevel.Fourth : FeatureLevel.Fifth;
+
+    public static void Check(BackupOptions options, ConfigurationLedger ledger, ReadingPurpose purpose)
+    {
+        if (options.EncryptionKeyPath is not { } path || !ledger.AreUsable(FieldPaths.BackupKey)) return;
+
+        // Whatever shows the settings would show the key.
+        if (ArchiveKey.IsIn(path)) ledger.ReportAcross(FieldPaths.BackupKey, "a key", $"the name of {KeyFile.Allowed}");
+        else if (options.To is null) ledger.Notice($"{FieldPaths.BackupKey}: has no effect without {FieldPaths.BackupTo}; it encrypts only the archive");
+        else if (purpose != ReadingPurpose.Offline) CheckFile(path, ledger);
+    }
+
+    /// <param name="options">Of the node.</param>
+    /// <param name="members">As the node's directory has them. A new node learns the level later, and its writer then waits for <see cref="LevelOf"/>.</param>
+    /// <exception cref="ConfigurationException">The cluster's level is too low for a key.</exception>
+    public static void ThrowIfTooEarly(BackupOptions options, Membership? members)
+    {
+        if (options is not { To: not null, EncryptionKeyPath: not null } || members is not { IsInitial: false } || members.Level >= LevelOf(options)) return;
+        throw Refusal(
+            $"a key, while this node's cluster is at feature level {members.Level}",
+            $"a key from level {LevelOf(options)} on. Start the node without this setting, update every node, run 'dengine upgrade', and then set it again");
+    }
+
+    /// <exception cref="ConfigurationException">The key file cannot be used.</exception>
+    public static IArchive Wrap(IArchive archive, DEngineOptions options, ILogger log)
+    {
+        try
+        {
+            KeyFile? keys = options.Backup.EncryptionKeyPath is { } path ? KeyFile.Read(path) : null;
+            if (keys is not null) Encrypts(log, options.Cluster.NodeId, archive.Location, keys.Newest.Id, keys.Location);
+            return new EncryptedArchive(archive, keys, $"{FieldPaths.BackupKey} on every node");
+        }
+        catch (IOException unusable)
+        {
+            archive.Dispose();
+            throw Refusal(Found(unusable), KeyFile.Allowed);
+        }
+    }
+
+    private static void CheckFile(string path, ConfigurationLedger ledger)
+    {
+        try
+        {
+            _ = KeyFile.Read(path);
+        }
+        catch (IOException unusable)
+        {
+            ledger.ReportAcross(FieldPaths.BackupKey, Found(unusable), KeyFile.Allowed);
+        }
+    }
+
+    private static string Found(IOException unusable) => $"a file that cannot be used ({unusable.Message.TrimEnd('.')})";
+
+    private static ConfigurationException Refusal(string found, string allowed) => new([new ConfigurationMistake("start", null, FieldPaths.BackupKey, found, allowed)]);
+
+    [LoggerMessage(870, LogLevel.Information, "[Node {Node}] Encrypts what it writes to the archive {Location} with the key {KeyId} of {KeyFile}")]
+    private static partial void Encrypts(ILogger logger, uint node, string location, string keyId, string keyFile);
+}

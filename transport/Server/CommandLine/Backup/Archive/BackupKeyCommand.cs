@@ -1,0 +1,37 @@
+using System.CommandLine;
+using DEngine.Archive;
+
+namespace DEngine.Server.CommandLine.Archive;
+
+/// <summary><c>backup key FILE</c>: a new key for the archive, in a new key file or behind the keys that the file has.</summary>
+internal sealed class BackupKeyCommand(Terminal terminal)
+{
+    private readonly Argument<string> _file = new("FILE") { Description = "The key file. If it is there, it keeps its keys and gets one more" };
+
+    public Command Build()
+    {
+        Command command = new("key", "Write a new key with which the nodes encrypt the archive") { _file };
+        command.SetAction(Run);
+        return command;
+    }
+
+    private int Run(ParseResult parsed)
+    {
+        KeyFile keys;
+        try
+        {
+            keys = KeyFile.Add(parsed.GetValue(_file)!);
+        }
+        catch (IOException failed)
+        {
+            return terminal.Fail(ExitCode.WrongUse, $"no key was written: {failed.Message}");
+        }
+
+        terminal.Out.WriteLine(keys.Keys.Count == 1
+            ? $"wrote the key {keys.Newest.Id} to {keys.Location}"
+            : $"added the key {keys.Newest.Id} to {keys.Location}, which now has {keys.Keys.Count} keys. The new one encrypts, and the others still read their files");
+        terminal.Out.WriteLine("Keep a copy of this file away from the nodes and the archive: without it nothing can be restored.");
+        terminal.Out.WriteLine("Then give every node this same file as backup.encryption_key_path, and restart the nodes one at a time.");
+        return ExitCode.Done;
+    }
+}
