@@ -155,10 +155,13 @@ bench-services: ## a service's commands beside puts, 100,000 timers, and a JsonS
 bench-calls: ## a service's calls to the outside world: their rate, and 100,000 of them at rest; four minutes
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- calls
 
-bench-archive: server ## puts with an archive in a directory over those without, by turns; then the replay of that archive; 3 GB of disk
-	@archive=$$(mktemp -d) && trap 'rm -rf "$$archive"' EXIT && \
-	$(call beside_release,etcd,) --etcd none --cases memfirst-put-100,diskfirst-put-100,native-put-100 --with "archive=,backup.to=$$archive" $(ETCD_BENCH) && \
-	dotnet run --project bench -c $(CONFIGURATION) --no-build -- replay "$$archive"
+bench-archive: server ## a restore from a distant S3 beside 0.4.0's, listings, and puts with a clear and an encrypted archive; 6 GB of disk; ARCHIVE_BENCH="--release-hours 24"
+	@releases=$$(.ci/build-released.sh 0.4.0) && \
+	dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- archive dist/dengine --release "$$releases/0.4.0" $(ARCHIVE_BENCH)
+	@work=$$(mktemp -d) && trap 'rm -rf "$$work"' EXIT && mkdir "$$work/clear" "$$work/encrypted" && dist/dengine backup key "$$work/key" >/dev/null && \
+	$(call beside_release,etcd,) --etcd none --cases memfirst-put-100,diskfirst-put-100,native-put-100 --with "archive=,backup.to=$$work/clear" \
+		--with "encrypted=,backup.to=$$work/encrypted,backup.encryption_key_path=$$work/key" $(ETCD_BENCH) && \
+	dotnet run --project bench -c $(CONFIGURATION) --no-build -- replay "$$work/clear"
 
 bench-large: server ## 1 GB on one node beside etcd, by turns: memory, disk, start; RELEASE=0.4.0; LARGE="--data-mb 4000 --heap-mib 384" or "--cluster"
 	@$(call beside_release,large,$(RELEASE)) $(LARGE)

@@ -1,4 +1,5 @@
 using System.Globalization;
+using DEngine.Bench.Archives;
 using DEngine.Bench.Budget;
 using DEngine.Bench.Cluster;
 using DEngine.Bench.Commands;
@@ -47,6 +48,8 @@ switch (args)
         return await ClusterCommand.UntilInterruptedAsync(stop => ServicesCommand.RunAsync(release.FirstOrDefault(), stop));
     case ["calls"]:
         return await ClusterCommand.UntilInterruptedAsync(ServicesCommand.RunCallsAsync);
+    case ["archive", string executable, .. string[] options]:
+        return await ClusterCommand.UntilInterruptedAsync(stop => ArchiveCommand.RunAsync(executable, options, stop));
     case ["replay", string archive]:
         return await ReplayCommand.RunAsync(archive);
     case ["state"]:
@@ -79,6 +82,8 @@ switch (args)
             restart EXECUTABLE [ENTRIES]  how long nodes take to serve again with so many entries (1,000,000) behind their snapshot
             calls                         a service's calls to the outside world: their rate, and 100,000 of them at rest
             services [RELEASE_DIRECTORY]  a service's commands beside puts, 100,000 timers at rest and due at once, and a JsonStateMachine beside that release's
+            archive EXECUTABLE [--release DIRECTORY] [--hours N] [--release-hours N] [--days N]
+                                          a restore of 24 hours of one put a second from a distant S3, beside 0.4.0's of 1 hour; listings after 7 days
             replay DIRECTORY              entries that a restore from that archive replays in a second
             state                         what a key costs the two key-value stores, in bytes of memory and in time
             strategies                    puts by turns with DiskFirst and MemFirst, by flush policy: medians and their ratio
