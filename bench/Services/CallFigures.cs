@@ -29,7 +29,7 @@ internal sealed class CallFigures : ICallHandler<Charge, int>
     }
 
     /// <returns>A row like those of <see cref="Pairing"/>, and a sentence about the rate.</returns>
-    public static async Task<(string[] Rest, string Rate)> MeasureAsync(CancellationToken cancellationToken)
+    public static async Task<(string[] AtRest, string Rate)> MeasureAsync(CancellationToken cancellationToken)
     {
         var figures = new CallFigures();
         var handlers = new CallHandlers().Add(figures, new CallHandlerOptions { Concurrency = Concurrency });
