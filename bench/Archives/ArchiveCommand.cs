@@ -7,7 +7,7 @@ using DEngine.Protocol.Identity;
 
 namespace DEngine.Bench.Archives;
 
-/// <summary>What an archive of one put a second costs in S3: the time of a restore beside release 0.4.0's, and the leader's listings. See docs/reference/benchmarks.md.</summary>
+/// <summary>What an archive of one put a second costs in S3: the time of a restore beside release 0.4.0's, and the leader's listings.</summary>
 /// <param name="Program">Today's.</param>
 internal sealed record ArchiveCommand(string Program)
 {

@@ -18,7 +18,8 @@ internal sealed class Bucket : IArchive
     public long Bytes => _files.Values.Sum(static bytes => (long)bytes.Length);
 
     /// <summary>In the order of S3.</summary>
-    public IEnumerable<ArchiveItem> Items => _files.Select(static file => new ArchiveItem(file.Key, file.Value.Length)).OrderBy(static item => item.Name, StringComparer.Ordinal);
+    public IEnumerable<ArchiveItem> Items =>
+        _files.Select(static file => new ArchiveItem(file.Key, file.Value.Length)).OrderBy(static item => item.Name, StringComparer.Ordinal);
 
     public byte[]? Find(string name) => _files.GetValueOrDefault(name);
 

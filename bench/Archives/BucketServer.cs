@@ -70,7 +70,8 @@ internal sealed class BucketServer : IDisposable
             Task delay = Task.Delay(Delay);
             var url = new Uri($"http://bench{request.Split(' ')[1]}");
             byte[]? body = url.Query.Length > 0 ? List(HttpUtility.ParseQueryString(url.Query)) : Download(url.LocalPath[Path.Length..]);
-            byte[] answer = [.. Encoding.ASCII.GetBytes($"HTTP/1.1 {(body is null ? "404 Not Found" : "200 OK")}\r\nContent-Length: {body?.Length ?? 0}\r\n\r\n"), .. body ?? []];
+            byte[] answer =
+                [.. Encoding.ASCII.GetBytes($"HTTP/1.1 {(body is null ? "404 Not Found" : "200 OK")}\r\nContent-Length: {body?.Length ?? 0}\r\n\r\n"), .. body ?? []];
             await delay;
             await client.GetStream().WriteAsync(answer);
         }
@@ -92,7 +93,9 @@ internal sealed class BucketServer : IDisposable
         string[] rows = prefix.EndsWith('/')
             ? [.. items.Skip(first).Take(count + 1).Select(static item => $"<Contents><Key>{item.Name}</Key><Size>{item.Bytes}</Size></Contents>")]
             : [.. items.Select(static item => item.Name.Split('/')[0]).Distinct().Select(static folder => $"<CommonPrefixes><Prefix>{folder}/</Prefix></CommonPrefixes>")];
-        string end = rows.Length > count ? $"<IsTruncated>true</IsTruncated><NextContinuationToken>{first + count}</NextContinuationToken>" : "<IsTruncated>false</IsTruncated>";
+        string end = rows.Length > count
+            ? $"<IsTruncated>true</IsTruncated><NextContinuationToken>{first + count}</NextContinuationToken>"
+            : "<IsTruncated>false</IsTruncated>";
         return Encoding.UTF8.GetBytes($"<ListBucketResult>{end}{string.Concat(rows.Take(count))}</ListBucketResult>");
     }
 }

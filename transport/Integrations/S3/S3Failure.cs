@@ -66,10 +66,12 @@ internal sealed partial class S3Failure(string message, S3FailureKind kind = S3F
             ("PermanentRedirect" or "AuthorizationHeaderMalformed" or "IllegalLocationConstraintException" or "InvalidRegion", _) or (_, 301) =>
                 ($"The bucket is not in the region {call.Clients.Region}. Name its region with ?region=NAME behind the prefix, or in AWS_REGION.", S3FailureKind.Lasting),
             ("InvalidObjectState", _) => ("The file is in a storage class that cannot be read at once. Restore it in S3 first.", S3FailureKind.Lasting),
-            (_, 401 or 403) => ($"Access is denied. Allow these credentials {call.Permission} in the bucket \"{call.Bucket}\".{KmsAdvice(call.Permission)}", S3FailureKind.Lasting),
+            (_, 401 or 403) =>
+                ($"Access is denied. Allow these credentials {call.Permission} in the bucket \"{call.Bucket}\".{KmsAdvice(call.Permission)}", S3FailureKind.Lasting),
             (_, 412) => ("The file was replaced while it was read. Try again.", S3FailureKind.Lasting),
             ("RequestTimeout", _) or (_, 200 or 408 or 429 or (>= 500 and not 501)) =>
-                ("The server is busy or out of order. If that lasts, see its log.", isOfS3 || refusal.StatusCode != HttpStatusCode.OK ? S3FailureKind.Busy : S3FailureKind.Passing),
+                ("The server is busy or out of order. If that lasts, see its log.",
+                    isOfS3 || refusal.StatusCode != HttpStatusCode.OK ? S3FailureKind.Busy : S3FailureKind.Passing),
             _ => ("Check that the endpoint is that of an S3 server.", S3FailureKind.Unsupported),
         };
         return new S3Failure($"{call.Server} answers \"{words}\". {advice}", kind);

@@ -20,7 +20,8 @@ public sealed class ArchiveReaderTests
     public async Task Files_are_fetched_in_parallel_within_the_bound_and_only_one_that_is_opened_fails(int bytes, int parallel)
     {
         const int Quick = 8;
-        ArchiveFile[] order = [.. Enumerable.Range(1, 100).Select(index => ArchiveFile.Full(default, new ArchivePoint(new LogPosition(1, index), default, 1, 0)) with { Bytes = bytes })];
+        ArchiveFile[] order =
+            [.. Enumerable.Range(1, 100).Select(index => ArchiveFile.Full(default, new ArchivePoint(new LogPosition(1, index), default, 1, 0)) with { Bytes = bytes })];
         using SlowPlace place = new([.. order.Select(static file => file.Name)], Quick);
         using ReadAheadArchive archive = new(place, order) { BytesMax = 10_000 };
         foreach (ArchiveFile file in order[..Quick]) Assert.Single(archive.Read(file.Name));

@@ -42,7 +42,8 @@ internal sealed class KeyFile
         FileStreamOptions options = new() { Mode = FileMode.OpenOrCreate, Access = FileAccess.ReadWrite, Share = FileShare.None, BufferSize = 0 };
         if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         using var file = new FileStream(fullPath, options);
-        if (!file.CanSeek || fullPath.StartsWith("/dev/", StringComparison.Ordinal)) throw new IOException($"{fullPath} is no ordinary file, so it cannot keep a key. Name a file.");
+        if (!file.CanSeek || Path.GetDirectoryName(TargetOf(fullPath).FullName) == "/dev")
+            throw new IOException($"{fullPath} is no ordinary file, so it cannot keep a key. Name a file.");
         (string text, Encoding encoding) = ReadText(file);
         List<ArchiveKey> keys = [.. Parse(text, fullPath), ArchiveKey.Generate()];
         string before = text.Length == 0 ? $"{Heading}\n" : text.EndsWith('\n') ? "" : "\n";
@@ -57,14 +58,15 @@ internal sealed class KeyFile
     {
         try
         {
-            return new FileInfo(path) is { Exists: true } named && (named.ResolveLinkTarget(returnFinalTarget: true) ?? named) is FileInfo { Exists: true, Length: > 0 and <= BytesMax }
-                && ArchiveKey.IsIn(File.ReadAllText(path));
+            return TargetOf(path) is FileInfo { Exists: true, Length: > 0 and <= BytesMax } && ArchiveKey.IsIn(File.ReadAllText(path));
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException or ArgumentException)
         {
             return false;
         }
     }
+
+    private static FileSystemInfo TargetOf(string path) => File.ResolveLinkTarget(path, returnFinalTarget: true) ?? new FileInfo(path);
 
     private static KeyFile Use(string path, Func<string, KeyFile> work)
     {
@@ -86,7 +88,8 @@ internal sealed class KeyFile
         }
         catch (UnauthorizedAccessException)
         {
-            throw new IOException(Directory.Exists(fullPath) ? $"{fullPath} is a directory. Name the key file." : $"This user may not use the key file {fullPath}. Check its owner.");
+            throw new IOException(
+                Directory.Exists(fullPath) ? $"{fullPath} is a directory. Name the key file." : $"This user may not use the key file {fullPath}. Check its owner.");
         }
     }
 

@@ -15,7 +15,9 @@ internal sealed class ReadAheadArchive(IArchive archive, IReadOnlyList<ArchiveFi
     /// <summary>More than there are threads, so that one slow answer does not stop the others.</summary>
     private const int FilesMax = 8 * ThreadsMax;
 
-    private readonly Dictionary<string, int> _places = order.Index().DistinctBy(static file => file.Item.Name).ToDictionary(static file => file.Item.Name, static file => file.Index);
+    private readonly Dictionary<string, int> _places =
+        order.Index().DistinctBy(static file => file.Item.Name).ToDictionary(static file => file.Item.Name, static file => file.Index);
+
     private readonly Queue<Fetch> _ahead = new();
     private long _bytesAhead;
     private int _nextPlace;
