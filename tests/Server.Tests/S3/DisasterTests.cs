@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 using DEngine.Archive;
 using DEngine.Server.Tests.CommandLine;
 using DEngine.Server.Tests.Processes;
+using DEngine.Storage.Archive;
 using Xunit.Abstractions;
 
 namespace DEngine.Server.Tests.S3;
@@ -78,7 +79,7 @@ public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : I
     }
 
     [S3Fact]
-    public async Task An_encrypted_archive_gives_five_points_as_the_writer_saw_them_while_leaders_are_killed_and_a_key_is_added()
+    public async Task An_encrypted_archive_gives_five_points_as_the_writer_saw_them_while_runs_are_merged_leaders_are_killed_and_a_key_is_added()
     {
         string location = server.LocationOf("encrypted"), keys = Path.GetTempFileName();
         try
@@ -91,8 +92,15 @@ public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : I
             {
                 for (int point = 0; point < 5; point++)
                 {
-                    // Only the nodes that are restarted from here on have the new key.
-                    if (point == 2) ids.Add(BackupArchive.AddKey(keys));
+                    if (point == 2)
+                    {
+                        long first = long.Parse(_points[0].Option[1], CultureInfo.InvariantCulture);
+                        await Waiting.UntilAsync(() => ArchiveCatalog.Read(archive.Files).Files.Any(file => file.Tier > 0 && file.Last.Index >= first));
+
+                        // Only the nodes that are restarted from here on have the new key.
+                        ids.Add(BackupArchive.AddKey(keys));
+                    }
+
                     await RestartAsync(cluster, writer, await KillLeaderAsync(cluster));
                     _points.Add(await (point % 2 == 0 ? writer.MarkRevisionAsync() : writer.MarkTimeAsync()));
                 }

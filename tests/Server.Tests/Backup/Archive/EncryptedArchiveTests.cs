@@ -107,6 +107,24 @@ public sealed class EncryptedArchiveTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Size", "Long")]
+    public async Task A_leader_with_a_key_merges_clear_runs_into_an_encrypted_file()
+    {
+        await StartAsync(keys: null);
+        await PutAsync("first");
+        long revision = await PutAsync(Secret);
+        await StopAsync();
+        string clear = ArchivedFiles.Single(static file => File.ReadAllText(file).Contains(Secret, StringComparison.Ordinal));
+        await StartAsync(Keys);
+        await Waiting.UntilAsync(async () => await PutAsync("later") > 0 && !File.Exists(clear));
+        await StopAsync();
+        Assert.Single(ArchivedFiles, static file => new FileInfo(file).Length > 0 && !File.ReadAllBytes(file).AsSpan().StartsWith(FileCipher.Magic));
+        Assert.Equal(0, (await RunAsync("snapshot", "restore", "--key", Keys, "--revision", $"{revision}", "--data-dir", PathOf("new/1"))).ExitCode);
+        await using EmbeddedEngine engine = await EmbeddedEngine.StartInDirectoryAsync(PathOf("new"));
+        Assert.Equal(Secret, (await engine.Client.GetAsync("key"))?.ValueText);
+    }
+
+    [Fact]
     public async Task A_changed_byte_in_any_file_is_named_and_gives_no_state()
     {
         await StartAsync(Keys);
