@@ -81,6 +81,9 @@ internal abstract class ArchiveJob
         public LoggedRun? Merged { get; set; }
 
         public bool IsFileMissing { get; set; }
+
+        /// <summary>A source is not as it was written, so no restore gets past it.</summary>
+        public bool IsFileDamaged { get; set; }
     }
 
     /// <summary>Lists the files of one cluster, and finds those that no point within the period before <paramref name="now"/> needs.</summary>

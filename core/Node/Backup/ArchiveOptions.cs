@@ -53,6 +53,9 @@ internal sealed record ArchiveOptions
 
     /// <summary>A listing that takes more calls comes more seldom, so the calls of a day stay about the same. By default a day is the longest.</summary>
     public TimeSpan SurveyIntervalAfter(int histories, long files) => SurveyInterval * Math.Clamp(histories + (files / FilesPerListingCall), 1, SurveyIntervalsMax);
+
+    /// <summary>The least time until a failed write causes another listing: none after a listing of one call, and by default ten minutes for each further call.</summary>
+    public TimeSpan ResurveyPauseAfter(long files) => SurveyInterval / 9 * (files / FilesPerListingCall);
 }
 
 /// <summary>Keeps the first full backup of each of the last months that have one.</summary>

@@ -22,6 +22,9 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
     private ArchiveJob? _long;
     private TimeSpan _longAt;
     private TimeSpan _surveyAt;
+
+    /// <summary>A failure does not bring the next listing before this, because a listing of many files takes many calls.</summary>
+    private TimeSpan _resurveyAt;
     private TimeSpan _mergeAt;
     private long _term;
     private bool _isTrusted;
@@ -60,7 +63,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
     /// <summary>Gaps that this node has recorded.</summary>
     public long Gaps { get; private set; }
 
-    /// <summary>Jobs of this node that have failed. Merges do not count, because the archive is whole without them.</summary>
+    /// <summary>Jobs of this node that have failed. A merge counts only if it has met damage, because the archive is whole without it.</summary>
     public long Failures { get; private set; }
 
     /// <summary>As of the last pass.</summary>
@@ -140,7 +143,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
         if (job.IsLong) (_long, _retainedAtCapture) = (null, null);
         else _short = null;
         if (job is ArchiveJob.Run) Runs.OnRunEnded();
-        if (job is { Failure: not null } and not ArchiveJob.Merge) Failures++;
+        if (job is { Failure: not null } and not ArchiveJob.Merge { IsFileDamaged: false }) Failures++;
         if (!IsWriting || job.Begun.Term != _term)
         {
             if (_isLeaving && job is ArchiveJob.Run last) OnLastRun(last, now);
@@ -243,7 +246,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
         else Runs.RunAt(now + options.Pause);
 
         // Whatever has made a write fail may have taken files along. One listing for each series of failures finds that out.
-        if (job is ArchiveJob.Advance ? !_areRunsFailing : job is ArchiveJob.Full && !_areFullsFailing) SurveyBy(now);
+        if (job is ArchiveJob.Advance ? !_areRunsFailing : job is ArchiveJob.Full && !_areFullsFailing) SurveyBy(now > _resurveyAt ? now : _resurveyAt);
         _areRunsFailing |= job is ArchiveJob.Advance;
         _areFullsFailing |= job is ArchiveJob.Full;
     }
@@ -295,11 +298,13 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
     {
         _merges.OnDone(job, now);
         if (job.IsFileMissing) SurveyBy(now);
+        if (job.IsFileDamaged) Fulls.OnDamaged(job.Sources[^1].Last.Index);
     }
 
     private void OnSurveyed(ArchiveJob.Survey job, TimeSpan now)
     {
         (_hasSurveyed, _surveyAt, _surveyTriedAt, _expired) = (true, now + options.SurveyIntervalAfter(job.Histories.Count, job.Files), null, job.Expired);
+        _resurveyAt = now + options.ResurveyPauseAfter(job.Files);
         SurveyedHistory? found = FindLongest(
             job, listed => Progress.Tip is { } known ? listed.History == known.History : listed.History.IsOf(History) && IsInLog(listed.Point));
         if (found is { } other && IsForeign(other.Tip.Point)) (found, Progress.Tip) = (null, null);

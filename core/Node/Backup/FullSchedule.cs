@@ -18,6 +18,9 @@ internal sealed class FullSchedule(RaftNode raft, Applier applier, MachineKeeper
 
     private long _bytesSince;
 
+    /// <summary>A file up to this index is damaged. A listing does not show that.</summary>
+    private long _damagedIndex;
+
     /// <summary>The newest full backup, if the runs reach from it to the tip; null: one is needed.</summary>
     public ArchivePoint? Newest { get; private set; }
 
@@ -47,7 +50,9 @@ internal sealed class FullSchedule(RaftNode raft, Applier applier, MachineKeeper
 
     public void Tick(long lastWriteIndex, TimeSpan now) => DueSince = IsDue(lastWriteIndex) ? DueSince ?? now : null;
 
-    public void BeginTerm() => (Newest, DueSince) = (null, null);
+    public void BeginTerm() => (Newest, DueSince, _damagedIndex) = (null, null, 0);
+
+    public void OnDamaged(long lastIndex) => _damagedIndex = Math.Max(_damagedIndex, lastIndex);
 
     public void OnRun(long bytes) => _bytesSince += bytes;
 
@@ -61,6 +66,7 @@ internal sealed class FullSchedule(RaftNode raft, Applier applier, MachineKeeper
     /// <summary>
     /// An idle cluster takes none: its last backup still has its state. Elapsed time pauses while a cluster is down, and the date may step back, so either counts.
     /// </summary>
-    private bool IsDue(long lastWriteIndex) => Newest is not { } full || IsOwedToMachines || (applier.AppliedIndex > full.Index && _bytesSince > BytesBetweenMax)
+    private bool IsDue(long lastWriteIndex) => Newest is not { } full || full.Index < _damagedIndex || IsOwedToMachines
+        || (applier.AppliedIndex > full.Index && _bytesSince > BytesBetweenMax)
         || (lastWriteIndex > full.Index && (applier.Time - full.Time >= options.FullInterval || applier.DateMs - full.DateMs >= options.FullInterval.TotalMilliseconds));
 }

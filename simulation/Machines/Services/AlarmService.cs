@@ -65,7 +65,7 @@ internal sealed class AlarmService : ReplicatedService<long>
         IsService = true,
         MayRequireLogins = true,
         TimeSkipMax = TimeSpan.FromMinutes(1),
-        Answerers = new[] { nameof(Question), nameof(Errand) }.ToImmutableDictionary(name => name, _ => new Answerer(Answer, KnowsKeys: false)),
+        Answerers = new[] { nameof(Question), nameof(Errand) }.ToImmutableDictionary(name => name, _ => new Answerer(static (dice, _) => Answer(dice), KnowsKeys: false)),
     };
 
     /// <summary>Nodes are updated and put back, commands and timers halt all nodes, and single nodes halt by a mishap.</summary>
@@ -118,7 +118,7 @@ internal sealed class AlarmService : ReplicatedService<long>
     }
 
     /// <summary>Each attempt gets another answer, so one that reaches the wrong call is noticed.</summary>
-    private static object Answer(Dice dice, object request) => dice.Next(6) == 0 ? throw new CallFailedException($"refusal {dice.Next(1_000_000)}") : dice.Next(1_000_000);
+    private static int Answer(Dice dice) => dice.Next(6) == 0 ? throw new CallFailedException($"refusal {dice.Next(1_000_000)}") : dice.Next(1_000_000);
 
     private static void Schedule(Alarm alarm, ApplyContext context)
     {

@@ -21,6 +21,11 @@ internal static class ArchiveMerge
             job.IsFileMissing = true;
             throw new IOException("A run is gone. Another leader may have merged it.", gone);
         }
+        catch (InvalidDataException damage)
+        {
+            job.IsFileDamaged = true;
+            throw new IOException(damage.Message, damage);
+        }
 
         archive.Delete([.. job.Replaced.Select(run => ArchiveFile.Of(job.History, run).Name).Distinct()]);
     }
@@ -34,7 +39,7 @@ internal static class ArchiveMerge
             if (previous is null) previous = reach = run.Previous;
             bool hasOtherDigest = run.Previous.Index == reach.Index && run.Previous.Digest != reach.Digest && run.Previous.Digest != 0 && reach.Digest != 0;
             if (!run.Entries.Contains(reach.Position) || hasOtherDigest)
-                throw new IOException($"{file.Name} does not continue the run before it. Run 'dengine backup verify'.");
+                throw new InvalidDataException($"{file.Name} does not continue the run before it. Run 'dengine backup verify'.");
             for (long index = reach.Index + 1; index <= file.Last.Index; index++) entries.Add(run.Entries[index]);
             reach = file.Last;
         }

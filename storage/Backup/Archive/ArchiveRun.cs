@@ -24,6 +24,9 @@ internal sealed record ArchiveRun(ArchivePoint Previous, RaftLog Entries)
     /// <summary>A run is handed over in pieces of this size, so that writing it allocates nothing large.</summary>
     private const int PieceBytes = 64 << 10;
 
+    /// <summary>About what the numbers before a payload take.</summary>
+    private const int EntryHeaderBytes = 16;
+
     /// <summary>Of Brotli. Higher qualities cost the leader several times as much.</summary>
     private const int Quality = 4, WindowBits = 22;
 
@@ -79,7 +82,7 @@ internal sealed record ArchiveRun(ArchivePoint Previous, RaftLog Entries)
     /// <summary>Writes the entries as a compressed file of a tier.</summary>
     public static ArchiveFile WriteMerged(IArchive archive, ArchiveJob.Run job, int tier)
     {
-        var plain = new ArrayBufferWriter<byte>();
+        var plain = new ArrayBufferWriter<byte>(PieceBytes + job.Entries.Sum(static entry => entry.Payload.Length + EntryHeaderBytes));
         var fields = new FieldWriter(plain);
         Write(fields, job.Previous);
         foreach (Entry entry in job.Entries) Write(fields, entry);

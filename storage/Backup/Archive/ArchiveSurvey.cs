@@ -83,6 +83,9 @@ internal static class ArchiveSurvey
             foreach (ArchiveFile full in listed.Fulls.Where(full => full != kept && full.Last.Index <= lastIndex).OrderBy(static full => full.Last.Index))
             {
                 string mark = full.Name + ArchiveFile.MonthlyMark;
+
+                // One node that lacks the setting must not delete a year's backups when it leads.
+                if (job.Monthly.Months == 0 && marks.Contains(mark)) continue;
                 if (!monthly.Contains(full)) names.AddRange(marks.Contains(mark) ? [full.Name, mark] : [full.Name]);
                 else if (!marks.Contains(mark)) newMarks.Add(mark);
             }

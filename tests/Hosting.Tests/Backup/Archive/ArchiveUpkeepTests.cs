@@ -41,6 +41,36 @@ public sealed class ArchiveUpkeepTests : IDisposable
     }
 
     [Fact]
+    public async Task A_leader_that_meets_a_damaged_run_says_so_and_makes_the_last_state_restorable_again()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1, _place.Configure);
+        await _place.UntilArchivedAsync(await cluster.Any.Client.PutAsync("k", "first"));
+        await _place.UntilArchivedAsync(await cluster.Any.Client.PutAsync("k", "second"));
+        string damaged = _place.FilesOf("*.log")[^1];
+        await File.WriteAllBytesAsync(damaged, new byte[new FileInfo(damaged).Length]);
+
+        // The leader reads the run when it has enough of them to merge.
+        for (int runs = 0; runs < 60 && _place.FilesOf("*.snap").Length < 2; runs++) await _place.UntilArchivedAsync(await cluster.Any.Client.PutAsync("k", "later"));
+        await cluster.UntilLoggedAsync("is damaged");
+        Assert.StartsWith("k=later", await _place.DescribeAsync(point: null), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_leader_without_the_key_of_the_archive_says_so()
+    {
+        await using var cluster = new EngineCluster(1, _place.Configure);
+        string keys = _place.Path + ".key";
+        _ = BackupArchive.AddKey(keys);
+        EmbeddedEngine engine = await cluster.StartNodeAsync(1, options => options.Backup.EncryptionKeyPath = keys);
+        await _place.UntilArchivedAsync(await engine.Client.PutAsync("k", "secret"));
+        await cluster.StopNodeAsync(1);
+
+        engine = await cluster.StartNodeAsync(1);
+        await cluster.UntilLoggedAsync("which this node does not have");
+        Assert.Contains("backup.encryption_key_path", engine.Parts.Backups.Archive!.Problem, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task An_idle_cluster_with_a_service_writes_no_files_and_is_not_behind()
     {
         await using var cluster = new EngineCluster(1, _place.Configure) { StateMachines = { [Name] = () => new Counter(version: 1) } };

@@ -9,13 +9,15 @@ using static DEngine.Hosting.Tests.Handlers.TheatreCluster;
 namespace DEngine.Hosting.Tests.Calls;
 
 /// <summary>Calls to the outside world on real nodes (U12), and what an operator does about those that fail (U13).</summary>
-public sealed class CallTests
+public sealed class CallTests : IDisposable
 {
     private const string Name = "shop";
 
     private static volatile bool _isBroken;
 
     private readonly RecordingLoggers _loggers = new();
+
+    public void Dispose() => _loggers.Dispose();
 
     [Fact]
     public async Task Calls_run_side_by_side_and_one_that_keeps_failing_is_reported_and_can_be_given_up()

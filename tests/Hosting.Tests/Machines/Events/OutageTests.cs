@@ -1,5 +1,4 @@
 using DEngine.Core.StateMachine;
-using DEngine.Hosting.Tests.Engine;
 using static DEngine.Hosting.Tests.Handlers.TheatreCluster;
 
 namespace DEngine.Hosting.Tests.Handlers;

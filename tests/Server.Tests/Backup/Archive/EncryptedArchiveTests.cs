@@ -2,7 +2,6 @@ using DEngine.Archive;
 using DEngine.Configuration;
 using DEngine.Protocol.Identity;
 using DEngine.Server.Tests.CommandLine;
-using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Archives;
 

@@ -65,9 +65,12 @@ public sealed class RetentionTests
         ArchiveWork.Do(archive, Survey(1000 * Day).Expired!);
         Assert.Equal((null, At(200 * Day)), (Survey(1000 * Day).Expired, Survey(1000 * Day).Histories[0].Tip.Point));
 
-        ArchiveJob.Survey Survey(int hour)
+        // A leader that lacks the setting deletes none of them.
+        Assert.Null(Survey(1000 * Day, months: 0).Expired);
+
+        ArchiveJob.Survey Survey(int hour, int months = 4)
         {
-            var survey = new ArchiveJob.Survey(Own.Root, new ArchiveTip(Own, At(hour)), At(hour), TimeSpan.FromDays(7)) { Monthly = new MonthlyRetention(4) };
+            var survey = new ArchiveJob.Survey(Own.Root, new ArchiveTip(Own, At(hour)), At(hour), TimeSpan.FromDays(7)) { Monthly = new MonthlyRetention(months) };
             ArchiveWork.Do(archive, survey);
             return survey;
         }

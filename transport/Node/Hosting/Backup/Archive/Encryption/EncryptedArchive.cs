@@ -42,6 +42,22 @@ internal sealed class EncryptedArchive(IArchive archive, KeyFile? keys, string k
         }
     }
 
+    /// <summary>The id of the key that a file needs and that is not here; null: it needs no other key, or this user cannot read it.</summary>
+    public string? FindMissingKey(string name)
+    {
+        try
+        {
+            using Stream source = archive.Open(name);
+            Span<byte> header = stackalloc byte[FileCipher.HeaderBytes];
+            header = header[..source.ReadAtLeast(header, header.Length, throwOnEndOfStream: false)];
+            return header.StartsWith(FileCipher.Magic) && FileCipher.KeyIdIn(header) is { } id && keys?.Keys.Any(key => key.Id == id) != true ? id : null;
+        }
+        catch (IOException)
+        {
+            return null;
+        }
+    }
+
     public IArchiveUpload Create(string name) => keys is null ? archive.Create(name) : new EncryptedUpload(archive.Create(name), keys.Newest, name);
 
     public void Delete(IReadOnlyList<string> names) => archive.Delete(names);

@@ -36,7 +36,7 @@ internal static partial class NodeEncryption
     }
 
     /// <exception cref="ConfigurationException">The key file cannot be used.</exception>
-    public static IArchive Wrap(IArchive archive, DEngineOptions options, ILogger log)
+    public static EncryptedArchive Wrap(IArchive archive, DEngineOptions options, ILogger log)
     {
         try
         {
