@@ -33,7 +33,11 @@ public sealed partial class EmbeddedEngine
     /// <exception cref="NoLeaderException">No leader could confirm what is up to date.</exception>
     /// <exception cref="NotReadyException">The node is stopping, or has not learned from the leader where the archive goes on.</exception>
     /// <exception cref="IOException">The archive has not taken the backup. The message says why.</exception>
-    public Task<RestorePoint> BackUpNowAsync(CancellationToken cancellationToken = default) => Parts.Backups.BackUpNowAsync(by: null, cancellationToken);
+    public async Task<RestorePoint> BackUpNowAsync(CancellationToken cancellationToken = default)
+    {
+        (long revision, string history) = await Parts.Backups.BackUpNowAsync(by: null, cancellationToken).ConfigureAwait(false);
+        return new RestorePoint { Revision = revision, History = history };
+    }
 
     /// <summary>Makes the data directory of one node of a new cluster from a backup. Do it for each node but witnesses, before they start.</summary>
     /// <param name="backup">Read to its end; stays the caller's. A copy is kept in the directory meanwhile.</param>

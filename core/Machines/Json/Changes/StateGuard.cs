@@ -3,7 +3,7 @@ using DEngine.Protocol.Identity;
 namespace DEngine.Core.StateMachine.Json;
 
 /// <summary>
-/// Refuses a change after which more values of a state cannot be saved than before. The answer depends on the two states alone, so a replica that has restored
+/// Refuses a change after which more values of a state cannot be saved than before (U4). The answer depends on the two states alone, so a replica that has restored
 /// a snapshot decides like one that has not. What the states share in memory counts in both, and is passed over. Loop thread only.
 /// </summary>
 internal sealed class StateGuard<TState>

@@ -10,7 +10,7 @@ internal sealed class SnapshotApi(NodeHandle node, RequestLimits limits)
     public async Task BackUpAsync(HttpContext context)
     {
         _ = await RequestReader.ReadAsync(context, RequestFields.None, RequestFields.None, limits, limits.BodyBytesMax).ConfigureAwait(false);
-        RestorePoint point;
+        (long Revision, string History) point;
         try
         {
             point = await node.RequireReady().Backups.BackUpNowAsync(Callers.AdministratorOf(context), context.RequestAborted).ConfigureAwait(false);
@@ -22,7 +22,7 @@ internal sealed class SnapshotApi(NodeHandle node, RequestLimits limits)
 
         await ApiResponse.WriteAsync(context, point, static (json, point) =>
         {
-            json.WriteNumber("revision"u8, point.Revision!.Value);
+            json.WriteNumber("revision"u8, point.Revision);
             json.WriteString("history"u8, point.History);
         }).ConfigureAwait(false);
     }

@@ -49,7 +49,7 @@ internal sealed class NodeBackups(NodeContext context, StoreService service, Loo
     }
 
     /// <inheritdoc cref="EmbeddedEngine.BackUpNowAsync"/>
-    public async Task<RestorePoint> BackUpNowAsync(Administrator? by, CancellationToken cancellationToken)
+    public async Task<(long Revision, string History)> BackUpNowAsync(Administrator? by, CancellationToken cancellationToken)
     {
         NodeArchive archive = Archive ?? throw new InvalidRequestException("This node has no archive. Set backup.to, or write a file with 'dengine snapshot save'.");
         _ = await service.ConfirmAsync(ReadConsistency.Linearizable, cancellationToken).ConfigureAwait(false);

@@ -10,13 +10,13 @@ internal static class RequestedBackup
     /// <summary>How long the node may be without a place for the backup, while no job is under way that could find one.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    public static async Task<RestorePoint> WriteAsync(NodeArchive archive, LoopCalls loop, Administrator? by, CancellationToken cancellationToken)
+    public static async Task<(long Revision, string History)> WriteAsync(NodeArchive archive, LoopCalls loop, Administrator? by, CancellationToken cancellationToken)
     {
         if (archive.Obstacle is { } obstacle) throw new InvalidRequestException(obstacle);
         ArchiveJob.Full job = await BeginAsync(archive, loop, by, cancellationToken).ConfigureAwait(false);
         while (await loop.AskAsync((node, _) => node.Archive!.Writer.IsUnderWay(job), cancellationToken).ConfigureAwait(false))
             await Task.Delay(LoopCalls.Pause, cancellationToken).ConfigureAwait(false);
-        return job.Failure is { } failure ? throw Failed(archive, failure) : new RestorePoint { Revision = job.Point.Index, History = job.History.Id };
+        return job.Failure is { } failure ? throw Failed(archive, failure) : (job.Point.Index, job.History.Id);
     }
 
     private static async Task<ArchiveJob.Full> BeginAsync(NodeArchive archive, LoopCalls loop, Administrator? by, CancellationToken cancellationToken)
