@@ -27,8 +27,11 @@ public sealed class CopiedDiskTests : IDisposable
         await original.StartNodeAsync(1);
         string own = (await _place.UntilArchivedAsync(await WriteAsync(original, "original", 10))).History;
         await copy.StartNodeAsync(1);
-        await _place.UntilArchivedAsync(1, span => span.History != own);
-        await _place.UntilArchivedAsync(await WriteAsync(original, "original", 1), span => span.History == own);
+        RestorableSpan copied = await _place.UntilArchivedAsync(await WriteAsync(copy, "copy", 1), span => span.History != own);
+
+        // Each cluster's date may be a little off, so the two must overlap by more than that.
+        await EngineCluster.UntilAsync(async () =>
+            (await _place.UntilArchivedAsync(await WriteAsync(original, "original", 1), span => span.History == own)).LastTime > copied.LastTime.AddSeconds(1));
         await original.StopNodeAsync(1);
         long onlyInCopy = await WriteAsync(copy, "copy", 50);
         await _place.UntilArchivedAsync(onlyInCopy, span => span.History != own);
