@@ -22,7 +22,7 @@ internal sealed class MachineSurvey
     public IEnumerable<string> Warnings => _parts.Select(static part => part.Adoption).Append(Work).OfType<string>();
 
     private string? Work => _parts.Select(static part => part.Work).OfType<string>().ToArray() is [_, ..] work
-        ? $"this state has work for the outside world, which the old cluster may have done already: {string.Join("; ", work)}. The application does it when it starts. "
+        ? $"this state may have work for the outside world, which the old cluster may have done already: {string.Join("; ", work)}. The application does it when it starts. "
             + $"For a drill, or to look first, start it with {FieldPaths.HoldHandlers} = true (DENGINE__HANDLERS__HOLD=true)"
         : null;
 
@@ -65,10 +65,13 @@ internal sealed class MachineSurvey
                 (long Count, string What)[] kinds =
                 [
                     (data.PendingCalls.Count, "pending call"), (data.Timers.Count, "timer"), (data.Events.Handlers.Sum(static handler => handler.Pending), "unhandled event"),
-                    (_hasServiceSteps || !data.IsBlank ? _commands : 0, "unapplied command"),
                 ];
                 string[] found = [.. kinds.Where(static kind => kind.Count > 0).Select(static kind => Count(kind.Count, kind.What))];
-                return found.Length == 0 ? null : $"\"{name}\" has {string.Join(", ", found)}";
+                if (_commands == 0 || (data.IsBlank && !_hasServiceSteps)) return found.Length == 0 ? null : $"\"{name}\" has {string.Join(", ", found)}";
+
+                // Only the application's code can say what is left after those commands.
+                string before = found.Length == 0 ? "" : $", or end the {string.Join(", ", found)} of its last saved state";
+                return $"\"{name}\" has {Count(_commands, "unapplied command")}, which may begin such work{before}";
             }
         }
 

@@ -17,7 +17,7 @@ internal sealed class GiveUpCallCommand(Terminal terminal) : MachineOrderCommand
         (string? name, string key) = (parsed.GetValue(Name), ScreenText.Quote(parsed.GetRequiredValue(_key)));
         return HasChanged(body)
             ? Say($"{name} has given up the call {key}. It may have happened all the same")
-            : Terminal.Fail(ExitCode.No, $"{name} has no pending call {key}; `dengine machine show {name}` lists those that it has");
+            : Terminal.Fail(ExitCode.No, $"{name} has no pending call {key}; `dengine machine show {name}` lists those that it has, and failed results, which need `retry` or `drop`");
     }
 
     protected override int Judge(byte[] body) => HasChanged(body) ? ExitCode.Done : ExitCode.No;

@@ -65,7 +65,7 @@ internal sealed class ServiceWorkText(TextWriter output, AnswerFields answer, st
 
         if (calls.Where(call => call.Number("failures") > 0).Select(call => call.RawText("key")).FirstOrDefault() is { } failing)
         {
-            output.WriteLine("  a call is tried until it has an outcome. Mend the cause, or end one as unknown, although it may have happened:");
+            output.WriteLine("  a call is tried until it has an outcome, or its GiveUpAfter is over. Mend the cause, or end one as unknown, although it may have happened:");
             output.WriteLine($"    dengine machine give-up {machine} {(failing.StartsWith('-') ? "-- " : "")}{ScreenText.Quote(failing)}");
         }
 

@@ -40,7 +40,7 @@ const failedPart = service => part('Failed', service.failed_count, ['Key', 'Comm
 
 const callsPart = (service, pending) => part('Pending calls', pending, ['Key', 'Request', 'Waiting for', 'Last failure'],
   service.calls.map(call => [text(call.key), messageOf(call, 'request'), span(call.age_ms), failureOf(call)]),
-  service.calls.some(call => call.failures) && `A call is tried until it has an outcome. \`dengine machine give-up ${service.name} KEY\` ends one as unknown.`);
+  service.calls.some(call => call.failures) && `A call is tried until it has an outcome, or its GiveUpAfter is over. \`dengine machine give-up ${service.name} KEY\` ends one as unknown.`);
 
 const dueOf = timer => timer.is_overdue ? el('span.warn', `${span(-timer.left_ms)} ago`)
   : timer.left_ms > NEVER_MS ? 'never' : timer.left_ms > 0 ? `in ${span(timer.left_ms)}` : 'now';

@@ -5,7 +5,7 @@ using DEngine.Protocol.Services;
 namespace DEngine.Engine.Texts;
 
 /// <summary>What a command in the log asks of one of the application's state machines. It is read without the application's code.</summary>
-/// <param name="Summary">The kind of the command, and the state machine. The name of a handler in it is the application's text.</param>
+/// <param name="Summary">The kind of the command, and the state machine. The name of a handler or the key of a call in it is the application's text.</param>
 /// <param name="Json">Empty: the command has none.</param>
 internal readonly record struct MachineEntryText(string Summary, ReadOnlyMemory<byte> Json = default)
 {
@@ -27,7 +27,8 @@ internal readonly record struct MachineEntryText(string Summary, ReadOnlyMemory<
                 new($"configures {name}: {setup.EventBytesMax} bytes of events, handlers [{string.Join(", ", setup.Handlers.AsEnumerable())}]"),
             ServiceCommand.Handled progress => new($"{progress.Handler} of {name} is past event {progress.Number}"),
             ServiceCommand.RemoveHandler removal => new($"removes the handler {removal.Handler} of {name}"),
-            ServiceCommand.EndCall end => new($"ends a call {end.Message} of {name} as {end.Outcome}", end.Outcome == CallOutcome.Answered ? end.Body : default),
+            ServiceCommand.EndCall end =>
+                new($"ends the call {end.Message} \"{end.Id.Key}\" of {name} as {end.Outcome}", end.Outcome == CallOutcome.Answered ? end.Body : default),
             ServiceCommand.Resolve order => new($"{(order.IsRetry ? "retries" : "drops")} what has failed in {name} at entry {order.Index}"),
             _ => unknown,
         };
