@@ -46,8 +46,10 @@ internal sealed class Meter(int version) : IVersionedStateMachine
 
     public (ulong Sum, bool IsTainted) Published => _published;
 
-    public void Arm(ref DeterministicRandom random) =>
-        (_mishap, _commandsToMishap) = (random.Chance(0.5) ? (Mishap)(1 + random.Next(4)) : Mishap.None, 1 + (int)random.Next(20));
+    /// <param name="random">Of this process.</param>
+    /// <param name="allDiffer">Every process goes wrong at a command of its own, so no majority agrees, and an operator has to adopt a state.</param>
+    public void Arm(ref DeterministicRandom random, bool allDiffer) => (_mishap, _commandsToMishap) =
+        (allDiffer ? Mishap.WrongReply : random.Chance(0.5) ? (Mishap)(1 + random.Next(4)) : Mishap.None, 1 + (int)random.Next(allDiffer ? 5 : 20));
 
     public bool CanApply(ReadOnlySpan<byte> command) => command is not [NewCommand] || version >= 2;
 

@@ -16,8 +16,9 @@ internal static class DeploymentDraw
         DeterministicRandom releases = new Draws(plan.Seed).Of(Concern.Releases, -1);
         if (plan.Machine is not null && releases.Chance(0.5)) plan = plan with { Machine = releases.Chance(0.6) ? Meter.Faults : Meter.Releases };
 
-        // Of two replicas that differ neither has a majority, so an operator has to adopt a state. Larger clusters seldom come to that.
-        if (plan is { NodeCount: 2, Workload.CounterCount: > 0 } && !plan.Profile.Has(Feature.Service) && releases.Chance(0.5)) plan = plan with { Machine = Meter.Faults };
+        // The archive has to follow skips and adoptions, and the draws above give too few runs with any.
+        if (plan is { Machine: null, Workload.CounterCount: > 0 } && !plan.Profile.Has(Feature.Service) && releases.Chance(plan.Profile.Has(Feature.Archive) ? 0.4 : 0.05))
+            plan = plan with { Machine = Meter.Faults };
 
         // A witness cannot say which of two states is right. One that joins needs a file that says what it is.
         bool mayHave = plan.NodeCount >= 3 && plan.Faults.WeightOf(FaultKind.WrongEffect) == 0 && (plan.Spares == 0 || plan.HasAddresses);

@@ -63,7 +63,7 @@ internal sealed partial class SimulatedNode
         IStateMachine own = books.Create(RunsOldCode);
         if (books.Own.MayFail && !_world.IsSettled)
         {
-            (own as Meter)?.Arm(ref random);
+            (own as Meter)?.Arm(ref random, allDiffer: _draws.Of(Concern.Releases, -2).Chance(0.4));
             (own as AlarmService)?.Arm(ref random);
         }
 
