@@ -104,6 +104,7 @@ internal sealed class WatchedMachine : IStateMachine, IStateMachineObserver, IMa
     public void Publish(long appliedIndex)
     {
         _set.Publish(_published = appliedIndex);
+        _set.TimeAhead = _clock.SkippedBefore(appliedIndex + 1);
         if (_own is Ledger or Warehouse && _eventsOwed != 0) throw new ViolationException($"OWN {_node} has published, and owes {_eventsOwed} events");
         if (_hasChanged && IsRunning) _books?.OnPublished(_node, appliedIndex, _own);
         if (IsRunning) _events?.OnPublished();

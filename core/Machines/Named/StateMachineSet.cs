@@ -90,6 +90,9 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
 
     internal long PublishedIndex { get; private set; }
 
+    /// <summary>The simulator has added so much to the times of the entries that are applied.</summary>
+    internal TimeSpan TimeAhead { get; set; }
+
     /// <summary>Something has happened that the node may have to act on.</summary>
     internal bool HasNews { get; set; }
 

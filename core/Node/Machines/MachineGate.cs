@@ -78,7 +78,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
     }
 
     private Refusal? OfKeys(ServiceCore? service, ReadOnlySpan<byte> command, TimeSpan now) =>
-        service?.Applied.Keys.IsFullAt(raft.ClusterTimeAt(now), service.KeyBounds) == true
+        service?.Applied.Keys.IsFullAt(raft.ClusterTimeAt(now) + set.TimeAhead, service.KeyBounds) == true
         && ServiceCommand.TryRead(command.ToArray()) is ServiceCommand.Call { IdempotencyKey: not "" }
             ? new(CommandStatus.Overloaded, RefusalCause.IdempotencyKeys) { Machine = Name, Limit = service.KeyBounds.BytesMax } : null;
 

@@ -33,7 +33,10 @@ internal sealed class DeadlineChecker(Node node, NodeOptions options, ReadIndexC
         int at = 0;
         while (at < _open.Count && _open[at].Token != token) at++;
         if (at == _open.Count) return;
-        if (isOverloaded && _open[at].HasRoom) throw new ViolationException($"WAIT {node.Id} calls itself overloaded, and has room for request {token}");
+
+        // On a lone node a write may wait for its values, and memory can run short meanwhile.
+        bool hasLostRoom = _open[at].LedTerm is not null && (node.IsOutgrown || node.Memory.IsBursting);
+        if (isOverloaded && _open[at].HasRoom && !hasLostRoom) throw new ViolationException($"WAIT {node.Id} calls itself overloaded, and has room for request {token}");
         _open.RemoveAt(at);
     }
 
