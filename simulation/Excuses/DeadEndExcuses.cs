@@ -62,6 +62,13 @@ internal sealed class DeadEndExcuses(SimulatedWorld world)
         : world.Excuses.Take(Excuse.NoSoundState, HasNoSoundState) ? "every node that could lead has lost a value that no other has"
         : null;
 
+    /// <summary>
+    /// Only a whole state would mend this follower, and it stores no entries while it gets one. The quorum needs it as long as another voter is away, so the leader
+    /// puts that off. The follower stores every entry meanwhile, and applies none.
+    /// </summary>
+    public bool IsRepairPutOff(SimulatedNode node) => node is { IsLeader: false, HasLostValue: true } && LacksWhatNoPeerHas(node)
+        && world.Members.IsQuorum(voter => voter != node.Id) && !world.Members.IsQuorum(voter => voter != node.Id && world.TakesPart(Nodes[(int)voter.Value - 1]));
+
     /// <summary>A value that the node knows it has lost is in the state of no other member that runs, or lost there too.</summary>
     private bool LacksWhatNoPeerHas(SimulatedNode node) => node.Pages!.Store.Lost.Any(
         lost => !Nodes.Any(peer => peer != node && world.TakesPart(peer) && node.Node!.Raft.Membership.IsMember(peer.Id) && HasSoundCopy(peer, lost)));

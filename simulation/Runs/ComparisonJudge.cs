@@ -30,6 +30,12 @@ internal static class ComparisonJudge
         if (leader < 0 || world.Nodes[leader].Node!.Raft.Peers.IsEmpty || !world.CanCompareDigests) return null;
         foreach (SimulatedNode node in world.Nodes)
         {
+            // The majority needs the digest of a follower that applies nothing.
+            if (world.TakesPart(node) && world.Excuses.DeadEnds.IsRepairPutOff(node)) return null;
+        }
+
+        foreach (SimulatedNode node in world.Nodes)
+        {
             if (node.LacksData || !world.TakesPart(node) || world.Network.IsCut(leader, node.Position) || DivergenceChecker.StaysInDoubt(node)) continue;
             if (node.Node is { } running && running.ConfirmedDigestIndex < running.AppliedIndex) return running;
         }

@@ -260,7 +260,7 @@ internal static class Phases
             if (!world.TakesPart(node) || (leader >= 0 && world.Network.IsCut(leader, node.Position))) continue;
             if (node.Node is not { } running) return false;
             if (last < 0) last = running.Raft.LastIndexOfLog();
-            if (running.AppliedIndex != last || running.Raft.LastIndexOfLog() != last) return false;
+            if (running.Raft.LastIndexOfLog() != last || (running.AppliedIndex != last && !world.Excuses.DeadEnds.IsRepairPutOff(node))) return false;
             if (running.PendingWrites != 0 || running.PendingReads != 0 || !MachineOperator.IsAtRest(node)) return false;
         }
 
