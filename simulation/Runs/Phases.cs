@@ -66,6 +66,9 @@ internal static class Phases
         bool isDone = world.RunUntil(world.Queue.Now + (plan.Node.Raft.ElectionTimeoutMax * 60), () => AllDone(world));
         if (!isDone && world.LeaderOr(-1) < 0) world.AcceptLosses();
 
+        // Two services that answer each other never stop by themselves. A slow member would then never catch up, serve its clients or be promoted.
+        if (plan.Machine?.CreatePartner is not null) world.Machine!.MayWorkUnasked = false;
+
         // No node can lead as things are: there is no backlog to wait for.
         ExcuseBook excuses = world.Excuses;
         if (!isDone && (excuses.DeadEnds.LacksQuorumOfDisks || excuses.WrongStates.LacksRightMajority
@@ -82,9 +85,6 @@ internal static class Phases
 
         // States are compared at a pace that suits the disk, and a replica that has halted asks its peers with growing pauses.
         if (plan.Machine is { } own) quiet += (plan.Node.DigestInterval * 8) + (plan.Disk.LatencyMax * 1000) + (plan.Node.Raft.ElectionTimeoutMax * (own.CreateOld is null ? 0 : 150));
-
-        // Timers and callers of two services that answer each other never stop by themselves. A slow learner would then never catch up, nor be promoted.
-        if (plan.Machine?.CreatePartner is not null) world.Machine!.MayWorkUnasked = false;
         if (plan.HasAddresses && OrderJudge.FindUnsettled(world, plan, quiet * 3) is { Length: > 0 } unsettled) return unsettled;
         if (ServiceJudge.FindUndone(world, quiet) is { Length: > 0 } undone) return undone;
         if (StoreJudge.FindUntended(world, plan, quiet) is { Length: > 0 } untended) return untended;
