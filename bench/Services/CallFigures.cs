@@ -46,9 +46,11 @@ internal sealed class CallFigures : ICallHandler<Charge, int>
     {
         if (!_isDown)
         {
+            long begun = Stopwatch.GetTimestamp();
             (_isDown, _failures) = (true, 0);
             await BillAsync(leader, Waiting, cancellationToken);
             while (Volatile.Read(ref _failures) < Waiting) await Task.Delay(LookPause, cancellationToken);
+            Console.WriteLine($"  {Waiting:N0} calls are made and have failed after {Stopwatch.GetElapsedTime(begun).TotalSeconds:F1} s");
         }
 
         return await Rest.MeasureAsync(cancellationToken);
@@ -56,7 +58,13 @@ internal sealed class CallFigures : ICallHandler<Charge, int>
 
     private async Task<double> RestAsync(EmbeddedEngine leader, CancellationToken cancellationToken)
     {
-        await UntilAnsweredAsync(leader, cancellationToken);
+        if (_isDown)
+        {
+            long begun = Stopwatch.GetTimestamp();
+            await UntilAnsweredAsync(leader, cancellationToken);
+            Console.WriteLine($"  the bank is back, and they are answered after {Stopwatch.GetElapsedTime(begun).TotalSeconds:F1} s");
+        }
+
         return await Rest.MeasureAsync(cancellationToken);
     }
 
