@@ -104,6 +104,12 @@ internal sealed class RealNode : IDisposable
         using Process kill = Process.Start("kill", [$"-{name}", $"{_process.Id}"]);
         await kill.WaitForExitAsync();
         Assert.Equal(0, kill.ExitCode);
+
+        // The process stops only when its first thread gets a core. Until then the others go on answering.
+        if (name == "STOP" && OperatingSystem.IsLinux()) await RealCluster.UntilAsync(HasStoppedAsync);
+
+        async Task<bool> HasStoppedAsync() =>
+            _process.HasExited || (await File.ReadAllTextAsync($"/proc/{_process.Id}/status")).Contains("State:\tT", StringComparison.Ordinal);
     }
 
     /// <summary>The most memory it has had, in bytes; null where the system does not say.</summary>
