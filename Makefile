@@ -152,7 +152,7 @@ bench-services: ## a service's commands beside puts, 100,000 timers, and a JsonS
 	@releases=$$(.ci/build-released.sh $(or $(RELEASE),0.4.0)) && \
 	dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- services "$$releases/$(or $(RELEASE),0.4.0)"
 
-bench-calls: ## a service's calls to the outside world: their rate, and 100,000 of them at rest; four minutes
+bench-calls: ## a service's calls to the outside world: their rate, and 100,000 of them at rest; three minutes
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- calls
 
 bench-archive: server ## a restore from a distant S3 beside 0.4.0's, listings, and puts with a clear and an encrypted archive; 6 GB of disk; ARCHIVE_BENCH="--release-hours 24"
