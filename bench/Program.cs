@@ -28,8 +28,8 @@ switch (args)
         return await ClusterCommand.UntilInterruptedAsync(stop => EtcdCommand.RunAsync(executable, directory, options, stop));
     case ["large", string executable, string directory, .. string[] options]:
         return await ClusterCommand.UntilInterruptedAsync(stop => LargeCommand.RunAsync(executable, directory, options, stop));
-    case [Worker.Command, string libraries, .. string[] configPath] when configPath.Length <= 1:
-        return Worker.ServeOn(libraries, configPath.FirstOrDefault());
+    case [Worker.Command, string libraries, .. string[] node] when node.Length <= 2:
+        return Worker.ServeOn(libraries, configPath: node.FirstOrDefault(), hasShop: node.Length == 2);
     case [DotNextNode.Command, string place, string own, .. string[] members]:
         return Worker.Guarded(() => DotNextNode.Serve(place, own, members));
     case ["flat", string executable, string seconds] when ushort.TryParse(seconds, out ushort duration) && duration >= 3:

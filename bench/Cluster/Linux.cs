@@ -26,6 +26,26 @@ internal static class Linux
         ? TimeSpan.FromTicks((time.Seconds * TimeSpan.TicksPerSecond) + (time.Nanoseconds / TimeSpan.NanosecondsPerTick))
         : throw new IOException($"Process {processId} has ended while it was measured.");
 
+    /// <summary>Processor time of the threads whose names begin so.</summary>
+    public static TimeSpan ThreadTime(int processId, string name)
+    {
+        long nanoseconds = 0;
+        foreach (string task in Directory.EnumerateDirectories($"/proc/{processId}/task"))
+        {
+            try
+            {
+                if (File.ReadAllText($"{task}/comm").StartsWith(name, StringComparison.Ordinal))
+                    nanoseconds += long.Parse(File.ReadAllText($"{task}/schedstat").Split(' ')[0], CultureInfo.InvariantCulture);
+            }
+            catch (IOException)
+            {
+                // A thread has ended during the walk.
+            }
+        }
+
+        return TimeSpan.FromTicks(nanoseconds / TimeSpan.NanosecondsPerTick);
+    }
+
     /// <summary>The number behind <paramref name="name"/> in a file of /proc/PID, in that file's unit. Null: the process has ended.</summary>
     public static long? ProcessFigure(int processId, string file, string name)
     {

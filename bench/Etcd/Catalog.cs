@@ -23,6 +23,20 @@ internal static class Catalog
 {
     public const string Machine = "machine", Expiry = "native-expiry", GrowthSmall = "growth-100k", GrowthLarge = "growth-1m";
 
+    /// <summary>What users of etcd's API do beside small puts, with TLS. The same client loads both systems.</summary>
+    private static readonly (string Label, LoadCase Load)[] Workloads =
+    [
+        ("puts, gRPC, 1,000 callers", new(Api.GrpcTls, Operation.Crowd, 1000)),
+        ("events to 1,000 watchers on ten streams", new(Api.GrpcTls, Operation.FanOut, 10)),
+        ("renewals of leases", new(Api.GrpcTls, Operation.Renew, 50)),
+        ("opening and ending a watch", new(Api.GrpcTls, Operation.Subscribe, 10)),
+        ("paged list of 20,000 values of 4 KB", new(Api.GrpcTls, Operation.List, 1, ValueBytes: 4096)),
+        ("Kubernetes' update of 4 KB, watched", new(Api.GrpcTls, Operation.Update, 50, ValueBytes: 4096)),
+        ("gets of 10 KB", new(Api.GrpcTls, Operation.Get, 50, Keys: 500, ValueBytes: 10_000)),
+        ("gets of 256 KB", new(Api.GrpcTls, Operation.Get, 4, Keys: 20, ValueBytes: 256_000)),
+        ("a page among a million keys", new(Api.GrpcTls, Operation.Seek, 1, Keys: 1_000_000, ValueBytes: 100)),
+    ];
+
     /// <summary>In the order of a run. Puts of 100 callers are first on each cluster, because they give the JIT the most to learn from.</summary>
     public static IReadOnlyList<LoadCase> Loads { get; } =
     [
@@ -34,7 +48,8 @@ internal static class Catalog
         new(Api.Grpc, Operation.Put, 100), new(Api.Grpc, Operation.Read, 100),
         new(Api.NativeTls, Operation.Put, 100),
         new(Api.Native, Operation.Put, 100, Keys: 100_000), new(Api.Native, Operation.Put, 100, Keys: 1_000_000),
-        .. Served(Api.Etcd), new(Api.EtcdTls, Operation.Put, 100),
+        .. Workloads.Select(workload => workload.Load), new(Api.Service, Operation.Order, 100),
+        .. Served(Api.Etcd), new(Api.EtcdTls, Operation.Put, 100), .. Workloads.Select(workload => AtEtcd(workload.Load)),
         new(Api.DotNext, Operation.Put, 100), new(Api.DotNext, Operation.Put, 1),
     ];
 
@@ -62,6 +77,9 @@ internal static class Catalog
         new("single_writer_vs_etcd", "puts, native client, 1 caller", "native-put-1", "etcd-put-1"),
         new("http_100_vs_etcd", "puts, HTTP, 100 callers", "http-put-100", "etcd-put-100"),
         new("grpc_100_vs_etcd", "puts, gRPC, 100 callers", "grpc-put-100", "etcd-put-100"),
+        .. Workloads.Select(workload => new Ratio($"{workload.Load.Name.Replace('-', '_')}_vs_etcd", workload.Label, workload.Load.Name, AtEtcd(workload.Load).Name)),
+        new("fanout_p50_etcd_vs_grpc", "put to event at those watchers, median, etcd's over ours", "grpc-tls-fanout", "etcd-tls-fanout", Figure.P50Ms) { IsInverted = true },
+        new("orders_per_loop_second", "a service's orders of five lines for a second of the leader's loop", "service-order", null, Figure.PerLoopSecond),
         new("tls_100_vs_etcd_tls", "puts with TLS, ours with a login, 100 callers", "native-tls-put-100", "etcd-tls-put-100"),
         new("tls_login_vs_plain", "puts with TLS and a login over without", "native-tls-put-100", "native-put-100"),
         new("linearizable_read_100_vs_etcd", "linearizable reads, embedded, 100 callers", "diskfirst-read-100", "etcd-read-100"),
@@ -113,7 +131,9 @@ internal static class Catalog
 
     /// <summary>The filter "check" selects those of DEngine's cases that have a key in ratios.json or are quick, without the slowest.</summary>
     private static IEnumerable<string> Check => Ratios.Where(ratio => ratio.Key is not null).Select(ratio => ratio.Ours).Union(Quick)
-        .Where(name => IsOurs(name) && name is not (GrowthLarge or Expiry or "native-page"));
+        .Where(name => IsOurs(name) && name is not (GrowthLarge or Expiry or "native-page" or "grpc-tls-seek"));
+
+    private static IEnumerable<string> WorkloadNames => Workloads.Select(workload => workload.Load.Name).Append("service-order");
 
     public static bool IsEtcds(string name) => name.StartsWith("etcd", StringComparison.Ordinal);
 
@@ -125,7 +145,7 @@ internal static class Catalog
     public static IReadOnlySet<string> Select(IEnumerable<string> filters)
     {
         var selected = new HashSet<string>();
-        foreach (string filter in filters.SelectMany(filter => filter switch { "quick" => Quick, "check" => Check, _ => [filter] }))
+        foreach (string filter in filters.SelectMany(filter => filter switch { "quick" => Quick, "check" => Check, "workloads" => WorkloadNames, _ => [filter] }))
         {
             string[] matches = Names.Contains(filter) ? [filter] : [.. Names.Where(name => filter.Split('-').All(name.Split('-').Contains))];
             if (matches.Length == 0) throw new ArgumentException($"No case matches \"{filter}\". The cases are {string.Join(", ", Names)}.");
@@ -136,6 +156,8 @@ internal static class Catalog
         if (selected.Contains(Machine)) selected.UnionWith(Ratios.Where(ratio => ratio.Theirs == Machine).Select(ratio => ratio.Ours));
         return selected;
     }
+
+    private static LoadCase AtEtcd(LoadCase workload) => workload with { Api = Api.EtcdTls };
 
     private static LoadCase[] Puts(Api api) => [new(api, Operation.Put, 100), new(api, Operation.Put, 1000), new(api, Operation.Put, 1)];
 

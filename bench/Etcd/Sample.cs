@@ -38,11 +38,15 @@ internal static class Figure
     public const string PerSecond = "per_second", PerCpuSecond = "per_cpu_second", MeanMs = "mean_ms", P50Ms = "p50_ms", P99Ms = "p99_ms";
     public const string P99MsWithout = "p99_ms_without", GoneMs = "gone_ms";
     public const string NodesCpuUs = "nodes_cpu_us", GeneratorCpuUs = "generator_cpu_us";
+
+    /// <summary>The leader's loop and its collector bound the rate on a machine with cores to spare.</summary>
+    public const string LoopUs = "loop_us", PauseUs = "pause_us", PerLoopSecond = "per_loop_second";
+
     public const string SyncMs = "sync_ms", RoundTripMs = "round_trip_ms", LimitMs = "limit_ms";
     public const string FirstWriteMs = "first_write_ms", ResidentMb = "resident_mb", CorePercent = "core_percent";
     public const string BytesPerKey = "bytes_per_key";
 
-    public static bool IsRate(string figure) => figure is PerSecond or PerCpuSecond;
+    public static bool IsRate(string figure) => figure is PerSecond or PerCpuSecond or PerLoopSecond;
 
     /// <summary>The figure of several samples together. Each must have it.</summary>
     public static double Of(IEnumerable<Sample> samples, string figure) => figure switch

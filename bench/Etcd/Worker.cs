@@ -3,6 +3,7 @@ using System.Text.Json;
 using DEngine.Bench.Cluster;
 using DEngine.Bench.Etcd.Measuring;
 using DEngine.Bench.Etcd.Systems;
+using DEngine.Bench.Etcd.Workloads;
 
 namespace DEngine.Bench.Etcd;
 
@@ -12,7 +13,7 @@ namespace DEngine.Bench.Etcd;
 /// <param name="IdleWatches">Where to open the idle watches. If they are open, they are checked.</param>
 internal sealed record Order(LoadOrder? Load = null, uint? TransferTo = null, LoadOrder? IdleWatches = null);
 
-internal sealed record Reply(bool Leads, LoadOutcome? Outcome);
+internal sealed record Reply(bool Leads, LoadOutcome? Outcome, TimeSpan? PauseTime = null);
 
 /// <summary>
 /// A child process of the bench: the load generator, or an embedded node with the callers in it. It runs on the libraries of one build.
@@ -26,8 +27,8 @@ internal static class Worker
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
     /// <summary>Without a configuration it has no engine.</summary>
-    public static ServerProcess Start(Build build, string? configPath, string endpoint) =>
-        Start(build, configPath is null ? [Command, build.Libraries] : [Command, build.Libraries, configPath], isNode: configPath is not null, endpoint);
+    public static ServerProcess Start(Build build, string? configPath, string endpoint, bool hasShop = false) =>
+        Start(build, [Command, build.Libraries, .. new[] { configPath, hasShop ? Shop.Name : null }.OfType<string>()], isNode: configPath is not null, endpoint);
 
     public static ServerProcess Start(Build build, string[] arguments, bool isNode, string endpoint)
     {
@@ -35,9 +36,10 @@ internal static class Worker
         if (Path.GetFileName(start.FileName) == "dotnet") start.ArgumentList.Add(typeof(Worker).Assembly.Location);
         foreach (string argument in arguments) start.ArgumentList.Add(argument);
 
-        // The runtime settings of the server's project: no spinning in the pool, and 4 MiB for the youngest generation. The generator keeps 16 MiB.
+        // What the guide to embedding advises: no spinning in the pool, and 4 MiB for the youngest generation. The generator's open calls need more.
         start.Environment.TryAdd("DOTNET_ThreadPool_UnfairSemaphoreSpinLimit", "0");
-        start.Environment.TryAdd("DOTNET_GCGen0MaxBudget", isNode ? "400000" : "1000000");
+        start.Environment.TryAdd("DOTNET_GCGen0MaxBudget", isNode ? "400000" : "4000000");
+        if (!isNode) start.Environment.TryAdd("DOTNET_GCgen0size", "4000000");
 
         // A killed runtime would leave its diagnostic socket and pipes in the temporary directory.
         start.Environment.TryAdd("DOTNET_EnableDiagnostics", "0");
@@ -59,18 +61,20 @@ internal static class Worker
         }
     }
 
-    public static int ServeOn(string libraries, string? configPath) => Guarded(() => BuildLibraries.Call<int>(libraries, typeof(Worker), nameof(ServeHere), [configPath]));
+    public static int ServeOn(string libraries, string? configPath, bool hasShop) =>
+        Guarded(() => BuildLibraries.Call<int>(libraries, typeof(Worker), nameof(ServeHere), configPath, hasShop));
 
-    public static int ServeHere(string? configPath)
+    public static int ServeHere(string? configPath, bool hasShop)
     {
-        using EmbeddedEngine? engine = configPath is null ? null : EmbeddedEngine.StartAsync(configPath).GetAwaiter().GetResult();
+        EngineServices? services = hasShop ? new() { StateMachines = { [Shop.Name] = () => new Shop() } } : null;
+        using EmbeddedEngine? engine = configPath is null ? null : EmbeddedEngine.StartAsync(configPath, services).GetAwaiter().GetResult();
         var loads = new LoadServer(
             load => engine is null ? Callers.Connect(load.Case.Api, load.Endpoint, load.Case.Callers, load.Tls, load.Case.Keys) : Callers.Embedded(engine.Client),
             engine?.Client);
         return Serve(order =>
         {
             if (order.TransferTo is { } node) TransferAsync(engine!, node).GetAwaiter().GetResult();
-            return new Reply(engine?.IsLeader ?? false, loads.Serve(order));
+            return new Reply(engine?.IsLeader ?? false, loads.Serve(order), GC.GetTotalPauseDuration());
         });
     }
 

@@ -1,5 +1,6 @@
 using DEngine.Bench.Etcd.Reporting;
 using DEngine.Bench.Etcd.Systems;
+using DEngine.Bench.Etcd.Workloads;
 using DEngine.Bench.Statistics;
 
 namespace DEngine.Bench.Etcd.Measuring;
@@ -32,6 +33,8 @@ internal sealed class Contest(LoadCase subject, IReadOnlyList<Entrant> entrants,
     private readonly Dictionary<string, int> _requests = entrants.DistinctBy(entrant => entrant.WorkGroup)
         .ToDictionary(entrant => entrant.WorkGroup, entrant => RequestsAt(entrant.Load, perSecond: entrant.Load.IsLocal ? 100_000 : 300));
 
+    private readonly Dictionary<Entrant, TimeSpan?> _pausedBefore = [];
+
     private IEnumerable<LoadedCluster> Clusters => entrants.Select(entrant => entrant.Cluster).Distinct();
 
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -49,6 +52,7 @@ internal sealed class Contest(LoadCase subject, IReadOnlyList<Entrant> entrants,
         await SettleAsync(cancellationToken);
         results.Announce($"{subject.Name}: measuring");
         Dictionary<Entrant, List<Sample>> turns = entrants.ToDictionary(entrant => entrant, _ => new List<Sample>());
+        foreach (Entrant entrant in entrants) _pausedBefore[entrant] = await entrant.Cluster.PauseTimeAsync(cancellationToken);
         bool measuresMachine = Catalog.Ratios.Any(ratio => ratio.Ours == subject.Name && ratio.Theirs == Catalog.Machine);
         for (int round = 1; round <= options.Turns; round++)
         {
@@ -62,8 +66,6 @@ internal sealed class Contest(LoadCase subject, IReadOnlyList<Entrant> entrants,
     private static int RequestsAt(LoadCase load, double perSecond) => load.Operation == Operation.Paced
         ? (int)(LoadCase.PacedPerSecond * Turns.Seconds)
         : Math.Max(RequestsPerCallerMin * load.Callers, (int)(perSecond * Turns.Seconds));
-
-    private static LoadCase PutsOf(Entrant entrant) => entrant.Load with { Operation = Operation.Put, Callers = FillCallers };
 
     private Task<TimeSpan[]> SettleAsync(CancellationToken cancellationToken) => Task.WhenAll(Clusters.Select(cluster => cluster.SettleAsync(cancellationToken)));
 
@@ -98,7 +100,10 @@ internal sealed class Contest(LoadCase subject, IReadOnlyList<Entrant> entrants,
 
     private async Task PutAsync(Entrant entrant, int? firstKey, CancellationToken cancellationToken)
     {
-        Sample turn = await entrant.Cluster.TakeTurnAsync(PutsOf(entrant), FillKeysPerTurn, firstKey, cancellationToken);
+        LoadCase load = entrant.Load;
+        int keysEach = load.IsWorkload ? Fill.KeysOfRequest(load) : 1;
+        LoadCase puts = load.IsWorkload ? load with { Operation = Operation.Fill, Callers = Fill.Callers } : load with { Operation = Operation.Put, Callers = FillCallers };
+        Sample turn = await entrant.Cluster.TakeTurnAsync(puts, Math.Min(FillKeysPerTurn, load.Keys) / keysEach, firstKey / keysEach, cancellationToken);
         if (turn.Failed > 0) throw new IOException($"The cluster of {entrant.Cluster.Product.Label(subject.Name)} could not be filled. {turn.Error}");
     }
 
@@ -145,6 +150,10 @@ internal sealed class Contest(LoadCase subject, IReadOnlyList<Entrant> entrants,
         TimeSpan left = await cluster.SettleAsync(cancellationToken);
         bool leads = await cluster.LeadsAtFirstAsync(cancellationToken);
         Sample[] charged = [.. turns.Select(turn => LoadedCluster.Charge(turn, entrant.Load, left.TotalSeconds / requests) with { LeaderChanged = !leads })];
+
+        // Asking for the pauses costs a node some work, so they are known only for all turns together, and have no error.
+        if (!entrant.Load.IsLocal && await cluster.PauseTimeAsync(cancellationToken) - _pausedBefore[entrant] is { } paused)
+            charged[0] = charged[0].With(Figure.PauseUs, paused.TotalMicroseconds / requests);
         results.Add(charged);
         string history = !entrant.Load.IsOurs ? "" : await cluster.HasCompactedAsync(cancellationToken) ? ", history compacted" : ", history still growing";
         Terminal.WriteProgress(results, charged, $"{requests:N0} requests, {left.TotalMilliseconds:0} ms of CPU left over{history}");

@@ -22,7 +22,7 @@ internal sealed class LoadContests(EtcdOptions options, DirectoryInfo data, Resu
 
     private async Task RunAsync(IEnumerable<LoadCase> loads, CancellationToken cancellationToken)
     {
-        var clusters = new Dictionary<((Api, int, Operation?) Kind, string Build), LoadedCluster>();
+        var clusters = new Dictionary<(ClusterKind Kind, string Build), LoadedCluster>();
         try
         {
             foreach (LoadCase load in loads)
@@ -32,7 +32,7 @@ internal sealed class LoadContests(EtcdOptions options, DirectoryInfo data, Resu
                 {
                     foreach (Build build in side.IsOurs ? options.Builds.All.Where(build => side == load || !build.IsTwin) : [options.Builds.Today])
                     {
-                        ((Api, int, Operation?), string) key = (side.ClusterKind(), build.Name);
+                        (ClusterKind, string) key = (side.ClusterKind(), build.Name);
                         bool isNew = !clusters.ContainsKey(key);
                         if (isNew) clusters[key] = new LoadedCluster(ProductOf(side.Api, build), build, side, data);
                         entrants.Add(new Entrant(clusters[key], side, isNew));
@@ -50,12 +50,12 @@ internal sealed class LoadContests(EtcdOptions options, DirectoryInfo data, Resu
 
     private Product ProductOf(Api api, Build build)
     {
-        TlsFiles? tls = api is Api.EtcdTls or Api.NativeTls ? _tls ??= TlsFiles.Create(options.Builds.Today.Server, data) : null;
+        TlsFiles? tls = api is Api.EtcdTls or Api.NativeTls or Api.GrpcTls ? _tls ??= TlsFiles.Create(options.Builds.Today.Server, data) : null;
         return api switch
         {
             Api.Etcd or Api.EtcdTls => new EtcdProduct(options.Etcd!) { Tls = tls },
-            Api.Native or Api.NativeTls or Api.Http or Api.Grpc => new ServerProduct(build) { Tls = tls },
-            Api.DiskFirst or Api.MemFirst => new EmbeddedProduct(build, api),
+            Api.Native or Api.NativeTls or Api.Http or Api.Grpc or Api.GrpcTls => new ServerProduct(build) { Tls = tls, RequiresLogin = api == Api.NativeTls },
+            Api.DiskFirst or Api.MemFirst or Api.Service => new EmbeddedProduct(build, api),
             Api.DotNext => new DotNextProduct(build),
             _ => throw new ArgumentOutOfRangeException(nameof(api), api, "This way in has no product."),
         };

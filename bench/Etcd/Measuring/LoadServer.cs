@@ -1,4 +1,5 @@
 using DEngine.Bench.Etcd.Systems;
+using DEngine.Bench.Etcd.Workloads;
 
 namespace DEngine.Bench.Etcd.Measuring;
 
@@ -9,7 +10,7 @@ internal sealed class LoadServer(Func<LoadOrder, Callers> connect, IKeyValueClie
 {
     private const int IdleWatches = 10_000;
 
-    private LoadSession? _session;
+    private ILoadSession? _session;
     private Watches? _idle;
 
     /// <summary>Blocks the calling thread, which sends paced puts and local reads itself.</summary>
@@ -21,7 +22,7 @@ internal sealed class LoadServer(Func<LoadOrder, Callers> connect, IKeyValueClie
         if (_session?.Case != load.Case)
         {
             _session?.DisposeAsync().AsTask().GetAwaiter().GetResult();
-            _session = LoadSession.OpenAsync(load, connect(load)).GetAwaiter().GetResult();
+            _session = load.Case.IsWorkload ? EtcdWorkload.OpenAsync(load).GetAwaiter().GetResult() : LoadSession.OpenAsync(load, connect(load)).GetAwaiter().GetResult();
         }
 
         return _session.RunAsync(load).GetAwaiter().GetResult();

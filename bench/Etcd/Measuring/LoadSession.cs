@@ -4,7 +4,15 @@ using DEngine.Bench.Etcd.Systems;
 namespace DEngine.Bench.Etcd.Measuring;
 
 /// <summary>A worker's callers of one case. They keep their connections from turn to turn.</summary>
-internal sealed class LoadSession : IAsyncDisposable
+internal interface ILoadSession : IAsyncDisposable
+{
+    LoadCase Case { get; }
+
+    Task<LoadOutcome> RunAsync(LoadOrder order);
+}
+
+/// <summary>Small puts, reads and transactions, which every way in has.</summary>
+internal sealed class LoadSession : ILoadSession
 {
     private readonly Callers _callers;
     private readonly TurnLoad _load;

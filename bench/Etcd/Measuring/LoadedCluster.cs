@@ -33,6 +33,8 @@ internal sealed class LoadedCluster : IDisposable
 
     private ServerProcess[] Clients => [.. new[] { _generator, _watcher }.OfType<ServerProcess>()];
 
+    private TimeSpan LoopTime => Linux.ThreadTime(_group.Nodes[0].Id, "dengine-loop");
+
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         await _group.StartAsync(cancellationToken);
@@ -46,6 +48,7 @@ internal sealed class LoadedCluster : IDisposable
     public async Task<Sample> TakeTurnAsync(LoadCase load, int requests, int? firstKey, CancellationToken cancellationToken)
     {
         (TimeSpan nodes, TimeSpan clients) = (_group.ProcessorTime, ClientsTime());
+        TimeSpan loop = LoopTime;
         var others = new OthersMeter(() => _group.ProcessorTime + ClientsTime() + Linux.ProcessorTime(Environment.ProcessId));
         var order = new Order(OrderOf(load, requests) with { FirstKey = firstKey });
         LoadOutcome outcome = await AwakeAsync(async () =>
@@ -56,6 +59,8 @@ internal sealed class LoadedCluster : IDisposable
         (nodes, clients) = (_group.ProcessorTime - nodes, ClientsTime() - clients);
 
         Dictionary<string, double> figures = outcome.Failed > 0 ? [] : FiguresOf(load, outcome.Seconds / requests, nodes.TotalSeconds / requests);
+        if (outcome.Failed == 0 && load is { IsOurs: true, IsLocal: false }) figures[Figure.LoopUs] = (LoopTime - loop).TotalMicroseconds / requests;
+        if (outcome.Failed == 0 && load.Api == Api.Service) figures[Figure.PerLoopSecond] = 1e6 / figures[Figure.LoopUs];
         if (outcome is { Failed: 0, Latencies.Length: > 0 })
         {
             figures[Figure.P50Ms] = LatencyCounts.PercentileMs([outcome.Latencies], 50);
@@ -76,6 +81,9 @@ internal sealed class LoadedCluster : IDisposable
 
     /// <inheritdoc cref="NodeGroup.SettleAsync"/>
     public Task<TimeSpan> SettleAsync(CancellationToken cancellationToken) => AwakeAsync(() => _group.SettleAsync(cancellationToken));
+
+    /// <inheritdoc cref="Product.PauseTimeAsync"/>
+    public Task<TimeSpan?> PauseTimeAsync(CancellationToken cancellationToken) => AwakeAsync(() => Product.PauseTimeAsync(_group.Nodes[0], cancellationToken));
 
     /// <summary>Also throws if an idle watch has ended.</summary>
     public Task<bool> LeadsAtFirstAsync(CancellationToken cancellationToken) => AwakeAsync(async () =>
@@ -127,7 +135,8 @@ internal sealed class LoadedCluster : IDisposable
         return figures;
     }
 
-    private DEngineClient OpenClient() => Product.Tls is { } tls ? Login.OpenClient(_group.Endpoints[0], tls) : Callers.OpenClient(_group.Endpoints[0]);
+    private DEngineClient OpenClient() => Product.Tls is not { } tls ? Callers.OpenClient(_group.Endpoints[0])
+        : _kind.Api == Api.NativeTls ? Login.OpenClient(_group.Endpoints[0], tls) : new(Login.Anonymous(_group.Endpoints[0], tls));
 
     private LoadOrder OrderOf(LoadCase load, int requests) => new(load, _group.Endpoints[0], Product.Tls, requests);
 

@@ -16,7 +16,7 @@ internal static class Page
     private static readonly (string Name, string Label)[] LocalRows =
         [("local-dictionary", "bare dictionary"), ("local-eventual", "eventual"), ("local-lease", "lease"), ("local-hot", "eventual, one key")];
 
-    private static readonly string[] Columns = [Figure.PerSecond, Figure.P50Ms, Figure.P99Ms, Figure.NodesCpuUs, Figure.GeneratorCpuUs];
+    private static readonly string[] Columns = [Figure.PerSecond, Figure.P50Ms, Figure.P99Ms, Figure.NodesCpuUs, Figure.GeneratorCpuUs, Figure.LoopUs, Figure.PauseUs];
 
     public static string Render(Results results)
     {

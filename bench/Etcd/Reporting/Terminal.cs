@@ -9,7 +9,8 @@ internal static class Terminal
     /// <summary>Those that the builds are compared by, in the order of the table.</summary>
     private static readonly string[] Compared =
     [
-        Figure.PerSecond, Figure.PerCpuSecond, Figure.NodesCpuUs, Figure.P50Ms, Figure.P99Ms, Figure.FirstWriteMs, Figure.ResidentMb, Figure.CorePercent,
+        Figure.PerSecond, Figure.PerCpuSecond, Figure.PerLoopSecond, Figure.NodesCpuUs, Figure.LoopUs, Figure.PauseUs, Figure.P50Ms, Figure.P99Ms,
+        Figure.FirstWriteMs, Figure.ResidentMb, Figure.CorePercent,
     ];
 
     public static void WriteProgress(Results results, string text) => Console.WriteLine($"{(int)results.Elapsed.TotalMinutes}:{results.Elapsed:ss}  {text}");
@@ -99,6 +100,9 @@ internal static class Terminal
         Figure.P99MsWithout => $"p99 without expiry {value} ms",
         Figure.GoneMs => $"all gone within {value} ms",
         Figure.NodesCpuUs => $"CPU {value,5} us",
+        Figure.LoopUs => $"loop {value} us",
+        Figure.PauseUs => $"pauses {value} us",
+        Figure.PerLoopSecond => $"{value} for a second of the loop",
         Figure.GeneratorCpuUs => $"generator {value} us",
         Figure.FirstWriteMs => $"{value} ms",
         Figure.ResidentMb => $"{value} MB",

@@ -1,5 +1,6 @@
 using DEngine.Bench.Cluster;
 using DEngine.Bench.Etcd.Rpc;
+using DEngine.Bench.Etcd.Workloads;
 using Google.Protobuf;
 using Grpc.Net.Client;
 
@@ -21,6 +22,7 @@ internal sealed class Callers(Func<int, Request> put, Func<int, Request> get, Fu
             Api.Etcd or Api.Grpc or Api.EtcdTls => Grpc([.. connections.Select(_ => OpenChannel(endpoint, tls))]),
             Api.Native => Native([.. connections.Select(_ => OpenClient(endpoint))], keys == LoadCase.UsualKeys ? Keys : KeysOf(keys)),
             Api.NativeTls => Native([.. connections.Select(_ => Login.OpenClient(endpoint, tls!))], Keys),
+            Api.Service => Orders([.. connections.Select(_ => OpenClient(endpoint))]),
             Api.Http => Http(new HttpTarget([endpoint]) { Keys = Keys }),
             _ => throw new ArgumentOutOfRangeException(nameof(api), api, "Embedded callers have no connection."),
         };
@@ -49,13 +51,18 @@ internal sealed class Callers(Func<int, Request> put, Func<int, Request> get, Fu
 
     public async ValueTask DisposeAsync() => await close();
 
-    private static Keys KeysOf(int count) => new(count, number => $"{number:D8}", valueBytes: 256, areStored: true);
+    private static Keys KeysOf(int count) => new(count, number => $"{number:D8}", LoadCase.UsualValueBytes, areStored: true);
 
     private static Callers Native(DEngineClient[] clients, Keys keys)
     {
         var target = new KeyValueTarget(clients) { Keys = keys };
         return new Callers(target.Put, target.Get, target.Transact, () => Task.WhenAll(clients.Select(client => client.DisposeAsync().AsTask())));
     }
+
+    /// <summary>Their puts are orders.</summary>
+    private static Callers Orders(DEngineClient[] clients) => new(
+        caller => Shop.RequestOf(clients[caller % clients.Length].Service(Shop.Name)), _ => throw new NotSupportedException("These callers only order."), transact: null,
+        () => Task.WhenAll(clients.Select(client => client.DisposeAsync().AsTask())));
 
     private static Callers Http(HttpTarget target) => new(target.Put, target.Get, transact: null, () => Task.Run(target.Dispose));
 

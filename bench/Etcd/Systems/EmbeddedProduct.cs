@@ -18,7 +18,12 @@ internal sealed class EmbeddedProduct(Build build, Api api) : Product
     public override Build Build => build;
 
     public override ServerProcess Start(ClusterLayout layout, int node) =>
-        Worker.Start(build, ServerCluster.WriteConfig(layout.Directory, layout.Endpoints, node, LongTimeouts + (api == Api.MemFirst ? MemFirst : "")), layout.Endpoints[node]);
+        Worker.Start(
+            build, ServerCluster.WriteConfig(layout.Directory, layout.Endpoints, node, LongTimeouts + (api == Api.MemFirst ? MemFirst : "")), layout.Endpoints[node],
+            hasShop: api == Api.Service);
+
+    public override async Task<TimeSpan?> PauseTimeAsync(ServerProcess node, CancellationToken cancellationToken) =>
+        (await node.AskAsync(new Order(), cancellationToken)).PauseTime;
 
     public override async Task<bool> LeadsAsync(ServerProcess node, CancellationToken cancellationToken) =>
         (await node.AskAsync(new Order(), cancellationToken)).Leads;

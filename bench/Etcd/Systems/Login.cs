@@ -22,7 +22,7 @@ internal static class Login
     public static DEngineClient OpenClient(string endpoint, TlsFiles tls) => new(Anonymous(endpoint, tls) with { User = User, Password = Password });
 
     /// <summary>All clients log in at once, before the clock starts, and the hash of a password is slow on purpose.</summary>
-    private static DEngineClientOptions Anonymous(string endpoint, TlsFiles tls) => new()
+    public static DEngineClientOptions Anonymous(string endpoint, TlsFiles tls) => new()
     {
         Endpoints = [endpoint],
         DiscoversMembers = false,

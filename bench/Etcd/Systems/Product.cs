@@ -55,6 +55,9 @@ internal abstract class Product
     /// <summary>Its command line's get of one key.</summary>
     public virtual ProcessStartInfo GetCommand(string directory, string endpoint, string key) => throw new NotSupportedException($"{Name} has no command line.");
 
+    /// <summary>How long the collector has stopped a node since its start; null: the node does not tell.</summary>
+    public virtual Task<TimeSpan?> PauseTimeAsync(ServerProcess node, CancellationToken cancellationToken) => Task.FromResult<TimeSpan?>(null);
+
     /// <summary>False also if the node does not answer.</summary>
     public abstract Task<bool> LeadsAsync(ServerProcess node, CancellationToken cancellationToken);
 

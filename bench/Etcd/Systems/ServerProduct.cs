@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using DEngine.Bench.Cluster;
 
 namespace DEngine.Bench.Etcd.Systems;
@@ -6,7 +7,7 @@ namespace DEngine.Bench.Etcd.Systems;
 /// <summary>The `dengine` server.</summary>
 internal sealed class ServerProduct(Build build) : Product
 {
-    public override string Name => Tls is null ? "dengine" : "dengine with TLS and a login";
+    public override string Name => Tls is null ? "dengine" : RequiresLogin ? "dengine with TLS and a login" : "dengine with TLS";
 
     public override Api Api => Tls is null ? Api.Native : Api.NativeTls;
 
@@ -15,10 +16,13 @@ internal sealed class ServerProduct(Build build) : Product
     /// <summary>Of the managed heap, for nodes and for every other <see cref="Command"/>. Null: none.</summary>
     public int? HeapLimitMib { get; init; }
 
+    /// <summary>It counts only with TLS.</summary>
+    public bool RequiresLogin { get; init; } = true;
+
     public string LogLevel { get; init; } = "error";
 
     public override Task SetUpAsync(ServerProcess leader, CancellationToken cancellationToken) =>
-        Tls is null ? Task.CompletedTask : Login.RequireAsync(leader.Endpoint, Tls, cancellationToken);
+        Tls is null || !RequiresLogin ? Task.CompletedTask : Login.RequireAsync(leader.Endpoint, Tls, cancellationToken);
 
     public override ServerProcess Start(ClusterLayout layout, int node)
     {
@@ -52,6 +56,15 @@ internal sealed class ServerProduct(Build build) : Product
     }
 
     public override ProcessStartInfo GetCommand(string directory, string endpoint, string key) => Command(directory, ["get", key, "--endpoints", endpoint]);
+
+    public override async Task<TimeSpan?> PauseTimeAsync(ServerProcess node, CancellationToken cancellationToken)
+    {
+        const string Metric = "dotnet_gc_pause_seconds_total ";
+        using HttpClient http = OpenHttp();
+        string[] lines = (await http.GetStringAsync(new Uri($"{Scheme}://{node.Endpoint}/metrics"), cancellationToken)).Split('\n');
+        return lines.FirstOrDefault(line => line.StartsWith(Metric, StringComparison.Ordinal)) is { } found
+            ? TimeSpan.FromSeconds(double.Parse(found[Metric.Length..], CultureInfo.InvariantCulture)) : null;
+    }
 
     public override async Task<bool> LeadsAsync(ServerProcess node, CancellationToken cancellationToken)
     {

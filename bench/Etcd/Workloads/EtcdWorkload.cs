@@ -1,0 +1,85 @@
+using System.Text;
+using DEngine.Bench.Cluster;
+using DEngine.Bench.Etcd.Measuring;
+using DEngine.Bench.Etcd.Rpc;
+using DEngine.Bench.Etcd.Systems;
+using Google.Protobuf;
+using Grpc.Net.Client;
+
+namespace DEngine.Bench.Etcd.Workloads;
+
+/// <summary>Callers of etcd's API that share up to ten connections. Each checks its answers, so a system cannot be fast by leaving something out.</summary>
+internal abstract class EtcdWorkload : ILoadSession
+{
+    private const int ConnectionsMax = 10;
+
+    private readonly GrpcChannel[] _channels;
+    private readonly KV.KVClient[] _stores;
+    private TurnLoad? _load;
+
+    protected EtcdWorkload(LoadOrder order)
+    {
+        Case = order.Case;
+        _channels = [.. Enumerable.Range(0, Math.Min(ConnectionsMax, Case.Callers)).Select(_ => Callers.OpenChannel(order.Endpoint, order.Tls))];
+        _stores = [.. _channels.Select(channel => new KV.KVClient(channel))];
+        byte[] value = new byte[Case.ValueBytes];
+        new Random(0).NextBytes(value);
+        Value = UnsafeByteOperations.UnsafeWrap(value);
+    }
+
+    public LoadCase Case { get; }
+
+    /// <summary>Below all keys of the fill.</summary>
+    protected static ByteString Prefix { get; } = ByteString.CopyFromUtf8("/registry/pods/");
+
+    /// <summary>Above them.</summary>
+    protected static ByteString PrefixEnd { get; } = ByteString.CopyFromUtf8("/registry/pods0");
+
+    protected ByteString Value { get; }
+
+    /// <summary>A request draws its number below this one.</summary>
+    protected virtual int Choices => Case.Keys;
+
+    public static async Task<ILoadSession> OpenAsync(LoadOrder order)
+    {
+        EtcdWorkload workload = order.Case.Operation switch
+        {
+            Operation.Fill => new Fill(order),
+            Operation.Crowd => new Puts(order),
+            Operation.FanOut => new FanOut(order),
+            Operation.Update => new Updates(order),
+            Operation.Get => new Gets(order),
+            Operation.List or Operation.Seek => new Pages(order),
+            Operation.Renew => new Renewals(order),
+            Operation.Subscribe => new Subscriptions(order),
+            _ => throw new ArgumentOutOfRangeException(nameof(order), order.Case, "This case is no workload."),
+        };
+        await workload.PrepareAsync();
+        return workload;
+    }
+
+    public virtual Task<LoadOutcome> RunAsync(LoadOrder order) =>
+        (_load ??= new TurnLoad(new Scenario(Case.Name, Case.Callers, RequestOf, Choices))).RunAsync(order.Requests, order.FirstKey);
+
+    /// <summary>Ends its streams too.</summary>
+    public ValueTask DisposeAsync()
+    {
+        foreach (GrpcChannel channel in _channels) channel.Dispose();
+        return ValueTask.CompletedTask;
+    }
+
+    protected static ByteString KeyOf(int number) => UnsafeByteOperations.UnsafeWrap(Encoding.ASCII.GetBytes($"/registry/pods/default/pod-{number:D8}"));
+
+    protected static void Check(bool holds, string what)
+    {
+        if (!holds) throw new InvalidDataException($"An answer is wrong: {what}.");
+    }
+
+    protected GrpcChannel ChannelOf(int caller) => _channels[caller % _channels.Length];
+
+    protected KV.KVClient StoreOf(int caller) => _stores[caller % _stores.Length];
+
+    protected virtual Task PrepareAsync() => Task.CompletedTask;
+
+    protected abstract Request RequestOf(int caller);
+}

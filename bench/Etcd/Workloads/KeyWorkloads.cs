@@ -1,0 +1,53 @@
+using DEngine.Bench.Cluster;
+using DEngine.Bench.Etcd.Measuring;
+using DEngine.Bench.Etcd.Rpc;
+
+namespace DEngine.Bench.Etcd.Workloads;
+
+/// <summary>Writes the keys of a case in transactions.</summary>
+internal sealed class Fill(LoadOrder order) : EtcdWorkload(order)
+{
+    public const int Callers = 4;
+
+    protected override int Choices => Case.Keys / KeysOfRequest(Case);
+
+    /// <summary>Within etcd's limits of 128 operations and 1.5 MiB.</summary>
+    public static int KeysOfRequest(LoadCase load) => load.ValueBytes <= 10_000 ? 100 : 1;
+
+    protected override Request RequestOf(int caller) => number =>
+    {
+        IEnumerable<int> keys = Enumerable.Range(number * KeysOfRequest(Case), KeysOfRequest(Case));
+        return StoreOf(caller).TxnAsync(new TxnRequest { Success = { keys.Select(key => new Step { Put = new() { Key = KeyOf(key), Value = Value } }) } }).ResponseAsync;
+    };
+}
+
+internal sealed class Puts(LoadOrder order) : EtcdWorkload(order)
+{
+    protected override Request RequestOf(int caller) => key => StoreOf(caller).PutAsync(new PutRequest { Key = KeyOf(key), Value = Value }).ResponseAsync;
+}
+
+internal sealed class Gets(LoadOrder order) : EtcdWorkload(order)
+{
+    protected override Request RequestOf(int caller) => async key =>
+    {
+        RangeResponse response = await StoreOf(caller).RangeAsync(new RangeRequest { Key = KeyOf(key) });
+        Check(response.Records is [var record] && record.Value.Length == Value.Length, "a get lacks its value");
+    };
+}
+
+/// <summary>A request is one page of Kubernetes' size. A list goes through all keys at the revision of its first page, and a seek begins at a random key.</summary>
+internal sealed class Pages(LoadOrder order) : EtcdWorkload(order)
+{
+    private const int Limit = 500;
+
+    private int _listed;
+    private long _revision;
+
+    protected override Request RequestOf(int caller) => async drawn =>
+    {
+        int first = Case.Operation == Operation.List ? _listed : drawn;
+        RangeResponse page = await StoreOf(caller).RangeAsync(new RangeRequest { Key = KeyOf(first), RangeEnd = PrefixEnd, Limit = Limit, Revision = _revision });
+        Check(page.Count == Case.Keys - first && page.Records.Count == Math.Min(Limit, page.Count), "a page has the wrong count or length");
+        if (Case.Operation == Operation.List) (_listed, _revision) = page.More ? (first + Limit, page.Header.Revision) : (0, 0);
+    };
+}
