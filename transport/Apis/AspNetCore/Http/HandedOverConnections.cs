@@ -13,7 +13,9 @@ namespace DEngine.Server.Http;
 /// <summary>
 /// Stands in for a listening socket: the engine listens on the one port, looks at a connection's first byte, and offers those that speak HTTP here.
 /// </summary>
-internal sealed class HandedOverConnections(ILogger logger) : IConnectionListenerFactory
+/// <param name="logger">For Kestrel's transport.</param>
+/// <param name="wideMemory">See <see cref="TlsConnectionContext"/>.</param>
+internal sealed class HandedOverConnections(ILogger logger, ByteBudget? wideMemory = null) : IConnectionListenerFactory
 {
     /// <summary>What is logged here is Kestrel's.</summary>
     public const string Category = "Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets";
@@ -30,11 +32,11 @@ internal sealed class HandedOverConnections(ILogger logger) : IConnectionListene
     /// <param name="endpoint">For messages only: nothing is bound.</param>
     /// <param name="cancellationToken">Not needed: nothing is waited for.</param>
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default) =>
-        ValueTask.FromResult<IConnectionListener>(new Listener(endpoint, _waiting, logger));
+        ValueTask.FromResult<IConnectionListener>(new Listener(endpoint, _waiting, logger, wideMemory));
 
     private readonly record struct Offered(Socket Socket, TlsConnection? Tls);
 
-    private sealed class Listener(EndPoint endpoint, Channel<Offered> waiting, ILogger logger) : IConnectionListener
+    private sealed class Listener(EndPoint endpoint, Channel<Offered> waiting, ILogger logger, ByteBudget? wideMemory) : IConnectionListener
     {
         /// <summary>
         /// By default each connection reads a megabyte ahead of its handler, which no limit would know of. A handler goes on where its bytes were read, on the pool.
@@ -75,7 +77,7 @@ internal sealed class HandedOverConnections(ILogger logger) : IConnectionListene
             try
             {
                 if (socket.AddressFamily != AddressFamily.Unix) socket.NoDelay = true;
-                ConnectionContext connection = tls is null ? _contexts.Create(socket) : new TlsConnectionContext(tls);
+                ConnectionContext connection = tls is null ? _contexts.Create(socket) : new TlsConnectionContext(tls, wideMemory);
                 connection.Features.Set(ConnectionLogin.Of(socket));
                 connection.Features.Set<IMemoryPoolFeature>(NeverEmptyPool.Instance);
                 return connection;

@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using DEngine.Configuration;
 using DEngine.Engine;
 using DEngine.Network;
+using DEngine.Network.Limits;
 
 namespace DEngine.Server.Http;
 
@@ -15,7 +16,8 @@ internal sealed partial class NodeHttp : IHttpApi
     private HttpServer? _monitoring;
     private MonitoringPort? _monitoringPort;
 
-    private NodeHttp(ILoggerFactory loggers) => _connections = new(loggers.CreateLogger(HandedOverConnections.Category));
+    private NodeHttp(DEngineOptions options, ILoggerFactory loggers) =>
+        _connections = new(loggers.CreateLogger(HandedOverConnections.Category), new ByteBudget(2 * MemoryPlan.PendingWriteBytesOf(options)));
 
     /// <param name="options">The node's.</param>
     /// <param name="loggers">For Kestrel and the handlers.</param>
@@ -27,7 +29,7 @@ internal sealed partial class NodeHttp : IHttpApi
     public static async Task<NodeHttp> StartAsync(
         DEngineOptions options, ILoggerFactory loggers, ILogger log, Action<Exception>? onFatal, EtcdApiFactory? etcd, Listeners? monitoring = null)
     {
-        NodeHttp http = new(loggers);
+        NodeHttp http = new(options, loggers);
         try
         {
             RequestLimits limits = RequestLimits.Of(options);

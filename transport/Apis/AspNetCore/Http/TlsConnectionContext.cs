@@ -21,6 +21,15 @@ internal sealed class TlsConnectionContext : DefaultConnectionContext, ITlsConne
     /// <summary>The most that a TLS record holds.</summary>
     private const int RecordBytes = 16 << 10;
 
+    /// <summary>What a wide connection gathers for its client, and what TLS encrypts and sends at once.</summary>
+    private const int WidePipeBytes = 128 << 10, WideWriteBytes = 32 << 10;
+
+    /// <summary>The most that a wide connection holds beyond another: its pipe, and one write before and after its encryption.</summary>
+    private const int WideBytes = WidePipeBytes + (2 * WideWriteBytes);
+
+    private static readonly PipeOptions WideBuffers = new(
+        pauseWriterThreshold: WidePipeBytes, resumeWriterThreshold: WidePipeBytes / 2, minimumSegmentSize: WideWriteBytes, useSynchronizationContext: false);
+
     private static readonly PipeOptions Buffers = new(
         pauseWriterThreshold: ByteBudget.FreeBytes, resumeWriterThreshold: ByteBudget.FreeBytes / 2, useSynchronizationContext: false);
 
@@ -28,14 +37,21 @@ internal sealed class TlsConnectionContext : DefaultConnectionContext, ITlsConne
 
     private readonly TlsConnection _connection;
     private readonly Pipe _input = new(Buffers);
-    private readonly Pipe _output = new(Buffers);
+    private readonly Pipe _output;
+    private readonly ByteBudget? _wideMemory;
     private readonly CancellationTokenSource _closed = new();
     private readonly Task _running;
     private volatile ConnectionAbortedException? _abortReason;
+    private long _wideShare;
 
-    public TlsConnectionContext(TlsConnection connection)
+    /// <param name="connection">Its handshake is done.</param>
+    /// <param name="wideMemory">
+    /// While it lasts, a connection of HTTP/2 is wide: it sends long answers with fewer system calls and changes of thread. Null: none is.
+    /// </param>
+    public TlsConnectionContext(TlsConnection connection, ByteBudget? wideMemory)
     {
-        _connection = connection;
+        (_connection, _wideMemory) = (connection, wideMemory);
+        _output = new Pipe(connection.IsHttp2 && wideMemory?.TryHold(ref _wideShare, WideBytes) == true ? WideBuffers : Buffers);
         (LocalEndPoint, RemoteEndPoint) = (connection.Socket.LocalEndPoint, connection.Socket.RemoteEndPoint);
         Transport = new DuplexPipe(_input.Reader, _output.Writer);
         ConnectionClosed = _closed.Token;
@@ -64,6 +80,7 @@ internal sealed class TlsConnectionContext : DefaultConnectionContext, ITlsConne
         await _input.Reader.CompleteAsync().ConfigureAwait(false);
         await _output.Writer.CompleteAsync().ConfigureAwait(false);
         await _running.ConfigureAwait(false);
+        _wideMemory?.Release(ref _wideShare);
         await _connection.Stream.DisposeAsync().ConfigureAwait(false);
         _closed.Dispose();
         await base.DisposeAsync().ConfigureAwait(false);
@@ -128,10 +145,11 @@ internal sealed class TlsConnectionContext : DefaultConnectionContext, ITlsConne
     private async ValueTask WriteAsync(ReadOnlySequence<byte> bytes)
     {
         if (bytes.IsEmpty) return;
-        byte[] record = ArrayPool<byte>.Shared.Rent(RecordBytes);
+        int bytesMax = _wideShare > 0 ? WideWriteBytes : RecordBytes;
+        byte[] record = ArrayPool<byte>.Shared.Rent(bytesMax);
         while (!bytes.IsEmpty)
         {
-            int count = (int)Math.Min(bytes.Length, RecordBytes);
+            int count = (int)Math.Min(bytes.Length, bytesMax);
             bytes.Slice(0, count).CopyTo(record);
             await _connection.Stream.WriteAsync(record.AsMemory(0, count)).ConfigureAwait(false);
             bytes = bytes.Slice(count);
