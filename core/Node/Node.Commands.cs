@@ -5,6 +5,7 @@ using DEngine.Core.Replication;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Client;
+using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -75,41 +76,33 @@ public sealed partial class Node
 
     private bool LeadsIn(long term) => _raft.IsLeader && _raft.Term == term;
 
-    private void Execute(ReplyTarget target, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now)
-    {
-        if (MustWaitForCheck(kind, payload.Span, out GateVerdict values)) WaitForCheck(new UncheckedCommand(target, kind, payload, _raft.Term, now));
-        else ExecuteNow(target, kind, payload, waited: default, values, now);
-    }
+    private void Execute(ReplyTarget target, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now) => Admit(new(target, kind, payload, _raft.Term, now), now);
 
-    private void ExecuteNow(ReplyTarget target, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan waited, in GateVerdict values, TimeSpan now)
+    private void ExecuteNow(in UncheckedCommand command, TimeSpan waited, in GateVerdict values, TimeSpan now)
     {
-        if (RefusalOf(kind, payload.Span, waited, values, Machines?.Feeds.SenderOf(payload)) is { } refusal) Refuse(target, refusal);
-        else if (_raft.IsLeader) Propose(target, kind, payload, values, now);
-        else Forward(target, kind, payload.Span, now);
+        if (RefusalOf(command, waited, values, Machines?.Feeds.SenderOf(command.Payload)) is { } refusal) Refuse(command.Target, refusal);
+        else if (_raft.IsLeader) Propose(command.Target, command.Kind, command.Payload, values, now);
+        else Forward(command.Target, command.Kind, command.Payload.Span, now);
     }
 
     /// <summary>A forwarded command is never forwarded again: the follower that sent it will learn of the new leader and decide.</summary>
     private void OnForwardedCommand(NodeId from, in ForwardedCommand command, ReadOnlySpan<byte> payload, TimeSpan now)
     {
         _raft.OnForwardedBy(from, now);
-        var target = ReplyTarget.ForPeer(from, command.Id);
-        if (MustWaitForCheck(command.Kind, payload, out GateVerdict values))
-            WaitForCheck(new UncheckedCommand(target, command.Kind, payload.ToArray(), command.LeaderTerm, now));
-        else
-            ExecuteForwarded(target, command.Kind, command.LeaderTerm, payload, waited: default, values, now);
+        Admit(new(ReplyTarget.ForPeer(from, command.Id), command.Kind, payload.ToArray(), command.LeaderTerm, now), now);
     }
 
-    private void ExecuteForwarded(
-        ReplyTarget target, EntryKind kind, long leaderTerm, ReadOnlySpan<byte> payload, TimeSpan waited, in GateVerdict values, TimeSpan now)
+    private void ExecuteForwarded(in UncheckedCommand command, TimeSpan waited, in GateVerdict values, TimeSpan now)
     {
-        ForwardedCopy copy = LeadsIn(leaderTerm) ? _copies.Note(target.Peer, target.Id, _raft.Term) : ForwardedCopy.Barred;
+        ReplyTarget target = command.Target;
+        ForwardedCopy copy = LeadsIn(command.Term) ? _copies.Note(target.Peer, target.Id, _raft.Term) : ForwardedCopy.Barred;
         if (copy == ForwardedCopy.Barred)
         {
             Answer(target, CommandStatus.Unknown, default);
         }
-        else if (RefusalOf(kind, payload, waited, values, sender: null) is not { } refusal)
+        else if (RefusalOf(command, waited, values, sender: null) is not { } refusal)
         {
-            Propose(target, kind, payload.ToArray(), values, now);
+            Propose(target, command.Kind, command.Payload, values, now);
             if (copy == ForwardedCopy.Later) _copies.OnLaterCopyProposed(_raft.Log.LastIndex);
         }
         else if (copy == ForwardedCopy.First)
@@ -125,8 +118,10 @@ public sealed partial class Node
     }
 
     /// <summary>Why a command is not taken; null: it is. What cannot reach the leader, or a majority, is kept back while its outcome is certain.</summary>
-    private Refusal? RefusalOf(EntryKind kind, ReadOnlySpan<byte> payload, TimeSpan waited, in GateVerdict values, string? sender)
+    private Refusal? RefusalOf(in UncheckedCommand command, TimeSpan waited, in GateVerdict values, string? sender)
     {
+        EntryKind kind = command.Kind;
+        ReadOnlySpan<byte> payload = command.Payload.Span;
         if (_stopping || IsInDoubt) return Refusal.NoLeader;
         if (IsFull(payload)) return Refusal.TooManyWrites;
         if (!_raft.IsLeader) return !_raft.Leader.IsNone && _ports.Network.IsConnected(_raft.Leader) ? null : Refusal.NoLeader;
@@ -134,7 +129,7 @@ public sealed partial class Node
         // The client asks again, and is told the cause as soon as its node has caught up.
         if (IsStrangersSession(kind, payload)) return Refusal.NoLeader;
         Refusal? refusal = RefusalByDisk(kind, payload) ?? RefusalByMachines(payload, sender) ?? RefusalByBacklog(payload, waited)
-            ?? RefusalByLevel(payload) ?? _timer.RefusalOf(_applier, payload);
+            ?? RefusalByLevel(payload) ?? (command.Check is { HasPassed: true } ? null : _timer.RefusalOf(_applier, payload));
         if (refusal is not null) return InRollout(refusal, payload);
         if (!_raft.TakesProposals || !IsConnectedToQuorum) return Refusal.NoLeader;
         if (kind != EntryKind.Command) return null;
@@ -170,7 +165,7 @@ public sealed partial class Node
         Invariant.Holds(isProposed, "what is not refused is proposed");
         if (values.Values is { } held) _pages!.Gate.Hold(position.Index, held);
         MachineCost? cost = _timer.CostOf(payload.Span);
-        _proposals.Enqueue(new Proposal(position, target, payload.Length, cost, kind == EntryKind.Command ? Memory.Promise() : default));
+        _proposals.Enqueue(new Proposal(position, target, payload.Length, cost, kind == EntryKind.Command ? Memory.Promise() : default, Store?.Parser.Parsed));
         PendingWriteBytes += payload.Length;
         cost?.Proposed += 1;
     }
@@ -251,6 +246,7 @@ public sealed partial class Node
         for (long index = first; index <= last && _timer.MayApply && (store is null || store.Work < workEnd); index++)
         {
             ref readonly Entry entry = ref _raft.Log[index];
+            store?.Parser.Begin(entry.Payload, _proposals.TryPeek(out Proposal next) && next.Position == entry.Position ? next.Parsed : null);
             needsValues = _pages is not null && !_pages.MayApply(entry);
             if (needsValues) break;
             ApplyStatus status = _timer.Apply(_applier, entry, out ReadOnlySpan<byte> reply);
@@ -332,7 +328,7 @@ public sealed partial class Node
         _ => throw new InvariantViolationException($"unknown apply status {status}"),
     };
 
-    private readonly record struct Proposal(LogPosition Position, ReplyTarget Target, int Bytes, MachineCost? Cost, PromisedMemory Memory);
+    private readonly record struct Proposal(LogPosition Position, ReplyTarget Target, int Bytes, MachineCost? Cost, PromisedMemory Memory, StoreCommand? Parsed);
 
     /// <summary>A command on its way to the leader, and what was committed here when it left.</summary>
     private readonly record struct Forwarded(ReplyTarget Target, NodeId Asked, long CommitIndex, int Bytes);

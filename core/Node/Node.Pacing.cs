@@ -10,13 +10,20 @@ public sealed partial class Node
 {
     private readonly MachineTimer _timer;
     private readonly OperationBacklog _backlog;
+    private readonly CommandChecks _checks;
 
-    /// <summary>Commands that wait for a pass with time for <c>CanApply</c>, or at the <see cref="ValueGate"/>, and all that came after them.</summary>
+    /// <summary>Commands that wait for a pass with time for <c>CanApply</c>, for their <see cref="CommandCheck"/> or at the <see cref="ValueGate"/>, and all that came after them.</summary>
     private readonly Queue<UncheckedCommand> _unchecked = new();
 
     private bool HasUnchecked => _unchecked.Count > 0;
 
-    private bool HasCommandToCheck => HasUnchecked && LoneGate?.IsClosed(IsStoreSettled) != true;
+    private bool HasCommandToCheck => HasUnchecked && AwaitedCheck is null && LoneGate?.IsClosed(IsStoreSettled) != true;
+
+    /// <summary>What the first command in line waits for on another thread; null: nothing.</summary>
+    private CheckJob? AwaitedCheck => _unchecked.TryPeek(out UncheckedCommand first) && first.Check?.Job is { } job && job.IsAwaited(_now) ? job : null;
+
+    /// <summary>A job of <see cref="NodePorts.SubmitCheck"/> has run.</summary>
+    internal void OnChecked(CheckJob job) => _checks.OnDone(job);
 
     /// <summary>
     /// Refuses when this leader's log holds so much for a state machine that a follower would stop waiting for its answer. Members that hold their own operations back
@@ -27,17 +34,28 @@ public sealed partial class Node
     private Refusal? RefusalByBacklog(ReadOnlySpan<byte> payload, TimeSpan waited) =>
         _timer.CostOf(payload) is { } cost && waited + (cost.Proposed * cost.Median) > _options.ForwardTimeout / 2 ? Refusal.SlowMachine(cost.Name) : null;
 
-    private bool MustWaitForCheck(EntryKind kind, ReadOnlySpan<byte> payload, out GateVerdict values)
+    /// <summary>Decides on a command at once, or puts it in line.</summary>
+    private void Admit(in UncheckedCommand command, TimeSpan now)
     {
-        bool isBehind = HasUnchecked || !_timer.MayCheck;
-        values = isBehind ? default : JudgeValues(kind, payload);
-        return (isBehind || values.Wait != GateWait.None) && _raft.IsLeader && !IsFull(payload);
+        bool mayWait = _raft.IsLeader && !IsFull(command.Payload.Span), isBehind = HasUnchecked || !_timer.MayCheck;
+        CommandCheck? check = mayWait && command.Kind == EntryKind.Command ? _checks.Begin(command.Payload.Span, now) : null;
+        GateVerdict values = isBehind ? default : JudgeValues(command.Kind, command.Payload);
+        if (mayWait && (isBehind || check is not null || values.Wait != GateWait.None))
+        {
+            _unchecked.Enqueue(command with { Check = check });
+            PendingWriteBytes += command.Payload.Length;
+        }
+        else
+        {
+            Decide(command, waited: default, values, now);
+        }
     }
 
-    private void WaitForCheck(in UncheckedCommand command)
+    private void Decide(in UncheckedCommand command, TimeSpan waited, in GateVerdict values, TimeSpan now)
     {
-        _unchecked.Enqueue(command);
-        PendingWriteBytes += command.Payload.Length;
+        Store?.Parser.Begin(command.Payload);
+        if (command.Target.Route == ReplyRoute.Peer) ExecuteForwarded(command, waited, values, now);
+        else ExecuteNow(command, waited, values, now);
     }
 
     private void CheckWaiting(TimeSpan now)
@@ -45,7 +63,7 @@ public sealed partial class Node
         while (_timer.MayCheck && HasCommandToCheck)
         {
             UncheckedCommand command = _unchecked.Peek();
-            GateVerdict values = JudgeValues(command.Kind, command.Payload.Span);
+            GateVerdict values = JudgeValues(command.Kind, command.Payload);
             if (values.Wait != GateWait.None)
             {
                 LoneGate!.Close(values.Wait, _unchecked.Select(static waiting => new Entry(default, waiting.Kind, waiting.Payload)), now);
@@ -58,9 +76,7 @@ public sealed partial class Node
 
             // A wait at the gate says nothing about the speed of a state machine.
             TimeSpan waited = now - (_pages?.Gate.OpenedAt > command.ArrivedAt ? _pages.Gate.OpenedAt : command.ArrivedAt);
-            if (command.Target.Route == ReplyRoute.Peer)
-                ExecuteForwarded(command.Target, command.Kind, command.Term, command.Payload.Span, waited, values, now);
-            else if (LeadsIn(command.Term)) ExecuteNow(command.Target, command.Kind, command.Payload, waited, values, now);
+            if (command.Target.Route == ReplyRoute.Peer || LeadsIn(command.Term)) Decide(command, waited, values, now);
             else Refuse(command.Target, Refusal.NoLeader);
         }
     }
@@ -73,5 +89,5 @@ public sealed partial class Node
     }
 
     /// <summary>A command, and the term whose leader it is meant for.</summary>
-    private readonly record struct UncheckedCommand(ReplyTarget Target, EntryKind Kind, ReadOnlyMemory<byte> Payload, long Term, TimeSpan ArrivedAt);
+    private readonly record struct UncheckedCommand(ReplyTarget Target, EntryKind Kind, ReadOnlyMemory<byte> Payload, long Term, TimeSpan ArrivedAt, CommandCheck? Check = null);
 }

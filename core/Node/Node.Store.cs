@@ -61,8 +61,12 @@ public sealed partial class Node
     /// <summary>No entry in this leader's log will change a key.</summary>
     private bool IsStoreSettled => _proposals.Count == 0 && _storeKeeper!.HasCaughtUp(_applier.Applied);
 
-    private GateVerdict JudgeValues(EntryKind kind, ReadOnlySpan<byte> payload) =>
-        kind == EntryKind.Command && LoneGate is { } gate ? gate.Judge(payload, IsStoreSettled) : default;
+    private GateVerdict JudgeValues(EntryKind kind, ReadOnlyMemory<byte> payload)
+    {
+        if (kind != EntryKind.Command || LoneGate is not { } gate) return default;
+        Store!.Parser.Begin(payload);
+        return gate.Judge(payload.Span, IsStoreSettled);
+    }
 
     /// <summary>A command of a later feature level stays out of a log that older programs may read.</summary>
     private Refusal? RefusalByLevel(ReadOnlySpan<byte> payload)

@@ -82,6 +82,7 @@ public sealed partial class Node
         _timer = new MachineTimer(_options, ports.Clock, ports.CallWatcher);
         _machineHolder = start.StateMachine as IMachineSetHolder;
         _machineHolder?.Set.Node = start.Id;
+        _checks = new CommandChecks(_machineHolder, ports.SubmitCheck, patience: _options.Raft.HeartbeatInterval);
         _applier = new Applier(start.StateMachine, start.Options.Sessions, start.Options.DigestSpacing);
         if (start.Restore is { } restore) _applier.Restore(restore, start.Snapshot.Last);
         _raft = new RaftNode(
@@ -202,7 +203,7 @@ public sealed partial class Node
         get
         {
             // What came up while clients were answered (their next commands) is for the pass that follows at once.
-            if (HasEntriesToApply || !_raft.Effects.IsEmpty || HasCommandToCheck) return TimeSpan.Zero;
+            if (HasEntriesToApply || !_raft.Effects.IsEmpty || HasCommandToCheck || _checks.IsGathering) return TimeSpan.Zero;
             TimeSpan next = _raft.NextDeadline;
             next = Earlier(next, _waitingForLeader.NextDeadline);
             next = Earlier(next, _remoteReads.NextDeadline);
@@ -210,6 +211,7 @@ public sealed partial class Node
             if (_raft.IsLeader) next = Earlier(next, _nextDigestAt);
             next = Earlier(next, _orderClient.NextDeadline);
             next = Earlier(next, _backlog.NextDeadline);
+            next = Earlier(next, AwaitedCheck?.DueAt);
             next = Earlier(next, Machines?.NextDeadline);
             next = Earlier(next, _services?.NextDeadline);
             next = Earlier(next, _storeKeeper?.NextDeadline);
@@ -276,6 +278,7 @@ public sealed partial class Node
         // Waiting here will never help, and another node may serve.
         if (_raft.IsAbandoned) StopOperations(now);
         _backlog.Tick(now);
+        _checks.Submit();
         ExpireForwarded(now);
         ExpireReads(now);
         _orderClient.Tick(now);
@@ -374,6 +377,9 @@ public readonly record struct NodePorts(
 
     /// <summary>Null: the node has no archive.</summary>
     internal IArchivePort? Archive { get; init; }
+
+    /// <summary>Runs a job on another thread, and then gives it to <see cref="Node.OnChecked"/>. Null: the loop checks all commands itself.</summary>
+    internal Action<CheckJob>? SubmitCheck { get; init; }
 
     /// <summary>Needs a <see cref="Clock"/>.</summary>
     internal IMachineCallWatcher? CallWatcher { get; init; }

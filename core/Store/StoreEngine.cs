@@ -27,7 +27,9 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
     public VersionedKeys Keys { get; } = new(fill, values);
 
     /// <summary>Commands read values through this.</summary>
-    public HeldValues Held { get; } = new(values);
+    public HeldValues Held => field ??= new(values, Parser);
+
+    public CommandParser Parser { get; } = new();
 
     public StepLimits Limits { get; } = fill.Limits;
 
@@ -88,7 +90,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
         _payload = _prepared.OnEntry(context.Index, Keys);
 
         bool isSimple = KeyValueCommand.TryRead(command, out KeyValueCommand simple);
-        StoreCommand? read = isSimple || !_header.HasHistory ? null : Held.CommandAt(context.Index) ?? StoreCommand.TryRead(command);
+        StoreCommand? read = isSimple || !_header.HasHistory ? null : Parser.Read(command);
         if (!isSimple && read is null)
         {
             // It changes nothing, so it does not move the clock either.
@@ -109,6 +111,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
     {
         Invariant.Holds(appliedIndex >= _lastApplied, "what is published covers what was applied", appliedIndex, _lastApplied);
         (_lastApplied, _prepared, _payload) = (appliedIndex, default, default);
+        Parser.Begin(default);
         Keys.Rows.Clean();
         return new PublishedRoot(Keys.Live.Freeze(), appliedIndex, Keys.Live.Count, values)
         {

@@ -92,7 +92,7 @@ internal sealed class RunRecorder : IWorldWatcher
     {
         EventKind.Deliver => RowKind.Arrived,
         EventKind.DiskDone or EventKind.FlushDue or EventKind.LogScrub => RowKind.DiskDone,
-        EventKind.Wake or EventKind.StopPoll or EventKind.PeerResets => RowKind.Wake,
+        EventKind.Wake or EventKind.StopPoll or EventKind.Checked or EventKind.PeerResets => RowKind.Wake,
         EventKind.Pump => RowKind.Pass,
         EventKind.RequestArrives or EventKind.WireGreets => RowKind.Request,
         EventKind.Restart => RowKind.Start,

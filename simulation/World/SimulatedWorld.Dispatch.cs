@@ -150,6 +150,9 @@ internal sealed partial class SimulatedWorld
             case EventKind.StopPoll:
                 node.OnStopPoll();
                 break;
+            case EventKind.Checked:
+                node.OnChecked(happened.Number);
+                break;
             case EventKind.SnapshotStep:
                 node.OnSnapshotStep();
                 break;

@@ -71,6 +71,9 @@ internal enum EventKind : byte
     /// <summary><c>Node</c> is stopping and looks how far it is.</summary>
     StopPoll,
 
+    /// <summary>Another thread has checked the commands of a pass; the number names the job.</summary>
+    Checked,
+
     /// <summary>An operator asks again for node <c>Number</c> to be replaced; <c>From</c> is the request's ordinal.</summary>
     OperatorAsks,
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using DEngine.Core.Nodes;
 using DEngine.Core.Output;
+using DEngine.Core.Pacing;
 using DEngine.Core.Scrub;
 using DEngine.Core.Snapshots;
 using DEngine.Core.Stopping;
@@ -105,6 +106,8 @@ internal sealed class LoopBody : IPassPort, IStopView
     {
         if (step.DropThrough > 0) _inbox.Post(InboxItem.Action((node, now) => node?.OnLogDamaged(step.DropThrough, now)));
     }
+
+    public void PostChecked(CheckJob job) => _inbox.Post(InboxItem.Action((node, _) => node?.OnChecked(job)));
 
     public void PostRoom(long freeBytes) => _inbox.Post(InboxItem.Action((node, _) => node?.OnRoom(freeBytes)));
 

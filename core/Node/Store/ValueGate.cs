@@ -44,12 +44,12 @@ internal sealed class ValueGate(IPagedStore store, RaftNode raft, ISnapshotPort 
     /// <param name="isSettled">No entry in the log will change a key, so the command would meet the present state.</param>
     public GateVerdict Judge(ReadOnlySpan<byte> payload, bool isSettled)
     {
-        if (HeldValues.KeysReadBy(payload) is not [_, ..] keys) return default;
+        if (HeldValues.KeysReadBy(payload, store.Engine.Parser) is not [_, ..] keys) return default;
         if (!isSettled && _heldBytes > HeldBytesMax) return new(GateWait.ForLog);
         if (HoldAll(keys) is { } all) return new(GateWait.None, all);
 
         // Earlier entries may change which branch a transaction takes, so only the verdict on a settled state is final.
-        var needed = new HeldValues(State);
+        var needed = new HeldValues(State, store.Engine.Parser);
         _ = needed.TryGather(payload, () => store.Engine.Keys.Live.Present, FindInMemory);
         if (needed.FirstMissed is { } missed && !store.IsUnreadable(missed)) return new(GateWait.ForRead);
         if (!isSettled) return new(GateWait.ForLog);

@@ -46,7 +46,8 @@ internal readonly struct FieldWriter(IBufferWriter<byte> output)
     public FieldWriter Bytes(ReadOnlySpan<byte> value)
     {
         Number(value.Length);
-        output.Write(value);
+        value.CopyTo(output.GetSpan(value.Length));
+        output.Advance(value.Length);
         return this;
     }
 

@@ -84,6 +84,6 @@ internal sealed class AccessControl(IStore? store)
 
         // Not even root may fire a timer, or send a command that the service does not expose.
         if (Level >= FeatureLevel.Fourth && caller.Kind != CallerKind.Trusted && ServiceCommand.IsOfNode(command)) return AccessVerdict.Denied;
-        return rights.MayRun(command, store?.Engine.Leases) ? AccessVerdict.Allowed : AccessVerdict.Denied;
+        return rights.MayRun(command, store?.Engine.Leases, store?.Engine.Parser) ? AccessVerdict.Allowed : AccessVerdict.Denied;
     }
 }

@@ -45,13 +45,14 @@ internal sealed class Rights
 
     /// <param name="command">Without its caller's mark.</param>
     /// <param name="leases">Null off the loop, which leaves the keys of leases to the check when the command is applied.</param>
-    public bool MayRun(ReadOnlySpan<byte> command, LeaseTable? leases)
+    /// <param name="parser">Null off the loop too.</param>
+    public bool MayRun(ReadOnlySpan<byte> command, LeaseTable? leases, CommandParser? parser = null)
     {
         if (IsRoot) return true;
         if (KeyValueCommand.TryRead(command, out KeyValueCommand simple))
             return _write.Covers(simple.Key) && (simple.Operation != KeyValueOperation.CompareAndSwap || _read.Covers(simple.Key));
         if (ServicePermission.NeededBy(command) is { } needed) return MayUse(needed.Service, needed.Access, needed.Message);
-        return StoreCommand.TryRead(command) switch
+        return (parser is null ? StoreCommand.TryRead(command) : parser.Read(command)) switch
         {
             StoreCommand.Transact transact => MayRun(transact.Transaction) && MayUse(LeasesOf(transact.Transaction), leases),
             StoreCommand.Grant => true,

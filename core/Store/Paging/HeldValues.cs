@@ -9,13 +9,14 @@ namespace DEngine.Core.StateMachine.KeyValue;
 /// The values that one entry reads. A paged store gathers them before the entry is applied, so that the loop never waits for a disk, and nothing that another
 /// thread evicts meanwhile is missed. One thread at a time.
 /// </summary>
-internal sealed class HeldValues(IValueStore values) : IValueReader
+/// <param name="values">Of the state.</param>
+/// <param name="parser">The loop's; null on another thread.</param>
+internal sealed class HeldValues(IValueStore values, CommandParser? parser = null) : IValueReader
 {
     /// <summary>By address.</summary>
     private readonly Dictionary<long, ReadOnlyMemory<byte>> _held = [];
     private Func<Row, ReadOnlyMemory<byte>?>? _source;
     private long _index;
-    private StoreCommand? _command;
 
     public long Bytes { get; private set; }
 
@@ -23,16 +24,13 @@ internal sealed class HeldValues(IValueStore values) : IValueReader
     public Row? FirstMissed { get; private set; }
 
     /// <summary>The keys whose values an entry reads in some state.</summary>
-    public static List<KeyRange> KeysReadBy(ReadOnlySpan<byte> payload)
+    public static List<KeyRange> KeysReadBy(ReadOnlySpan<byte> payload, CommandParser? parser = null)
     {
         ReadOnlySpan<byte> command = CommandIn(payload);
         if (KeyValueCommand.TryRead(command, out KeyValueCommand simple))
             return simple is { Operation: KeyValueOperation.CompareAndSwap, ExpectsAbsent: false } ? [KeyRange.Key(simple.Key.ToArray())] : [];
-        return StoreCommand.TryRead(command) is StoreCommand.Transact transact ? [.. KeysReadBy(transact.Transaction)] : [];
+        return TransactionIn(command, parser) is { } transaction && ReadsValues(transaction) ? [.. KeysReadBy(transaction)] : [];
     }
-
-    /// <summary>The entry's command if it has been parsed already.</summary>
-    public StoreCommand? CommandAt(long index) => index == _index ? _command : null;
 
     /// <summary>Holds the values that an entry reads in a state. It lets go of those of any other entry.</summary>
     /// <param name="entry">The next one for that state.</param>
@@ -95,6 +93,14 @@ internal sealed class HeldValues(IValueStore values) : IValueReader
         return loaded;
     }
 
+    private static Txn? TransactionIn(ReadOnlySpan<byte> command, CommandParser? parser) =>
+        ((parser is null ? StoreCommand.TryRead(command) : parser.Read(command)) as StoreCommand.Transact)?.Transaction;
+
+    /// <summary>Whether <see cref="KeysReadBy(TxnOperation)"/> has any. Most transactions have none, and this allocates nothing.</summary>
+    private static bool ReadsValues(TxnOperation operation) => operation is PutOperation { Options.KeepValue: true }
+        || (operation is Txn transaction && (Array.Exists(transaction.Conditions, static condition => condition.Target == CompareTarget.Value)
+            || Array.Exists(transaction.Success, ReadsValues) || Array.Exists(transaction.Failure, ReadsValues)));
+
     private static IEnumerable<KeyRange> KeysReadBy(TxnOperation operation) => operation switch
     {
         PutOperation { Options.KeepValue: true } put => [KeyRange.Key(put.Key)],
@@ -112,7 +118,7 @@ internal sealed class HeldValues(IValueStore values) : IValueReader
 
     private void Begin(long index)
     {
-        (_index, _command) = (index, null);
+        _index = index;
         if (_held.Count > 0) _held.Clear();
     }
 
@@ -122,7 +128,7 @@ internal sealed class HeldValues(IValueStore values) : IValueReader
         {
             if (simple is { Operation: KeyValueOperation.CompareAndSwap, ExpectsAbsent: false } && TreeReader.Find(live(), simple.Key) is { } current) _ = Load(current);
         }
-        else if ((_command ??= StoreCommand.TryRead(command)) is StoreCommand.Transact { Transaction: var transaction } && KeysReadBy(transaction).Any())
+        else if (TransactionIn(command, parser) is { } transaction && ReadsValues(transaction))
         {
             foreach (Row kept in new TxnSteps(transaction, live(), this).KeptValues()) _ = Load(kept);
         }

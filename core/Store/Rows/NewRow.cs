@@ -8,6 +8,9 @@ internal ref struct NewRow
     /// <summary>What the array of a large value may have beside the key and the value: enough for the headers of a put.</summary>
     private const int SlackBytesMax = 48;
 
+    /// <summary>It may also have this share of the value: enough for the condition and the other branch of a transaction.</summary>
+    private const int SlackShare = 16;
+
     public ReadOnlySpan<byte> Key;
 
     /// <summary>Empty for a long value that is in a page already.</summary>
@@ -47,7 +50,9 @@ internal ref struct NewRow
     /// <returns>Empty: the value has to be copied. A large one is shared only if its array holds little else.</returns>
     public readonly ReadOnlyMemory<byte> ValueInSource() =>
         Source.Span.Overlaps(Value, out int start)
-        && (Value.Length < SlabValues.LargeBytesMin || (MemoryMarshal.TryGetArray(Source, out ArraySegment<byte> part) && part.Array!.Length - Value.Length <= Key.Length + SlackBytesMax))
+        && (Value.Length < SlabValues.LargeBytesMin || (MemoryMarshal.TryGetArray(Source, out ArraySegment<byte> part) && HoldsLittleElse(part.Array!)))
             ? Source.Slice(start, Value.Length)
             : default;
+
+    private readonly bool HoldsLittleElse(byte[] array) => array.Length - Value.Length <= Key.Length + SlackBytesMax + (Value.Length / SlackShare);
 }

@@ -10,7 +10,12 @@ internal sealed partial class StoreEngine
         var steps = new TxnSteps(transaction, Keys.Live.Present, Held);
 
         // No step deletes what another one puts, so what is to be deleted can be listed beforehand.
-        long[]?[] deletions = [.. steps.Operations.Select(operation => operation is DeleteOperation delete ? steps.Visit(delete.Keys).Select(static row => row.Address).ToArray() : null)];
+        long[]?[] deletions = new long[steps.Operations.Count][];
+        for (int step = 0; step < deletions.Length; step++)
+        {
+            if (steps.Operations[step] is DeleteOperation delete) deletions[step] = [.. steps.Visit(delete.Keys).Select(static row => row.Address)];
+        }
+
         _ = steps.KeptValues();
         Work += steps.Work;
         if (steps.IsTooLarge) return Refused(StoreStatus.TooManyKeys);

@@ -1,5 +1,6 @@
 using System.Text;
 using DEngine.Core.Nodes;
+using DEngine.Core.Pacing;
 using DEngine.Core.Raft;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Messages;
@@ -16,6 +17,11 @@ namespace DEngine.Simulation.World.Nodes;
 /// </summary>
 internal sealed partial class SimulatedNode : IPassPort
 {
+    /// <summary>One in so many jobs of checks comes back after the loop has stopped waiting for it.</summary>
+    private const int LateCheckSpacing = 64;
+
+    private readonly Dictionary<long, CheckJob> _checks = [];
+    private long _checkCount;
     private NodePass? _pass;
     private ThreadReadStep? _threadRead;
     private SlowReaders? _slowReaders;
@@ -61,6 +67,14 @@ internal sealed partial class SimulatedNode : IPassPort
     public void AskForReads(int passes)
     {
         _readsToAsk = passes;
+        OnInput();
+    }
+
+    public void OnChecked(long number)
+    {
+        _checks.Remove(number, out CheckJob? job);
+        job!.Run();
+        Running.OnChecked(job);
         OnInput();
     }
 
@@ -132,8 +146,17 @@ internal sealed partial class SimulatedNode : IPassPort
         SchedulePump();
     }
 
+    /// <summary>Jobs take different times, so they overtake each other.</summary>
+    private void SubmitCheck(CheckJob job)
+    {
+        _checks[++_checkCount] = job;
+        TimeSpan time = _checkCount % LateCheckSpacing == 0 ? 2 * (job.DueAt - Now) : PassTime * (_checkCount % 4);
+        _world.Queue.After(time < TimeSpan.Zero ? TimeSpan.Zero : time, new SimulationEvent(EventKind.Checked, Position, Life, Number: _checkCount));
+    }
+
     private void BeginPasses()
     {
+        _checks.Clear();
         _pass = new NodePass(Running, this);
         _isInPass = false;
         _threadRead = null;

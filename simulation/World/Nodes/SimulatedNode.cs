@@ -241,6 +241,7 @@ internal sealed partial class SimulatedNode
         var ports = new NodePorts(this, this, this, this, this)
         {
             DateMsAt = now => _world.WallClocks.DateMsAt(Position, _world.Queue.Now - ((Now - now) / Clock.NominalRate)),
+            SubmitCheck = SubmitCheck,
             Archive = Program.Level >= FeatureLevel.Fourth && !IsEstranged ? _world.Archive?.Connect(this, Holdings) : null,
         };
         Node = new Node(start, ports, _draws.Of(Concern.Node, Position, Life), Now);

@@ -28,7 +28,7 @@ internal readonly struct StoreGrowth
     {
         if (KeyValueCommand.TryRead(command, out KeyValueCommand simple))
             return simple.Operation == KeyValueOperation.Delete ? default : OfPut(simple.Key, simple.Value.Length, PutOptions.Default);
-        return StoreCommand.TryRead(command) switch
+        return _present.Parser.Read(command) switch
         {
             StoreCommand.Transact transact => Of(transact.Transaction),
             StoreCommand.Grant => new StoreSize(StoreSize.LeaseBytes, 0),

@@ -1,4 +1,3 @@
-using System.Buffers;
 using DEngine.Protocol.Client;
 
 namespace DEngine.Protocol.KeyValue;
@@ -20,11 +19,14 @@ internal abstract record StoreCommand
     public static bool IsRenewal(ReadOnlySpan<byte> command) => command is [RenewKind, ..] && TryRead(command) is not null;
 
     /// <summary>Total: any bytes give a command that the store can apply, or null. The result owns its bytes.</summary>
-    public static StoreCommand? TryRead(ReadOnlySpan<byte> bytes)
+    public static StoreCommand? TryRead(ReadOnlySpan<byte> bytes) => IsIn(bytes) ? TryReadInPlace(bytes.ToArray()) : null;
+
+    /// <summary>The same without a copy. The result refers to the bytes, which must never change.</summary>
+    public static StoreCommand? TryReadInPlace(ReadOnlyMemory<byte> bytes)
     {
-        if (!IsIn(bytes)) return null;
-        var fields = new FieldReader(bytes[1..].ToArray());
-        StoreCommand command = bytes[0] switch
+        if (!IsIn(bytes.Span)) return null;
+        var fields = new FieldReader(bytes[1..]);
+        StoreCommand command = bytes.Span[0] switch
         {
             TransactKind => new Transact(TxnCodec.Read(fields)),
             GrantKind => new Grant(fields.Number(), fields.Number(StoreLimits.TimeToLiveMsMin, StoreLimits.TimeToLiveMsMax)),
@@ -38,7 +40,7 @@ internal abstract record StoreCommand
 
     public CommandBuffer Encode()
     {
-        var bytes = new ArrayBufferWriter<byte>(256);
+        using var bytes = new ScratchWriter();
         Write(new FieldWriter(bytes));
         return CommandBuffer.Copy(bytes.WrittenSpan);
     }

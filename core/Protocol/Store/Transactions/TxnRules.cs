@@ -48,7 +48,8 @@ internal sealed class TxnRules(int keyBytesMax, int valueBytesMax)
     public RequestMistake? MistakeOf(Txn transaction)
     {
         int parts = 0;
-        return ShapeMistakeOf(transaction, StoreLimits.OperationsMax, depth: 1, ref parts) ?? DuplicateIn(transaction, writes: []);
+        return ShapeMistakeOf(transaction, StoreLimits.OperationsMax, depth: 1, ref parts) ?? (!WriteConflicts.AreIn(transaction) ? null
+            : new(MistakeKind.DuplicateKey, "One branch of the transaction puts a key twice, or puts and deletes it. A key changes once in a revision."));
     }
 
     /// <summary>A bound may have one byte more than a key: the next page begins at the last key with a zero behind it.</summary>
@@ -64,38 +65,6 @@ internal sealed class TxnRules(int keyBytesMax, int valueBytesMax)
 
     public RequestMistake? MistakeOfValue(int bytes) => bytes <= valueBytesMax ? null
         : new(MistakeKind.TooLarge, $"The value has {bytes} bytes; at most {valueBytesMax} are allowed (raft.limits.max_value_bytes).");
-
-    /// <summary>Adds the writes of both branches to those that run before them. The branches exclude each other, so they may write the same keys.</summary>
-    private static RequestMistake? DuplicateIn(Txn transaction, List<(KeyRange Keys, bool IsPut)> writes)
-    {
-        int before = writes.Count;
-        if (DuplicateIn(transaction.Success, writes) is { } mistake) return mistake;
-        if (transaction.Failure.Length == 0) return null;
-        List<(KeyRange, bool)> ofSuccess = writes[before..];
-        writes.RemoveRange(before, ofSuccess.Count);
-        RequestMistake? inFailure = DuplicateIn(transaction.Failure, writes);
-        writes.AddRange(ofSuccess);
-        return inFailure;
-    }
-
-    private static RequestMistake? DuplicateIn(TxnOperation[] branch, List<(KeyRange Keys, bool IsPut)> writes)
-    {
-        foreach (TxnOperation operation in branch)
-        {
-            if (operation is Txn nested && DuplicateIn(nested, writes) is { } mistake) return mistake;
-            if (operation is Txn or GetOperation) continue;
-            (KeyRange keys, bool isPut) = operation is PutOperation put ? (KeyRange.Key(put.Key), true) : (((DeleteOperation)operation).Keys, false);
-            foreach ((KeyRange earlier, bool wasPut) in writes)
-            {
-                if (isPut ? earlier.Contains(keys.Start.Span) : wasPut && keys.Contains(earlier.Start.Span))
-                    return new(MistakeKind.DuplicateKey, "One branch of the transaction puts a key twice, or puts and deletes it. A key changes once in a revision.");
-            }
-
-            writes.Add((keys, isPut));
-        }
-
-        return null;
-    }
 
     private RequestMistake? ShapeMistakeOf(Txn transaction, int operationsMax, int depth, ref int parts)
     {

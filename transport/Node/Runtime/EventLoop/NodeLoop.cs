@@ -89,6 +89,7 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
             // The pass may have begun long ago, if the process was paused since.
             DateMsAt = now => (DateTimeOffset.UtcNow - (_clock.Now - now)).ToUnixTimeMilliseconds(),
             CallWatcher = this,
+            SubmitCheck = job => ThreadPool.UnsafeQueueUserWorkItem(RunCheck, job, preferLocal: false),
             Archive = ports.Archive,
         };
         _node = new Node(start, node, new DeterministicRandom(seed), ports.Clock.Now);
@@ -254,6 +255,12 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
     {
         OnAnswersDue?.Invoke();
         _stalls.OnCall(call);
+    }
+
+    private void RunCheck(CheckJob job)
+    {
+        job.Run();
+        _body.PostChecked(job);
     }
 
     void IMachineCallWatcher.OnReturn(TimeSpan took) => _stalls.OnReturn(took);
