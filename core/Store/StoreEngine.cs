@@ -123,6 +123,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
             LiveBytes = Keys.LiveBytes,
             HistoryBytes = Keys.HistoryBytes,
             Recent = Keys.Recent,
+            Events = Keys.Events,
             Wear = Keys.Wear,
             Limits = Limits,
         };

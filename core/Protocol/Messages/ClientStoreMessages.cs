@@ -66,7 +66,7 @@ internal readonly record struct ClientWatch(ulong Id) : IMessage<ClientWatch>
     public void Write(ref BodyWriter body) => body.UInt64(Id);
 }
 
-/// <summary>Native client to node: the watch's reader has taken batches of so much <see cref="WatchWindow.WeightOf"/>.</summary>
+/// <summary>Native client to node: the watch's reader has taken batches of so much <see cref="WatchWindow.WeightOf(WatchBatch)"/>.</summary>
 internal readonly record struct ClientWatchCredit(ulong Id, int Weight) : IMessage<ClientWatchCredit>
 {
     public static MessageKind Kind => MessageKind.ClientWatchCredit;

@@ -16,10 +16,13 @@ internal static class WatchWindow
     public static int WeightOf(WatchBatch batch)
     {
         if (batch.Unread is { } unread) return unread.Weight;
-        int weight = ItemWeight;
-        foreach (KeyEvent change in batch.Events) weight += ItemWeight + BytesOf(change.Entry) + BytesOf(change.Previous.GetValueOrDefault());
-        return weight;
+        int bytes = 0;
+        for (int i = 0; i < batch.Events.Count; i++) bytes += BytesOf(batch.Events[i].Entry) + BytesOf(batch.Events[i].Previous.GetValueOrDefault());
+        return WeightOf(batch.Events.Count, bytes);
     }
+
+    /// <summary>Of a batch of so many events, with so many bytes of keys and values.</summary>
+    public static int WeightOf(int events, int bytes) => ((1 + events) * ItemWeight) + bytes;
 
     private static int BytesOf(in KeyValueEntry entry) => entry.Key.Length + entry.Value.Length;
 }

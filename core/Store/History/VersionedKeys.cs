@@ -34,6 +34,8 @@ internal sealed class VersionedKeys
 
     public RecentReads Recent { get; }
 
+    public RecentEvents Events { get; } = new();
+
     public ChangeList Changes => _changes with { Rows = Rows.Table };
 
     /// <summary>False below feature level 0.2: a change drops what it replaces.</summary>

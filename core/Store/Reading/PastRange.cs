@@ -4,7 +4,6 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>The versions of a range as they were at a revision, in order of key. One reader's; any thread.</summary>
-/// <remarks>Of a revision that the state has compacted it finds only the versions that are still there, which is of use only for a lookup of one version.</remarks>
 internal sealed class PastRange(PublishedRoot root, KeyRange keys, long revision, int beforeStep)
 {
     /// <summary>Up to so many changes since the revision, the deleted keys are sought among them and not in the tree of all tombstones.</summary>
@@ -12,18 +11,27 @@ internal sealed class PastRange(PublishedRoot root, KeyRange keys, long revision
 
     public IEnumerable<Row> Records(bool descending) => IsPresent ? TreeReader.Range(root.Tree, keys, descending) : Merged(descending);
 
-    /// <summary>It reads only the rows that have changed since the revision.</summary>
+    /// <summary>It adds up the sizes of the tree's leaves, and undoes the changes since the revision. Where those are many, it looks at the keys instead.</summary>
     public long Count()
     {
-        ChangeList changes = root.Changes;
-        long firstChanged = changes.PositionOf(revision) is var first && first < changes.Count && !IsPresent ? changes[first].Address : long.MaxValue;
-        return TreeReader.Addresses(root.Tree, keys).LongCount(address => address < firstChanged || VersionOf(root.Rows[address]) is not null)
-            + (IsPresent ? 0 : DeletedSince(descending: false).LongCount(tombstone => VersionOf(tombstone) is not null));
+        if (keys.IsSingleKey) return Records(descending: false).Count();
+        (ChangeList changes, long count) = (root.Changes, TreeReader.Count(root.Tree, keys));
+        int first = IsPresent ? changes.Count : changes.PositionOf(revision);
+        if (changes.Count - first > Math.Max(count, root.Limits.Of(StepLimit.RecentChanges, RecentChangesMax))) return Records(descending: false).LongCount();
+        for (int position = first; position < changes.Count; position++)
+        {
+            Row change = changes[position].Record;
+            if (IsLater(change) && keys.Contains(change.KeyBytes)) count += (change.ReplacedAddress == 0 ? 0 : 1) - (change.IsTombstone ? 0 : 1);
+        }
+
+        return count;
     }
 
     private bool IsPresent => revision > root.StoreRevision || (revision == root.StoreRevision && beforeStep == RangeQuery.WholeRevision);
 
     private static int Compare(Row left, Row right) => left.KeyBytes.SequenceCompareTo(right.KeyBytes);
+
+    private bool IsLater(in Row row) => row.ModifyRevision > revision || (row.ModifyRevision == revision && row.Step >= beforeStep);
 
     private IEnumerable<Row> Merged(bool descending)
     {
@@ -43,7 +51,7 @@ internal sealed class PastRange(PublishedRoot root, KeyRange keys, long revision
     private Row? VersionOf(Row newest)
     {
         Row? version = newest;
-        while (version is { } row && (row.ModifyRevision > revision || (row.ModifyRevision == revision && row.Step >= beforeStep))) version = root.PreviousOf(row);
+        while (version is { } row && IsLater(row)) version = root.PreviousOf(row);
         return version is { IsTombstone: false } ? version : null;
     }
 

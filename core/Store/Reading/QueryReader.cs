@@ -9,21 +9,31 @@ internal static class QueryReader
 {
     public static StoreAnswer Answer(PublishedRoot root, StoreQuery query) => query switch
     {
-        StoreQuery.Ranges ranges => RefusalOf(root, ranges.Queries.Select(static range => range.Options)) ?? ReadPages(root, ranges.Queries),
-        StoreQuery.Evaluate evaluate => Evaluate(root, evaluate.Transaction),
+        StoreQuery.Ranges ranges => RefusalOf(root, ranges.Queries.Select(static range => range.Options)) ?? ReadPages(root, ranges.Queries, query.Memory),
+        StoreQuery.Evaluate evaluate => Evaluate(root, evaluate.Transaction, query.Memory),
+        StoreQuery.Scan scan => Scan(root, scan),
         _ when !root.Header.HasHistory => Begin(root, StoreStatus.UpgradeRequired),
         StoreQuery.Lease lease => ReadLease(root, lease),
         StoreQuery.Leases leases => ListLeases(root, leases.FromId),
         _ => throw new InvariantViolationException($"unknown query {query}"),
     };
 
+    /// <summary>For a reader that may be no store, and has no views.</summary>
     public static StoreAnswer Scan(IKeyValueReader store, StoreQuery.Scan scan)
     {
         var records = new List<KeyValueRecord>(Math.Min(scan.Limit, 64));
         (long index, bool more) = store.Scan(scan.Prefix.Span, scan.After.Span, scan.Limit, scan.BytesMax, records);
-        var page = new RangeResult(records.ConvertAll(static record => record.ToEntry()), more, Count: null, index);
-        return new StoreAnswer(StoreStatus.Ok, index, StoreRevision: 0, CompactRevision: 0) { Pages = [page] };
+        return AnswerOfScan(new RangeResult(records.ConvertAll(static record => record.ToEntry()), more, Count: null, index));
     }
+
+    private static StoreAnswer Scan(PublishedRoot root, StoreQuery.Scan scan)
+    {
+        KeyRange keys = KeyRange.Prefix(scan.Prefix);
+        if (!scan.After.IsEmpty && scan.After.Span.SequenceCompareTo(scan.Prefix.Span) >= 0) keys = keys.Behind(scan.After, descending: false);
+        return AnswerOfScan(RangeReader.Read(root, new RangeQuery(keys, new RangeOptions { Limit = scan.Limit }), out _, scan.Memory, scan.BytesMax, entryBytes: 0));
+    }
+
+    private static StoreAnswer AnswerOfScan(RangeResult page) => new(StoreStatus.Ok, page.Revision, StoreRevision: 0, CompactRevision: 0) { Pages = [page] };
 
     private static StoreAnswer Begin(PublishedRoot root, StoreStatus status = StoreStatus.Ok) =>
         new(status, root.AppliedIndex, root.StoreRevision, root.Header.CompactRevision);
@@ -38,14 +48,14 @@ internal static class QueryReader
         return null;
     }
 
-    private static StoreAnswer ReadPages(PublishedRoot root, IReadOnlyList<RangeQuery> queries)
+    private static StoreAnswer ReadPages(PublishedRoot root, IReadOnlyList<RangeQuery> queries, IAnswerMemory? memory)
     {
         List<RangeResult> pages = [];
         long total = 0;
         foreach (RangeQuery query in queries)
         {
-            RangeResult page = RangeReader.Read(root, query, out long bytes);
-            total += bytes;
+            RangeResult page = RangeReader.Read(root, query, out long bytes, memory);
+            if (page.Unread is null || memory!.IsOneFrame) total += bytes;
             if (pages.Count > 0 && total > StoreLimits.PageBytesMax) break;
             pages.Add(page);
         }
@@ -53,13 +63,13 @@ internal static class QueryReader
         return Begin(root) with { Pages = pages };
     }
 
-    private static StoreAnswer Evaluate(PublishedRoot root, Txn transaction)
+    private static StoreAnswer Evaluate(PublishedRoot root, Txn transaction, IAnswerMemory? memory)
     {
         var steps = new TxnSteps(transaction, root.Tree, root.Values);
         if (steps.IsTooLarge) return Begin(root, StoreStatus.TooManyKeys);
         if (RefusalOf(root, steps.Operations.OfType<GetOperation>().Select(static get => get.Options)) is { } refusal) return refusal;
         var reply = new StoreReply(StoreStatus.Ok, steps.Succeeded, root.AppliedIndex, root.StoreRevision, [.. steps.Numbers]);
-        return ReadPages(root, new TxnOutcome(transaction, reply).Reads) with { Reply = reply };
+        return ReadPages(root, new TxnOutcome(transaction, reply).Reads, memory) with { Reply = reply };
     }
 
     private static StoreAnswer ReadLease(PublishedRoot root, StoreQuery.Lease query)

@@ -11,30 +11,51 @@ internal static class RangeReader
     /// <param name="root">The state.</param>
     /// <param name="query">At a revision that the state keeps.</param>
     /// <param name="bytes">Of the page's entries.</param>
-    public static RangeResult Read(PublishedRoot root, RangeQuery query, out long bytes)
+    /// <param name="memory">Null: the entries are read, however long they are.</param>
+    /// <param name="bytesMax">Of the page, beyond its first entry.</param>
+    /// <param name="entryBytes">What an entry counts as beside its key and value, towards that limit.</param>
+    public static RangeResult Read(
+        PublishedRoot root, RangeQuery query, out long bytes, IAnswerMemory? memory = null, int bytesMax = StoreLimits.PageBytesMax, int entryBytes = EntryBytes)
     {
         RangeOptions options = query.Options;
         long revision = options.Revision == 0 ? root.AppliedIndex : options.Revision;
-        var range = new PastRange(root, query.Keys, revision, options.Revision == 0 ? RangeQuery.WholeRevision : query.BeforeStep);
-        List<KeyValueEntry> entries = [];
-        bool more = false;
-        bytes = 0;
+        int beforeStep = options.Revision == 0 ? RangeQuery.WholeRevision : query.BeforeStep;
+        var range = new PastRange(root, query.Keys, revision, beforeStep);
+        List<long> addresses = [];
+        (bool more, long counted) = (false, 0);
         foreach (Row record in options.CountOnly ? [] : InOrder(range, options, root.Values))
         {
-            long size = EntryBytes + record.KeyBytes.Length + (options.KeysOnly ? 0 : record.ValueLength);
-            more = entries.Count == options.Limit || (entries.Count > 0 && bytes + size > StoreLimits.PageBytesMax);
+            long size = entryBytes + record.KeyLength + (options.KeysOnly ? 0 : record.ValueLength);
+            more = addresses.Count == options.Limit || (addresses.Count > 0 && counted + size > bytesMax);
             if (more) break;
-            entries.Add(LoadedRow.ToEntry(record, options.KeysOnly ? default : root.Values.Load(record)));
-            bytes += size;
+            addresses.Add(record.Address);
+            counted += size;
         }
 
-        long? count = options.CountOnly || options.WithCount ? range.Count() : null;
-        return new RangeResult(entries, more, count, revision) { StoreRevision = root.StoreRevision };
+        bytes = counted + ((long)addresses.Count * (EntryBytes - entryBytes));
+        bool isRead = addresses.Count == 0 || memory?.TryHold(bytes) != false;
+        return new RangeResult(isRead ? Load(root, addresses, options.KeysOnly) : [], more, options.CountOnly || options.WithCount ? range.Count() : null, revision)
+        {
+            StoreRevision = root.StoreRevision,
+            Unread = isRead ? null : new(new RangeQuery(query.Keys.Copy(), options with { Revision = revision }) { BeforeStep = beforeStep }, addresses.Count, bytes),
+        };
     }
 
     public static bool Passes(Row record, RangeOptions options) =>
         record.ModifyRevision >= options.MinRevision && (options.MaxRevision == 0 || record.ModifyRevision <= options.MaxRevision)
         && record.CreateRevision >= options.MinCreateRevision && (options.MaxCreateRevision == 0 || record.CreateRevision <= options.MaxCreateRevision);
+
+    private static List<KeyValueEntry> Load(PublishedRoot root, List<long> addresses, bool keysOnly)
+    {
+        List<KeyValueEntry> entries = new(addresses.Count);
+        foreach (long address in addresses)
+        {
+            Row record = root.Rows[address];
+            entries.Add(LoadedRow.ToEntry(record, keysOnly ? default : root.Values.Load(record)));
+        }
+
+        return entries;
+    }
 
     private static IEnumerable<Row> InOrder(PastRange range, RangeOptions options, IValueStore values)
     {

@@ -1,5 +1,6 @@
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Wire;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
@@ -17,12 +18,18 @@ internal sealed class WatchCursor(WatchRequest request, int missesMax = 1024)
     /// <summary>A read begins no further revision once it has so many bytes, for a reader that stalls keeps what it has read.</summary>
     private const int ReadBytesMax = 32 << 10;
 
+    /// <summary>The objects of a batch, beside its weight.</summary>
+    private const int BatchBytes = 256;
+
     private readonly ChangeSearch _search = new(request.Keys);
     private int _offset = request.Offset;
     private long _walked;
 
     /// <summary>Since it last searched, or had caught up.</summary>
     private long _misses;
+
+    /// <summary>Is asked for each batch before its values are read; null: all are read.</summary>
+    public IAnswerMemory? Memory { get; init; }
 
     /// <summary>Everything before this revision has been delivered.</summary>
     public long NextRevision { get; private set; } = request.Options.FromRevision;
@@ -52,7 +59,10 @@ internal sealed class WatchCursor(WatchRequest request, int missesMax = 1024)
         if (revision > NextRevision) (NextRevision, _offset) = (revision, 0);
     }
 
-    /// <summary>Adds the next batches, each of one page at most, and moves behind them. Anything but <see cref="StoreStatus.Ok"/> ends the watch.</summary>
+    /// <summary>
+    /// Adds the next batches, each of one page at most, and moves behind them. A batch that is left unread comes alone. Anything but
+    /// <see cref="StoreStatus.Ok"/> ends the watch.
+    /// </summary>
     public StoreStatus Read(PublishedRoot root, List<WatchBatch> output)
     {
         (bool searches, NeedsTrees) = (NeedsTrees, false);
@@ -74,10 +84,25 @@ internal sealed class WatchCursor(WatchRequest request, int missesMax = 1024)
                 continue;
             }
 
-            WatchBatch? batch = ReadRevision(root, ref position, ref bytes);
-            if (batch is not null) output.Add(batch);
-            if (batch is { More: true }) return StoreStatus.Ok;
-            if (revision > _search.Through) _misses += Work - before - (batch?.Events.Count ?? 0);
+            Matching found = Match(root, position);
+            if (found.Count > 0)
+            {
+                // Of a revision in several batches either all are read or none, for a face may send them as one.
+                int offset = revision == NextRevision ? _offset : 0, weight = WatchWindow.WeightOf(found.Count, found.Bytes);
+                bool isRead = Memory is null || (offset == 0 && found.NextOffset == 0 && Memory.TryHold(BatchBytes + weight));
+                if (!isRead && bytes > 0) break;
+                output.Add(isRead ? Load(root, found) : new WatchBatch(revision, []) { Offset = found.NextOffset, Unread = new(request, offset, found.Count, weight) });
+                bytes = isRead ? bytes + found.PageBytes : bytesMax;
+            }
+
+            if (found.NextOffset > 0)
+            {
+                (NextRevision, _offset) = (revision, found.NextOffset);
+                return StoreStatus.Ok;
+            }
+
+            position = found.End;
+            if (revision > _search.Through) _misses += Work - before - found.Count;
             NeedsTrees = _misses > missesMax && changes.Count - position > missesMax;
         }
 
@@ -86,32 +111,49 @@ internal sealed class WatchCursor(WatchRequest request, int missesMax = 1024)
         return StoreStatus.Ok;
     }
 
-    private WatchBatch? ReadRevision(PublishedRoot root, ref int position, ref long bytes)
+    /// <summary>Finds the watch's changes in one revision, up to the end of a page. It reads no value.</summary>
+    private Matching Match(PublishedRoot root, int position)
     {
         ChangeList changes = root.Changes;
         long revision = changes[position].Revision;
-        (List<KeyEvent>? events, long before) = (null, bytes);
+        Matching found = default;
         for (int ordered = position + ChangeList.UnorderedMax(root.Limits); position < changes.Count && changes[position].Revision == revision;
             position = position < ordered ? position + 1 : _search.NextInRevision(changes, position))
         {
             _walked++;
             Row record = changes[position].Record;
             if (!Matches(record)) continue;
-            Row? replaced = request.Options.WithPrevious ? changes[position].Replaced : null;
-            long size = BytesOf(record) + (replaced is null ? 0 : BytesOf(replaced.Value));
-            if (events is not null && (events.Count == StoreLimits.PageEntriesMax || bytes - before + size > StoreLimits.PageBytesMax))
-            {
-                (NextRevision, _offset) = (revision, position - changes.PositionOf(revision));
-                return new WatchBatch(revision, events) { Offset = _offset };
-            }
-
-            bytes += size;
-            KeyValueEntry? previous = replaced is { } old ? LoadedRow.ToEntry(old, root.Values.Load(old)) : null;
-            (events ??= []).Add(new(record.IsTombstone ? KeyEventType.Delete : KeyEventType.Put, LoadedRow.ToEntry(record, root.Values.Load(record)), previous));
+            bool hasPrevious = request.Options.WithPrevious && record.ReplacedAddress != 0;
+            int bytes = (int)(VersionedKeys.BytesOf(record) + (hasPrevious ? VersionedKeys.BytesOf(root.Rows[record.ReplacedAddress]) : 0));
+            int pageBytes = bytes + (RangeReader.EntryBytes * (hasPrevious ? 2 : 1));
+            if (found.Count == StoreLimits.PageEntriesMax || (found.Count > 0 && found.PageBytes + pageBytes > StoreLimits.PageBytesMax))
+                return found with { NextOffset = position - changes.PositionOf(revision) };
+            if (found.Count++ == 0) found.First = position;
+            else (found.Further ??= []).Add(position);
+            (found.Bytes, found.PageBytes) = (found.Bytes + bytes, found.PageBytes + pageBytes);
         }
 
-        return events is null ? null : new WatchBatch(revision, events);
+        return found with { End = position };
     }
 
-    private static long BytesOf(in Row row) => RangeReader.EntryBytes + VersionedKeys.BytesOf(row);
+    private WatchBatch Load(PublishedRoot root, in Matching found)
+    {
+        WatchBatch first = BatchAt(root, found.First);
+        if (found is { Further: null, NextOffset: 0 }) return first;
+        List<KeyEvent> events = new(found.Count) { first.Events[0] };
+        foreach (int position in found.Further ?? []) events.Add(BatchAt(root, position).Events[0]);
+        return new WatchBatch(first.Revision, events) { Offset = found.NextOffset };
+    }
+
+    private WatchBatch BatchAt(PublishedRoot root, int position) => root.Events!.BatchOf(root.Changes[position], request.Options.WithPrevious, root.Values);
+
+    /// <summary>The changes of one batch.</summary>
+    /// <param name="Count">How many.</param>
+    /// <param name="First">The position of the first.</param>
+    /// <param name="Further">The positions of the others; null: there are none.</param>
+    /// <param name="Bytes">Of their keys and values.</param>
+    /// <param name="PageBytes">The same as a page counts them.</param>
+    /// <param name="NextOffset">See <see cref="WatchBatch.Offset"/>.</param>
+    /// <param name="End">The position behind the revision, if that is complete.</param>
+    private record struct Matching(int Count, int First, List<int>? Further, int Bytes, long PageBytes, int NextOffset, int End);
 }

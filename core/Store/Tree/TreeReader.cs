@@ -42,15 +42,8 @@ internal static class TreeReader
     internal static IEnumerable<Row> Range(TreeView view, KeyRange keys, bool descending = false) =>
         !keys.IsSingleKey ? Interval(view, keys, descending) : Find(view, keys.Start.Span) is { } row ? [row] : [];
 
-    /// <summary>The addresses of a range in order of key. It reads no rows but at the two ends, so it is the way to count.</summary>
-    internal static IEnumerable<long> Addresses(TreeView view, KeyRange keys)
-    {
-        var cursor = new TreeCursor(view, keys.Start.Span, descending: false);
-        long address = cursor.Next();
-        if (address == 0 || !keys.Contains(view.Rows.KeyOf(address))) yield break;
-        long behind = keys.IsSingleKey ? cursor.Next() : keys.End.IsEmpty ? 0 : new TreeCursor(view, keys.End.Span, descending: false).Next();
-        for (; address != behind; address = keys.IsSingleKey ? behind : cursor.Next()) yield return address;
-    }
+    /// <summary>The keys of an interval, in a view that is held. It adds up the sizes of leaves, and searches only the two at the ends.</summary>
+    internal static long Count(TreeView view, KeyRange keys) => keys.Contains(keys.Start.Span) ? Count(view, view.Root, keys.Start.Span, keys.End.Span) : 0;
 
     /// <summary>Walks the versions that begin with a prefix and lie above <paramref name="after"/> (empty: all), in order. It allocates nothing.</summary>
     /// <returns>False: the visitor has ended the walk.</returns>
@@ -60,6 +53,24 @@ internal static class TreeReader
         bool startsAbove = !after.IsEmpty && after.SequenceCompareTo(prefix) >= 0;
         return Walk(view, view.Root, startsAbove ? after : prefix, startsAbove, prefix, ref visitor) != WalkState.Ended;
     }
+
+    /// <remarks>An empty bound is none.</remarks>
+    private static long Count(TreeView view, TreeNode node, ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
+    {
+        if (node is not BranchNode branch)
+        {
+            LeafNode leaf = view.Resolve((LeafNode)node)!;
+            return (end.IsEmpty ? leaf.Count : KeysBelow(view, leaf, end)) - (start.IsEmpty ? 0 : KeysBelow(view, leaf, start));
+        }
+
+        (int first, int last, long count) = (start.IsEmpty ? 0 : branch.ChildFor(start), end.IsEmpty ? branch.Count - 1 : branch.ChildFor(end), 0);
+        ReadOnlySpan<TreeNode> children = branch.Children;
+        for (int i = first; i <= last; i++) Prefetch.Object(children[i], bytes: 1);
+        for (int i = first; i <= last; i++) count += Count(view, children[i], i == first ? start : default, i == last ? end : default);
+        return count;
+    }
+
+    private static int KeysBelow(TreeView view, LeafNode leaf, ReadOnlySpan<byte> key) => leaf.Find(key, view.Rows, view) is var found && found < 0 ? ~found : found;
 
     private static IEnumerable<Row> Interval(TreeView view, KeyRange keys, bool descending)
     {

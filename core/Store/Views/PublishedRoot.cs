@@ -46,6 +46,9 @@ internal sealed class PublishedRoot(TreeView tree, long appliedIndex, long count
     /// <summary>The same object in all states up to the next restore. Null: nothing has been published yet.</summary>
     internal RecentReads? Recent { get; init; }
 
+    /// <inheritdoc cref="Recent"/>
+    internal RecentEvents? Events { get; init; }
+
     internal IndexWear Wear { get; init; }
 
     internal StepLimits Limits { get; init; }

@@ -19,7 +19,7 @@ internal sealed class RevisionView(Func<StoreView> open, long revision)
         while (_view?.TryRead(read, out result) != true)
         {
             _view = open();
-            if (!_view.TryRead(root => root.Header.Judge(revision, root.AppliedIndex), out StoreStatus status) || status == StoreStatus.Ok) continue;
+            if (!_view.TryRead(Judge, out StoreStatus status) || status == StoreStatus.Ok) continue;
             Close();
             return status;
         }
@@ -29,4 +29,7 @@ internal sealed class RevisionView(Func<StoreView> open, long revision)
 
     /// <summary>A later read opens another view. Any thread.</summary>
     public void Close() => _view?.Dispose();
+
+    /// <summary>A state shows its own index even without history.</summary>
+    private StoreStatus Judge(PublishedRoot root) => revision == root.AppliedIndex ? StoreStatus.Ok : root.Header.Judge(revision, root.AppliedIndex);
 }

@@ -10,7 +10,9 @@ namespace DEngine.Hosting.Tests.Store;
 
 public sealed class StoredListTests
 {
-    /// <summary>A follower may take over its leader's state between a query and the measuring of its long answer.</summary>
+    private static readonly StoreRequest All = StoreRequest.Of(new StoreQuery.Ranges([new RangeQuery(KeyRange.All, RangeOptions.Default)]));
+
+    /// <summary>A follower may take over its leader's state while it sends a long answer.</summary>
     [Fact]
     public async Task A_state_from_a_snapshot_does_not_pass_what_is_left_of_a_compacted_revision_for_the_whole()
     {
@@ -25,8 +27,8 @@ public sealed class StoredListTests
         await cluster.StopNodeAsync(1);
         EmbeddedEngine restored = await cluster.StartNodeAsync(1);
 
-        Assert.Throws<RevisionCompactedException>(
-            () => StoredPage.Of(restored.Parts.Store.Service, new RangeQuery(KeyRange.All, new RangeOptions { Revision = asked }), new AnswerRoom(1 << 20)));
+        using AnswerScope scope = new(restored.Parts.Store.Service, new AnswerRoom(1 << 20));
+        Assert.Throws<NotReadyException>(StoredPage.Of(scope, new UnreadPage(new RangeQuery(KeyRange.All, new RangeOptions { Revision = asked }), Count: 1, Bytes: 0))!.ReadAll);
     }
 
     /// <summary>A native frame is made again for each piece that a slow client takes, and has to be the same each time.</summary>
@@ -34,27 +36,43 @@ public sealed class StoredListTests
     [InlineData(StateMachineKind.Paged)]
     [InlineData(StateMachineKind.Memory)]
     [InlineData(StateMachineKind.Faster)]
-    public async Task A_native_answer_that_is_under_way_outlasts_a_compaction(StateMachineKind kind)
+    public async Task An_answer_shows_the_state_of_its_query_whatever_is_compacted_before_it_is_sent(StateMachineKind kind)
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => options.Storage.StateMachine = kind);
         (IKeyValueClient store, StoreService service) = (cluster.Any.Client, cluster.Any.Parts.Store.Service);
         string[] values = [new('a', 100_000), new('b', 100_000), new('c', 100_000)];
         foreach (string value in values) await store.PutAsync(value[..1], value);
-        var query = new StoreQuery.Ranges([new RangeQuery(KeyRange.All, RangeOptions.Default)]);
         var room = new AnswerRoom(16 << 20);
-        var range = RereadableAnswer.Of(service, room, service.Read(Caller.Trusted, StoreRequest.Of(query)).Answer!, query);
-        var get = RereadableAnswer.Of(service, room, (await store.GetAsync("a"))!.Value);
-        Assert.True(range.TryOpen() && get.TryOpen());
+        (AnswerScope ofRange, AnswerScope ofGet) = (new(service, room), new(service, room));
+        StoredPage range = StoredPage.Of(ofRange, service.Read(Caller.Trusted, All, ofRange).Answer!.Pages[0].Unread)!;
+        StoredPage get = StoredPage.Of(ofGet, service.Read(Caller.Trusted, StoreRequest.Get("a"u8.ToArray()), ofGet).Answer!.Pages[0].Unread)!;
 
         await store.PutAsync("a", "new");
         await store.DeleteAsync("b");
         await store.CompactAsync(await store.PutAsync("ab", "new"));
         await store.PutAsync("later", "1");
 
-        Assert.Equal(values, range.Read().Pages[0].Entries.Select(entry => entry.ValueText));
-        Assert.Equal(values[0], get.Read().Pages[0].Entries[0].ValueText);
-        range.Release();
-        get.Release();
+        Assert.Equal(values, range.ReadAll().Select(entry => entry.ValueText));
+        Assert.Equal(values, range.ReadAll().Select(entry => entry.ValueText));
+        Assert.Equal(values[0], Assert.Single(get.ReadAll()).ValueText);
+        ofRange.Dispose();
+        ofGet.Dispose();
         Assert.False(service.Store!.Views.HasRevocable);
+    }
+
+    [Fact]
+    public async Task Answers_that_wait_for_their_clients_keep_no_more_than_they_can_borrow_and_later_ones_are_sent_from_the_store()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1);
+        await cluster.Any.Client.PutAsync("a", new string('a', 30_000));
+        (StoreService service, AnswerRoom room) = (cluster.Any.Parts.Store.Service, new(bytesMax: 400_000));
+        AnswerScope[] scopes = [.. Enumerable.Range(0, 5).Select(_ => new AnswerScope(service, room))];
+
+        RangeResult[] pages = [.. scopes.Select(scope => service.Read(Caller.Trusted, All, scope).Answer!.Pages[0])];
+
+        Assert.Equal([1, 1, 1, 0, 0], pages.Select(page => page.Entries.Count));
+        Assert.Equal(30_000, StoredPage.Of(scopes[4], pages[4].Unread)!.ReadAll()[0].Value.Length);
+        Array.ForEach(scopes, scope => scope.Dispose());
+        Assert.Equal((0, false), (room.Lender.Held, service.Store!.Views.HasRevocable));
     }
 }

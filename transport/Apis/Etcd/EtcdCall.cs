@@ -1,7 +1,10 @@
 using DEngine.Engine;
 using DEngine.Etcd.Rpc;
+using DEngine.Network.Answers;
 using DEngine.Protocol.Messages;
 using DEngine.Store;
+using Grpc.Core;
+using LongResponse = DEngine.Server.Http.LongResponse;
 
 namespace DEngine.Etcd;
 
@@ -34,6 +37,9 @@ internal readonly record struct EtcdCall(NodeParts Parts, IKeyValueClient Client
 
     /// <summary>For a "serializable" read.</summary>
     public ReadConsistency Serializable => LagsBehindAnswers ? Linearizable : ReadConsistency.Eventual;
+
+    /// <summary>Holds the call's entries, or the view that they are sent from, until the call ends.</summary>
+    public AnswerScope ScopeOf(ServerCallContext context) => LongResponse.ScopeOf(context.GetHttpContext(), Keys.Service, Node.Limits);
 
     /// <summary>The header of an answer, with the newest revision that this node knows of.</summary>
     public ResponseHeader Header() => Header(Math.Max(Keys.Revision, Node.AnsweredRevision));

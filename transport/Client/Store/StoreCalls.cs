@@ -24,34 +24,34 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
     private IStoreChannel Channel => channel;
 
     public Call<RangeResult> GetRangeAsync(KeyRange keys, RangeOptions? options, CancellationToken cancellationToken) =>
-        GetRangeAsync(keys, options, leavesLongUnread: false, cancellationToken);
+        GetRangeAsync(keys, options, memory: null, cancellationToken);
 
-    /// <remarks>See <see cref="StoreQuery.LeavesLongUnread"/>.</remarks>
-    public async Call<RangeResult> GetRangeAsync(KeyRange keys, RangeOptions? options, bool leavesLongUnread, CancellationToken cancellationToken)
+    /// <remarks>See <see cref="StoreQuery.Memory"/>.</remarks>
+    public async Call<RangeResult> GetRangeAsync(KeyRange keys, RangeOptions? options, IAnswerMemory? memory, CancellationToken cancellationToken)
     {
         options ??= RangeOptions.Default;
         ThrowIf(rules.MistakeOf(keys) ?? TxnRules.MistakeOf(options));
-        var query = new StoreQuery.Ranges([new RangeQuery(keys, options)]) { LeavesLongUnread = leavesLongUnread };
+        var query = new StoreQuery.Ranges([new RangeQuery(keys, options)]) { Memory = memory };
         return (await QueryAsync(query, options.Consistency, cancellationToken)).Pages[0];
     }
 
     public Call<TxnResult> CommitAsync(Txn transaction, ReadConsistency? consistency, CancellationToken cancellationToken) =>
-        CommitAsync(transaction, consistency, leavesLongUnread: false, cancellationToken);
+        CommitAsync(transaction, consistency, memory: null, cancellationToken);
 
-    /// <remarks>See <see cref="StoreQuery.LeavesLongUnread"/>.</remarks>
-    public async Call<TxnResult> CommitAsync(Txn transaction, ReadConsistency? consistency, bool leavesLongUnread, CancellationToken cancellationToken)
+    /// <remarks>See <see cref="StoreQuery.Memory"/>.</remarks>
+    public async Call<TxnResult> CommitAsync(Txn transaction, ReadConsistency? consistency, IAnswerMemory? memory, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(transaction);
         ThrowIf(rules.MistakeOf(transaction));
         CommandBuffer command = new StoreCommand.Transact(transaction).Encode();
         if (command.Length > rules.TransactionBytesMax)
             throw new InvalidRequestException($"The transaction has {command.Length} bytes; at most {rules.TransactionBytesMax} are allowed.", ErrorCodes.TooLarge);
-        if (transaction.IsReadOnly) return await EvaluateAsync(transaction, consistency, leavesLongUnread, cancellationToken);
+        if (transaction.IsReadOnly) return await EvaluateAsync(transaction, consistency, memory, cancellationToken);
 
         var outcome = new TxnOutcome(transaction, await ExecuteAsync(command, cancellationToken));
         try
         {
-            return outcome.ToResult(await ReadPagesAsync(outcome, [], leavesLongUnread, cancellationToken));
+            return outcome.ToResult(await ReadPagesAsync(outcome, [], memory, cancellationToken));
         }
         catch (Exception error) when (error is DEngineException or OperationCanceledException or ObjectDisposedException or IOException)
         {
@@ -92,8 +92,7 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
         if (!keys.End.IsEmpty && !keys.Contains(keys.Start.Span)) throw new InvalidRequestException("The range is empty, so the watch would stay silent: its end is not above its start.");
 
         // The watch outlives this call, and the caller's buffers need not.
-        KeyRange own = keys.IsSingleKey ? KeyRange.Key(keys.Start.ToArray()) : KeyRange.Between(keys.Start.ToArray(), keys.End.ToArray());
-        return channel.WatchAsync(new WatchRequest(own, options), cancellationToken);
+        return channel.WatchAsync(new WatchRequest(keys.Copy(), options), cancellationToken);
     }
 
     private static void ThrowIf(RequestMistake? mistake)
@@ -101,21 +100,21 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
         if (mistake is not null) throw mistake.ToException();
     }
 
-    private async Call<TxnResult> EvaluateAsync(Txn transaction, ReadConsistency? consistency, bool leavesLongUnread, CancellationToken cancellationToken)
+    private async Call<TxnResult> EvaluateAsync(Txn transaction, ReadConsistency? consistency, IAnswerMemory? memory, CancellationToken cancellationToken)
     {
-        StoreAnswer answer = await QueryAsync(new StoreQuery.Evaluate(transaction) { LeavesLongUnread = leavesLongUnread }, consistency, cancellationToken);
+        StoreAnswer answer = await QueryAsync(new StoreQuery.Evaluate(transaction) { Memory = memory }, consistency, cancellationToken);
         var outcome = new TxnOutcome(transaction, answer.Reply!);
-        return outcome.ToResult(await ReadPagesAsync(outcome, [.. answer.Pages], leavesLongUnread, cancellationToken));
+        return outcome.ToResult(await ReadPagesAsync(outcome, [.. answer.Pages], memory, cancellationToken));
     }
 
     /// <summary>Reads the pages that are missing. Each names its revision, so any node that has reached it gives the same, and needs no quorum for it.</summary>
-    private async Call<List<RangeResult>> ReadPagesAsync(TxnOutcome outcome, List<RangeResult> pages, bool leavesLongUnread, CancellationToken cancellationToken)
+    private async Call<List<RangeResult>> ReadPagesAsync(TxnOutcome outcome, List<RangeResult> pages, IAnswerMemory? memory, CancellationToken cancellationToken)
     {
         for (long bytes = 0; pages.Count < outcome.Reads.Count;)
         {
             if (bytes > StoreLimits.ResultBytesMax)
                 throw new InvalidRequestException($"The entries that the transaction reads exceed {StoreLimits.ResultBytesMax >> 20} MiB. Read them in several.", ErrorCodes.TooLarge);
-            var query = new StoreQuery.Ranges([.. outcome.Reads.Skip(pages.Count)]) { LeavesLongUnread = leavesLongUnread };
+            var query = new StoreQuery.Ranges([.. outcome.Reads.Skip(pages.Count)]) { Memory = memory };
             StoreAnswer answer = await QueryAsync(query, ReadConsistency.Eventual, cancellationToken);
             pages.AddRange(answer.Pages);
             if (pages.Count < outcome.Reads.Count) bytes += answer.Pages.Sum(static page => page.Entries.Sum(static entry => (long)entry.Key.Length + entry.Value.Length));

@@ -47,6 +47,9 @@ public readonly struct KeyRange
         ? key.SequenceEqual(Start.Span)
         : key.SequenceCompareTo(Start.Span) >= 0 && (End.IsEmpty || key.SequenceCompareTo(End.Span) < 0);
 
+    /// <summary>The same range on bytes of its own, for whatever outlives the caller's buffers.</summary>
+    internal KeyRange Copy() => new(Start.ToArray(), End.ToArray(), _isInterval);
+
     /// <summary>What is left of an interval behind one of its keys: the next page of a read.</summary>
     internal KeyRange Behind(ReadOnlyMemory<byte> key, bool descending) => descending ? Between(Start, key) : Between((byte[])[.. key.Span, 0], End);
 }

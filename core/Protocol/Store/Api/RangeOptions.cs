@@ -1,3 +1,4 @@
+using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 
 namespace DEngine;
@@ -30,7 +31,7 @@ public sealed record RangeOptions
     /// <summary>Leave the values out.</summary>
     public bool KeysOnly { get; init; }
 
-    /// <summary>Count all keys of the range too, whatever the limit and the filters. That costs a walk over the whole range.</summary>
+    /// <summary>Count all keys of the range too, whatever the limit and the filters.</summary>
     public bool WithCount { get; init; }
 
     /// <summary>Count the keys, and give no entries.</summary>
@@ -62,6 +63,6 @@ public sealed record RangeResult(IReadOnlyList<KeyValueEntry> Entries, bool More
     /// <summary>The revision of the store's last change when it was read.</summary>
     public long StoreRevision { get; init; }
 
-    /// <summary>The range has entries, and all were left in the store. Only a query that asks for that gets such a page.</summary>
-    internal bool IsUnread => More && Entries.Count == 0;
+    /// <summary>In place of <see cref="Entries"/>, if the query's <see cref="StoreQuery.Memory"/> has declined them.</summary>
+    internal UnreadPage? Unread { get; init; }
 }

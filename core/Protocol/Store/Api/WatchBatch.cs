@@ -33,7 +33,7 @@ public sealed record KeyWatchOptions
     /// <summary>Not on the wire.</summary>
     internal IWatchProbe? Probe { get; init; }
 
-    /// <summary>Its reader is inside the node, and sends long batches from history: see <see cref="WatchBatch.Unread"/>. Not on the wire.</summary>
+    /// <summary>Its reader is a face of the node, which can send batches from history: see <see cref="WatchBatch.Unread"/>. Not on the wire.</summary>
     internal bool LeavesLongUnread { get; init; }
 }
 
@@ -48,7 +48,7 @@ public sealed record WatchBatch(long Revision, IReadOnlyList<KeyEvent> Events)
     /// <summary>Changes of the revision, matching or not, that lie before the next batch; 0: the revision is complete.</summary>
     internal int Offset { get; init; }
 
-    /// <summary>In place of <see cref="Events"/>, if the watch asks for that and they are long. Of one revision either all batches have it, or none.</summary>
+    /// <summary>In place of <see cref="Events"/>, if the watch's <see cref="IAnswerMemory"/> has declined them. Of one revision either all batches have it, or none.</summary>
     internal UnreadEvents? Unread { get; init; }
 }
 

@@ -6,6 +6,9 @@ internal interface IWatchProbe
     /// <param name="wake">Makes the watch look at the newest state, and then call <see cref="OnCaughtUp"/>. Any thread.</param>
     void OnOpened(Action wake);
 
+    /// <summary>The batches up to this one have been read together, and follow each other without a wait. Called on the reader's task.</summary>
+    void OnRead(WatchBatch last);
+
     /// <summary>The reader has come back from every batch up to this revision. Called on its task.</summary>
     void OnCaughtUp(long revision);
 }

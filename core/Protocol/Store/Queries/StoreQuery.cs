@@ -14,8 +14,8 @@ internal sealed record RangeQuery(KeyRange Keys, RangeOptions Options)
 /// <summary>A question that any node with data answers from one published state, off its loop.</summary>
 internal abstract record StoreQuery
 {
-    /// <summary>Its caller is inside the node, and sends long pages from the store: see <see cref="RangeResult.IsUnread"/>. Not on the wire.</summary>
-    public bool LeavesLongUnread { get; init; }
+    /// <summary>Of a face of the node, which can send pages from the store; null: all entries are read. Not on the wire.</summary>
+    public IAnswerMemory? Memory { get; init; }
 
     /// <summary>The answer has the pages of the first ranges: at least one, and as many as fit into the bytes of one page.</summary>
     internal sealed record Ranges(IReadOnlyList<RangeQuery> Queries) : StoreQuery;
@@ -63,6 +63,9 @@ internal sealed record StoreAnswer(StoreStatus Status, long AppliedIndex, long S
 
     /// <summary>There are more leases, or more keys of the lease.</summary>
     public bool More { get; init; }
+
+    /// <inheritdoc cref="RangeResult.Unread"/>
+    public bool HasUnread => Pages.Any(static page => page.Unread is not null);
 
     /// <summary>As <see cref="StoreReply.Detail"/>.</summary>
     public long Detail => Status == StoreStatus.Compacted ? CompactRevision : AppliedIndex;

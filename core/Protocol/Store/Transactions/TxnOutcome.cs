@@ -69,9 +69,9 @@ internal sealed class TxnOutcome
             long number = NumberOf(step++);
             responses[i] = branch[i] switch
             {
-                PutOperation => new TxnResponse(TxnResponseKind.Put, entries) { Lease = number, More = read?.More == true, Query = query },
-                DeleteOperation => new TxnResponse(TxnResponseKind.Delete, entries) { Deleted = number, More = read?.More == true, Query = query },
-                GetOperation => new TxnResponse(TxnResponseKind.Get, entries) { Count = read?.Count, More = read?.More == true, Query = query },
+                PutOperation => new TxnResponse(TxnResponseKind.Put, entries) { Lease = number, More = read?.More == true, Unread = read?.Unread },
+                DeleteOperation => new TxnResponse(TxnResponseKind.Delete, entries) { Deleted = number, More = read?.More == true, Unread = read?.Unread },
+                GetOperation => new TxnResponse(TxnResponseKind.Get, entries) { Count = read?.Count, More = read?.More == true, Unread = read?.Unread },
                 _ => new TxnResponse(TxnResponseKind.Txn, entries) { Nested = ResultOf((Txn)branch[i], number == 1, pages, ref step, ref page) },
             };
         }

@@ -54,9 +54,6 @@ public sealed class TxnResponse(TxnResponseKind kind, IReadOnlyList<KeyValueEntr
     /// <summary>Of a nested transaction: its result.</summary>
     public TxnResult? Nested { get; init; }
 
-    /// <summary>What <see cref="Entries"/> were read by, for a caller that wants the next page; null: nothing was read.</summary>
-    internal RangeQuery? Query { get; init; }
-
-    /// <inheritdoc cref="RangeResult.IsUnread"/>
-    internal bool IsUnread => More && Entries.Count == 0;
+    /// <inheritdoc cref="RangeResult.Unread"/>
+    internal UnreadPage? Unread { get; init; }
 }

@@ -15,7 +15,7 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
         foreach (string key in new[] { "busy", "busy", "busy", "idle" }) await CreateAsync(stream, new() { Key = Utf8(key) });
         Task<long[]> writing = Task.WhenAll(Enumerable.Range(0, Puts).Select(_ => node.PutAsync("busy", "1")));
         List<WatchResponse> seen = [];
-        while (seen.Count(answer => answer.Events.Count > 0) < 3 * Puts)
+        while (seen.Sum(answer => answer.Events.Count) < 3 * Puts)
         {
             await stream.RequestStream.WriteAsync(new WatchRequest { ProgressRequest = new() });
             do seen.Add(await NextAsync(stream.ResponseStream));
@@ -28,6 +28,26 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
             long[] before = [.. seen.Take(at).SelectMany(answer => answer.Events).Select(change => change.Kv.ModRevision).Order()];
             Assert.Equal(revisions.Where(revision => revision <= progress.Header.Revision).Order().SelectMany(revision => Enumerable.Repeat(revision, 3)), before);
         }
+    }
+
+    [Fact]
+    public async Task A_watch_that_is_behind_gets_whole_revisions_together_under_the_header_of_the_last()
+    {
+        const int Revisions = 200;
+        RangeRequest keys = Prefix("joined/");
+        RequestOp[] puts = [.. "abc".Select(name => new RequestOp { RequestPut = new() { Key = Utf8($"joined/{name}"), Value = Utf8(new string('v', 2500)) } })];
+        List<long> revisions = [];
+        while (revisions.Count < Revisions) revisions.Add((await node.Keys.TxnAsync(new TxnRequest { Success = { puts } })).Header.Revision);
+        using WatchCall stream = node.OpenStream();
+        await CreateAsync(stream, new() { Key = keys.Key, RangeEnd = keys.RangeEnd, StartRevision = revisions[0] });
+
+        List<WatchResponse> seen = [];
+        while (seen.Sum(answer => answer.Events.Count) < Revisions * puts.Length) seen.Add(await NextAsync(stream.ResponseStream));
+
+        Assert.Equal(revisions.SelectMany(revision => puts.Select(_ => revision)), seen.SelectMany(answer => answer.Events).Select(change => change.Kv.ModRevision));
+        Assert.InRange(seen.Count, 2, Revisions / 2);
+        Assert.All(seen, answer =>
+            Assert.Equal((0, answer.Events[^1].Kv.ModRevision, true), (answer.Events.Count % puts.Length, answer.Header.Revision, answer.CalculateSize() <= 1 << 20)));
     }
 
     [Fact]

@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using System.Text.Json;
 using DEngine.Network.Answers;
 using DEngine.Network.Limits;
+using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Server.Http;
 
@@ -57,15 +58,12 @@ internal sealed class JsonAnswer(HttpContext context, bool wantsBase64, ByteBudg
             json.WriteStringValueSegment(piece, isFinalSegment: rest.IsEmpty);
     }
 
-    /// <summary>Changes the answer's share of the memory. False: there is no room.</summary>
-    public bool TryHold(long bytes) => memory.TryHold(ref _held, bytes);
-
     /// <summary>Takes a share of the memory, and opens the answer's object.</summary>
     /// <returns>False: the request is HEAD, and has its answer.</returns>
     /// <exception cref="ApiException">There is no room, and nothing was sent.</exception>
     public bool Begin(long bytes, bool opensObject = true)
     {
-        if (!TryHold(bytes))
+        if (!memory.TryHold(ref _held, bytes))
             throw new ApiException(ApiError.NoRoom);
         context.Response.ContentType = ApiResponse.Json;
         if (HttpMethods.IsHead(context.Request.Method))
@@ -96,18 +94,14 @@ internal sealed class JsonAnswer(HttpContext context, bool wantsBase64, ByteBudg
         _body.Advance(text.Length);
     }
 
-    public async ValueTask WriteEntriesAsync(string name, IReadOnlyList<KeyValueEntry> entries, bool withValues = true)
+    /// <summary>Writes a page, which has entries or is unread.</summary>
+    public async ValueTask WriteEntriesAsync(string name, IReadOnlyList<KeyValueEntry> entries, UnreadPage? unread, AnswerScope scope, bool withValues)
     {
         Json.WriteStartArray(name);
         foreach (KeyValueEntry entry in entries)
             await WriteEntryAsync(entry, withValues).ConfigureAwait(false);
-        Json.WriteEndArray();
-    }
-
-    public async ValueTask WriteEntriesAsync(string name, StoredPage page, AnswerRoom room, bool withValues = true)
-    {
-        Json.WriteStartArray(name);
-        await WriteItemsAsync(page, room, new EntryJson(wantsBase64) { WithValues = withValues }).ConfigureAwait(false);
+        if (StoredPage.Of(scope, unread) is { } stored)
+            await WriteItemsAsync(stored, scope.Room, new EntryJson(wantsBase64) { WithValues = withValues }).ConfigureAwait(false);
         Json.WriteEndArray();
     }
 
@@ -117,7 +111,7 @@ internal sealed class JsonAnswer(HttpContext context, bool wantsBase64, ByteBudg
         Json.Flush();
         try
         {
-            await LongResponse.OutputOf(context, room, cancellationToken).WriteAsync(page.List, page.Part, format ?? new EntryJson(wantsBase64)).ConfigureAwait(false);
+            await LongResponse.OutputOf(context, room, cancellationToken).WriteAsync(page.List, page.Count, format ?? new EntryJson(wantsBase64)).ConfigureAwait(false);
         }
         catch when (!context.Response.HasStarted && _body.UnflushedBytes > 0)
         {

@@ -1,4 +1,5 @@
 using DEngine.Network.Answers;
+using DEngine.Network.Service;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
@@ -16,12 +17,11 @@ internal static class LongResponse
         return new AnswerOutput(context.Response.BodyWriter, room, cancellationToken);
     }
 
-    /// <summary>Closes the view of a list when the request ends, in case the response fails before it comes to that list.</summary>
-    public static void ReleaseAtEnd(HttpContext context, StoredList list) => context.Response.OnCompleted(
-        static unsent =>
-        {
-            ((StoredList)unsent).Release();
-            return Task.CompletedTask;
-        },
-        list);
+    /// <summary>A scope that ends with the request.</summary>
+    public static AnswerScope ScopeOf(HttpContext context, StoreService service, RequestLimits limits)
+    {
+        AnswerScope scope = new(service, limits.Room);
+        context.Response.RegisterForDispose(scope);
+        return scope;
+    }
 }

@@ -7,59 +7,21 @@ namespace DEngine.Server.Http;
 
 /// <summary>The answer of <c>/txn</c>. It walks the transaction beside its result, to know which operations asked for entries.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The answer lives during one call, which disposes of it.")]
-internal sealed class TxnResponseWriter(TxnResult outcome, RequestLimits limits)
+internal sealed class TxnResponseWriter(TxnResult outcome, AnswerScope scope, RequestLimits limits)
 {
-    private Dictionary<TxnResponse, StoredPage>? _stored;
-    private bool _hasValues = !outcome.AreValuesUnavailable;
+    private readonly bool _hasValues = !outcome.AreValuesUnavailable;
     private JsonAnswer _answer = null!;
 
     private Utf8JsonWriter Json => _answer.Json;
 
-    /// <summary>Finds the pages that the store has left unread. False: the entries are unavailable.</summary>
-    public bool TryMeasure(NodeHandle node)
-    {
-        try
-        {
-            if (_hasValues)
-                Measure(outcome, node);
-        }
-        catch (Exception error) when (error is DEngineException or ApiException or IOException)
-        {
-            _hasValues = false;
-        }
-
-        return _hasValues;
-    }
-
-    /// <exception cref="ApiException">There is no room for the entries of a transaction that only reads.</exception>
     public async Task WriteAsync(HttpContext context, TxnRequest request)
     {
         using JsonAnswer answer = _answer = new(context, request.WantsBase64, limits.Memory, context.RequestAborted);
-        foreach (StoredPage page in _stored?.Values.AsEnumerable() ?? []) LongResponse.ReleaseAtEnd(context, page.List);
-        long bytes = _hasValues ? BytesOf(outcome) : 0;
-
-        // A refusal says that nothing was done. A transaction that may have written gets its answer without the entries.
-        _hasValues = _hasValues && (request.Transaction.IsReadOnly || answer.TryHold(bytes));
-        _ = answer.Begin(_hasValues ? bytes : 0);
+        _ = answer.Begin(bytes: 0);
         if (!_hasValues)
             Json.WriteBoolean("values_unavailable"u8, true);
         await WriteResultAsync(request.Transaction, outcome).ConfigureAwait(false);
         await answer.EndAsync().ConfigureAwait(false);
-    }
-
-    private static long BytesOf(TxnResult result) =>
-        result.Responses.Sum(static response => response.Nested is { } nested ? BytesOf(nested) : response.Entries.Sum(JsonAnswer.BytesOf));
-
-    private void Measure(TxnResult result, NodeHandle node)
-    {
-        for (int i = 0; i < result.Responses.Count; i++)
-        {
-            TxnResponse response = result.Responses[i];
-            if (response.Nested is { } nested)
-                Measure(nested, node);
-            else if (response.IsUnread)
-                (_stored ??= [])[response] = StoredPage.Of(node.Require().Store.Service, response.Query!, limits.Room);
-        }
     }
 
     private async ValueTask WriteResultAsync(Txn transaction, TxnResult result)
@@ -91,7 +53,7 @@ internal sealed class TxnResponseWriter(TxnResult outcome, RequestLimits limits)
         Json.WriteStartObject("put"u8);
         if (response.Lease != 0)
             LeaseFields.WriteId(Json, "lease"u8, response.Lease);
-        if (_hasValues && _stored?.GetValueOrDefault(response) is { } stored)
+        if (StoredPage.Of(scope, response.Unread) is { } stored)
         {
             // The writer would put no comma behind it, and it is the last of its object.
             Json.WritePropertyName("previous"u8);
@@ -138,12 +100,8 @@ internal sealed class TxnResponseWriter(TxnResult outcome, RequestLimits limits)
             return;
         }
 
-        StoredPage? stored = _stored?.GetValueOrDefault(response);
-        if (stored is null)
-            await _answer.WriteEntriesAsync(name, response.Entries, withValues).ConfigureAwait(false);
-        else
-            await _answer.WriteEntriesAsync(name, stored, limits.Room, withValues).ConfigureAwait(false);
-        if (stored?.Part.More ?? response.More)
+        await _answer.WriteEntriesAsync(name, response.Entries, response.Unread, scope, withValues).ConfigureAwait(false);
+        if (response.More)
             Json.WriteBoolean("more"u8, true);
     }
 }

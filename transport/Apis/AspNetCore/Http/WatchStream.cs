@@ -73,12 +73,13 @@ internal sealed class WatchStream(
 
     private async ValueTask WriteAsync(WatchBatch batch)
     {
-        // Before the view is opened, which a cancellation here would leave open.
         bool hasTime = WithTimes && !_isInsideEvent && (batch.Unread is not null || batch.Events.Count > 0);
         RevisionTime? time = hasTime ? await client.GetTimeOfAsync(batch.Revision, cancellationToken).ConfigureAwait(false) : null;
 
         // Before anything is written, so that a compaction is told as an error between two events.
-        StoredPage? stored = batch.Unread is { } unread ? StoredPage.Of(new EventList(service, batch.Revision, unread)) : null;
+        using AnswerScope? scope = batch.Unread is null ? null : new(service, limits.Room);
+        StoredPage? stored = scope is null ? null : new(new EventList(scope, batch.Revision, batch.Unread!), batch.Unread!.Count);
+        _ = stored?.List.Measure(static _ => 0, countMax: 1);
         if (!_isInsideEvent)
         {
             _isInsideEvent = true;

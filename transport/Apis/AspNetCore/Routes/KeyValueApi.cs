@@ -60,20 +60,10 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
         ReadConsistency? consistency = Consistency(new QueryText(context.Request.QueryString.Value, "consistency"));
         TxnRequest request = await RequestReader.ReadTxnAsync(context, limits).ConfigureAwait(false);
         RequestNotes.Of(context)?.Key = StoreMethods.KeyOf(request.Transaction);
-        for (int attempt = 0; attempt < CurrentRead.AttemptsMax; attempt++)
-        {
-            TxnResult result = await StoreCalls.Of(client).CommitAsync(request.Transaction, consistency, leavesLongUnread: true, context.RequestAborted).ConfigureAwait(false);
-            TxnResponseWriter writer = new(result, limits);
-
-            // A transaction that only reads is begun again if a compaction comes before its pages are measured.
-            if (!writer.TryMeasure(node) && request.Transaction.IsReadOnly)
-                continue;
-            node.TellStanding(context);
-            await writer.WriteAsync(context, request).ConfigureAwait(false);
-            return;
-        }
-
-        throw CurrentRead.Overtaken();
+        AnswerScope scope = LongResponse.ScopeOf(context, Service, limits);
+        TxnResult result = await StoreCalls.Of(client).CommitAsync(request.Transaction, consistency, scope, context.RequestAborted).ConfigureAwait(false);
+        node.TellStanding(context);
+        await new TxnResponseWriter(result, scope, limits).WriteAsync(context, request).ConfigureAwait(false);
     }
 
     public async Task CompactAsync(HttpContext context, IKeyValueClient client)
@@ -104,34 +94,12 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
         RequestNotes.Of(context)?.Key = key;
         RequestReader.JudgeKey(key.Length, limits);
         bool wantsBase64 = query.IsBase64() ?? false;
-        if (query.FindNumber("revision") is { } revision)
-        {
-            await GetAtAsync(context, client, key, new RangeOptions { Revision = revision, Consistency = Consistency(query) }, wantsBase64).ConfigureAwait(false);
-            return;
-        }
-
-        for (int attempt = 0; attempt < CurrentRead.AttemptsMax; attempt++)
-        {
-            KeyValueEntry? found = await ((EngineClient)client).GetShortAsync(key, Consistency(query), context.RequestAborted).ConfigureAwait(false);
-
-            // Without history, the value could not be found again after a put.
-            if (found is { Key.IsEmpty: true } && !Service.HasHistory)
-                found = await client.GetAsync(key, Consistency(query), context.RequestAborted).ConfigureAwait(false);
-            StoredPage? stored;
-            try
-            {
-                stored = found is { Key.IsEmpty: true } unread ? StoredPage.Of(Service, key, unread.Revision) : null;
-            }
-            catch (RevisionCompactedException)
-            {
-                continue;
-            }
-
-            await WriteEntryAsync(context, found, stored, wantsBase64).ConfigureAwait(false);
-            return;
-        }
-
-        throw CurrentRead.Overtaken();
+        AnswerScope scope = LongResponse.ScopeOf(context, Service, limits);
+        (KeyValueEntry? found, UnreadPage? unread) = await ReadKeyAsync(client, key, query, scope, context.RequestAborted).ConfigureAwait(false);
+        node.TellStanding(context);
+        await (StoredPage.Of(scope, unread) is { } stored ? EntriesResponse.WriteAsync(context, stored, wantsBase64, limits)
+            : found is { } entry ? EntriesResponse.WriteAsync(context, entry, wantsBase64, limits)
+            : throw new ApiException(ApiError.KeyNotFound())).ConfigureAwait(false);
     }
 
     public async Task ScanAsync(HttpContext context, IKeyValueClient client)
@@ -140,13 +108,11 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
         RequestNotes.Of(context)?.Key = query.FindKeys()?.Start ?? default;
         RangeOptions options = query.RangeOptionsOr(ScanLimitDefault) with { Consistency = Consistency(query) };
 
-        // Where memory is short, a page that has to be held in it is.
-        if (!limits.Memory.HasRoomFor(limits.BodyBytesMax) && !Service.HasHistory)
-            options = options with { Limit = 1 };
         bool wantsBase64 = query.IsBase64() ?? false;
-        (RangeResult page, StoredPage? stored) = await ReadPageAsync(client, query, options, context.RequestAborted).ConfigureAwait(false);
+        AnswerScope scope = LongResponse.ScopeOf(context, Service, limits);
+        RangeResult page = await ReadPageAsync(client, query, options, scope, context.RequestAborted).ConfigureAwait(false);
         node.TellStanding(context);
-        await EntriesResponse.WriteAsync(context, page, stored, withValues: !options.KeysOnly, wantsBase64, limits).ConfigureAwait(false);
+        await EntriesResponse.WriteAsync(context, page, scope, withValues: !options.KeysOnly, wantsBase64, limits).ConfigureAwait(false);
     }
 
     /// <summary>What is left of a range behind the last key of the page before.</summary>
@@ -165,7 +131,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
             json.WriteNumber("revision"u8, result.Revision);
         });
 
-    private Task<(RangeResult Page, StoredPage? Stored)> ReadPageAsync(IKeyValueClient client, QueryText query, RangeOptions options, CancellationToken cancellationToken)
+    private static ValueTask<RangeResult> ReadPageAsync(IKeyValueClient client, QueryText query, RangeOptions options, AnswerScope scope, CancellationToken cancellationToken)
     {
         byte[] after = query.Find("after") ?? [];
         KeyRange keys = query.FindKeys() ?? KeyRange.All;
@@ -173,30 +139,23 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
 
         // A range counts the bytes of its page otherwise, and a plain scan keeps the pages that it has always had.
         bool isScan = query.Names.All(static name => name is "prefix" or "limit" or "after" or "consistency" or "encoding");
-        return options.Revision > 0 ? ReadAsync() : CurrentRead.RunAsync(ReadAsync);
+        return isScan
+            ? ((EngineClient)client).ScanAsync(keys.Start, after, options.Limit, scope, options.Consistency, cancellationToken)
+            : StoreCalls.Of(client).GetRangeAsync(rest, options, scope, cancellationToken);
+    }
 
-        async Task<(RangeResult, StoredPage?)> ReadAsync()
+    private async ValueTask<(KeyValueEntry? Found, UnreadPage? Unread)> ReadKeyAsync(
+        IKeyValueClient client, byte[] key, QueryText query, AnswerScope scope, CancellationToken cancellationToken)
+    {
+        if (query.FindNumber("revision") is not { } revision)
         {
-            RangeResult page = isScan
-                ? await ((EngineClient)client).ScanShortAsync(keys.Start, after, options.Limit, options.Consistency, cancellationToken).ConfigureAwait(false)
-                : await StoreCalls.Of(client).GetRangeAsync(rest, options, leavesLongUnread: true, cancellationToken).ConfigureAwait(false);
-            return (page, page.IsUnread ? StoredPage.Of(Service, new RangeQuery(rest, options with { Revision = page.Revision }), limits.Room, isScan) : null);
+            ReadResult read = await ((EngineClient)client).GetAsync(key, scope, Consistency(query), cancellationToken).ConfigureAwait(false);
+            return (read.Entry, read.Answer?.Pages[0].Unread);
         }
-    }
 
-    private async Task GetAtAsync(HttpContext context, IKeyValueClient client, byte[] key, RangeOptions options, bool wantsBase64)
-    {
-        RangeResult page = await StoreCalls.Of(client).GetRangeAsync(key, options, leavesLongUnread: true, context.RequestAborted).ConfigureAwait(false);
-        StoredPage? stored = page.IsUnread ? StoredPage.Of(Service, key, page.Revision) : null;
-        await WriteEntryAsync(context, page.Entries is [var entry] ? entry : null, stored, wantsBase64).ConfigureAwait(false);
-    }
-
-    private Task WriteEntryAsync(HttpContext context, KeyValueEntry? found, StoredPage? stored, bool wantsBase64)
-    {
-        node.TellStanding(context);
-        return stored is not null ? EntriesResponse.WriteAsync(context, stored, wantsBase64, limits)
-            : found is { } entry ? EntriesResponse.WriteAsync(context, entry, wantsBase64, limits.Memory)
-            : throw new ApiException(ApiError.KeyNotFound());
+        RangeOptions options = new() { Revision = revision, Consistency = Consistency(query) };
+        RangeResult page = await StoreCalls.Of(client).GetRangeAsync(key, options, scope, cancellationToken).ConfigureAwait(false);
+        return (page.Entries is [var entry] ? entry : null, page.Unread);
     }
 
     /// <summary>Null: as configured.</summary>

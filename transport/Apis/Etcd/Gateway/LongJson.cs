@@ -69,7 +69,7 @@ internal sealed class LongJson
         foreach ((int position, LongAnswer.StoredField stored) in _gaps)
         {
             output.Write(_text.WrittenSpan[written..position]);
-            await output.WriteAsync(stored.List, stored.Part, new Format(stored.Item, isExact)).ConfigureAwait(false);
+            await output.WriteAsync(stored.List, stored.Part.Count, new Format(stored.Item, isExact)).ConfigureAwait(false);
             written = position;
         }
 

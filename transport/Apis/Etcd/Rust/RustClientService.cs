@@ -2,13 +2,11 @@ using DEngine.Engine;
 using DEngine.Etcd.Rpc.Rust;
 using DEngine.Etcd.Serving;
 using DEngine.Network.Answers;
-using DEngine.Network.Limits;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 using Google.Protobuf;
 using Grpc.Core;
 using EventKind = DEngine.Etcd.Rpc.Rust.WatchResponse.Types.Kind;
-using LongResponse = DEngine.Server.Http.LongResponse;
 using Policy = DEngine.Etcd.Rpc.Rust.ClientReadRequest.Types.Policy;
 using WatchRequest = DEngine.Etcd.Rpc.Rust.WatchRequest;
 
@@ -17,6 +15,8 @@ namespace DEngine.Etcd.Rust;
 /// <summary>The client service of the Rust library d-engine. Every node serves it, so no answer sends a client to the leader.</summary>
 internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftClientServiceBase
 {
+    private static readonly RangeOptions Counting = new() { CountOnly = true };
+
     /// <summary>Hands the methods of both of d-engine's services to a binder.</summary>
     public static void Bind(ServiceBinderBase binder, EtcdNode node)
     {
@@ -28,10 +28,18 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
         new ClientResponse { WriteResult = new() { Succeeded = await WriteAsync(node.Enter(context), request.Command, context.CancellationToken).ConfigureAwait(false) } });
 
     /// <summary>All keys are read at one revision. Those that do not exist are left out.</summary>
-    public override Task<ClientResponse> HandleClientRead(ClientReadRequest request, ServerCallContext context) =>
-        AnswerAsync(() => CurrentRead.RunAsync(() => ReadAsync(request, context)));
+    public override Task<ClientResponse> HandleClientRead(ClientReadRequest request, ServerCallContext context) => AnswerAsync(() => ReadAsync(request, context));
 
-    public override Task<ScanResponse> HandleClientScan(ScanRequest request, ServerCallContext context) => CurrentRead.RunAsync(() => ScanAsync(request, context));
+    public override async Task<ScanResponse> HandleClientScan(ScanRequest request, ServerCallContext context)
+    {
+        EtcdCall call = node.Enter(context, insistsOnConsistency: false);
+        (AnswerScope scope, RangeOptions options) = (call.ScopeOf(context), new() { Limit = StoreLimits.PageEntriesMax });
+        RangeResult page = await call.Store.GetRangeAsync(KeyRange.Prefix(request.Prefix.Memory), options, scope, context.CancellationToken).ConfigureAwait(false);
+        ScanResponse response = new() { Revision = (ulong)page.Revision };
+        if (page.Unread is { } unread) SendFromStore(response, ScanResponse.EntriesFieldNumber, new RangeList(scope, unread.Query), context);
+        else response.Entries.AddRange(page.Entries.Select(ItemMessage.PairOf));
+        return response;
+    }
 
     public override async Task Watch(WatchRequest request, IServerStreamWriter<WatchResponse> responseStream, ServerCallContext context)
     {
@@ -48,8 +56,7 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
                 if (revision is null)
                     await context.WriteResponseHeadersAsync([]).ConfigureAwait(false);
                 else if (batch.Unread is { } unread)
-                    await LongProto.WriteEachAsync(new EventList(call.Keys.Service, batch.Revision, unread), ItemMessage.RustEvent, node.Limits.Room, context.GetHttpContext(), ending.Token)
-                        .ConfigureAwait(false);
+                    await SendFromStoreAsync(call, batch.Revision, unread, context, ending.Token).ConfigureAwait(false);
                 else if (batch.Events.Count == 0)
                     await responseStream.WriteAsync(new() { EventType = EventKind.Progress, Revision = (ulong)batch.Revision }, ending.Token).ConfigureAwait(false);
                 foreach (KeyEvent change in batch.Events) await responseStream.WriteAsync(ItemMessage.RustEventOf(change), ending.Token).ConfigureAwait(false);
@@ -139,49 +146,34 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
         _ => throw new InvalidRequestException($"There is no consistency policy {request.ConsistencyPolicy}; there are 0, 1 and 2."),
     };
 
-    /// <summary>Each chunk of keys is asked for, which checks the caller's rights. Once the entries are long, all are sent from the store.</summary>
     private async Task<ClientResponse> ReadAsync(ClientReadRequest request, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context, insistsOnConsistency: false);
-        ReadConsistency? consistency = ConsistencyOf(request);
-        ClientResponse response = new() { ReadData = new() };
-        (RangeOptions options, bool isLong) = (new(), false);
+        (AnswerScope scope, ReadConsistency? consistency) = (call.ScopeOf(context), ConsistencyOf(request));
+        KeyList? pairs = null;
+
+        // A first query confirms the state, before the view is opened. The keys are asked for afterwards, which checks the caller's rights (A1).
         foreach (List<ReadOnlyMemory<byte>> keys in request.KeysInChunks(StoreLimits.OperationsMax))
         {
-            isLong |= options.Revision > 0 && response.CalculateSize() > ByteBudget.FreeBytes;
-            Txn reads = Txn.Do(keys.Select(key => Txn.Get(key, options)));
-            TxnResult result = await call.Store.CommitAsync(reads, consistency, leavesLongUnread: true, context.CancellationToken).ConfigureAwait(false);
-            options = options with { Revision = options.Revision > 0 ? options.Revision : result.Revision };
-            isLong |= result.Responses.Any(static read => read.IsUnread);
-            if (isLong) continue;
-            KeyValueEntry[] entries = [.. result.Responses.SelectMany(static read => read.Entries)];
-            AnswerMemory.Hold(node, context, entries);
-            response.ReadData.Results.AddRange(entries.Select(ItemMessage.PairOf));
+            if (pairs is null) _ = await call.Store.CommitAsync(Txn.Do(), consistency, context.CancellationToken).ConfigureAwait(false);
+            pairs ??= KeyList.OfNewest(scope, request.KeysFrom);
+            _ = await call.Store.CommitAsync(Txn.Do(keys.Select(static key => Txn.Get(key, Counting))), ReadConsistency.Eventual, context.CancellationToken).ConfigureAwait(false);
         }
 
-        if (!isLong) return response;
-        response.ReadData.Results.Clear();
-        SendFromStore(response.ReadData, ClientResponse.Types.Read.ResultsFieldNumber, new KeyList(call.Keys.Service, options.Revision, request.KeysFrom), context);
+        ClientResponse response = new() { ReadData = new() };
+        if (pairs is not null) SendFromStore(response.ReadData, ClientResponse.Types.Read.ResultsFieldNumber, pairs, context);
         return response;
     }
 
-    private async Task<ScanResponse> ScanAsync(ScanRequest request, ServerCallContext context)
+    private async Task SendFromStoreAsync(EtcdCall call, long revision, UnreadEvents events, ServerCallContext context, CancellationToken cancellationToken)
     {
-        EtcdCall call = node.Enter(context, insistsOnConsistency: false);
-        KeyRange keys = KeyRange.Prefix(request.Prefix.Memory);
-        RangeOptions options = new() { Limit = StoreLimits.PageEntriesMax };
-        RangeResult page = await call.Store.GetRangeAsync(keys, options, leavesLongUnread: true, context.CancellationToken).ConfigureAwait(false);
-        AnswerMemory.Hold(node, context, page.Entries);
-        ScanResponse response = new() { Revision = (ulong)page.Revision };
-        if (page.More) SendFromStore(response, ScanResponse.EntriesFieldNumber, new RangeList(call.Keys.Service, new(keys, options with { Revision = page.Revision })), context);
-        else response.Entries.AddRange(page.Entries.Select(ItemMessage.PairOf));
-        return response;
+        using AnswerScope scope = new(call.Keys.Service, node.Limits.Room);
+        await LongProto.WriteEachAsync(new EventList(scope, revision, events), ItemMessage.RustEvent, scope.Room, context.GetHttpContext(), cancellationToken).ConfigureAwait(false);
     }
 
     private void SendFromStore(IMessage owner, int field, StoredList pairs, ServerCallContext context)
     {
         LongAnswer answer = new(node.Limits.Room);
-        LongResponse.ReleaseAtEnd(context.GetHttpContext(), pairs);
         _ = answer.Add(owner, field, ItemMessage.Pair, pairs);
         answer.BelongTo(context, isWrite: false);
     }

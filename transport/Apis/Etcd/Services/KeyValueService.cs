@@ -6,7 +6,6 @@ using DEngine.Network.Answers;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 using Grpc.Core;
-using LongResponse = DEngine.Server.Http.LongResponse;
 
 namespace DEngine.Etcd.Services;
 
@@ -19,11 +18,17 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
     private static readonly FrozenDictionary<ReadConsistency, RangeOptions> PlainGets =
         Enum.GetValues<ReadConsistency>().ToFrozenDictionary(consistency => consistency, consistency => new RangeOptions { Consistency = consistency });
 
-    public override Task<RangeResponse> Range(RangeRequest request, ServerCallContext context)
+    /// <summary>Even the get of one key is a query, which gives the entry and the header's revision from one state.</summary>
+    public override async Task<RangeResponse> Range(RangeRequest request, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context);
         ReadConsistency consistency = request.Serializable ? call.Serializable : call.Linearizable;
-        return Requests.IsPlainGet(request) ? GetAsync(call, request, consistency, context) : RangeAsync(call, request, consistency, context);
+        RangeQuery query = Requests.IsPlainGet(request) ? new(request.Key.Memory, PlainGets[consistency]) : Requests.QueryOf(request, consistency);
+        AnswerScope scope = call.ScopeOf(context);
+        RangeResult page = await ReadPageAsync(call, query, scope, context).ConfigureAwait(false);
+        RangeResponse response = new Answers(scope, context).Range(request, page);
+        response.Header = call.Header(Math.Max(page.StoreRevision, query.Options.Revision));
+        return response;
     }
 
     /// <summary>Messages with entries of one revision. Only the last has the header, the count and "more".</summary>
@@ -32,9 +37,10 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         EtcdCall call = node.Enter(context);
         RangeQuery query = Requests.QueryOf(request, request.Serializable ? call.Serializable : call.Linearizable);
         if (query.Options.OrderBy != RangeOrder.Key) throw EtcdErrors.Own(StatusCode.Unimplemented, "a stream of a range goes in the order of keys; Range sorts");
-        RangeResult page = await ReadPageAsync(call, query, context).ConfigureAwait(false);
+        AnswerScope scope = call.ScopeOf(context);
+        RangeResult page = await ReadPageAsync(call, query, scope, context).ConfigureAwait(false);
         ResponseHeader header = call.Header(Math.Max(page.StoreRevision, query.Options.Revision));
-        if (!Answers.IsCut(page.Entries, page.More, request))
+        if (page.Unread is not { } unread)
         {
             RangeResponse only = Answers.RangeOf(page.Entries, page.More, page.Count);
             only.Header = header;
@@ -42,8 +48,7 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
             return;
         }
 
-        RangeList list = RangeList.Of(call.Keys.Service, query with { Options = query.Options with { Revision = page.Revision } }, node.Limits.Room, context.CancellationToken);
-        LongResponse.ReleaseAtEnd(context.GetHttpContext(), list);
+        RangeList list = RangeList.Of(scope, unread.Query, context.CancellationToken);
         ListPart whole = list.Measure(static _ => 0, Requests.LimitOf(request));
         for (long left = whole.Count; ;)
         {
@@ -95,10 +100,7 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
 
         // A transaction of conditions alone is linearizable, for it has no way to ask for that.
         bool isSerializable = ranges.Length > 0 && Array.TrueForAll(ranges, static range => range.Serializable);
-        return await (Array.Exists(ranges, static range => range.Revision > 0) ? RunAsync() : CurrentRead.RunAsync(RunAsync)).ConfigureAwait(false);
-
-        // A write that is done never fails as compacted, so it is not repeated.
-        Task<Rpc.TxnResponse> RunAsync() => CommitAsync(call, request, isSerializable ? call.Serializable : call.Linearizable, context);
+        return await CommitAsync(call, request, isSerializable ? call.Serializable : call.Linearizable, context).ConfigureAwait(false);
     }
 
     /// <summary>Nothing is left to wait for when the store has answered, so "physical" changes nothing.</summary>
@@ -117,54 +119,21 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         if (revision > await call.Store.GetRevisionAsync(call.Linearizable, context.CancellationToken).ConfigureAwait(false)) throw EtcdErrors.FutureRevision();
     }
 
-    /// <summary>The commonest read needs no options and no further pages. It is still a query, which gives the entry and the header's revision from one state.</summary>
-    private static async Task<RangeResponse> GetAsync(EtcdCall call, RangeRequest request, ReadConsistency consistency, ServerCallContext context)
+    private static async ValueTask<RangeResult> ReadPageAsync(EtcdCall call, RangeQuery query, AnswerScope scope, ServerCallContext context)
     {
-        RangeResult page = await call.Store.GetRangeAsync(request.Key.Memory, PlainGets[consistency], leavesLongUnread: true, context.CancellationToken).ConfigureAwait(false);
-        try
-        {
-            RangeResponse response = page.IsUnread
-                ? new Answers(call, context).Range(request, new RangeQuery(request.Key.Memory, PlainGets[consistency]), page)
-                : Answers.RangeOf(page.Entries, more: false, count: null);
-            AnswerMemory.Hold(call.Node, context, page.Entries);
-            response.Header = call.Header(page.StoreRevision);
-            return response;
-        }
-        catch (RevisionCompactedException)
-        {
-            return await RangeAsync(call, request, consistency, context).ConfigureAwait(false);
-        }
-    }
-
-    private static Task<RangeResponse> RangeAsync(EtcdCall call, RangeRequest request, ReadConsistency consistency, ServerCallContext context)
-    {
-        RangeQuery query = Requests.QueryOf(request, consistency);
-        return query.Options.Revision > 0 ? ReadAsync() : CurrentRead.RunAsync(ReadAsync);
-
-        async Task<RangeResponse> ReadAsync()
-        {
-            RangeResult page = await ReadPageAsync(call, query, context).ConfigureAwait(false);
-            RangeResponse response = new Answers(call, context).Range(request, query, page);
-            response.Header = call.Header(Math.Max(page.StoreRevision, query.Options.Revision));
-            return response;
-        }
-    }
-
-    private static async ValueTask<RangeResult> ReadPageAsync(EtcdCall call, RangeQuery query, ServerCallContext context)
-    {
-        RangeResult page = await call.Store.GetRangeAsync(query.Keys, query.Options, leavesLongUnread: true, context.CancellationToken).ConfigureAwait(false);
+        RangeResult page = await call.Store.GetRangeAsync(query.Keys, query.Options, scope, context.CancellationToken).ConfigureAwait(false);
         if (query.Options.Revision > page.StoreRevision) await ThrowIfFutureAsync(call, query.Options.Revision, context).ConfigureAwait(false);
-        AnswerMemory.Hold(call.Node, context, page.Entries);
         return page;
     }
 
     private static async Task<Rpc.TxnResponse> CommitAsync(EtcdCall call, TxnRequest request, ReadConsistency? consistency, ServerCallContext context)
     {
         Txn transaction = Requests.TxnOf(request);
+        AnswerScope scope = call.ScopeOf(context);
         TxnResult result;
         try
         {
-            result = await call.Store.CommitAsync(transaction, consistency, leavesLongUnread: true, context.CancellationToken).ConfigureAwait(false);
+            result = await call.Store.CommitAsync(transaction, consistency, scope, context.CancellationToken).ConfigureAwait(false);
         }
         catch (InvalidRequestException) when (call.Store.Rules.MistakeOf(transaction) is { } mistake)
         {
@@ -180,7 +149,7 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         if (result.AreValuesUnavailable) throw EtcdErrors.TimedOut();
         try
         {
-            Rpc.TxnResponse response = new Answers(call, context).Txn(request, result, isWrite: !transaction.IsReadOnly);
+            Rpc.TxnResponse response = new Answers(scope, context).Txn(request, result, isWrite: !transaction.IsReadOnly);
             response.Header = call.WriteHeader(result.StoreRevision);
             return response;
         }

@@ -15,7 +15,7 @@ internal sealed class WatchService(EtcdNode node) : Watch.WatchBase
         EtcdCall call = node.Enter(context, mayWatch: true);
         try
         {
-            using WatchSession session = new(node, call, responseStream, context);
+            await using WatchSession session = new(node, call, responseStream, context);
             await session.RunAsync(requestStream).ConfigureAwait(false);
         }
         catch (DEngineException error) when (PassingErrors.OfRead(error) && !node.Stopping.IsCancellationRequested)

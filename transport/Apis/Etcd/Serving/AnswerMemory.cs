@@ -5,8 +5,8 @@ using Grpc.Core;
 namespace DEngine.Etcd.Serving;
 
 /// <summary>
-/// The room of one answer that is gathered whole, from when it is read until the client has taken it. Keys and events take none: they are a
-/// <see cref="LongAnswer"/>. Once it has taken room, it is a feature of its request.
+/// The room of one answer that is gathered whole, from when it is read until the client has taken it. Keys and events take none: they have a
+/// loan, or are a <see cref="LongAnswer"/>. Once it has taken room, it is a feature of its request.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The response disposes of the share.")]
 internal sealed class AnswerMemory(EtcdNode node, ServerCallContext context)
@@ -18,15 +18,6 @@ internal sealed class AnswerMemory(EtcdNode node, ServerCallContext context)
     private MemoryShare? _share;
 
     public static long BytesOf(in KeyValueEntry entry) => EntryBytes + entry.Key.Length + entry.Value.Length;
-
-    /// <summary>Takes room for a page. One that is long has been read only because the store keeps no history.</summary>
-    /// <exception cref="RpcException">There is no room.</exception>
-    public static void Hold(EtcdNode node, ServerCallContext context, IReadOnlyList<KeyValueEntry> entries)
-    {
-        long bytes = 0;
-        for (int i = 0; i < entries.Count; i++) bytes += entries[i].Key.Length + entries[i].Value.Length;
-        if (bytes > ByteBudget.FreeBytes) new AnswerMemory(node, context).Add(bytes + ((long)entries.Count * EntryBytes));
-    }
 
     /// <exception cref="RpcException">There is no room.</exception>
     public void Add(long bytes)

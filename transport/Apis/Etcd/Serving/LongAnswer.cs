@@ -47,7 +47,7 @@ internal sealed class LongAnswer(AnswerRoom room)
     /// <param name="list">It is moved when the message is sent.</param>
     /// <param name="countMax">Most items.</param>
     /// <param name="bytesMax">Most bytes in protobuf, but for the first item.</param>
-    /// <exception cref="RevisionCompactedException">The list's revision is gone.</exception>
+    /// <exception cref="DEngineException">The list's revision is gone.</exception>
     public ListPart Add(IMessage owner, int field, ItemMessage item, StoredList list, long countMax = long.MaxValue, long bytesMax = long.MaxValue)
     {
         ListPart part = list.Measure(outline => ItemMessage.BytesSize(item.SizeOf(outline)), countMax, bytesMax);
@@ -57,7 +57,7 @@ internal sealed class LongAnswer(AnswerRoom room)
 
     public StoredField? Find(IMessage owner, FieldDescriptor field) => _byOwner.TryGetValue(owner, out StoredField? stored) && stored.Number == field.FieldNumber ? stored : null;
 
-    /// <summary>These are the lists of the message that a unary call returns. The caller has each of them released at the call's end.</summary>
+    /// <summary>These are the lists of the message that a unary call returns.</summary>
     public void BelongTo(ServerCallContext context, bool isWrite)
     {
         IsWrite = isWrite;

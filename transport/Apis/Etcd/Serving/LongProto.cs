@@ -32,10 +32,6 @@ internal static class LongProto
         {
             throw EtcdErrors.TimedOut();
         }
-        catch (RevisionCompactedException)
-        {
-            throw CurrentRead.Overtaken();
-        }
     }
 
     public static async Task WriteAsync(LongAnswer lists, IMessage message, HttpContext context, CancellationToken cancellationToken)
@@ -49,7 +45,7 @@ internal static class LongProto
         foreach ((byte[] bytes, LongAnswer.StoredField? stored) in segments)
         {
             output.Write(bytes);
-            if (stored is not null) await output.WriteAsync(stored.List, stored.Part, new FieldFormat(stored.Number, stored.Item)).ConfigureAwait(false);
+            if (stored is not null) await output.WriteAsync(stored.List, stored.Part.Count, new FieldFormat(stored.Number, stored.Item)).ConfigureAwait(false);
         }
 
         await output.FlushAsync().ConfigureAwait(false);
@@ -64,7 +60,7 @@ internal static class LongProto
         return LongAnswer.ResetOnFailureAsync(context, async () =>
         {
             AnswerOutput output = new(context.Response.BodyWriter, room, cancellationToken);
-            await output.WriteAsync(list, part, format).ConfigureAwait(false);
+            await output.WriteAsync(list, part.Count, format).ConfigureAwait(false);
             await output.FlushAsync().ConfigureAwait(false);
         });
     }

@@ -1,6 +1,6 @@
 using DEngine.Core.Service;
 using DEngine.Core.StateMachine.KeyValue;
-using DEngine.Network.Limits;
+using DEngine.Network.Answers;
 using DEngine.Network.Requests;
 using DEngine.Network.Service;
 using DEngine.Protocol.Client;
@@ -70,22 +70,24 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
     {
         // Without a try block the entry is built in its place, and not copied three times.
         if (service.Store is null || !service.Limits.Rules.IsKeyLength(key.Length) || !service.TryGet(_context, key, consistency, out KeyValueRecord? found))
-            return QueryKeyAsync(key, consistency, static read => read.Record?.ToEntry(), cancellationToken);
+            return QueryKeyAsync(key, consistency, cancellationToken);
         if (found is null) return default;
         return new(found.ToEntry());
     }
 
-    /// <summary>A get whose caller sends a long value from the store. Of such an entry it gets only the revision, and no key.</summary>
-    public ValueTask<KeyValueEntry?> GetShortAsync(ReadOnlyMemory<byte> key, ReadConsistency? consistency, CancellationToken cancellationToken) =>
-        service.Store is not null && service.Limits.Rules.IsKeyLength(key.Length) && service.TryGet(_context, key, consistency, out KeyValueRecord? found)
-            ? new(found is null ? null : Short(found.ToEntry()))
-            : QueryKeyAsync(key, consistency, static read => read.Record is { } record ? Short(record.ToEntry()) : null, cancellationToken);
+    /// <summary>A get whose caller sends from the store what its scope does not hold.</summary>
+    public ValueTask<ReadResult> GetAsync(ReadOnlyMemory<byte> key, AnswerScope scope, ReadConsistency? consistency, CancellationToken cancellationToken)
+    {
+        Requests.CheckKey(key.Span);
+        return service.QueryInAsync(_context, StoreRequest.Get(key), scope, consistency, static read => read, cancellationToken);
+    }
 
-    /// <summary>A scan that <see cref="StoreQuery.LeavesLongUnread"/>.</summary>
-    public ValueTask<RangeResult> ScanShortAsync(ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> after, int limit, ReadConsistency? consistency, CancellationToken cancellationToken)
+    /// <summary>The same for a scan.</summary>
+    public ValueTask<RangeResult> ScanAsync(
+        ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> after, int limit, AnswerScope scope, ReadConsistency? consistency, CancellationToken cancellationToken)
     {
         Requests.CheckScan(prefix.Span, after.Span, limit);
-        var scan = new StoreQuery.Scan(prefix, after, limit, KeyValueRequests.ScanBytesMax) { LeavesLongUnread = true };
+        var scan = new StoreQuery.Scan(prefix, after, limit, KeyValueRequests.ScanBytesMax) { Memory = scope };
         return service.QueryAsync(_context, StoreRequest.Of(scan), consistency, static read => read.Answer!.Pages[0], cancellationToken);
     }
 
@@ -125,22 +127,18 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
 
     private static ScanPage PageOf(RangeResult page) => new(page.Entries, page.Revision, page.More);
 
-    private static KeyValueEntry Short(in KeyValueEntry entry) =>
-        entry.Key.Length + entry.Value.Length + RangeReader.EntryBytes > ByteBudget.FreeBytes ? new KeyValueEntry(default, default, entry.Revision) : entry;
-
     private ValueTask<T> Refuse<T>(RequestMethod method, ReadOnlyMemory<byte> key, DEngineException mistake)
     {
         service.Count(_context, method, mistake, service.Now, key);
         return ValueTask.FromException<T>(mistake);
     }
 
-    private ValueTask<KeyValueEntry?> QueryKeyAsync(
-        ReadOnlyMemory<byte> key, ReadConsistency? consistency, Func<ReadResult, KeyValueEntry?> entryOf, CancellationToken cancellationToken)
+    private ValueTask<KeyValueEntry?> QueryKeyAsync(ReadOnlyMemory<byte> key, ReadConsistency? consistency, CancellationToken cancellationToken)
     {
         try
         {
             Requests.CheckKey(key.Span);
-            return service.QueryAsync(_context, StoreRequest.Get(key), consistency, entryOf, cancellationToken);
+            return service.QueryAsync(_context, StoreRequest.Get(key), consistency, static read => read.Entry, cancellationToken);
         }
         catch (DEngineException mistake)
         {

@@ -35,25 +35,17 @@ internal sealed class AnswerOutput(PipeWriter body, AnswerRoom room, Cancellatio
     }
 
     /// <summary>Writes the next items of a list, and moves the list behind them.</summary>
-    /// <exception cref="RevisionCompactedException">The list's view has been revoked, and its revision is gone.</exception>
+    /// <exception cref="DEngineException">The list's view has been revoked, and its revision is gone.</exception>
     /// <exception cref="IOException">A value cannot be read.</exception>
-    public async ValueTask WriteAsync(StoredList list, ListPart part, IItemFormat format)
+    public async ValueTask WriteAsync(StoredList list, long itemCount, IItemFormat format)
     {
-        try
+        for (long left = itemCount; left > 0; list.Pass())
         {
-            for (long left = part.Count; left > 0; list.Pass())
-            {
-                if (_unflushedBytes >= room.PieceBytes / 2) await FlushAsync().ConfigureAwait(false);
-                if (left < part.Count) Write(format.Separator);
-                int count = WriteShortItems(list, left, format, out long nextBytes);
-                if (count == 0) await WriteLongItemAsync(list, nextBytes, format).ConfigureAwait(false);
-                left -= Math.Max(1, count);
-            }
-        }
-        catch
-        {
-            list.Release();
-            throw;
+            if (_unflushedBytes >= room.PieceBytes / 2) await FlushAsync().ConfigureAwait(false);
+            if (left < itemCount) Write(format.Separator);
+            int count = WriteShortItems(list, left, format, out long nextBytes);
+            if (count == 0) await WriteLongItemAsync(list, nextBytes, format).ConfigureAwait(false);
+            left -= Math.Max(1, count);
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
+using DEngine.Network.Limits;
 
 namespace DEngine.Network.Answers;
 
@@ -12,13 +13,15 @@ namespace DEngine.Network.Answers;
 [SuppressMessage("Design", "CA1001", Justification = "A semaphore that is only awaited has no handle.")]
 internal sealed class AnswerRoom(long bytesMax)
 {
+    public const int PieceBytesMax = 64 << 10;
+
     /// <summary>A share up to this size does not wait behind larger ones.</summary>
     private const int ShortBytesMax = 128 << 10;
 
     /// <summary>A longer array would take the room of others.</summary>
     private const int SpareFactorMax = 2;
 
-    private const int PieceBytesMin = 8 << 10, PieceBytesMax = 64 << 10;
+    private const int PieceBytesMin = 8 << 10;
 
     /// <summary>Enough for a client that reads to take a value. Without it, answers that do not fit together would read their values anew for each piece.</summary>
     private static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(50);
@@ -39,6 +42,9 @@ internal sealed class AnswerRoom(long bytesMax)
 
     /// <summary>What an answer hands to its connection at a time. That cannot be taken back, so pieces are small while many wait for their clients.</summary>
     public int PieceBytes => (long)Volatile.Read(ref _untakenPieces) * PieceBytesMax < bytesMax / 4 ? PieceBytesMax : PieceBytesMin;
+
+    /// <summary>For each <see cref="AnswerLoan"/> of the face.</summary>
+    public ByteBudget Lender { get; } = new(bytesMax / 4);
 
     public void OnPieceSent() => Interlocked.Increment(ref _untakenPieces);
 

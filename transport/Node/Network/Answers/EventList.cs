@@ -5,7 +5,7 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Network.Answers;
 
 /// <summary>The events of one revision that a watch has left unread. An item's position counts the changes of the revision up to it.</summary>
-internal sealed class EventList(StoreService service, long revision, UnreadEvents events) : StoredList(service, revision)
+internal sealed class EventList(AnswerScope scope, long revision, UnreadEvents events) : StoredList(scope, revision)
 {
     private readonly WatchCursor _filter = new(events.Watch);
 
@@ -17,13 +17,12 @@ internal sealed class EventList(StoreService service, long revision, UnreadEvent
     /// <summary>The batch with its events, for a face that sends it as one frame.</summary>
     /// <exception cref="RevisionCompactedException">They are gone.</exception>
     /// <exception cref="IOException">A value cannot be read.</exception>
-    public static WatchBatch Fill(StoreService service, WatchBatch batch)
+    public static WatchBatch Fill(StoreService service, AnswerRoom room, WatchBatch batch)
     {
         if (batch.Unread is not { } unread) return batch;
         List<KeyEvent> read = new(unread.Count);
-        EventList list = new(service, batch.Revision, unread);
-        _ = list.Peek(static _ => 0, unread.Count, long.MaxValue, read);
-        list.Release();
+        using AnswerScope scope = new(service, room);
+        _ = new EventList(scope, batch.Revision, unread).Peek(static _ => 0, unread.Count, long.MaxValue, read);
         return batch with { Events = read, Unread = null };
     }
 

@@ -1,13 +1,12 @@
 using DEngine.Core.StateMachine.KeyValue;
-using DEngine.Network.Service;
 using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Network.Answers;
 
 /// <summary>The entries of a range at one revision, in the order of their keys.</summary>
-/// <param name="service">Of the node that has answered the query.</param>
+/// <param name="scope">Has answered the query.</param>
 /// <param name="query">Names its revision. Its limit does not count.</param>
-internal class RangeList(StoreService service, RangeQuery query) : StoredList(service, query.Options.Revision)
+internal class RangeList(AnswerScope scope, RangeQuery query) : StoredList(scope, query.Options.Revision)
 {
     protected RangeQuery Query => query;
 
@@ -18,8 +17,8 @@ internal class RangeList(StoreService service, RangeQuery query) : StoredList(se
     protected override bool FillsCache => query.Keys.IsSingleKey;
 
     /// <summary>The list in the order that the query asks for.</summary>
-    public static RangeList Of(StoreService service, RangeQuery query, AnswerRoom room, CancellationToken cancellationToken) =>
-        query.Options.OrderBy == RangeOrder.Key || query.Keys.IsSingleKey ? new RangeList(service, query) : new SortedRangeList(service, query, room, cancellationToken);
+    public static RangeList Of(AnswerScope scope, RangeQuery query, CancellationToken cancellationToken) =>
+        query.Options.OrderBy == RangeOrder.Key || query.Keys.IsSingleKey ? new RangeList(scope, query) : new SortedRangeList(scope, query, cancellationToken);
 
     protected override IEnumerable<Item> Items(PublishedRoot root) => PassedKey is not null && query.Keys.IsSingleKey
         ? []

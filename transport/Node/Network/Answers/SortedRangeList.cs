@@ -1,5 +1,4 @@
 using DEngine.Core.StateMachine.KeyValue;
-using DEngine.Network.Service;
 using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Network.Answers;
@@ -8,10 +7,12 @@ namespace DEngine.Network.Answers;
 /// A range in another order than that of its keys. One walk over the range finds a window of the next versions, whose addresses are kept as long as the room allows.
 /// An item's position is its number in the list, from 1.
 /// </summary>
-internal sealed class SortedRangeList(StoreService service, RangeQuery query, AnswerRoom room, CancellationToken cancellationToken) : RangeList(service, query)
+internal sealed class SortedRangeList(AnswerScope scope, RangeQuery query, CancellationToken cancellationToken) : RangeList(scope, query)
 {
     /// <summary>A window has so many items, or this share of the store's keys, so that a list of any length takes only a few walks.</summary>
     private const int WindowItemsMin = 1 << 16, WindowShare = 16;
+
+    private readonly AnswerRoom _room = scope.Room;
 
     /// <summary>Addresses. It is not given back: the room drops it when it needs the space.</summary>
     private AnswerRoom.Share? _window;
@@ -54,7 +55,7 @@ internal sealed class SortedRangeList(StoreService service, RangeQuery query, An
         byte[] addresses = new byte[lastOnTop.Count * sizeof(long)];
         while (lastOnTop.TryDequeue(out long address, out _)) _ = BitConverter.TryWriteBytes(addresses.AsSpan(lastOnTop.Count * sizeof(long)), address);
         _window?.Dispose();
-        (_window, _windowPosition) = (room.Take(addresses.Length), position);
+        (_window, _windowPosition) = (_room.Take(addresses.Length), position);
         _windowRoot.SetTarget(root);
         return _window.Keep(addresses);
     }

@@ -1,7 +1,6 @@
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Network.Service;
 using DEngine.Protocol.KeyValue;
-using DEngine.Store;
 
 namespace DEngine.Network.Answers;
 
@@ -18,19 +17,13 @@ internal readonly record struct ListPart(long Count, long Bytes, bool More);
 internal readonly record struct Item(Row Record, long ReplacedAddress = 0, int Position = 0);
 
 /// <summary>
-/// A cursor over the entries or events of a long answer, which stay in the store until they are sent. Between two calls it holds a position and a
-/// <see cref="RevisionView"/>, so no compaction cuts the answer unless that view is revoked. It checks no rights: its caller has been answered for the same keys
+/// A cursor over the entries or events of a long answer, which stay in the store until they are sent. It holds a position, and reads from the view of its
+/// scope, so no compaction cuts the answer unless that view is revoked. It checks no rights: its caller has been answered for the same keys
 /// and revision. One thread at a time, off the loop.
 /// </summary>
-internal abstract class StoredList(StoreService service, long revision)
+internal abstract class StoredList(AnswerScope scope, long revision)
 {
     private (byte[]? Key, int Position, long Count) _peeked;
-
-    /// <summary>Where the first part that was measured ends, in items. The view is closed when the cursor gets there.</summary>
-    private long? _end;
-
-    /// <summary>It is one version, which is found also if its revision is compacted, as long as the store has it.</summary>
-    public bool IsOneVersion { get; init; }
 
     protected long Revision => revision;
 
@@ -53,30 +46,17 @@ internal abstract class StoredList(StoreService service, long revision)
     /// <summary>A pass over many values would push all that others read out of the cache.</summary>
     protected virtual bool FillsCache => false;
 
-    private RevisionView View => field ??= new RevisionView(
-        () => (service.Store ?? throw RequestErrors.NoStore()).Open(ViewOptions.Revocable | (NeedsTrees ? ViewOptions.None : ViewOptions.WithoutTrees)),
-        IsOneVersion ? 0 : revision);
-
-    /// <summary>Opens the view now, for a list that is read later without being measured. It stays open until <see cref="Release"/>.</summary>
-    /// <exception cref="RevisionCompactedException">The revision is gone.</exception>
-    public void Open() => _ = Read(static _ => 0);
+    private RevisionView View => field ??= new RevisionView(() => scope.Open(NeedsTrees ? ViewOptions.None : ViewOptions.WithoutTrees), revision);
 
     /// <summary>Weighs the next items without reading a value. The first always counts.</summary>
     /// <param name="bytesOf">The measure.</param>
     /// <param name="countMax">Most items.</param>
     /// <param name="bytesMax">Most bytes.</param>
-    /// <exception cref="RevisionCompactedException">The revision is gone.</exception>
+    /// <exception cref="DEngineException">The view has been revoked, and the revision is gone.</exception>
     public ListPart Measure(Func<ItemOutline, long> bytesOf, long countMax = long.MaxValue, long bytesMax = long.MaxValue)
     {
-        ListPart measured = Read(root =>
-        {
-            // Where no limit cuts the list, its order does not count.
-            if (UnorderedItems(root) is { } unordered && Sum(root, unordered) is { More: false } whole) return whole;
-            ListPart part = Sum(root, Items(root));
-            return IsOneVersion && part.Count == 0 ? throw Compacted(root) : part;
-        });
-        if (PassedCount >= (_end ??= PassedCount + measured.Count)) Release();
-        return measured;
+        // Where no limit cuts the list, its order does not count.
+        return Read(root => UnorderedItems(root) is { } unordered && Sum(root, unordered) is { More: false } whole ? whole : Sum(root, Items(root)));
 
         ListPart Sum(PublishedRoot root, IEnumerable<Item> items)
         {
@@ -98,19 +78,11 @@ internal abstract class StoredList(StoreService service, long revision)
     /// <param name="bytesMax">Most bytes.</param>
     /// <param name="output">Gets items that point into the store's slabs, so they are for an encoder, and not for keeping.</param>
     /// <returns>Their bytes; if none fits, those of the first.</returns>
-    /// <exception cref="RevisionCompactedException">The view has been revoked, and the revision is gone.</exception>
+    /// <exception cref="DEngineException">The view has been revoked, and the revision is gone.</exception>
     /// <exception cref="IOException">A value cannot be read.</exception>
     public long Peek(Func<ItemOutline, long> bytesOf, long countMax, long bytesMax, List<KeyEvent> output)
     {
-        try
-        {
-            return Read(Take);
-        }
-        catch (RevisionCompactedException) when (NeedsTrees)
-        {
-            service.OnAnswerOvertaken?.Invoke(revision);
-            throw;
-        }
+        return Read(Take);
 
         long Take(PublishedRoot root)
         {
@@ -118,7 +90,7 @@ internal abstract class StoredList(StoreService service, long revision)
             using IEnumerator<Item> items = Items(root).GetEnumerator();
             while (output.Count < countMax)
             {
-                if (!items.MoveNext()) throw Compacted(root);
+                if (!items.MoveNext()) throw Gone(root);
                 long next = bytesOf(OutlineOf(root, items.Current));
                 if (bytes + next > bytesMax && output.Count == 0) return next;
                 if (bytes + next > bytesMax) break;
@@ -132,14 +104,7 @@ internal abstract class StoredList(StoreService service, long revision)
     }
 
     /// <summary>Moves behind what was peeked at last.</summary>
-    public void Pass()
-    {
-        (PassedKey, PassedPosition, PassedCount) = _peeked;
-        if (PassedCount >= _end) Release();
-    }
-
-    /// <summary>Closes the view. A later read opens another.</summary>
-    public void Release() => View.Close();
+    public void Pass() => (PassedKey, PassedPosition, PassedCount) = _peeked;
 
     /// <summary>The items that have not been passed, in their order.</summary>
     protected abstract IEnumerable<Item> Items(PublishedRoot root);
@@ -160,25 +125,23 @@ internal abstract class StoredList(StoreService service, long revision)
         return new(new KeyEvent(TypeOf(item), item.Record.BorrowEntry(), replaced?.BorrowEntry()), HasValues ? item.Record.ValueLength : 0, replaced?.ValueLength ?? 0);
     }
 
-    private RevisionCompactedException Compacted(PublishedRoot root) => new(Math.Max(root.Header.CompactRevision, revision + 1));
+    /// <summary>The caller of a range may have named no revision, and must not hear that one is compacted. It asks again.</summary>
+    private DEngineException Gone(PublishedRoot root)
+    {
+        if (!NeedsTrees) return new RevisionCompactedException(Math.Max(root.Header.CompactRevision, revision + 1));
+        scope.Service.OnAnswerOvertaken?.Invoke(revision);
+        return new NotReadyException("history is compacted faster than this range is read; try again, or read fewer keys");
+    }
 
-    /// <summary>After a failure nobody reads on, so the view is closed.</summary>
     private T Read<T>(Func<PublishedRoot, T> read)
     {
         try
         {
-            return View.TryRead(read, out T result) switch
-            {
-                StoreStatus.Ok => result,
-                StoreStatus.UpgradeRequired => throw StoreErrors.UpgradeRequired(),
-                _ => throw Compacted(service.Store!.Newest),
-            };
+            return View.TryRead(read, out T result) == StoreStatus.Ok ? result : throw Gone(scope.Service.Store!.Newest);
         }
-        catch (Exception error)
+        catch (ObjectDisposedException)
         {
-            Release();
-            if (error is ObjectDisposedException) throw new NotReadyException(RequestErrors.Stopped);
-            throw;
+            throw new NotReadyException(RequestErrors.Stopped);
         }
     }
 }

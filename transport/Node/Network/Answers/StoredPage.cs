@@ -1,33 +1,21 @@
-using DEngine.Core.StateMachine.KeyValue;
-using DEngine.Network.Service;
 using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Network.Answers;
 
-/// <summary>A page that <see cref="RangeResult.IsUnread"/>. It ends where the store would have ended it.</summary>
-/// <param name="List">Before its first entry.</param>
-/// <param name="Part">Its entries.</param>
-internal sealed record StoredPage(StoredList List, ListPart Part)
+/// <summary>Items that are sent from the store.</summary>
+/// <param name="List">Before the first of them.</param>
+/// <param name="Count">How many.</param>
+internal sealed record StoredPage(StoredList List, int Count)
 {
-    /// <summary>The page of a range.</summary>
-    /// <param name="service">Of the node that has answered the query.</param>
-    /// <param name="query">Names its revision.</param>
-    /// <param name="room">Of the face.</param>
-    /// <param name="isScan">A <see cref="StoreQuery.Scan"/> counts only keys and values.</param>
-    /// <exception cref="RevisionCompactedException">The revision is gone.</exception>
-    public static StoredPage Of(StoreService service, RangeQuery query, AnswerRoom room, bool isScan = false)
+    /// <returns>Null: the page has its entries.</returns>
+    public static StoredPage? Of(AnswerScope scope, UnreadPage? unread) =>
+        unread is null ? null : new(RangeList.Of(scope, unread.Query, CancellationToken.None), unread.Count);
+
+    /// <summary>All entries at once, for a face that sends them as one frame. They point into the store's slabs, and are the same at each call.</summary>
+    public List<KeyValueEntry> ReadAll()
     {
-        RangeList list = RangeList.Of(service, query, room, CancellationToken.None);
-        long entryBytes = isScan ? 0 : RangeReader.EntryBytes;
-        return new(list, list.Measure(item => entryBytes + item.Change.Entry.Key.Length + item.ValueBytes, query.Options.Limit, StoreLimits.PageBytesMax));
+        List<KeyEvent> items = new(Count);
+        _ = List.Peek(static _ => 0, Count, long.MaxValue, items);
+        return items.ConvertAll(static item => item.Entry);
     }
-
-    /// <summary>One entry that has been read.</summary>
-    /// <exception cref="RevisionCompactedException">That version is gone.</exception>
-    public static StoredPage Of(StoreService service, ReadOnlyMemory<byte> key, long revision) =>
-        Of(new RangeList(service, new RangeQuery(key, new RangeOptions { Revision = revision })) { IsOneVersion = true });
-
-    /// <summary>All of a list.</summary>
-    /// <exception cref="RevisionCompactedException">Its revision is gone.</exception>
-    public static StoredPage Of(StoredList list) => new(list, list.Measure(static _ => 0));
 }

@@ -100,11 +100,12 @@ internal sealed partial class ClientConnection
                     if (Poller.IsOnLoop && (_answers.HasReads || _watches is { HasOutput: true })) await Task.Yield();
                     FrameBuffer frames = Gather(out int answers);
                     if (frames.Length == 0 && _longFrame is null) break;
-                    using CancellationTokenSource? slow = _answerShare > 0 ? new(_options.LongFrameTimeout) : null;
+                    using CancellationTokenSource? slow = _answerShare > 0 || _scope is { IsFree: false } ? new(_options.LongFrameTimeout) : null;
                     if (frames.Length > 0) await _stream.WriteAsync(frames.WrittenMemory, slow?.Token ?? default).ConfigureAwait(false);
                     _memory.Release(ref _answerShare);
                     if (_longFrame is not null) await _longFrame.SendAsync(_stream, Room!, _frameBytesMax, _options.LongFrameTimeout).ConfigureAwait(false);
                     _longFrame = null;
+                    _scope?.Clear();
                     _answers.OnSent(answers);
                     if (++turns % TurnsMax == 0 && !Poller.IsOnLoop) await Task.Yield();
                 }
@@ -120,7 +121,8 @@ internal sealed partial class ClientConnection
             _answers.Close();
             _stream.Dispose();
             _memory.Release(ref _answerShare);
-            _longFrame?.Release();
+            _scope?.Dispose();
+            _longScope?.Dispose();
         }
     }
 
@@ -136,11 +138,16 @@ internal sealed partial class ClientConnection
 
         // A read that has come just now is followed by a wake-up.
         if (Poller.IsOnLoop) return frames;
-        while (frames.Length < ByteBudget.FreeBytes && _longFrame is null && _answers.TryTakeRead(out ClientRead? read))
+        while (frames.Length < ByteBudget.FreeBytes && _longFrame is null && _scope is not { IsFree: false } && _answers.TryTakeRead(out ClientRead? read))
         {
             int before = frames.Length;
-            if ((read.Status == ReadStatus.Ready ? Serve(read, frames) : read.Status) is not { } status) continue;
-            if (status != ReadStatus.Ready) WriteFailure(frames, read, status);
+            if ((read.Status == ReadStatus.Ready ? Serve(read, frames) : read.Status) is not { } status)
+            {
+                _scope?.Clear();
+                continue;
+            }
+
+            if (status != ReadStatus.Ready) WriteFailure(frames, read.Form, status);
             answers++;
             long bytes = read.Bytes.Length + (frames.Length - before) + (_longFrame?.PayloadBytes ?? 0);
             _service.Requests.Record(read.Method, status == ReadStatus.Ready ? read.Outcome : RequestOutcomes.Of(status), _service.Now - read.ArrivedAt, bytes, read);
@@ -161,16 +168,16 @@ internal sealed partial class ClientConnection
         if (read.IsOfService) return ServeServiceRead(read, frames);
         try
         {
-            if ((read.IsQuery ? ReadQuery(read) : _service.Read(Caller, read.Request)) is not { } result) return null;
+            (_scope ??= NewScope())?.Clear();
+            if ((read.IsQuery ? ReadQuery(read) : _service.Read(Caller, read.Request, _scope)) is not { } result) return null;
             ReadStatus? status = _service.Conclude(read, result);
             if (status != ReadStatus.Ready) return status;
             read.Outcome = result.Outcome;
-            status = read.IsQuery ? WriteAnswer(frames, read.Id, result.Answer!, hasRoom: false)
-                : read.IsScan ? WritePage(frames, read.Id, result.Answer!, hasRoom: false)
-                : WriteEntry(frames, read.Id, result.Record?.ToEntry(), hasRoom: false);
-            if (status != ReadStatus.Overloaded || result.Answer is { Pages.Count: 0 } || !CanSendFromStore) return status;
-            _longFrame = LongFrameOf(read, result);
-            return _longFrame is null ? ReadStatus.Overloaded : ReadStatus.Ready;
+
+            // The scope holds the entries of pages, and nothing else.
+            if (result.Answer is not { HasUnread: true } unread) return Write(frames, read.Form, result, hasRoom: _scope is not null && result.Answer is not { Pages.Count: 0 });
+            _longFrame = LongFrameOf(read.Form, unread);
+            return ReadStatus.Ready;
         }
         catch (NotReadyException)
         {
@@ -183,7 +190,7 @@ internal sealed partial class ClientConnection
         }
     }
 
-    private void WriteFailure(FrameBuffer frames, ClientRead read, ReadStatus status)
+    private void WriteFailure(FrameBuffer frames, ReadForm read, ReadStatus status)
     {
         if (!SpeaksStore && status is ReadStatus.Unauthenticated or ReadStatus.PermissionDenied) status = ReadStatus.NoStore;
         if (read.IsQuery) MessageEncoder.Write(frames, new ClientAnswer(read.Id, status));
@@ -191,20 +198,23 @@ internal sealed partial class ClientConnection
         else MessageEncoder.Write(frames, new ClientGetResult(read.Id, status, Found: false, Revision: 0));
     }
 
-    /// <returns>Null: a compaction has come between, and the client asks again.</returns>
-    private LongFrame? LongFrameOf(ClientRead read, in ReadResult result)
+    private ReadStatus Write(FrameBuffer frames, ReadForm read, in ReadResult result, bool hasRoom) =>
+        read.IsQuery ? WriteAnswer(frames, read.Id, result.Answer!, hasRoom)
+        : read.IsScan ? WritePage(frames, read.Id, result.Answer!, hasRoom)
+        : WriteEntry(frames, read.Id, result.Entry, hasRoom);
+
+    private LongFrame LongFrameOf(ReadForm read, StoreAnswer answer)
     {
-        (ulong id, bool isQuery, bool isScan) = (read.Id, read.IsQuery, read.IsScan);
-        RereadableAnswer answer = result.Record is { } record
-            ? RereadableAnswer.Of(_service, Room!, record.ToEntry())
-            : RereadableAnswer.Of(_service, Room!, result.Answer!, read.Request.Query!);
-        if (!answer.TryOpen()) return null;
-        return new LongFrame(answer.BytesMax, frame => _ = isQuery ? WriteAnswer(frame, id, answer.Read(), hasRoom: true)
-            : isScan ? WritePage(frame, id, answer.Read(), hasRoom: true)
-            : WriteEntry(frame, id, answer.Read().Pages[0].Entries[0], hasRoom: true), answer.Release);
+        StoredPage?[] stored = [.. answer.Pages.Select(page => StoredPage.Of(_scope!, page.Unread))];
+        long bytes = answer.Pages.Sum(static page => (page.Unread?.Bytes ?? page.Entries.Sum(BytesOf)) + (RecordHeaderBytes * (1 + (page.Unread?.Count ?? page.Entries.Count))));
+        return new LongFrame(bytes, frame =>
+        {
+            StoreAnswer whole = answer with { Pages = [.. answer.Pages.Zip(stored, static (page, unread) => unread is null ? page : page with { Entries = unread.ReadAll() })] };
+            if (Write(frame, read, new ReadResult(null, whole), hasRoom: true) is not ReadStatus.Ready and var status) WriteFailure(frame, read, status);
+        });
     }
 
-    /// <summary>Answers that can be sent from the store leave half of the memory to requests, however many of their clients have stopped.</summary>
+    /// <summary>Answers leave half of the memory to requests, however many of their clients have stopped.</summary>
     private bool TryHoldAnswer(long bytes) =>
         (bytes <= ByteBudget.FreeBytes || _memory.Held + bytes <= _options.ClientBytesMax / 2 || !CanSendFromStore) && _memory.TryHold(ref _answerShare, bytes);
 
@@ -243,6 +253,9 @@ internal sealed partial class ClientConnection
 
     private static int BytesOf(KeyValueEntry entry) => entry.Key.Length + entry.Value.Length;
 
+    /// <summary>What the answer to a read looks like.</summary>
+    private readonly record struct ReadForm(ulong Id, bool IsQuery, bool IsScan);
+
     /// <summary>A read under way; reused by its connection.</summary>
     private sealed class ClientRead(ClientConnection connection) : IPendingRead, IRequestSubject
     {
@@ -278,6 +291,8 @@ internal sealed partial class ClientConnection
         public bool IsScan => Limit > 0;
 
         public bool IsQuery => Limit == QueryLimit;
+
+        public ReadForm Form => new(Id, IsQuery, IsScan);
 
         /// <summary>The query is a <see cref="ServiceRead"/>.</summary>
         public bool IsOfService => IsQuery && ServiceRead.IsIn(Bytes.Span);

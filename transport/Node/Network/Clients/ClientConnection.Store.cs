@@ -29,6 +29,12 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
     /// <summary>The answer to the first of them.</summary>
     private Task<ReadResult>? _longAnswer;
 
+    /// <summary>Of that answer.</summary>
+    private AnswerScope? _longScope;
+
+    /// <summary>Of the answer that was gathered last. Unless it is free, no further read is gathered before that answer has been sent. The writing task.</summary>
+    private AnswerScope? _scope;
+
     /// <summary>Follows the frames that have been gathered, and nothing is gathered behind it. The writing task.</summary>
     private LongFrame? _longFrame;
 
@@ -50,7 +56,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
     /// <summary>What the client takes it to be. The writing task.</summary>
     public HistoryId ToldHistory { get; set; }
 
-    private bool CanSendFromStore => Room is not null && _service.HasHistory;
+    private bool CanSendFromStore => Room is not null && _service.Store is not null;
 
     private ClientWatches Watches => _watches ??= new ClientWatches(History, _frameBytesMax, _answers.Wake, _answers.Close, _services.OnUnreadable);
 
@@ -98,6 +104,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
         {
             Task<ReadResult> done = _longAnswer!;
             _longQueries.Dequeue();
+            _scope = _longScope;
             BeginLongQuery();
             return done.GetAwaiter().GetResult();
         }
@@ -106,17 +113,20 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
         bool mayBeLong = request.Query is StoreQuery.Ranges ranges
             ? ranges.Queries.Any(static range => MayBeLong(range.Keys, range.Options))
             : request.Query is StoreQuery.Evaluate evaluate && MayBeLong(evaluate.Transaction);
-        if (!mayBeLong) return _service.Read(Caller, request);
+        if (!mayBeLong) return _service.Read(Caller, request, _scope);
         _longQueries.Enqueue(read);
         if (_longQueries.Count == 1) BeginLongQuery();
         return null;
     }
 
+    private AnswerScope? NewScope() => CanSendFromStore ? new AnswerScope(_service, Room!, isOneFrame: true) : null;
+
     private void BeginLongQuery()
     {
-        _longAnswer = null;
+        (_longAnswer, _longScope) = (null, null);
         if (!_longQueries.TryPeek(out ClientRead? read)) return;
-        _longAnswer = Task.Run(() => _service.Read(Caller, read.Request));
+        AnswerScope? scope = _longScope = NewScope();
+        _longAnswer = Task.Run(() => _service.Read(Caller, read.Request, scope));
         _ = _longAnswer.ContinueWith(_ => DecideHere(read, ReadStatus.Ready), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
     }
 
@@ -128,18 +138,17 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
 
     private ReadStatus WriteBatch(FrameBuffer frames, ulong id, WatchBatch batch)
     {
-        ReadStatus status = WriteEvents(frames, id, batch, hasRoom: false);
-        if (status != ReadStatus.Overloaded || batch.Unread is null || !CanSendFromStore) return status;
-        _longFrame = LongFrameOf(id, batch);
+        // Events that have been read are within their watch's loan, and a batch weighs more than its frame.
+        if (batch.Unread is not { } unread || TryHoldAnswer(_answerShare + unread.Weight)) return WriteEvents(frames, id, batch);
+        if (unread.Weight > FrameFormat.PayloadBytesMax(_frameBytesMax) && WriteEvents(new FrameBuffer(_frameBytesMax), id, batch) is ReadStatus.TooLarge) return ReadStatus.TooLarge;
+        _longFrame = new LongFrame(unread.Weight, frame => WriteEvents(frame, id, batch));
         return ReadStatus.Ready;
     }
 
-    private LongFrame LongFrameOf(ulong id, WatchBatch batch) => new(batch.Unread!.Weight, frame => WriteEvents(frame, id, batch, hasRoom: true));
-
-    private ReadStatus WriteEvents(FrameBuffer frames, ulong id, WatchBatch batch, bool hasRoom)
+    private ReadStatus WriteEvents(FrameBuffer frames, ulong id, WatchBatch batch)
     {
-        StoreCodec.Write(new FieldWriter(_attachment), EventList.Fill(_service, batch));
-        return WriteWithAttachment(frames, new ClientWatchBatch(id), hasRoom);
+        StoreCodec.Write(new FieldWriter(_attachment), EventList.Fill(_service, Room!, batch));
+        return WriteWithAttachment(frames, new ClientWatchBatch(id), hasRoom: true);
     }
 
     private ReadStatus WriteWithAttachment<TMessage>(FrameBuffer frames, in TMessage message, bool hasRoom)

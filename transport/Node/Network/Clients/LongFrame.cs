@@ -7,8 +7,7 @@ namespace DEngine.Network.Clients;
 /// <summary>A frame for which the memory of native clients has no room. It is sent piece by piece, and made again from the store if its client is slow.</summary>
 /// <param name="payloadBytes">About.</param>
 /// <param name="write">Adds the frame, with the same bytes each time.</param>
-/// <param name="release">Closes the views that it is made from, when the frame has been sent, or cannot be.</param>
-internal sealed class LongFrame(long payloadBytes, Action<FrameBuffer> write, Action? release = null)
+internal sealed class LongFrame(long payloadBytes, Action<FrameBuffer> write)
 {
     /// <summary>What the reply of a transaction and the frame's own fields may take.</summary>
     private const int FramingBytes = 8 << 10;
@@ -36,12 +35,5 @@ internal sealed class LongFrame(long payloadBytes, Action<FrameBuffer> write, Ac
         {
             throw new IOException("A long answer cannot be read again.", error);
         }
-        finally
-        {
-            Release();
-        }
     }
-
-    /// <summary>For a frame whose connection has ended before its turn. It may be called again.</summary>
-    public void Release() => release?.Invoke();
 }

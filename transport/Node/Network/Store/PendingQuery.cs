@@ -2,6 +2,7 @@ using DEngine.Core.EventLoop;
 using DEngine.Core.Service;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Network.Access;
+using DEngine.Network.Answers;
 using DEngine.Network.Requests;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
@@ -25,10 +26,13 @@ internal interface IPendingRead : IReadReceiver
     void OnDecided(ReadStatus status);
 }
 
-/// <summary>What has been read: the record of a get, null if the key is absent, or the answer to a query.</summary>
+/// <summary>What has been read: the record of a get, null if the key is absent, or the answer to a query. A get with a scope may have an answer too.</summary>
 internal readonly record struct ReadResult(KeyValueRecord? Record, StoreAnswer? Answer)
 {
     public RequestOutcome Outcome => RequestOutcomes.Of(Answer?.Status ?? StoreStatus.Ok);
+
+    /// <summary>Of a get. Null: the key is absent, or its page is unread.</summary>
+    public KeyValueEntry? Entry => Answer?.Pages[0].Entries is [var entry] ? entry : Record?.ToEntry();
 
     /// <summary>Of its keys and values.</summary>
     public long Bytes
@@ -69,6 +73,9 @@ internal sealed class PendingQuery<T>(
 
     /// <summary>It is a request of the embedding application.</summary>
     public bool IsCounted { get; init; }
+
+    /// <summary>Null: all entries are read.</summary>
+    public AnswerScope? Scope { get; init; }
 
     public Call<T> Begin()
     {
@@ -118,7 +125,7 @@ internal sealed class PendingQuery<T>(
 
     private void Read()
     {
-        ReadResult read = service.Read(caller, request);
+        ReadResult read = service.Read(caller, request, Scope);
         if (service.Conclude(this, read) is not { } status) return;
         if (status != ReadStatus.Ready)
         {

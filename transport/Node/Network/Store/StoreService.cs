@@ -74,7 +74,7 @@ internal sealed class StoreService
     public Func<StoreService, RequestContext, WatchRequest, CancellationToken, IAsyncEnumerable<WatchBatch>> Watches { get; init; } =
         static (_, _, _, _) => throw RequestErrors.NoStore();
 
-    /// <summary>Whether what has been read can be found again by its revision. False below feature level 0.2.</summary>
+    /// <summary>False below feature level 0.2.</summary>
     public bool HasHistory => Store?.Newest.Header.HasHistory == true;
 
     public TimeSpan Now => _clock.Now;
@@ -107,9 +107,15 @@ internal sealed class StoreService
     /// <param name="resultOf">Runs on the thread that has read.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     public Call<T> QueryAsync<T>(in RequestContext context, in StoreRequest request, ReadConsistency? asked, Func<ReadResult, T> resultOf, CancellationToken cancellationToken) =>
+        QueryInAsync(context, request, (AnswerScope?)request.Query?.Memory, asked, resultOf, cancellationToken);
+
+    /// <summary>The same for a face that sends from the store what its scope does not hold.</summary>
+    public Call<T> QueryInAsync<T>(
+        in RequestContext context, in StoreRequest request, AnswerScope? scope, ReadConsistency? asked, Func<ReadResult, T> resultOf, CancellationToken cancellationToken) =>
         new PendingQuery<T>(this, context.Caller, request, Counted(Reads.Of(asked, context.InsistsOnConsistency)), resultOf, cancellationToken)
         {
             IsCounted = context.CountedAs is not null,
+            Scope = scope,
         }.Begin();
 
     /// <summary>A get that needs neither the loop nor a disk. False: it needs <see cref="QueryAsync"/>.</summary>
@@ -170,23 +176,22 @@ internal sealed class StoreService
         else if (Loop.TrySubmitRead(read, read.Consistency) is not PostResult.Accepted and var posted) read.OnDecided(posted == PostResult.Full ? ReadStatus.Overloaded : ReadStatus.Stopping);
     }
 
-    /// <summary>Answers a get or a query from the newest published state. Watches, long answers and the live page open views of their own. Never on the loop.</summary>
+    /// <summary>Answers a get or a query from the newest published state. With a scope, pages may be left unread. Never on the loop.</summary>
     /// <exception cref="NotReadyException">The store has been closed.</exception>
     /// <exception cref="IOException">A value is on a disk and cannot be read.</exception>
-    public ReadResult Read(Caller caller, in StoreRequest request)
+    public ReadResult Read(Caller caller, in StoreRequest request, AnswerScope? scope = null)
     {
         try
         {
-            if (request.Kind == StoreRequestKind.Get) return new(_reader.TryGet(request.Bytes.Span, out KeyValueRecord? record) ? record : null, null);
+            if (request.Kind == StoreRequestKind.Get)
+                return scope is not null ? Get(request.Bytes, scope) : new(_reader.TryGet(request.Bytes.Span, out KeyValueRecord? record) ? record : null, null);
             return new(null, request.Query switch
             {
                 null => null,
-                StoreQuery.Scan { LeavesLongUnread: true } scan when HasHistory => ShortAnswers.Scan(_reader, scan),
+                StoreQuery.Ranges or StoreQuery.Evaluate or StoreQuery.Scan when scope is not null => scope.Answer(request.Query),
                 StoreQuery.Scan scan => QueryReader.Scan(_reader, scan),
                 StoreQuery.Users users => AnswerUsers(caller, users, Access.State),
                 StoreQuery.RevisionAt or StoreQuery.TimeOf => Loop.Times.Answer((Store ?? throw RequestErrors.NoStore()).Newest, request.Query, Now),
-                StoreQuery.Ranges { LeavesLongUnread: true } or StoreQuery.Evaluate { LeavesLongUnread: true } =>
-                    (Store ?? throw RequestErrors.NoStore()).Read(request.Query, ShortAnswers.Answer),
                 var query => (Store ?? throw RequestErrors.NoStore()).Read(query, QueryReader.Answer),
             });
         }
@@ -213,6 +218,12 @@ internal sealed class StoreService
 
     private static StoreAnswer AnswerUsers(Caller caller, StoreQuery.Users query, AccessState rights) =>
         new(StoreStatus.Ok, 0, 0, 0) { Access = rights.ViewOf(caller.MarkIn(rights), query) };
+
+    /// <summary>A value that is in memory needs no view, unless it has to be sent from there.</summary>
+    private ReadResult Get(ReadOnlyMemory<byte> key, AnswerScope scope) =>
+        Store!.TryGetAtOnce(key.Span, out KeyValueRecord? found) && (found is null || scope.TryHold(RangeReader.EntryBytes + key.Length + found.Value.Length))
+            ? new(found, null)
+            : new(null, scope.Answer(new StoreQuery.Ranges([new RangeQuery(key, RangeOptions.Default)]) { Memory = scope }));
 
     private Call<bool> WaitForLoopAsync(ReadConsistency consistency, CancellationToken cancellationToken) =>
         new PendingQuery<bool>(this, Caller.Trusted, default, consistency, static _ => true, cancellationToken).Begin();

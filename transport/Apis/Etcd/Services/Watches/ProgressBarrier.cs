@@ -12,6 +12,15 @@ internal sealed class ProgressBarrier
     private readonly Dictionary<StreamedWatch, long> _delivered = [];
     private Request? _request;
 
+    /// <summary>The last revision that a watch may send now. A request that comes later has a revision behind all that has been read.</summary>
+    public long RevisionMax
+    {
+        get
+        {
+            lock (_gate) return _request?.Revision ?? long.MaxValue;
+        }
+    }
+
     public void Add(StreamedWatch watch, long revision)
     {
         lock (_gate) _delivered.Add(watch, revision);

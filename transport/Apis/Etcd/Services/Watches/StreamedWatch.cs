@@ -6,7 +6,7 @@ using FilterType = DEngine.Etcd.Rpc.WatchCreateRequest.Types.FilterType;
 
 namespace DEngine.Etcd.Services.Watches;
 
-/// <summary>One watch of a stream: it turns the store's batches into etcd's answers, one for each revision.</summary>
+/// <summary>One watch of a stream: it turns the store's batches into etcd's answers. Revisions that were read together leave in one answer, as from etcd.</summary>
 internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCall call, WatchOutput output, ProgressBarrier progress, CancellationToken ending)
     : IWatchProbe, IAsyncDisposable
 {
@@ -15,7 +15,11 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
 
     private readonly CancellationTokenSource _cancelled = CancellationTokenSource.CreateLinkedTokenSource(ending);
 
+    /// <summary>Whole revisions of the present read. They are within the watch's loan, so far below the 1 MiB that an answer of several may have.</summary>
+    private readonly Queue<WatchBatch> _joined = new();
+
     private IAsyncEnumerator<WatchBatch>? _batches;
+    private WatchBatch? _lastRead;
     private Action? _wake;
 
     public long Id => id;
@@ -38,6 +42,8 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
     public void Wake() => _wake?.Invoke();
 
     void IWatchProbe.OnOpened(Action wake) => _wake = wake;
+
+    void IWatchProbe.OnRead(WatchBatch last) => _lastRead = last;
 
     void IWatchProbe.OnCaughtUp(long revision) => progress.OnDelivered(this, revision);
 
@@ -75,8 +81,12 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
             while (await _batches!.MoveNextAsync().ConfigureAwait(false))
             {
                 WatchBatch batch = _batches.Current;
-                if (batch.Events.Count > 0 || batch.Unread is not null) await SendRevisionAsync(_batches).ConfigureAwait(false);
+                if (batch.Events.Count > 0) _joined.Enqueue(batch);
+                else if (batch.Unread is not null) await SendUnreadAsync(_batches).ConfigureAwait(false);
                 else if (request.ProgressNotify && !batch.More) await SendProgressAsync(batch.Revision).ConfigureAwait(false);
+                if (!ReferenceEquals(batch, _lastRead)) continue;
+                _lastRead = null;
+                while (_joined.Count > 0) await SendJoinedAsync().ConfigureAwait(false);
             }
 
             return null;
@@ -115,17 +125,15 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
     private static long BytesOf(ItemOutline item) => AnswerMemory.EntryBytes + item.Change.Entry.Key.Length + item.ValueBytes
         + (item.Change.Previous is { } previous ? AnswerMemory.EntryBytes + previous.Key.Length + item.PreviousBytes : 0);
 
-    /// <summary>Sends the revision that the current batch begins.</summary>
-    private async Task SendRevisionAsync(IAsyncEnumerator<WatchBatch> batches)
+    /// <summary>Sends the revisions that a request for progress lets pass.</summary>
+    private async Task SendJoinedAsync()
     {
-        long revision = batches.Current.Revision;
-
-        // Before the turn, which the progress answer needs too.
-        await progress.PassAsync(this, revision).ConfigureAwait(false);
+        await progress.PassAsync(this, _joined.Peek().Revision).ConfigureAwait(false);
         await output.TakeTurnAsync().ConfigureAwait(false);
+        long revision;
         try
         {
-            await (batches.Current.Unread is null ? output.WriteAsync(ResponseOf(revision, batches.Current.Events)) : WriteUnreadAsync(batches)).ConfigureAwait(false);
+            await output.WriteAsync(TakeJoined(out revision)).ConfigureAwait(false);
         }
         finally
         {
@@ -135,40 +143,58 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
         progress.OnDelivered(this, revision);
     }
 
-    /// <summary>The header has the revision of the events, not the store's: some clients resume behind it.</summary>
-    private WatchResponse ResponseOf(long revision, IReadOnlyList<KeyEvent> events)
+    private WatchResponse TakeJoined(out long revision)
     {
-        WatchResponse response = new() { Header = call.Header(revision), WatchId = id };
-        for (int i = 0; i < events.Count; i++) response.Events.Add(ItemMessage.EventOf(events[i]));
+        WatchResponse response = new() { WatchId = id };
+        long revisionMax = progress.RevisionMax;
+        do
+        {
+            (revision, IReadOnlyList<KeyEvent> events) = _joined.Dequeue();
+            for (int i = 0; i < events.Count; i++) response.Events.Add(ItemMessage.EventOf(events[i]));
+        }
+        while (_joined.TryPeek(out WatchBatch? next) && next.Revision <= revisionMax);
+
+        // The header has the revision of the last event, not the store's: some clients resume behind it.
+        response.Header = call.Header(revision);
         return response;
+    }
+
+    /// <summary>Sends the revision that the current batch begins.</summary>
+    private async Task SendUnreadAsync(IAsyncEnumerator<WatchBatch> batches)
+    {
+        long revision = batches.Current.Revision;
+
+        // Before the turn, which the progress answer needs too.
+        await progress.PassAsync(this, revision).ConfigureAwait(false);
+        await output.TakeTurnAsync().ConfigureAwait(false);
+        try
+        {
+            await WriteUnreadAsync(batches).ConfigureAwait(false);
+        }
+        finally
+        {
+            output.EndTurn();
+        }
+
+        progress.OnDelivered(this, revision);
     }
 
     private async Task WriteUnreadAsync(IAsyncEnumerator<WatchBatch> batches)
     {
         (long revision, UnreadEvents events) = (batches.Current.Revision, batches.Current.Unread!);
         while (batches.Current.More && await batches.MoveNextAsync().ConfigureAwait(false)) events = events with { Count = events.Count + (batches.Current.Unread?.Count ?? 0) };
-        EventList list = new(call.Keys.Service, revision, events);
-        try
-        {
-            await WriteListAsync(revision, list, events.Count).ConfigureAwait(false);
-        }
-        finally
-        {
-            // The client may leave between two fragments.
-            list.Release();
-        }
+        using AnswerScope scope = new(call.Keys.Service, call.Node.Limits.Room);
+        await WriteListAsync(revision, new EventList(scope, revision, events), events.Count).ConfigureAwait(false);
     }
 
     private async Task WriteListAsync(long revision, EventList list, long eventCount)
     {
-        // The view stays open for all of them, not only for the first fragment.
-        if (request.Fragment) _ = list.Measure(static _ => 0);
         WatchResponse response;
         do
         {
             long count = request.Fragment ? list.Measure(BytesOf, bytesMax: FragmentBytesMax).Count : eventCount;
             LongAnswer lists = new(call.Node.Limits.Room);
-            response = ResponseOf(revision, []);
+            response = new WatchResponse { Header = call.Header(revision), WatchId = id };
             response.Fragment = lists.Add(response, WatchResponse.EventsFieldNumber, ItemMessage.Event, list, count).More;
             if (lists.ExceedsMessage)
                 throw new InvalidRequestException($"The events of revision {revision} exceed 2 GiB. Watch with fragment, or without prev_kv.", ErrorCodes.TooLarge);

@@ -4,10 +4,30 @@ using Grpc.Core;
 
 namespace DEngine.Etcd.Services.Watches;
 
-/// <summary>The answers of one stream, which its watches send in turn. A client that stalls stops only its own watches.</summary>
-internal sealed class WatchOutput(IServerStreamWriter<WatchResponse> responses, HttpContext context, CancellationToken ending) : IDisposable
+/// <summary>
+/// The answers of one stream, which its watches write in turn. A change wakes many of them at once, so the flush waits on the pool behind those that are still to
+/// write. A client that stalls stops only its own watches.
+/// </summary>
+internal sealed class WatchOutput : IAsyncDisposable
 {
+    /// <summary>A watch that finds so many bytes unflushed flushes them itself, and so waits for the client.</summary>
+    private const int UnflushedBytesMax = 32 << 10;
+
+    private readonly IServerStreamWriter<WatchResponse> _responses;
+    private readonly HttpContext _context;
+    private readonly CancellationToken _ending;
     private readonly SemaphoreSlim _turn = new(1);
+
+    // These belong to whoever has the turn.
+    private Task _flushing = Task.CompletedTask;
+    private bool _isFlushQueued;
+    private int _unflushedBytes;
+
+    public WatchOutput(IServerStreamWriter<WatchResponse> responses, HttpContext context, CancellationToken ending)
+    {
+        (_responses, _context, _ending) = (responses, context, ending);
+        responses.WriteOptions = new WriteOptions(WriteFlags.BufferHint);
+    }
 
     public async Task SendAsync(WatchResponse response)
     {
@@ -23,19 +43,60 @@ internal sealed class WatchOutput(IServerStreamWriter<WatchResponse> responses, 
     }
 
     /// <summary>Nothing else is sent until <see cref="EndTurn"/>: etcd's clients join only fragments that are neighbours.</summary>
-    public Task TakeTurnAsync() => _turn.WaitAsync(ending);
+    public Task TakeTurnAsync() => _turn.WaitAsync(_ending);
 
     /// <summary>Only during a turn.</summary>
     public Task WriteAsync(WatchResponse response)
     {
-        ending.ThrowIfCancellationRequested();
-        return responses.WriteAsync(response);
+        _ending.ThrowIfCancellationRequested();
+        _unflushedBytes += response.CalculateSize();
+        return FlushBehindAsync(_responses.WriteAsync(response));
     }
 
     /// <summary>Only during a turn.</summary>
-    public Task WriteAsync(WatchResponse response, LongAnswer lists) => lists.WriteAsync(responses, response, context, ending);
+    public Task WriteAsync(WatchResponse response, LongAnswer lists) => lists.WriteAsync(_responses, response, _context, _ending);
 
     public void EndTurn() => _turn.Release();
 
-    public void Dispose() => _turn.Dispose();
+    /// <summary>After the stream has been ended, and its last watch. What is unflushed leaves with the end of the response.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _flushing.ConfigureAwait(false);
+        _turn.Dispose();
+    }
+
+    private async Task FlushBehindAsync(Task writing)
+    {
+        await writing.ConfigureAwait(false);
+        if (_unflushedBytes >= UnflushedBytesMax) await FlushAsync().ConfigureAwait(false);
+        else if (!_isFlushQueued) (_isFlushQueued, _flushing) = (true, FlushLaterAsync());
+    }
+
+    private async Task FlushLaterAsync()
+    {
+        await Task.Yield();
+        try
+        {
+            await TakeTurnAsync().ConfigureAwait(false);
+            try
+            {
+                if (_unflushedBytes > 0) await FlushAsync().ConfigureAwait(false);
+            }
+            finally
+            {
+                _isFlushQueued = false;
+                EndTurn();
+            }
+        }
+        catch (Exception error) when (error is OperationCanceledException or InvalidOperationException or IOException)
+        {
+            // The stream has ended, which its session hears too.
+        }
+    }
+
+    private async Task FlushAsync()
+    {
+        _unflushedBytes = 0;
+        _ = await _context.Response.BodyWriter.FlushAsync(_context.RequestAborted).ConfigureAwait(false);
+    }
 }

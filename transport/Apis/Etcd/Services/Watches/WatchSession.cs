@@ -8,7 +8,7 @@ using Grpc.Core;
 namespace DEngine.Etcd.Services.Watches;
 
 /// <summary>One stream with its watches. Its requests are served one after the other, and each watch delivers on a task of its own.</summary>
-internal sealed class WatchSession : IDisposable
+internal sealed class WatchSession : IAsyncDisposable
 {
     /// <summary>In an answer that is for no watch, or for all.</summary>
     private const long NoWatch = -1;
@@ -49,10 +49,10 @@ internal sealed class WatchSession : IDisposable
         ExceptionDispatchInfo.Throw(_failure!);
     }
 
-    public void Dispose()
+    public async ValueTask DisposeAsync()
     {
+        await _output.DisposeAsync().ConfigureAwait(false);
         _ending.Dispose();
-        _output.Dispose();
     }
 
     private Task ServeAsync(WatchRequest request) => request.RequestUnionCase switch

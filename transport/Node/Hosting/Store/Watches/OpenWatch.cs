@@ -91,12 +91,6 @@ internal sealed class OpenWatch(WatchRequest request, bool isRemote, TimeSpan op
         Wake();
     }
 
-    /// <summary>The reader has dropped the changes that it read last, and reads them again.</summary>
-    public void Rewind(RevisionSpan dropped)
-    {
-        lock (_gate) (_found, _nextRevision) = (_found.Last < _nextRevision ? dropped : new RevisionSpan(dropped.First, Math.Max(dropped.Last, _found.Last)), dropped.First);
-    }
-
     /// <summary>Moves the cursor over the changes that do not match, so that their compaction does not end the watch.</summary>
     /// <param name="cursor">Of this watch.</param>
     /// <param name="walkedRevision"><see cref="OnFound"/> has been called for everything up to here.</param>

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using DEngine.Core.Service;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Network.Answers;
 using DEngine.Network.Limits;
 using DEngine.Network.Requests;
 using DEngine.Network.Service;
@@ -12,7 +13,7 @@ namespace DEngine.Store;
 
 /// <summary>Runs a watch on its reader's task: checks the caller, finds the start, and delivers what the hub has found.</summary>
 /// <param name="watches">Null: the node has no store.</param>
-/// <param name="memory">For the <see cref="ReadAhead"/> of watches.</param>
+/// <param name="memory">Lends remote watches what they have read and not delivered.</param>
 internal sealed class WatchReader(WatchHub? watches, ByteBudget memory)
 {
     /// <summary>
@@ -26,7 +27,7 @@ internal sealed class WatchReader(WatchHub? watches, ByteBudget memory)
         WatchHub hub = watches ?? throw RequestErrors.NoStore();
         StoreRequest shown = StoreRequest.Showing(request.Keys, "watch");
         OpenWatch watch = await OpenAsync(service, hub, context, request, shown, cancellationToken).ConfigureAwait(false);
-        ReadAhead? ahead = null;
+        AnswerLoan? loan = request.Options.LeavesLongUnread ? new(memory) : null;
         try
         {
             // A cancellation frees the watch's place even if its reader never comes back.
@@ -34,33 +35,26 @@ internal sealed class WatchReader(WatchHub? watches, ByteBudget memory)
             request = await BeginAsync(service, hub, watch, cancellationToken).ConfigureAwait(false);
             request.Options.Probe?.OnOpened(watch.Wake);
             request.Options.Handle?.RequestProgress = watch.RequestProgress;
-            var cursor = new WatchCursor(request);
+            var cursor = new WatchCursor(request) { Memory = loan };
             List<WatchBatch> batches = request.Options.WithProgress ? [cursor.Progress()] : [];
-            if (request.Options.LeavesLongUnread) ahead = new ReadAhead(request, memory);
             while (true)
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 bool isProgressRequested = watch.TakeProgressRequest();
                 bool isBehind = hub.Read(watch, cursor, batches);
-                if (ahead?.Bound(batches) is { IsEmpty: false } removed)
-                {
-                    watch.Rewind(removed);
-                    (cursor, isBehind) = (new WatchCursor(request.Behind(new WatchBatch(removed.First - 1, []))), true);
-                }
-
                 _ = service.Access.Demand(context.Caller, shown);
                 if (batches.Count == 0 && (isProgressRequested || hub.Guard.Now >= watch.ProgressAt)) batches.Add(cursor.Progress());
+                if (batches.Count > 0) request.Options.Probe?.OnRead(batches[^1]);
+                if (service.Requests.Sampler is { } sampler && WeightOf(batches) is > 0 and var weight) sampler.OnEvents(weight, new KnownSubject(context.Caller, request.Keys.Start));
                 foreach (WatchBatch batch in batches)
                 {
                     cancellationToken.ThrowIfCancellationRequested();
-                    if (batch.Events.Count > 0 || batch.Unread is not null)
-                        service.Requests.Sampler?.OnEvents(WatchWindow.WeightOf(batch), new KnownSubject(context.Caller, request.Keys.Start));
                     yield return batch;
                 }
 
                 if (batches.Count > 0 && request.Options.WithProgress) (watch.ProgressAt, watch.ToldRevision) = (hub.Guard.Now + hub.ProgressInterval, batches[^1].Revision);
                 batches.Clear();
-                ahead?.Release();
+                loan?.Repay();
                 if (isBehind) continue;
                 request.Options.Probe?.OnCaughtUp(cursor.NextRevision - 1);
                 await watch.WaitAsync().ConfigureAwait(false);
@@ -68,10 +62,13 @@ internal sealed class WatchReader(WatchHub? watches, ByteBudget memory)
         }
         finally
         {
-            ahead?.Release();
+            loan?.Repay();
             hub.Close(watch);
         }
     }
+
+    private static long WeightOf(List<WatchBatch> batches) =>
+        batches.Sum(static batch => batch.Events.Count > 0 || batch.Unread is not null ? (long)WatchWindow.WeightOf(batch) : 0);
 
     /// <summary>A native or embedded watch counts as one request, when it is taken on or refused.</summary>
     private static async ValueTask<OpenWatch> OpenAsync(

@@ -1,0 +1,90 @@
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Network.Service;
+using DEngine.Protocol.KeyValue;
+
+namespace DEngine.Network.Answers;
+
+/// <summary>
+/// What one answer holds until it has been sent: a loan for its entries, and the view of its unread pages. A query opens that view once, and every
+/// <see cref="StoredList"/> of the answer reads from it. Any thread, for a request may end while another thread still reads for it.
+/// </summary>
+/// <param name="service">Of the node.</param>
+/// <param name="room">Of the face.</param>
+/// <param name="isOneFrame">A native answer is built whole anyway, so it may borrow more than a piece.</param>
+internal sealed class AnswerScope(StoreService service, AnswerRoom room, bool isOneFrame = false) : IAnswerMemory, IDisposable
+{
+    private readonly Lock _gate = new();
+    private readonly AnswerLoan _loan = new(room.Lender, isOneFrame ? long.MaxValue : AnswerRoom.PieceBytesMax);
+    private StoreView? _view;
+    private bool _hasEnded;
+
+    public StoreService Service => service;
+
+    public AnswerRoom Room => room;
+
+    public bool IsOneFrame => isOneFrame;
+
+    /// <summary>It holds nothing that others could lack.</summary>
+    public bool IsFree => !_loan.IsBorrowed && _view is null;
+
+    public bool TryHold(long bytes)
+    {
+        lock (_gate) return !_hasEnded && _loan.TryHold(bytes);
+    }
+
+    /// <summary>Answers from the newest state, in place of any earlier answer. The view stays open if a page is unread.</summary>
+    /// <exception cref="ObjectDisposedException">The store has been closed.</exception>
+    /// <exception cref="IOException">A value cannot be read.</exception>
+    public StoreAnswer Answer(StoreQuery query)
+    {
+        Clear();
+        StoreQuery own = query.Memory == this ? query : query with { Memory = this };
+        StoreAnswer answer;
+        while (!Open(ViewOptions.None).TryRead(root => QueryReader.Answer(root, own), out answer))
+        {
+            // The view has been revoked before its first read.
+        }
+
+        if (!answer.HasUnread) CloseView();
+        return answer;
+    }
+
+    /// <summary>The answer's view. If it has none, or that one is revoked, this is a view of the newest state.</summary>
+    /// <exception cref="OperationCanceledException">The request has ended.</exception>
+    public StoreView Open(ViewOptions options)
+    {
+        lock (_gate)
+        {
+            if (_hasEnded) throw new OperationCanceledException("The request has ended.");
+            return _view is { IsGivenUp: false } ? _view : _view = (service.Store ?? throw RequestErrors.NoStore()).Open(options | ViewOptions.Revocable);
+        }
+    }
+
+    /// <summary>Lets go of everything, and is ready for another answer.</summary>
+    public void Clear()
+    {
+        lock (_gate)
+        {
+            _loan.Repay();
+            CloseView();
+        }
+    }
+
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            _hasEnded = true;
+            Clear();
+        }
+    }
+
+    private void CloseView()
+    {
+        lock (_gate)
+        {
+            _view?.Dispose();
+            _view = null;
+        }
+    }
+}
