@@ -53,6 +53,15 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     }
 
     [Fact]
+    public async Task A_variable_that_is_not_UTF8_reaches_the_command_unchanged()
+    {
+        Process holder = Start(["sh", "-c", @"TOWN=$(printf 'M\374n') exec ""$@""", "sh", .. Lock(), "sh", "-c", "printenv TOWN | od -An -tx1"]);
+
+        Assert.Equal(0, await ExitCodeAsync(holder));
+        Assert.Contains("4d fc 6e 0a", Said, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_timeout_or_a_signal_ends_the_wait_and_leaves_the_queue()
     {
         await using KeyLock held = await Store.LockAsync(_name, new KeyLockOptions { TimeToLive = TimeSpan.FromHours(1) });

@@ -24,7 +24,7 @@ internal sealed class Job(SupervisorLink supervisor, SignalQueue signals, Cancel
 
     /// <returns>The command's exit code; null: the job has been killed, for the lock was lost or the supervisor has died.</returns>
     /// <exception cref="Win32Exception">The command cannot be run.</exception>
-    public async Task<int?> RunAsync(string[] words, string[] environment, KeyLease lease)
+    public async Task<int?> RunAsync(string[] words, byte[][] environment, KeyLease lease)
     {
         // If the supervisor dies, the job falls to this process. Earlier children, as of a shell that has replaced itself with this program, are spared.
         int[] strangers = ProcessTree.ChildrenOf(Environment.ProcessId);

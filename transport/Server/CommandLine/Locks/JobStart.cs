@@ -19,8 +19,9 @@ internal static class JobStart
     /// <summary>Starts the command in the caller's process group, and moves the caller to a session of its own.</summary>
     /// <returns>The command's process id.</returns>
     /// <exception cref="Win32Exception">The command cannot be run.</exception>
-    public static int Spawn(string[] words, string[] environment, string[] closed)
+    public static int Spawn(string[] words, byte[][] environment, string[] closed)
     {
+        nint[] variables = [.. environment.Select(CopyAsText), 0];
         byte[] actions = new byte[StructureBytes], attributes = new byte[StructureBytes];
         _ = posix_spawn_file_actions_init(actions);
         foreach (string descriptor in closed) _ = posix_spawn_file_actions_addclose(actions, int.Parse(descriptor, CultureInfo.InvariantCulture));
@@ -36,19 +37,27 @@ internal static class JobStart
         bool stepsOut = group > 0 && setpgid(0, 0) == 0;
         _ = posix_spawnattr_setpgroup(attributes, group);
         _ = posix_spawnattr_setflags(attributes, (short)(SetsMask | SetsDefaultActions | (stepsOut ? SetsGroup : 0)));
-        int error = posix_spawnp(out int command, words[0], actions, attributes, [.. words, null], [.. environment, null]);
+        int error = posix_spawnp(out int command, words[0], actions, attributes, [.. words, null], variables);
         if (error == NoProgram)
-            error = posix_spawnp(out command, "/bin/sh", actions, attributes, ["sh", "-c", "exec \"$0\" \"$@\"", .. words, null], [.. environment, null]);
+            error = posix_spawnp(out command, "/bin/sh", actions, attributes, ["sh", "-c", "exec \"$0\" \"$@\"", .. words, null], variables);
 
         // A parent in the same session would pass for a shell that can continue the group, so Ctrl+Z would hang a terminal that has no shell.
         // The leader of a group may not start a session, hence the step back.
         if (stepsOut) _ = setpgid(0, group);
         _ = setsid();
+        Array.ForEach(variables, Marshal.FreeHGlobal);
         return error == 0 ? command : throw new Win32Exception(error);
     }
 
+    private static nint CopyAsText(byte[] bytes)
+    {
+        nint text = Marshal.AllocHGlobal(bytes.Length + 1);
+        Marshal.Copy([.. bytes, (byte)0], 0, text, bytes.Length + 1);
+        return text;
+    }
+
     [DllImport("libc", CharSet = CharSet.Ansi, BestFitMapping = false)]
-    private static extern int posix_spawnp(out int process, string program, byte[] actions, byte[] attributes, string?[] words, string?[] environment);
+    private static extern int posix_spawnp(out int process, string program, byte[] actions, byte[] attributes, string?[] words, nint[] environment);
 
     [DllImport("libc")] private static extern int posix_spawn_file_actions_init(byte[] actions);
     [DllImport("libc")] private static extern int posix_spawn_file_actions_addclose(byte[] actions, int descriptor);

@@ -159,8 +159,7 @@ internal sealed class LockCommand(Terminal terminal)
             else
             {
                 using Job job = new(supervisor, signals, held.Lost);
-                string[] environment = [.. start.Environment.Select(variable => $"{variable.Key}={variable.Value}")];
-                exitCode = await job.RunAsync(words, environment, lease).ConfigureAwait(false);
+                exitCode = await job.RunAsync(words, JobEnvironment.Of(start.Environment), lease).ConfigureAwait(false);
                 _wasInterrupted = job.WasInterrupted && exitCode == Signals.ExitCodeBase + Signals.Interrupt;
             }
         }

@@ -35,7 +35,8 @@ internal static class Supervisor
         ProcessTree.AdoptOrphans();
         try
         {
-            string[] words = ReadList(orders), environment = ReadList(orders);
+            string[] words = ReadList(orders, orders.ReadString);
+            byte[][] environment = ReadList(orders, () => orders.ReadBytes(orders.ReadInt32()));
             long deadlineMs = orders.ReadInt64();
             if (NowMs >= deadlineMs) return MissedDeadline;
             int command = JobStart.Spawn(words, environment, closed: [ordersPipe, reportsPipe]);
@@ -85,7 +86,7 @@ internal static class Supervisor
         }
     }
 
-    private static string[] ReadList(BinaryReader orders) => [.. Enumerable.Range(0, orders.ReadInt32()).Select(_ => orders.ReadString())];
+    private static T[] ReadList<T>(BinaryReader orders, Func<T> readItem) => [.. Enumerable.Range(0, orders.ReadInt32()).Select(_ => readItem())];
 
     private static void Report(BinaryWriter reports, int number)
     {

@@ -40,12 +40,15 @@ internal sealed class SupervisorLink : IDisposable
     public bool HasDied => _process is { HasExited: true, ExitCode: not (0 or Supervisor.MissedDeadline) };
 
     /// <summary>Has the command started. From then on, each renewal of the lease moves the deadline.</summary>
-    public void Start(string[] words, string[] environment, KeyLease lease) => Send(() =>
+    public void Start(string[] words, byte[][] environment, KeyLease lease) => Send(() =>
     {
-        foreach (string[] list in (string[][])[words, environment])
+        _orders.Write(words.Length);
+        Array.ForEach(words, _orders.Write);
+        _orders.Write(environment.Length);
+        foreach (byte[] variable in environment)
         {
-            _orders.Write(list.Length);
-            Array.ForEach(list, _orders.Write);
+            _orders.Write(variable.Length);
+            _orders.Write(variable);
         }
 
         void WriteDeadline() => _orders.Write(Supervisor.NowMs + (long)lease.TrustLeft.TotalMilliseconds);
