@@ -9,10 +9,7 @@ namespace DEngine.Tls;
 /// <param name="Certificates">Its own, and whom it trusts.</param>
 internal sealed record TlsDialing(TlsCertificates Certificates)
 {
-    /// <summary>Whatever older versions the operating system still allows.</summary>
-#pragma warning disable CA5398
-    public const SslProtocols Versions = SslProtocols.Tls12 | SslProtocols.Tls13;
-#pragma warning restore CA5398
+    public TlsVersions Versions { get; init; }
 
     /// <summary>A node dials: the other side must have a member's certificate.</summary>
     public bool IsNode { get; init; }
@@ -35,7 +32,7 @@ internal sealed record TlsDialing(TlsCertificates Certificates)
             await stream.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
             {
                 TargetHost = host,
-                EnabledSslProtocols = Versions,
+                EnabledSslProtocols = Versions.Enabled,
                 AllowRenegotiation = false,
                 AllowTlsResume = false,
                 ClientCertificateContext = set.Own,
@@ -47,6 +44,7 @@ internal sealed record TlsDialing(TlsCertificates Certificates)
                     return problem is null;
                 },
             }, cancellationToken).ConfigureAwait(false);
+            TlsVersions.Check(stream);
             return stream;
         }
         catch (Exception error)

@@ -19,7 +19,6 @@ internal static class TrialHandshake
         {
             ServerCertificateContext = own,
             ClientCertificateRequired = true,
-            EnabledSslProtocols = TlsDialing.Versions,
             AllowTlsResume = false,
             CertificateChainPolicy = policy,
             RemoteCertificateValidationCallback = IsShown,
@@ -28,7 +27,6 @@ internal static class TrialHandshake
         {
             ClientCertificateContext = own,
             TargetHost = "",
-            EnabledSslProtocols = TlsDialing.Versions,
             AllowTlsResume = false,
             CertificateChainPolicy = policy.Clone(),
             RemoteCertificateValidationCallback = IsShown,

@@ -12,6 +12,9 @@ public sealed class TlsOptions
     /// <summary>Whether connections without TLS are made and served too, while a running cluster moves to TLS. Default false.</summary>
     public bool AllowClearText { get; set; }
 
+    /// <summary>The oldest version that the node speaks, unless the system's own minimum is higher. Default: <see cref="TlsVersion.Tls12"/>.</summary>
+    public TlsVersion MinVersion { get; set; }
+
     /// <summary>PEM or PFX file of this node's certificate. Default: null, none.</summary>
     public string? ServerCertificatePath { get; set; }
 

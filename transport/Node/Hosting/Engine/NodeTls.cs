@@ -43,8 +43,9 @@ internal sealed partial class NodeTls
         }
 
         (_node, _log, _hostsOf) = (options.Cluster.NodeId, log, hostsOf);
-        Dialing = new TlsDialing(_certificates) { IsNode = true, AllowsClearText = tls.AllowClearText };
-        Acceptor = new TlsAcceptor(_certificates, hostsOf) { RequiresCertificate = tls.EnableMtls, AllowsClearText = tls.AllowClearText };
+        TlsVersions versions = new(RequiresTls13: tls.MinVersion == TlsVersion.Tls13);
+        Dialing = new TlsDialing(_certificates) { IsNode = true, AllowsClearText = tls.AllowClearText, Versions = versions };
+        Acceptor = new TlsAcceptor(_certificates, hostsOf) { RequiresCertificate = tls.EnableMtls, AllowsClearText = tls.AllowClearText, Versions = versions };
     }
 
     public TlsDialing Dialing { get; }

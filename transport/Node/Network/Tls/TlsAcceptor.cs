@@ -29,6 +29,8 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
     /// <summary>Whether connections without TLS are served too.</summary>
     public bool AllowsClearText { get; init; }
 
+    public TlsVersions Versions { get; init; }
+
     /// <summary>
     /// Does the handshake, and reads the first bytes into the buffer. A bad certificate does not fail the handshake: the result has a <see cref="TlsConnection.Refusal"/>
     /// then, so that the other side can be told why.
@@ -79,7 +81,7 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
             await stream.AuthenticateAsServerAsync(new SslServerAuthenticationOptions
             {
                 ServerCertificateContext = set.Own,
-                EnabledSslProtocols = TlsDialing.Versions,
+                EnabledSslProtocols = Versions.Enabled,
                 ApplicationProtocols = prefersHttp2
                     ? [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11]
                     : [SslApplicationProtocol.Http11, SslApplicationProtocol.Http2],
@@ -92,6 +94,7 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
                 CertificateChainPolicy = set.CreatePolicy(),
                 RemoteCertificateValidationCallback = Judge,
             }, deadline).ConfigureAwait(false);
+            TlsVersions.Check(stream);
         }
         finally
         {

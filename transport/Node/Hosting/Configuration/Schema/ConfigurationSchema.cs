@@ -254,6 +254,8 @@ internal static class ConfigurationSchema
             "Clients must show a certificate too."),
         Boolean(FieldPaths.AllowClearText, o => o.Tls.AllowClearText, (o, v) => o.Tls.AllowClearText = v,
             "Also works without TLS, while a running cluster moves to it."),
+        new ConfigurationField<DEngineOptions, TlsVersion>("tls.min_version", new NameType<TlsVersion>(("TLS1.2", null, TlsVersion.Tls12), ("TLS1.3", null, TlsVersion.Tls13)),
+            o => o.Tls.MinVersion, (o, v) => o.Tls.MinVersion = v, "The oldest version that the node speaks. A higher minimum of the system holds too."),
         Path(FieldPaths.Certificate, isRequired: false, o => o.Tls.ServerCertificatePath, (o, v) => o.Tls.ServerCertificatePath = v,
             "PEM or PFX file of this node's certificate and its intermediates."),
         Path(FieldPaths.PrivateKey, isRequired: false, o => o.Tls.ServerPrivateKeyPath, (o, v) => o.Tls.ServerPrivateKeyPath = v,
