@@ -21,6 +21,9 @@ internal sealed record StoreBounds
     /// <summary>Revisions with a change that are kept; 0: no bound.</summary>
     public long HistoryRevisionsMax { get; init; }
 
+    /// <summary>That bound is applied only so often, as by etcd's revision mode; zero: all the time.</summary>
+    public TimeSpan HistoryRevisionsInterval { get; init; }
+
     /// <summary>Changes younger than this are kept whatever the bounds say, so that watchers and transactions can read them.</summary>
     public TimeSpan HistoryAgeMin { get; init; } = TimeSpan.FromMilliseconds(500);
 

@@ -52,6 +52,7 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
     private int _leasesAtRound;
     private LogPosition _proposed;
     private TimeSpan _proposedAt;
+    private TimeSpan? _revisionsCountedAt;
 
     /// <summary>When a lease next needs an entry; null: never. Compaction is looked at in every pass, and a leader has one each second at least.</summary>
     public TimeSpan? NextDeadline { get; private set; }
@@ -93,7 +94,7 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
             Propose(RevisionMarker.Payload, now);
         }
 
-        long compactRevision = CompactionTarget(engine, historyBytesMax == 0 ? historyBytesOnDisk : Math.Min(historyBytesMax, historyBytesOnDisk));
+        long compactRevision = CompactionTarget(engine, historyBytesMax == 0 ? historyBytesOnDisk : Math.Min(historyBytesMax, historyBytesOnDisk), now);
         TimeSpan? leasesAt = LeasesDueAt(engine, now);
         if (leasesAt <= now || compactRevision > engine.Header.CompactRevision || engine.HasChangesToDrop || engine.Header.QuotaBytes != bounds.QuotaBytes
             || IsClockDue(engine, now))
@@ -156,7 +157,7 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
     }
 
     /// <summary>The revision to compact to now; the store's compact revision if the bounds hold.</summary>
-    private long CompactionTarget(StoreEngine engine, long historyBytesMax)
+    private long CompactionTarget(StoreEngine engine, long historyBytesMax, TimeSpan now)
     {
         VersionedKeys keys = engine.Keys;
         long target = Math.Max(engine.Header.CompactRevision, Math.Min(_agedRevision, engine.Header.Revision));
@@ -164,7 +165,7 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
         // What is compacted already goes first, so that no change is looked at twice here.
         if (engine.HasChangesToDrop) return target;
         (long excessBytes, long slackBytes) = ExcessOf(keys.HistoryBytes, historyBytesMax);
-        (long excessRevisions, long slackRevisions) = ExcessOf(keys.HistoryRevisions, bounds.HistoryRevisionsMax);
+        (long excessRevisions, long slackRevisions) = ExcessOfRevisions(keys.HistoryRevisions, now);
         ChangeList changes = keys.Changes;
         int slackChanges = engine.Limits.Of(StepLimit.SlackChanges, SlackChangesMax);
         for (int i = 0; (excessBytes > 0 || excessRevisions > 0) && i < changes.Count; i++)
@@ -180,6 +181,16 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
         }
 
         return target;
+    }
+
+    /// <summary>With an interval there is no slack, because the interval already keeps compactions rare.</summary>
+    private (long Excess, long Slack) ExcessOfRevisions(long revisions, TimeSpan now)
+    {
+        (long excess, long slack) = ExcessOf(revisions, bounds.HistoryRevisionsMax);
+        if (bounds.HistoryRevisionsInterval == TimeSpan.Zero) return (excess, slack);
+        if (now - (_revisionsCountedAt ??= now) < bounds.HistoryRevisionsInterval) return default;
+        _revisionsCountedAt = now;
+        return (excess - slack, 0);
     }
 
     /// <returns>What to drop, and the part of it that is beyond what the bound demands.</returns>

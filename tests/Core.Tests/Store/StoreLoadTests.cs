@@ -63,6 +63,22 @@ public sealed class StoreLoadTests
     }
 
     [Fact]
+    public void With_an_interval_revisions_are_counted_only_so_often_and_none_too_many_is_dropped()
+    {
+        Start(new StoreBounds { HistoryRevisionsMax = 64, HistoryRevisionsInterval = TimeSpan.FromMinutes(5) });
+        for (int interval = 0; interval < 2; interval++)
+        {
+            long before = _node.Store!.Keys.HistoryRevisions;
+            for (int i = 0; i < 100; i++) Submit(Do(Put("key", "")));
+            for (int i = 0; i < 29; i++) RoundTrip(milliseconds: 10_000);
+            Assert.Equal(before + 100, _node.Store.Keys.HistoryRevisions);
+            RoundTrip(milliseconds: 10_000);
+            for (int i = 0; i < 4; i++) RoundTrip();
+            Assert.Equal(64, _node.Store.Keys.HistoryRevisions);
+        }
+    }
+
+    [Fact]
     public void A_pass_ends_between_transactions_that_walk_many_keys()
     {
         for (int i = 0; i < 200; i++) Submit(Do(Enumerable.Range(128 * i, 128).Select(key => Put($"{key}", ""))));

@@ -21,6 +21,9 @@ public sealed class KeyValueStoreOptions
     /// <summary>Revisions with a change beyond which the oldest are compacted. Default 0, range 0 to 1000000000.</summary>
     public long KeepRevisions { get; set; }
 
+    /// <inheritdoc cref="Core.Nodes.StoreBounds.HistoryRevisionsInterval"/>
+    internal TimeSpan KeepRevisionsInterval { get; set; }
+
     /// <summary>The quota: a write that would leave more bytes of live keys and values is refused. Default 0, range 0 to 1125899906842624.</summary>
     public long MaxBytes { get; set; }
 }

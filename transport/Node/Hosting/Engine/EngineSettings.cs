@@ -72,6 +72,7 @@ internal static class EngineSettings
             HistoryAgeMax = TimeSpan.FromMinutes(options.Store.KeepMinutes),
             HistoryBytesMax = options.Store.KeepBytes,
             HistoryRevisionsMax = options.Store.KeepRevisions,
+            HistoryRevisionsInterval = options.Store.KeepRevisionsInterval,
             QuotaBytes = options.Store.MaxBytes,
         },
         Archive = new ArchiveOptions

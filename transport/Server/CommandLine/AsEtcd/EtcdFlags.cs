@@ -43,7 +43,7 @@ internal static class EtcdFlags
         .. Honoured("Writes are acknowledged before their sync (`MemFirst`), so a power loss can lose them.", "unsafe-no-fsync"),
         .. Honoured("Sets `store.max_bytes`, which counts live keys and values. By default there is no quota.", "quota-backend-bytes="),
         .. Honoured("Sets `raft.limits.max_value_bytes`, up to 16 MiB.", "max-request-bytes="),
-        .. Honoured("How much history is kept, in minutes (rounded up) or in revisions. History is always bounded by its size too.",
+        .. Honoured("How much history is kept, in minutes (rounded up) or in revisions, which are counted every five minutes. History is always bounded by its size too.",
             "auto-compaction-mode=", "auto-compaction-retention="),
         .. Honoured("Sets `raft.watch.heartbeat_interval_ms`, by default 10 s.", "watch-progress-notify-interval="),
         .. Honoured("It must name one member.", "initial-cluster="),

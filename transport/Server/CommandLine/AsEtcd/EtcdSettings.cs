@@ -161,6 +161,7 @@ internal sealed partial class EtcdSettings
         {
             case "revision":
                 Options.Store.KeepRevisions = ReadNumber(Retention, 0, 1_000_000_000) ?? 0;
+                Options.Store.KeepRevisionsInterval = TimeSpan.FromMinutes(5);
                 break;
             case null or "periodic":
                 string text = _given[Retention] ?? "0";
