@@ -24,13 +24,14 @@ internal sealed class EtcdSockets : IDisposable
     private Listeners MonitoringListeners { get; }
 
     /// <exception cref="CommandFailedException">A URL cannot be listened on.</exception>
-    public static async Task<EtcdSockets> OpenAsync(IEnumerable<EtcdUrl> clients, IEnumerable<EtcdUrl> monitoring)
+    public static async Task<EtcdSockets> OpenAsync(IReadOnlyList<EtcdUrl> clients, IReadOnlyList<EtcdUrl> monitoring)
     {
+        EtcdUrl[] all = [.. clients, .. monitoring];
         EtcdSockets sockets = new();
         try
         {
-            foreach (EtcdUrl url in clients) sockets._clientUrls.Add(await ListenAsync(url, sockets._clients).ConfigureAwait(false));
-            foreach (EtcdUrl url in monitoring) _ = await ListenAsync(url, sockets._monitoring).ConfigureAwait(false);
+            foreach (EtcdUrl url in clients) sockets._clientUrls.Add(await ListenAsync(url, all, sockets._clients).ConfigureAwait(false));
+            foreach (EtcdUrl url in monitoring) _ = await ListenAsync(url, all, sockets._monitoring).ConfigureAwait(false);
             return sockets;
         }
         catch
@@ -47,7 +48,15 @@ internal sealed class EtcdSockets : IDisposable
         MonitoringListeners.Dispose();
     }
 
-    private static async Task<EtcdUrl> ListenAsync(EtcdUrl url, List<Socket> sockets)
+    /// <summary>To etcd, 0.0.0.0 means all addresses of both families. It stays IPv4 alone where another URL has the same port.</summary>
+    public static async Task<IPAddress[]> AddressesOfAsync(EtcdUrl url, IEnumerable<EtcdUrl> all)
+    {
+        IPAddress[] addresses = await NameResolver.Default.ResolveAsync(url.Host.Host).ConfigureAwait(false);
+        bool sharesPort = url.Port != 0 && all.Count(other => !other.IsUnix && other.Port == url.Port) > 1;
+        return addresses is [var only] && only.Equals(IPAddress.Any) && !sharesPort ? [IPAddress.IPv6Any] : addresses;
+    }
+
+    private static async Task<EtcdUrl> ListenAsync(EtcdUrl url, EtcdUrl[] all, List<Socket> sockets)
     {
         try
         {
@@ -57,8 +66,7 @@ internal sealed class EtcdSockets : IDisposable
                 return url;
             }
 
-            IPAddress[] addresses = await NameResolver.Default.ResolveAsync(url.Host.Host).ConfigureAwait(false);
-            Listeners opened = Listeners.Open(addresses, url.Port);
+            Listeners opened = Listeners.Open(await AddressesOfAsync(url, all).ConfigureAwait(false), url.Port);
             sockets.AddRange(opened.Sockets);
             return url with { Address = $"{url.WrittenHost}:{opened.Port}" };
         }
