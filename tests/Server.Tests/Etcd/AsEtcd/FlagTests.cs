@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using DEngine.Configuration;
 using DEngine.Configuration.Loading;
+using DEngine.Engine;
 using DEngine.Server.CommandLine.AsEtcd;
 using DEngine.Server.Tests.Etcd.Admin;
 using DEngine.Server.Tests.Etcd.Support;
@@ -23,7 +24,9 @@ public sealed partial class FlagTests : IDisposable
     [InlineData("--name", "--name needs a value")]
     [InlineData("--unsafe-no-fsync=yes", "allowed: true or false")]
     [InlineData("--client-crl-file=revoked.crl", "--client-crl-file is refused")]
-    [InlineData("--tls-min-version TLS1.3", "--tls-min-version is refused")]
+    [InlineData("--tls-min-version TLS1.1", "allowed: TLS1.2 or TLS1.3")]
+    [InlineData("--feature-gates=InitialCorruptCheck=true,SetMemberLocalAddr=true", "other features cannot be switched")]
+    [InlineData("--feature-gates=InitialCorruptCheck", "allowed: NAME=true")]
     [InlineData("--experimental-peer-skip-client-san-verification", "--experimental-peer-skip-client-san-verification is refused")]
     [InlineData("--force-new-cluster", "dengine recover")]
     [InlineData("--enable-grpc-gateway=false", "cannot be turned off")]
@@ -46,6 +49,7 @@ public sealed partial class FlagTests : IDisposable
     [InlineData("--enable-v2=false --auto-tls=0 --proxy off --wal-dir= --auth-token simple --tls-min-version=TLS1.2")]
     [InlineData("--initial-cluster=a=http://a:2380,a=http://b:2380 --initial-cluster-state new --experimental-initial-corrupt-check=true")]
     [InlineData("--log-package-levels *=NOTICE -log-level panic --snapshot-count=10000 --listen-client-urls http://[::]:0")]
+    [InlineData("--peer-cert-file=c --peer-key-file=k --peer-trusted-ca-file=a --peer-client-cert-auth=true --feature-gates=InitialCorruptCheck=true")]
     public void A_flag_that_asks_for_nothing_is_accepted(string line)
     {
         (EtcdArguments given, EtcdSettings settings) = Read(line);
@@ -80,6 +84,25 @@ public sealed partial class FlagTests : IDisposable
         KeyValueStoreOptions store = Read(line).Settings.Options.Store;
 
         Assert.Equal((minutes, revisions), (store.KeepMinutes, store.KeepRevisions));
+    }
+
+    [Fact]
+    public void Revisions_are_counted_at_the_pace_of_etcd() => Assert.Equal(
+        TimeSpan.FromMinutes(5), EngineSettings.ToNode(Read("--auto-compaction-mode=revision --auto-compaction-retention=9").Settings.Options).Store.HistoryRevisionsInterval);
+
+    [Fact]
+    public void The_oldest_version_of_TLS_becomes_a_setting() => Assert.Equal(
+        TlsVersion.Tls13, Read($"--listen-client-urls=https://127.0.0.1:2379 {Tls} --tls-min-version=TLS1.3").Settings.Options.Tls.MinVersion);
+
+    [Theory]
+    [InlineData("http://0.0.0.0:2379,http://127.0.0.1:2381", "::")]
+    [InlineData("http://0.0.0.0:2379,http://[::1]:2379", "0.0.0.0")]
+    [InlineData("http://127.0.0.1:2379", "127.0.0.1")]
+    public async Task The_wildcard_of_IPv4_means_both_families_unless_its_port_is_shared(string urls, string address)
+    {
+        IReadOnlyList<EtcdUrl> all = Read($"--listen-client-urls={urls}").Settings.ClientUrls;
+
+        Assert.Equal(address, Assert.Single(await EtcdSockets.AddressesOfAsync(all[0], all)).ToString());
     }
 
     [Fact]

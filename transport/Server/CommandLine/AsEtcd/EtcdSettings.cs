@@ -13,6 +13,9 @@ internal sealed partial class EtcdSettings
 {
     private static readonly string[] TlsFiles = ["cert-file", "key-file", "trusted-ca-file"];
 
+    /// <summary>What these gates turn on in etcd is always on here, as with the flags that etcd had for them before.</summary>
+    private static readonly string[] AlwaysOnGates = ["InitialCorruptCheck", "CompactHashCheck", "LeaseCheckpoint", "LeaseCheckpointPersist"];
+
     private readonly EtcdArguments _given;
 
     public EtcdSettings(EtcdArguments given)
@@ -23,6 +26,8 @@ internal sealed partial class EtcdSettings
         if (MonitoringUrls.Any(url => url.HasTls)) given.Report("listen-metrics-urls", "URLs without TLS. With TLS, ask a URL of --listen-client-urls for metrics");
         ReadMember();
         ReadTls();
+        ReadTlsVersion();
+        CheckFeatureGates();
         ReadLimits();
         ReadHistory();
         foreach (string name in (string[])["enable-grpc-gateway", "strict-reconfig-check"])
@@ -139,6 +144,19 @@ internal sealed partial class EtcdSettings
             ServerPrivateKeyPath = _given["key-file"],
             CertificateAuthorityRootPath = _given["trusted-ca-file"],
         };
+    }
+
+    private void ReadTlsVersion()
+    {
+        if (_given["tls-min-version"] == "TLS1.3") Options.Tls.MinVersion = TlsVersion.Tls13;
+        else if (_given["tls-min-version"] is not (null or "TLS1.2")) _given.Report("tls-min-version", "TLS1.2 or TLS1.3");
+    }
+
+    private void CheckFeatureGates()
+    {
+        string[] gates = _given["feature-gates"]?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) ?? [];
+        if (!gates.All(gate => gate.Split('=', StringSplitOptions.TrimEntries) is [var name, var value] && AlwaysOnGates.Contains(name) && bool.TryParse(value, out _)))
+            _given.Report("feature-gates", $"NAME=true for {string.Join(", ", AlwaysOnGates)}. etcd's other features cannot be switched, so leave them out");
     }
 
     private void ReadLimits()
