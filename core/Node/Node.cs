@@ -60,6 +60,7 @@ public sealed partial class Node
     private readonly OrderServer _orderServer;
     private readonly OrderClient _orderClient;
     private readonly LearnerPromotion _promotion;
+    private readonly EmptyMembers _emptyMembers;
 
     /// <summary>What the node may have shown before its start. A damaged page can keep the start from getting there.</summary>
     private readonly long _shownIndex;
@@ -97,6 +98,7 @@ public sealed partial class Node
         _orderServer = new OrderServer(_raft, _addresses, _sender, firstOrderId);
         _orderClient = new OrderClient(_raft, _options.Raft, _addresses, ServeOrder, _sender, firstOrderId);
         _promotion = new LearnerPromotion(_raft, _options.Raft);
+        _emptyMembers = new EmptyMembers(_raft, _options.Raft, ports.Network);
         if (_machineHolder is not null) Machines = new MachineKeeper(_machineHolder.Set, _raft, _sender, ports, _options, SubmitControl);
         if (Machines is not null) _services = new ServiceKeeper(Machines, _raft, _timer, _options.Limits);
         Memory = new MemoryKeeper(_raft, () => Store, _options, _sender);
@@ -249,7 +251,12 @@ public sealed partial class Node
     public void Deliver(NodeId from, in DirectoryStamp sender, ReadOnlySpan<byte> frame, TimeSpan now, Incarnation answering = default)
     {
         _now = now;
-        if (!_raft.Admits(from, sender, answering, FrameFormat.KindOf(frame), now)) return;
+        if (!_raft.Admits(from, sender, answering, FrameFormat.KindOf(frame), now))
+        {
+            if (FrameFormat.KindOf(frame) == MessageKind.HeartbeatResponse) _emptyMembers.OnRefusedAnswer(from, sender, answering, now);
+            return;
+        }
+
         bool mayJoin = sender.History.IsFormed && !_raft.History.IsFormed;
         _decoder.TimeMax = _raft.ClusterTime + TimeLeapMax;
         _decoder.TermMax = mayJoin ? JoinedTermMax : _raft.Term + TermLeapMax;
@@ -280,6 +287,7 @@ public sealed partial class Node
         ExpireReads(now);
         _orderClient.Tick(now);
         _promotion.Tick(now);
+        _emptyMembers.Tick(mayBegin: mayPropose, now);
         Machines?.HandOverIfHalted(now);
         _pages?.HandOverIfDamaged(now);
     }

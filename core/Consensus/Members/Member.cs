@@ -39,6 +39,9 @@ public enum MemberAttributes : byte
 
     /// <summary>A learner that the leader promotes when it has caught up, and removes when it makes no progress.</summary>
     Promotable = 4,
+
+    /// <summary>A learner that was a voter on a lost directory. The leader promotes it when it has caught up, and never removes it. From feature level 0.5.</summary>
+    Replacing = 8,
 }
 
 /// <summary>One member of a configuration.</summary>
@@ -61,6 +64,9 @@ public readonly record struct Member(
 
     /// <inheritdoc cref="MemberAttributes.Promotable"/>
     public bool IsPromotable => (Attributes & MemberAttributes.Promotable) != 0;
+
+    /// <inheritdoc cref="MemberAttributes.Replacing"/>
+    internal bool IsReplacing => (Attributes & MemberAttributes.Replacing) != 0;
 
     /// <summary>Votes in the half that goes; in a configuration that is not joint that says nothing.</summary>
     public bool WasVoter => Role is MembershipRole.Voter or MembershipRole.Leaving or MembershipRole.Demoting;

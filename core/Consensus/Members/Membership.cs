@@ -45,6 +45,7 @@ public sealed class Membership : IEquatable<Membership>
 
         _removed = [.. (removed ?? []).TakeLast(byte.MaxValue)];
         HasPromotable = _members.Any(member => member.Attributes.HasFlag(MemberAttributes.Promotable));
+        Replacing = Array.Find(_members, member => member.IsReplacing).Id;
         HasWitness = _members.Any(member => member.IsWitness);
         IsInitial = isInitial;
         History = history;
@@ -79,6 +80,9 @@ public sealed class Membership : IEquatable<Membership>
 
     /// <summary>A learner waits for its promotion.</summary>
     internal bool HasPromotable { get; }
+
+    /// <summary>The learner that is to get its vote back (Z15); none: there is none.</summary>
+    internal NodeId Replacing { get; }
 
     internal bool HasWitness { get; }
 

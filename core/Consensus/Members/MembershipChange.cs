@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Members;
@@ -25,7 +26,11 @@ public enum MembershipTarget : byte
 /// <param name="StaysOut">A node that is removed does not join by itself again.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct MembershipChange(
-    NodeId Node, MembershipTarget Target, string? Address = null, MemberAttributes Attributes = default, bool StaysOut = false);
+    NodeId Node, MembershipTarget Target, string? Address = null, MemberAttributes Attributes = default, bool StaysOut = false)
+{
+    /// <summary>Of a member that becomes a learner: the empty directory that it is from now on (Z15); null: it stays the directory that it is.</summary>
+    internal DirectoryStamp? NewDirectory { get; init; }
+}
 
 /// <summary>What became of a proposed change.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -1,4 +1,5 @@
 using DEngine.Core.Raft;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Members;
@@ -27,6 +28,7 @@ internal static class MembershipChanges
             if (change.Node.IsNone || !Enum.IsDefined(change.Target) || !named.Add(change.Node)) return MembershipStatus.Malformed;
             bool isMember = members.TryGetValue(change.Node, out Member member);
             if (!isMember && change.Target != MembershipTarget.Learner) return MembershipStatus.NotMember;
+            if (change.NewDirectory is { } said) member = OnNewDirectory(member, said);
             removed.Remove(change.Node);
             if (change is { Target: MembershipTarget.Removed, StaysOut: true }) removed.Add(change.Node);
             if (!isMember) members.Add(change.Node, new Member(change.Node, MembershipRole.Learner, Attributes: change.Attributes, Address: change.Address));
@@ -46,6 +48,13 @@ internal static class MembershipChanges
         next = changed;
         return MembershipStatus.Proposed;
     }
+
+    private static Member OnNewDirectory(in Member member, in DirectoryStamp said) => member with
+    {
+        Identity = said.Directory,
+        Incarnation = said.Incarnation,
+        Attributes = member.IsVoter ? member.Attributes | MemberAttributes.Replacing : member.Attributes,
+    };
 
     /// <summary>The member in a joint configuration; null: it is a learner that leaves, which concerns no quorum.</summary>
     private static Member? Move(in Member member, MembershipTarget target) => (member.IsVoter, target) switch

@@ -29,7 +29,8 @@ public static class MembershipFormat
     private const int IncarnationAt = IdentityAt + sizeof(ulong);
     private const int AddressAt = IncarnationAt + (2 * sizeof(uint)) + sizeof(ushort);
     private const int MemberBytes = AddressAt + sizeof(ushort);
-    private const MemberAttributes KnownAttributes = MemberAttributes.ReadOnly | MemberAttributes.Witness | MemberAttributes.Promotable;
+    private const MemberAttributes KnownAttributes =
+        MemberAttributes.ReadOnly | MemberAttributes.Witness | MemberAttributes.Promotable | MemberAttributes.Replacing;
 
     /// <summary>The configuration's bytes; a new array.</summary>
     public static byte[] Write(Membership membership)
@@ -73,7 +74,7 @@ public static class MembershipFormat
         {
             if (!TryRead(ref rest, out Member member)) return null;
             bool inOrder = !member.Id.IsNone && (members.Count == 0 || members[^1].Id < member.Id);
-            if (!inOrder) return null;
+            if (!inOrder || (member.IsReplacing && LevelOf(bytes) < FeatureLevel.Fifth)) return null;
             members.Add(member);
         }
 

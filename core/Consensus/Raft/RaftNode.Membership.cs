@@ -81,6 +81,14 @@ public sealed partial class RaftNode
         return status;
     }
 
+    /// <summary>
+    /// A learner's new directory gets nothing until the change that names it is committed. If that change were lost, the directory would hold data and be no
+    /// member's, and only a person could give it up (Z15).
+    /// </summary>
+    internal bool StaysEmpty(NodeId learner) =>
+        !Membership.IsVoter(learner) && _memberships.At(CommitIndex).IdentityOf(learner) is { IsNone: false } committed
+        && Membership.IdentityOf(learner) is { IsNone: false } named && named != committed;
+
     /// <summary>What this leader knows of another member.</summary>
     internal PeerProgress? ProgressOf(NodeId member) => _progress.Find(member);
 

@@ -72,7 +72,7 @@ public sealed partial class RaftNode
     public void OnAppendRejected(NodeId from, in AppendRejected response, TimeSpan now)
     {
         if (!AcceptFromPeer(from, response.Term, response.Round, response.Follower, now, out PeerProgress? peer)) return;
-        if (RefusesEntry(from, response.PreviousIndex, isOfThisTerm: true)) return;
+        if (RefusesEntry(from, response.PreviousIndex, isOfThisTerm: true) || StaysEmpty(from)) return;
 
         // What was compacted here has no terms to compare any more: a peer that ends or differs there needs a snapshot.
         bool isBehind = response.Hint.Index < Backlog.Base.Index;

@@ -49,6 +49,9 @@ public sealed record RaftOptions
     /// </summary>
     public FeatureLevel KnownLevel { get; init; } = FeatureLevel.Newest;
 
+    /// <summary>A leader replaces a member that has answered with an empty directory for so long (Z15); zero: never.</summary>
+    internal TimeSpan ReplaceEmptyAfter { get; init; }
+
     /// <summary>How long a new commit index may wait for the next append while writes follow each other closely; zero: it never waits.</summary>
     internal TimeSpan CommitNoticeDelay { get; init; }
 

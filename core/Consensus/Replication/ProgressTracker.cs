@@ -65,7 +65,7 @@ internal sealed class ProgressTracker(NodeId self, RaftOptions options)
         {
             if (member.Id == self) continue;
             PeerProgress? known = Find(member.Id);
-            if (known is null || known.LeavesAt > 0)
+            if (known is null || known.LeavesAt > 0 || (!known.KnownAs.IsNone && known.KnownAs != member.Identity))
             {
                 known = new PeerProgress(member.Id, options) { FirstRound = round + 1 };
                 known.Reset(lastIndex + 1, now);

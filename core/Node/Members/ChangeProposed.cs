@@ -8,7 +8,7 @@ namespace DEngine.Core.Orders;
 
 /// <summary>This leader has proposed a change of the members.</summary>
 /// <param name="Changes">What becomes of which node.</param>
-/// <param name="Order">That asked for it; null: a promotable learner has caught up, or is stale.</param>
+/// <param name="Order">That asked for it; null: a learner has caught up or is stale, or a member is empty.</param>
 /// <param name="Before">The members until then.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ChangeProposed(IReadOnlyList<MembershipChange> Changes, MemberOrder? Order, Membership Before) : NodeEvent;

@@ -36,11 +36,16 @@ internal sealed class AddressedCluster
 
     /// <summary>The same with n1 on a program that knows only that feature level.</summary>
     public AddressedCluster(int voters, FeatureLevel levelOfFirst, params Member[] edits)
+        : this(voters, Options with { KnownLevel = levelOfFirst }, edits)
+    {
+    }
+
+    /// <summary>The same with other options at n1.</summary>
+    public AddressedCluster(int voters, RaftOptions ofFirst, params Member[] edits)
     {
         _founders = [.. Enumerable.Range(1, voters).Select(id => Named((uint)id, MembershipRole.Voter))];
         Member[] file = [.. edits.UnionBy(_founders, member => member.Id)];
-        foreach (Member founder in _founders)
-            Start(founder.Id, _founders, file, Options with { KnownLevel = founder.Id.Value == 1 ? levelOfFirst : FeatureLevel.Newest });
+        foreach (Member founder in _founders) Start(founder.Id, _founders, file, founder.Id.Value == 1 ? ofFirst : Options);
         Run(seconds: 3);
         Assert.True(this[1].Raft.IsLeader);
     }
@@ -61,6 +66,16 @@ internal sealed class AddressedCluster
 
     /// <summary>A founder comes back on a new directory.</summary>
     public Host Wipe(uint id, RaftOptions? options = null) => Start(new NodeId(id), _founders, _founders, options ?? Options);
+
+    /// <summary>The same at another address.</summary>
+    public Host WipeAndMove(uint id, string address)
+    {
+        Member[] file = [.. _founders.Select(member => member.Id.Value == id ? member with { Address = address } : member)];
+        return Start(new NodeId(id), file, file, Options);
+    }
+
+    /// <summary>A node that was replaced by another one runs again.</summary>
+    public void PutBack(Host host) => _hosts[host.Node.Id] = host;
 
     public OrderResult Order(uint at, MemberOrder order)
     {

@@ -19,6 +19,11 @@ public sealed class ClusterOptions
     public bool Bootstrap { get; set; } = true;
 
     /// <summary>
+    /// While this node leads, it replaces a member that has answered with an empty directory for so many seconds (docs/operating/members.md). Default: 0, never.
+    /// </summary>
+    public int ReplaceEmptyAfterSeconds { get; set; }
+
+    /// <summary>
     /// The directory of the log, the term and vote, and snapshots. Default "./db", relative to the working directory. It may begin with ~ or an environment
     /// variable.
     /// </summary>

@@ -52,6 +52,7 @@ internal static class EngineSettings
             GatherInterval = ToGatherInterval(options),
             AppendEntriesMax = options.Replication.AppendEntriesMaxEntries,
             Bootstrap = options.Cluster.Bootstrap,
+            ReplaceEmptyAfter = TimeSpan.FromSeconds(options.Cluster.ReplaceEmptyAfterSeconds),
             LearnerLagMax = options.Promotion.LearnerCatchupThreshold,
             StaleLearnerTimeout = TimeSpan.FromSeconds(options.Promotion.StaleLearnerThresholdSeconds),
         },

@@ -180,6 +180,7 @@ internal sealed class NodeBuilder
         return new(_context.NodeId, _loop.Value.Counters, Metrics, () => _board.Current.Leader, RefusalByPeer, () => observer.MissingMembers, _network.Value.IsConnected)
         {
             Advise = _context.Advise,
+            ReplaceEmptyAfterSeconds = Options.Cluster.ReplaceEmptyAfterSeconds,
             WhyStalled = () => membersLog.Leading.WhyStalled,
             ValueWaitNow = () => observer.ValueWait,
         };

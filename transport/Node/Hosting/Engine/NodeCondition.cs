@@ -29,6 +29,9 @@ internal sealed class NodeCondition(
     /// <summary>Adds to a text what the application has to know beside it.</summary>
     public Func<string, string> Advise { get; init; } = static text => text;
 
+    /// <summary>The node's own <c>replace_empty_after_secs</c>. The leader's decides, and is the same as a rule.</summary>
+    public int ReplaceEmptyAfterSeconds { get; init; }
+
     private string ToReplace =>
         $"stop the node, say `dengine reset` with its configuration, start it, and say `dengine replace {node}`. Where no leader can be elected, reset nothing and see docs/operating/recovery.md";
 
@@ -42,6 +45,14 @@ internal sealed class NodeCondition(
         { Advice: Advice.MakeRoom } when Pressure == DiskPressure.Full => DiskFull,
         var health => WhatIsWrong(health) ?? (leader() is { } known ? OfWayTo(known) ?? WhyStalled() ?? OfRepair : NoLeader),
     });
+
+    /// <summary>Why a voter would not vote yet, although it may serve; null: it would, or it is meant to be a learner.</summary>
+    public string? WhyNoVote => counters.Members switch
+    {
+        var members when members.Replacing.Value == node => "This node is being replaced. It gets its vote back when it has caught up with its leader.",
+        { IsInitial: true } members when members.IsVoter(new NodeId(node)) => "This node has no vote yet, because its log does not name the members.",
+        _ => null,
+    };
 
     /// <summary>Why a follower that is behind will not catch up by itself; null: it knows no reason.</summary>
     public string? WhyBehind => Pressure != DiskPressure.NoRoomForState && !metrics.IsStorageFull ? null
@@ -159,6 +170,10 @@ internal sealed class NodeCondition(
     private string? OfStanding(DirectoryStanding standing) => standing switch
     {
         DirectoryStanding.Member => null,
+        DirectoryStanding.Replaced when ReplaceEmptyAfterSeconds > 0 && counters.Members.History.IsNone =>
+            $"The members know node {node} by another data directory, and this one is empty. The leader replaces the member after {ReplaceEmptyAfterSeconds} s "
+            + $"(replace_empty_after_secs); its log says what that waits for. To do it at once, say: dengine replace {node}. Both need a leader: if a majority of "
+            + "the directories is gone, reset no other node and see `dengine recover`",
         DirectoryStanding.Replaced =>
             $"The members know node {node} by another data directory than it runs on: its disk was wiped or swapped, or it was started in another "
             + $"place. Put the old directory back; if it is gone, say: dengine replace {node}. That needs a leader: if a majority of the directories is gone, "

@@ -17,7 +17,7 @@ internal sealed class NodeReadiness(
     private volatile Task<EngineStatus>? _probedStatus;
 
     /// <summary>Why this node is not ready, as far as it knows without asking another.</summary>
-    public string? KnownProblem => condition.WhyNotReady ?? WhyHalted;
+    public string? KnownProblem => condition.WhyNotReady ?? condition.WhyNoVote ?? WhyHalted;
 
     /// <summary>Why a state machine keeps this node from being ready, although its store may serve; null: none does.</summary>
     private string? WhyHalted => observer.LoneHalt is { } halt ? context.Advise(halt.Describe()) : null;
@@ -79,6 +79,9 @@ internal sealed class NodeReadiness(
         try
         {
             if (!context.Metrics.IsWitness) _ = await service.CatchUpAsync(limit.Token).ConfigureAwait(false);
+
+            // After catching up, because the entry that takes the vote may have come with that.
+            if (condition.WhyNoVote is { } voteless) return new Readiness(null, voteless);
             return view.Leader is { } leader ? new Readiness(leader, null) : new Readiness(null, condition.WhyNotReady ?? Behind());
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)

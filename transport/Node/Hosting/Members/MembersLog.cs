@@ -26,6 +26,7 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
     private readonly MonotonicClock _clock = new();
     private readonly Throttle<(NodeId, OrderStatus)> _failures = new(TimeSpan.FromMinutes(1));
     private readonly Throttle<WitnessStage> _witnessed = new(TimeSpan.FromMinutes(1));
+    private readonly Throttle<NodeId> _empty = new(TimeSpan.FromMinutes(1));
     private readonly LevelLog _levels = new(self, loggers);
     private bool _isLearner = !(recovered ?? listed).IsVoter(self);
     private bool _isToldOfGrowth;
@@ -82,6 +83,10 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
                 break;
             case ChangeProposed proposed:
                 foreach (MembershipChange change in proposed.Changes) Proposed(_roles, self.Value, Describe(change, proposed));
+                break;
+            case EmptyMemberFound empty when _empty.IsDue(empty.Member, _clock.Now, out _):
+                if (empty.Level >= FeatureLevel.Fifth) Empty(_engine, self.Value, empty.Member.Value, (long)empty.Wait.TotalSeconds);
+                else EmptyBelowLevel(_engine, self.Value, empty.Member.Value, empty.Level.ToString());
                 break;
             case LearnerStalls stalls:
                 Stalls(_engine, self.Value, stalls.Learner.Value, stalls.Lag);
@@ -151,6 +156,7 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
     {
         { Target: MembershipTarget.Removed } when proposed.Order is null => $"Removing learner {change.Node.Value}: it has made no progress for stale_learner_threshold",
         { Target: MembershipTarget.Removed } => $"Removing node {change.Node.Value}",
+        { NewDirectory: not null } => $"Replacing node {change.Node.Value}: it has answered with an empty data directory for replace_empty_after_secs",
         { Address: null } => $"Promoting node {change.Node.Value}, which has caught up",
         _ when proposed.Before.IsMember(change.Node) => $"Moving node {change.Node.Value} to {change.Address}",
         _ => $"Adding node {change.Node.Value} at {change.Address} as a learner",
@@ -162,6 +168,14 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
     [LoggerMessage(211, LogLevel.Warning, "[Node {Node}] By its data directory this node is a cluster of one, so it does not join node {Founder} of its initial_cluster. "
         + "If it is to join, stop it, say `dengine reset`, and start it")]
     private static partial void OwnCluster(ILogger logger, uint node, uint founder);
+
+    [LoggerMessage(240, LogLevel.Warning, "[Node {Node}] Node {Peer} answers with an empty data directory. It is replaced if that lasts {Seconds} s, "
+        + "a majority of the voters is healthy, and no other member is being replaced. To keep its old directory, stop it now and put that back")]
+    private static partial void Empty(ILogger logger, uint node, uint peer, long seconds);
+
+    [LoggerMessage(241, LogLevel.Warning, "[Node {Node}] Node {Peer} answers with an empty data directory. replace_empty_after_secs needs feature level 0.5, "
+        + "and the cluster is at {Level}. Say `dengine replace {Peer}`, and then `dengine upgrade`")]
+    private static partial void EmptyBelowLevel(ILogger logger, uint node, uint peer, string level);
 
     [LoggerMessage(EventId = 86, Message = "[Node {Node}] {Text}")]
     private static partial void OfWitness(ILogger logger, LogLevel level, uint node, string text);

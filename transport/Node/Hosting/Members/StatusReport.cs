@@ -106,6 +106,6 @@ internal sealed class StatusReport(NodeContext context, PeerNetwork network, Mem
     private static string StatusOf(in Member member) =>
         member.Role != MembershipRole.Learner ? "active"
         : member.Attributes.HasFlag(MemberAttributes.ReadOnly) ? "read_only"
-        : member.Attributes.HasFlag(MemberAttributes.Promotable) ? "promotable"
+        : member.IsPromotable || member.IsReplacing ? "promotable"
         : "no_vote";
 }

@@ -66,6 +66,8 @@ internal static class ConfigurationSchema
             "The members at the first start. After that, the log holds the membership.") { IsRequired = true },
         new ConfigurationField<DEngineOptions, bool>("cluster.bootstrap", new BooleanType(), o => o.Cluster.Bootstrap, (o, v) => o.Cluster.Bootstrap = v,
             "False: an empty directory never forms a cluster; it waits for the members. Set it once the cluster exists."),
+        Integer("cluster.replace_empty_after_secs", 0, 86_400, "s", o => o.Cluster.ReplaceEmptyAfterSeconds, (o, v) => o.Cluster.ReplaceEmptyAfterSeconds = v,
+            "The leader replaces a member that has answered with an empty directory for this long; 0: never."),
         Path(FieldPaths.DbRootDir, isRequired: true, o => o.Cluster.DbRootDir, (o, v) => o.Cluster.DbRootDir = v ?? "",
             "The directory for log and snapshots, relative to the working directory."),
         Path(FieldPaths.LogDir, isRequired: true, o => o.Cluster.LogDir, (o, v) => o.Cluster.LogDir = v ?? "",

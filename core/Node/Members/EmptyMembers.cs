@@ -1,0 +1,93 @@
+using DEngine.Core.Members;
+using DEngine.Core.Nodes;
+using DEngine.Core.Raft;
+using DEngine.Core.Replication;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.Orders;
+
+/// <summary>
+/// Replaces a member whose node has long answered at its address with an empty directory (Z15). One change makes the member a learner on the new directory, and
+/// marks a voter as <see cref="MemberAttributes.Replacing"/>. Any leader that finds the mark gives the vote back when the learner has caught up, whatever its
+/// own setting is. Each leader counts the time anew.
+/// </summary>
+internal sealed class EmptyMembers(RaftNode raft, RaftOptions options, INetwork network)
+{
+    private readonly List<Sighting> _sightings = [];
+
+    /// <summary>A node has answered a heartbeat from a directory that does not count.</summary>
+    /// <param name="from">The node.</param>
+    /// <param name="said">What it says of its directory.</param>
+    /// <param name="answering">The life that this node is connected to under that number.</param>
+    /// <param name="now">The instant of arrival.</param>
+    public void OnRefusedAnswer(NodeId from, in DirectoryStamp said, Incarnation answering, TimeSpan now)
+    {
+        if (options.ReplaceEmptyAfter == TimeSpan.Zero || !raft.IsLeader || raft.ProgressOf(from) is not { IsReplaced: true } peer) return;
+        if (!said.History.IsNone || said.Incarnation != answering || !IsAtItsAddress(from)) return;
+        NodeIdentity directory = said.Directory, known = raft.Membership.IdentityOf(from);
+        if (known.IsNone || known == directory) return;
+        int at = _sightings.FindIndex(seen => seen.Peer == peer && seen.Said.Directory == directory && IsCurrent(seen, now));
+        if (at >= 0)
+        {
+            _sightings[at] = _sightings[at] with { Said = said, Latest = now };
+            return;
+        }
+
+        _sightings.RemoveAll(seen => seen.Peer.Id == from);
+        _sightings.Add(new Sighting(peer, said, Since: now, Latest: now));
+        raft.Effects.Events.Add(new EmptyMemberFound(from, options.ReplaceEmptyAfter, raft.Membership.Level));
+    }
+
+    /// <summary>Once in each pass.</summary>
+    /// <param name="mayBegin">False: this node is in no state to be the source of a copy.</param>
+    /// <param name="now">The instant.</param>
+    public void Tick(bool mayBegin, TimeSpan now)
+    {
+        if (raft.IsLeader && !raft.Membership.Replacing.IsNone) PromoteIfCaughtUp(raft.Membership.Replacing, now);
+        for (int i = _sightings.Count - 1; i >= 0; i--)
+        {
+            if (!IsCurrent(_sightings[i], now)) _sightings.RemoveAt(i);
+        }
+
+        foreach (Sighting seen in _sightings)
+        {
+            if (mayBegin && IsDue(seen, now)) Propose(new MembershipChange(seen.Peer.Id, MembershipTarget.Learner) { NewDirectory = seen.Said }, now);
+        }
+    }
+
+    private bool IsAtItsAddress(NodeId node) => network.ConnectedAt(node) == (raft.Membership.Named(node).Address ?? raft.Listed.Named(node).Address);
+
+    /// <summary>A silence, another leadership, or an answer from the member's own directory ends a sighting.</summary>
+    private bool IsCurrent(Sighting seen, TimeSpan now) =>
+        raft.IsLeader && raft.ProgressOf(seen.Peer.Id) == seen.Peer && seen.Peer is { IsReplaced: true, LeavesAt: 0 }
+        && now - seen.Latest < options.ElectionTimeoutMax;
+
+    private bool IsDue(Sighting seen, TimeSpan now)
+    {
+        Membership members = raft.Membership;
+        bool isEmptyForLong = seen.Latest - seen.Since >= options.ReplaceEmptyAfter && now - seen.Latest <= options.HeartbeatInterval;
+        bool isItsTurn = members.Replacing.IsNone || members.Replacing == seen.Peer.Id;
+        bool knowsMark = members.Level >= FeatureLevel.Fifth && seen.Said.Incarnation.Level >= members.Level;
+        return isEmptyForLong && isItsTurn && knowsMark && raft.SaidBy(seen.Peer.Id) == seen.Said && HasHealthyMajority(now);
+    }
+
+    private bool HasHealthyMajority(TimeSpan now) => raft.Membership.IsQuorum(voter =>
+        voter == raft.Id || (raft.HasCaughtUp(voter) && now - raft.ProgressOf(voter)!.HeardAt < options.ElectionTimeoutMax));
+
+    private void PromoteIfCaughtUp(NodeId learner, TimeSpan now)
+    {
+        // A learner whose log is ahead of the voters' may lead.
+        if (raft.ProgressOf(learner) is not { } peer) return;
+        if (peer.CountedMatch >= raft.MembershipIndex && now - peer.LastContact <= options.HeartbeatInterval)
+            Propose(new MembershipChange(learner, MembershipTarget.Voter), now);
+    }
+
+    private void Propose(MembershipChange change, TimeSpan now)
+    {
+        Membership before = raft.Membership;
+        if (raft.ChangeMembership([change], now) == MembershipStatus.Proposed) raft.Effects.Events.Add(new ChangeProposed([change], Order: null, before));
+    }
+
+    private readonly record struct Sighting(PeerProgress Peer, DirectoryStamp Said, TimeSpan Since, TimeSpan Latest);
+}
