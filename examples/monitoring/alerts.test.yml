@@ -55,6 +55,29 @@ tests:
         exp_samples:
           - { labels: '{alertname="DEngineMemberUnwell"}', value: 1 }
 
+  - name: A removed node that still runs alerts no one
+    interval: 1m
+    input_series:
+      - { series: 'dengine_is_leader{job="dengine",instance="a"}', values: '1x20' }
+      - { series: 'dengine_is_removed{job="dengine",instance="a"}', values: '0x20' }
+      - { series: 'dengine_is_ready{job="dengine",instance="a"}', values: '1x11 0x8' }
+      - { series: 'dengine_is_removed{job="dengine",instance="d"}', values: '1x20' }
+      - { series: 'dengine_is_ready{job="dengine",instance="d"}', values: '0x20' }
+      - { series: 'dengine_backup_age_seconds{job="dengine",instance="d"}', values: '0+60x20' }
+      - { series: 'dengine_store_live_bytes{job="dengine",instance="d"}', values: '99x20' }
+      - { series: 'dengine_store_quota_bytes{job="dengine",instance="d"}', values: '100x20' }
+      - { series: 'dengine_halted_state_machines{job="dengine",instance="d"}', values: '1x20' }
+      - { series: 'dengine_failed_timers{job="dengine",instance="d",machine="shop"}', values: '1x20' }
+      - { series: 'dengine_failed_call_results{job="dengine",instance="d",machine="shop"}', values: '1x20' }
+    promql_expr_test:
+      - eval_time: 10m
+        expr: *firing
+        exp_samples: []
+      - eval_time: 15m
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="DEngineNotReady"}', value: 1 }
+
   - name: A slow disk causes elections
     interval: 1m
     input_series:

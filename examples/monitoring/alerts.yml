@@ -1,4 +1,4 @@
-# Alerts for Prometheus. One job is one cluster.
+# Alerts for Prometheus. One job is one cluster. What a removed node still reports of the cluster is out of date, and is left out.
 groups:
   - name: dengine
     rules:
@@ -19,7 +19,7 @@ groups:
           description: "Writes need a majority of the voters. The page /ui of any running node says what is missing."
 
       - alert: DEngineNotReady
-        expr: dengine_is_ready == 0
+        expr: dengine_is_ready == 0 unless on (job, instance) dengine_is_removed == 1
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -99,7 +99,7 @@ groups:
           description: "Delete keys, or free some space. The node needs no restart."
 
       - alert: DEngineQuotaNearlyUsed
-        expr: max by (job) (dengine_store_live_bytes / (dengine_store_quota_bytes > 0)) > 0.9
+        expr: max by (job) (dengine_store_live_bytes / (dengine_store_quota_bytes > 0) unless on (job, instance) dengine_is_removed == 1) > 0.9
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -168,7 +168,7 @@ groups:
           description: "Read its log, and docs/operating/recovery.md."
 
       - alert: DEngineStateMachineHalted
-        expr: dengine_halted_state_machines > 0
+        expr: dengine_halted_state_machines > 0 unless on (job, instance) dengine_is_removed == 1
         labels: { severity: critical }
         annotations:
           summary: "A state machine has halted at {{ $labels.instance }}."
@@ -199,7 +199,7 @@ groups:
           description: "Log event 727 has its key. If the call was given up, it may have happened without the service knowing: look it up in the other system."
 
       - alert: DEngineCallResultFailed
-        expr: max by (job, machine) (dengine_failed_call_results) > 0
+        expr: max by (job, machine) (dengine_failed_call_results unless on (job, instance) dengine_is_removed == 1) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -207,7 +207,7 @@ groups:
           description: "`dengine machine show {{ $labels.machine }}` lists it. Mend the code, and use `dengine machine retry`."
 
       - alert: DEngineTimerFailed
-        expr: max by (job, machine) (dengine_failed_timers) > 0
+        expr: max by (job, machine) (dengine_failed_timers unless on (job, instance) dengine_is_removed == 1) > 0
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -224,7 +224,7 @@ groups:
 
       # Raise the bound if backup.interval_secs is above 20. A node without an archive reports -1.
       - alert: DEngineBackupLate
-        expr: max by (job) (dengine_backup_age_seconds) > 120
+        expr: max by (job) (dengine_backup_age_seconds unless on (job, instance) dengine_is_removed == 1) > 120
         for: 5m
         labels: { severity: warning }
         annotations:

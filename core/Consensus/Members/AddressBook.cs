@@ -12,8 +12,9 @@ namespace DEngine.Core.Members;
 public sealed record PeerRoute(NodeId Peer, IReadOnlyList<string> Addresses);
 
 /// <summary>
-/// Decides which nodes this one keeps links to, and at which addresses (Z11): the members, the nodes of its file, and for some time any other node that it has
-/// something to say to. The log's address comes first. The others are for a node whose log is behind, and which must answer a leader to catch up.
+/// Decides which nodes this one keeps links to, and at which addresses (Z11): the members, the nodes of its file that have not been removed, and for some time
+/// any other node that it has something to say to. The log's address comes first. The others are for a node whose log is behind, and which must answer a
+/// leader to catch up.
 /// </summary>
 /// <param name="raft">The node.</param>
 /// <param name="network">Told of each change.</param>
@@ -80,7 +81,8 @@ internal sealed class AddressBook(RaftNode raft, INetwork network, TimeSpan gues
         (_members, _peerChanges) = (raft.Membership, raft.PeerChanges);
         // A node that has formed a cluster by itself leaves the only voter of its file alone, which would take it for a former member and stand down (Z6).
         bool isOwnCluster = _members is { IsInitial: false, Members: [var only] } && only.Id == raft.Id;
-        Member[] named = [.. _members.Members, .. raft.Listed.Members.ToArray().Where(member => !(isOwnCluster && raft.Listed.IsAlone(member.Id)))];
+        IEnumerable<Member> listed = raft.Listed.Members.ToArray().Where(member => !raft.Membership.WasRemoved(member.Id));
+        Member[] named = [.. _members.Members, .. listed.Where(member => !(isOwnCluster && raft.Listed.IsAlone(member.Id)))];
         IEnumerable<NodeId> peers = named.Select(member => member.Id).Union(_guests.Select(guest => guest.Peer));
         _routes = [.. peers.Where(peer => peer != raft.Id).Select(RouteTo).Where(route => route.Addresses.Count > 0)];
         network.SetRoutes(_routes);

@@ -79,7 +79,7 @@ internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IRea
             if (left.Id != raft.Id && left.Address is not null && RouteTo(left.Id) is null) throw Wrong(left.Id, "has dropped at once the route to");
         }
 
-        Member[] named = [.. raft.Membership.Members, .. raft.Listed.Members];
+        Member[] named = [.. raft.Membership.Members, .. raft.Listed.Members.ToArray().Where(listed => !raft.Membership.WasRemoved(listed.Id))];
         foreach (NodeId peer in named.Select(member => member.Id).Union(routes().Select(route => route.Peer)))
         {
             // A cluster of one need not look for the founder of another.

@@ -95,6 +95,7 @@ public sealed partial class EngineMetrics : IDisposable
         _ = _meter.CreateObservableGauge("dengine_has_leader", () => _loop?.Counters.Leader.IsNone == false ? 1 : 0, null, "1 while this node knows a leader");
         _ = _meter.CreateObservableCounter("dengine_leader_changes_total", () => Interlocked.Read(ref _leaderChanges), null, "Terms in which this node has known a leader");
         _ = _meter.CreateObservableGauge("dengine_is_member", () => _loop?.Counters.Standing == DirectoryStanding.Member ? 1 : 0, null, "0 when this node was removed, or its data directory does not count");
+        _ = _meter.CreateObservableGauge("dengine_is_removed", () => _loop?.Counters.Standing == DirectoryStanding.Removed ? 1 : 0, null, "1 when this node was removed, so that what it reports of the cluster is out of date");
         _syncDurations = _meter.CreateHistogram(
             "dengine_disk_sync_seconds", "s", "Duration of a group commit: write and sync", tags: null, new InstrumentAdvice<double> { HistogramBucketBoundaries = SecondsBounds });
     }
@@ -224,8 +225,9 @@ public sealed partial class EngineMetrics : IDisposable
 
     internal RequestMeter Requests { get; } = new();
 
-    /// <summary>By the number of the member.</summary>
-    internal IReadOnlyDictionary<uint, long> DialFailures => _dialFailures;
+    /// <summary>By the number of the member. A node that is no member now has no count, so that no alert takes it for one that is down.</summary>
+    internal IEnumerable<KeyValuePair<uint, long>> DialFailures =>
+        _dialFailures.Where(failures => _loop?.Counters.Members.IsMember(new Protocol.Primitives.NodeId(failures.Key)) == true);
 
     /// <summary>Whether a majority of the voters was found to lack what it has acknowledged, and no loss has been accepted since.</summary>
     internal bool IsMajorityLost => Volatile.Read(ref _isMajorityLost);
@@ -337,7 +339,7 @@ public sealed partial class EngineMetrics : IDisposable
             new("face", RequestSummary.NameOf(alike.Key.Method.Face)), new("method", alike.Key.Method.Name), new("outcome", RequestSummary.NameOf(alike.Key.Outcome)));
 
     private IEnumerable<Measurement<long>> ObserveDialFailures() =>
-        _dialFailures.Select(static failures => new Measurement<long>(failures.Value, new KeyValuePair<string, object?>("member", failures.Key)));
+        DialFailures.Select(static failures => new Measurement<long>(failures.Value, new KeyValuePair<string, object?>("member", failures.Key)));
 
     private IEnumerable<Measurement<long>> ObserveReads()
     {

@@ -19,9 +19,10 @@ internal static class ClusterMetrics
         page.WriteGauges("dengine_build_info", "The version, as a label", [(PrometheusText.Labels([node, new("version", version)]), 1)]);
         page.WriteGauges("dengine_is_ready", "1 while /readyz answers 200", [(PrometheusText.Labels([node]), readiness.IsReady ? 1 : 0)]);
         await ((Task)asked).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!asked.IsCompletedSuccessfully || await asked.ConfigureAwait(false) is not { Role: NodeRole.Leader } status)
-            return;
+        if (!asked.IsCompletedSuccessfully) return;
+        EngineStatus status = await asked.ConfigureAwait(false);
         roundTrips.Observe(status);
+        if (status.Role != NodeRole.Leader) return;
         Write("dengine_member_is_well", "0 while this leader knows of a problem with the member", member => member.Problem is null ? 1 : 0);
         Write("dengine_member_lag_entries", "Entries of this leader that the member is not known to hold", member => member.Lag);
         Write("dengine_member_last_heard_seconds", "Since the member last answered this leader", member => member.LastHeard?.TotalSeconds);

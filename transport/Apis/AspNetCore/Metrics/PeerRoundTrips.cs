@@ -6,14 +6,15 @@ internal sealed class PeerRoundTrips
     private readonly Lock _gate = new();
     private readonly Dictionary<uint, (long[] Buckets, double Seconds)> _members = [];
 
-    public void Observe(EngineStatus leader)
+    /// <summary>Only a leader has round trips. A node that has led forgets the members that have left since.</summary>
+    public void Observe(EngineStatus node)
     {
         lock (_gate)
         {
-            foreach (uint removed in _members.Keys.Except(leader.Members.Select(member => member.Id)).ToArray()) _members.Remove(removed);
-            foreach (EngineMember member in leader.Members)
+            foreach (uint removed in _members.Keys.Except(node.Members.Select(member => member.Id)).ToArray()) _members.Remove(removed);
+            foreach (EngineMember member in node.Members)
             {
-                if (member.Id == leader.NodeId || member.RoundTrip is not { TotalSeconds: var seconds }) continue;
+                if (member.Id == node.NodeId || member.RoundTrip is not { TotalSeconds: var seconds }) continue;
                 (long[] buckets, double sum) = _members.GetValueOrDefault(member.Id, (new long[EngineMetrics.SecondsBounds.Length + 1], 0));
                 buckets[EngineMetrics.SecondsBounds.Count(bound => bound < seconds)]++;
                 _members[member.Id] = (buckets, sum + seconds);
