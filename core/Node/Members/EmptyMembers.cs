@@ -16,7 +16,7 @@ internal sealed class EmptyMembers(RaftNode raft, RaftOptions options, INetwork 
 {
     private readonly List<Sighting> _sightings = [];
 
-    /// <summary>A node has answered a heartbeat from a directory that does not count.</summary>
+    /// <summary>A node has answered a heartbeat from a directory that does not count, be it only to name a later term.</summary>
     /// <param name="from">The node.</param>
     /// <param name="said">What it says of its directory.</param>
     /// <param name="answering">The life that this node is connected to under that number.</param>

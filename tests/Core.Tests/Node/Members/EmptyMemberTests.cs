@@ -3,6 +3,7 @@ using DEngine.Core.Members;
 using DEngine.Core.Raft;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Members;
+using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Orders;
@@ -25,6 +26,16 @@ public sealed class EmptyMemberTests
             cluster.Run(seconds: 2);
             AssertVotes(cluster, 3);
         }
+    }
+
+    [Fact]
+    public void An_empty_voter_that_has_heard_of_a_later_term_is_replaced_too()
+    {
+        var cluster = new AddressedCluster(voters: 3, Healing);
+        cluster.Wipe(3);
+        cluster.Deliver(from: 2, to: 3, new StaleTerm(cluster[1].Raft.Term + 5));
+        cluster.Run(seconds: 15);
+        AssertVotes(cluster, 3);
     }
 
     [Fact]
