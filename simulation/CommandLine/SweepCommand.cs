@@ -34,17 +34,19 @@ internal static class SweepCommand
         var hardships = new Option<bool>("--hardships") { Description = "Run only those of the seeds in which an operator must find a way out; not with --coverage." };
         var services = new Option<bool>("--services") { Description = "Run only those of the seeds that have a service with timers and events; not with --coverage." };
         var archives = new Option<bool>("--archives") { Description = "Run only those of the seeds in which the cluster writes an archive; not with --coverage." };
+        var lostVolumes = new Option<bool>("--lost-volumes") { Description = "Run only those of the seeds in which leaders replace empty members; not with --coverage." };
         var contents = new Option<bool>("--contents") { Description = "Print how much of everything the runs have had, and what they have had together." };
         Option<int> shrink = FailureShrinker.Seconds();
         var command = new Command("sweep", "Run many seeds. Exit code 1: at least one violation or stuck run.")
         {
-            seeds, jobs, stopAtFirst, coverage, corpus, joining, witnesses, hardships, services, archives, contents, shrink,
+            seeds, jobs, stopAtFirst, coverage, corpus, joining, witnesses, hardships, services, archives, lostVolumes, contents, shrink,
         };
         command.Validators.Add(result =>
         {
-            bool isSelection = result.GetValue(joining) || result.GetValue(witnesses) || result.GetValue(hardships) || result.GetValue(services) || result.GetValue(archives);
+            bool isSelection = result.GetValue(joining) || result.GetValue(witnesses) || result.GetValue(hardships) || result.GetValue(services) || result.GetValue(archives)
+                || result.GetValue(lostVolumes);
             if (isSelection && (result.GetValue(coverage) || result.GetValue(corpus) is not null))
-                result.AddError("coverage is of all seeds: leave --joining, --witnesses, --hardships, --services and --archives out");
+                result.AddError("coverage is of all seeds: leave --joining, --witnesses, --hardships, --services, --archives and --lost-volumes out");
         });
         command.SetAction(parsed =>
         {
@@ -58,13 +60,14 @@ internal static class SweepCommand
                 OnlyHardships = parsed.GetValue(hardships),
                 OnlyServices = parsed.GetValue(services),
                 OnlyArchives = parsed.GetValue(archives),
+                OnlyLostVolumes = parsed.GetValue(lostVolumes),
                 Contents = parsed.GetValue(contents) ? new SweepContents() : null,
             };
             int code = Run(range, parsed.GetValue(jobs), parsed.GetValue(stopAtFirst), parsed.GetValue(shrink), totals, parsed.InvocationConfiguration.Output);
             if (totals.Runs == 0)
             {
                 parsed.InvocationConfiguration.Error.WriteLine(
-                    "No seed was run: --joining, --witnesses, --hardships, --services or --archives leaves out all of these. Give more with --seeds.");
+                    "No seed was run: --joining, --witnesses, --hardships, --services, --archives or --lost-volumes leaves out all of these. Give more with --seeds.");
                 return ExitCodes.WrongUse;
             }
 

@@ -34,6 +34,8 @@ internal sealed class SweepTotals(SweepCoverage? coverage)
 
     public bool OnlyArchives { get; init; }
 
+    public bool OnlyLostVolumes { get; init; }
+
     /// <summary>Seeds that were run or skipped.</summary>
     public long Visited => Runs + Volatile.Read(ref _skipped);
 
@@ -62,7 +64,7 @@ internal sealed class SweepTotals(SweepCoverage? coverage)
     {
         if ((OnlyJoining && !RunPlan.Draw(seed).HasAddresses) || (OnlyWitnesses && RunPlan.Draw(seed).Witnesses == 0)
             || (OnlyHardships && RunPlan.Draw(seed).Hardship == Hardship.None) || (OnlyServices && RunPlan.Draw(seed).Machine is not { IsService: true })
-            || (OnlyArchives && !RunPlan.Draw(seed).Archive.IsOn))
+            || (OnlyArchives && !RunPlan.Draw(seed).Archive.IsOn) || (OnlyLostVolumes && !RunPlan.Draw(seed).ReplacesEmpty))
         {
             Interlocked.Increment(ref _skipped);
             return;

@@ -40,6 +40,9 @@ internal enum Quantity : byte
     WrongStates,
     Wipes,
 
+    /// <summary>Times that a leader has begun to replace an empty member by itself.</summary>
+    ReplacedEmpties,
+
     /// <summary>Passes over a whole log.</summary>
     Scrubs,
     FullDisks,

@@ -145,6 +145,13 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
         foreach (Member was in before.Members)
         {
             if (next.Find(was.Id) is not { } member) continue;
+            if (_asked[position].Exists(changes => changes.Any(change => change.Node == was.Id && change.NewDirectory?.Directory == member.Identity)))
+            {
+                MemberAttributes due = HasVote(was) ? was.Attributes | MemberAttributes.Replacing : was.Attributes;
+                if (HasVote(member) || member.Attributes != due || member.Address != was.Address) return "more than the directory of an empty member";
+                continue;
+            }
+
             if (!was.Identity.IsNone && (member.Identity != was.Identity || member.Incarnation.Starts < was.Incarnation.Starts)) return "a directory";
             if (member.Address != was.Address && (member.Address is null || !IsNamed(was.Id))) return "an address";
             if (member.Attributes != (HasVote(member) ? was.Attributes & MemberAttributes.Witness : was.Attributes)) return "attributes";

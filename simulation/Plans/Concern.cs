@@ -222,6 +222,9 @@ internal enum Concern
     /// <summary>Which features a seed forces on, how hard it presses them, and where its faults aim.</summary>
     Profile = 4500,
 
+    /// <summary>In which runs leaders replace empty members by themselves, and how soon.</summary>
+    LostVolumes = 4600,
+
     /// <summary>When the outside world is away; and, by node and life, what befalls the calls to it.</summary>
     Outside = 4760,
 

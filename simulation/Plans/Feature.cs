@@ -20,4 +20,7 @@ internal enum Feature : byte
 
     /// <summary>Of whole states, to followers that the log no longer reaches.</summary>
     Transfers,
+
+    /// <summary>Wiped disks, whose members the leaders replace by themselves.</summary>
+    LostVolumes,
 }

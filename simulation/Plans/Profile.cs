@@ -12,8 +12,12 @@ internal readonly record struct Profile
     /// <summary>Of the seeds without a hardship, which makes half of all.</summary>
     private const double Share = 0.53;
 
+    /// <summary>Of the profiles. Lost volumes come on top of the other features, so that they meet as many as four.</summary>
+    private const double LostVolumesShare = 0.2;
+
     /// <summary>Those that chance draws most rarely in a form that does much are listed twice.</summary>
-    private static readonly Feature[] Choices = [.. Enum.GetValues<Feature>(), Feature.Pages, Feature.Transactions, Feature.Archive, Feature.Service];
+    private static readonly Feature[] Choices =
+        [.. Enum.GetValues<Feature>().Except([Feature.LostVolumes]), Feature.Pages, Feature.Transactions, Feature.Archive, Feature.Service];
 
     private readonly int _bits;
 
@@ -23,14 +27,16 @@ internal readonly record struct Profile
 
     public IEnumerable<Feature> Features => Enum.GetValues<Feature>().Where(Has);
 
-    public bool NeedsThreeNodes => Has(Feature.Damage) || Has(Feature.MemberChanges) || Has(Feature.Witnesses) || Has(Feature.Transfers);
+    public bool NeedsThreeNodes =>
+        Has(Feature.Damage) || Has(Feature.MemberChanges) || Has(Feature.Witnesses) || Has(Feature.Transfers) || Has(Feature.LostVolumes);
 
-    /// <summary>Two to four features, or none.</summary>
+    /// <summary>Two to five features, or none.</summary>
     public static Profile Draw(ulong seed)
     {
         DeterministicRandom random = new Draws(seed).Of(Concern.Profile);
         int bits = 0;
         for (long count = random.Chance(Share) ? random.Between(2, 4) : 0; int.PopCount(bits) < count;) bits |= 1 << (int)Choices[random.Next(Choices.Length)];
+        if (bits != 0 && random.Chance(LostVolumesShare)) bits |= 1 << (int)Feature.LostVolumes;
         return new Profile(bits);
     }
 

@@ -87,6 +87,9 @@ public sealed record RunPlan
 
     internal NodeProgram FirstProgramOf(int position) => position < OldNodes ? new NodeProgram(OldLevel) : NodeProgram.New;
 
+    /// <summary>Leaders replace empty members by themselves.</summary>
+    internal bool ReplacesEmpty => Node.Raft.ReplaceEmptyAfter > TimeSpan.Zero;
+
     /// <summary>The options of a node.</summary>
     internal NodeOptions OptionsOf(int position)
     {

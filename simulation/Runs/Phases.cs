@@ -85,6 +85,7 @@ internal static class Phases
 
         // States are compared at a pace that suits the disk, and a replica that has halted asks its peers with growing pauses.
         if (plan.Machine is { } own) quiet += (plan.Node.DigestInterval * 8) + (plan.Disk.LatencyMax * 1000) + (plan.Node.Raft.ElectionTimeoutMax * (own.CreateOld is null ? 0 : 150));
+        if (EmptyMemberJudge.FindUnreplaced(world, plan, quiet * 3) is { Length: > 0 } empty) return empty;
         if (plan.HasAddresses && OrderJudge.FindUnsettled(world, plan, quiet * 3) is { Length: > 0 } unsettled) return unsettled;
         if (ServiceJudge.FindUndone(world, quiet) is { Length: > 0 } undone) return undone;
         if (StoreJudge.FindUntended(world, plan, quiet) is { Length: > 0 } untended) return untended;

@@ -11,7 +11,11 @@ namespace DEngine.Core.Orders;
 /// <param name="Order">That asked for it; null: a learner has caught up or is stale, or a member is empty.</param>
 /// <param name="Before">The members until then.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ChangeProposed(IReadOnlyList<MembershipChange> Changes, MemberOrder? Order, Membership Before) : NodeEvent;
+public sealed record ChangeProposed(IReadOnlyList<MembershipChange> Changes, MemberOrder? Order, Membership Before) : NodeEvent
+{
+    /// <summary>It is a step in the replacement of an empty member (Z15).</summary>
+    internal bool IsReplacement { get; init; }
+}
 
 /// <summary>A promotable learner has made no progress for half of the time after which this leader removes it.</summary>
 /// <param name="Learner">The node.</param>

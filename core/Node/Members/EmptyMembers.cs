@@ -86,7 +86,8 @@ internal sealed class EmptyMembers(RaftNode raft, RaftOptions options, INetwork 
     private void Propose(MembershipChange change, TimeSpan now)
     {
         Membership before = raft.Membership;
-        if (raft.ChangeMembership([change], now) == MembershipStatus.Proposed) raft.Effects.Events.Add(new ChangeProposed([change], Order: null, before));
+        if (raft.ChangeMembership([change], now) == MembershipStatus.Proposed)
+            raft.Effects.Events.Add(new ChangeProposed([change], Order: null, before) { IsReplacement = true });
     }
 
     private readonly record struct Sighting(PeerProgress Peer, DirectoryStamp Said, TimeSpan Since, TimeSpan Latest);

@@ -39,7 +39,7 @@ internal sealed class PromotionChecker(RaftNode raft, RaftOptions options)
             learner.IsReported = true;
         }
 
-        if (happened is not ChangeProposed { Order: null } proposed) return;
+        if (happened is not ChangeProposed { Order: null, IsReplacement: false } proposed) return;
         foreach (MembershipChange change in proposed.Changes) Judge(change, now);
     }
 

@@ -462,6 +462,11 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
             case MembershipEvent { Stage: MembershipStage.Replaced }:
                 _world.FaultWatcher?.OnFoundReplaced(_world.Queue.Now, this);
                 break;
+            case ChangeProposed { IsReplacement: true } replacement:
+                if (replacement.Changes[0].NewDirectory is not null) _world.Contents.Add(Quantity.ReplacedEmpties);
+                if (!IsEstranged) EmptyMemberChecker.OnProposed(_world, _plan, this, replacement);
+                Home.Memberships.OnAsked(Position, [.. replacement.Changes]);
+                break;
             case ChangeProposed proposed:
                 if (!IsEstranged) _world.Orders.OnProposed(this, proposed);
                 Home.Memberships.OnAsked(Position, [.. proposed.Changes]);

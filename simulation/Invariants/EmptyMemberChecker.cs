@@ -1,0 +1,40 @@
+using DEngine.Core.Members;
+using DEngine.Core.Orders;
+using DEngine.Protocol.Identity;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.World;
+using DEngine.Simulation.World.Nodes;
+
+namespace DEngine.Simulation.Invariants;
+
+/// <summary>
+/// Judges a leader that replaces a member without an order (Z15), by the node's own disk: the setting is on, the node has long been on a directory that holds
+/// nothing, and no other member is being replaced.
+/// </summary>
+internal static class EmptyMemberChecker
+{
+    public static void OnProposed(SimulatedWorld world, RunPlan plan, SimulatedNode leader, ChangeProposed proposed)
+    {
+        foreach (MembershipChange change in proposed.Changes)
+        {
+            if (change.NewDirectory is { Directory: var directory } && FindWrong(world, plan, world.Nodes[(int)change.Node.Value - 1], directory, proposed.Before) is { } wrong)
+                throw new ViolationException($"RPL {leader.Id} replaces {change.Node} by itself, {wrong}; the members were {proposed.Before}");
+        }
+    }
+
+    private static string? FindWrong(SimulatedWorld world, RunPlan plan, SimulatedNode node, NodeIdentity directory, Membership before)
+    {
+        TimeSpan wait = plan.Node.Raft.ReplaceEmptyAfter;
+        if (wait == TimeSpan.Zero) return "although the setting is off";
+        if (!node.HasChangedDirectory) return "which has always run on the directory that the members know";
+        if (before.Members.ToArray().Any(member => member.IsReplacing && member.Id != node.Id)) return "while another member is being replaced";
+
+        // The directory may have changed again since its last answer.
+        if (node.Identity != directory) return null;
+        if (node.Durable.LastIndex > 0) return $"whose directory holds {node.Durable.LastIndex} entries";
+
+        // Where clocks jump or race, a leader may take any time for long.
+        TimeSpan since = world.Queue.Now - node.EmptySince;
+        return since < wait / 2 && !world.HasClockFault ? $"{since.TotalSeconds:F3} s after its disk was wiped" : null;
+    }
+}

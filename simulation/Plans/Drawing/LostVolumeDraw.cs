@@ -1,0 +1,24 @@
+using DEngine.Core.Raft;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Simulation.Plans.Drawing;
+
+/// <summary>Draws in which runs leaders replace empty members by themselves. A profile with that feature wipes disks often.</summary>
+internal static class LostVolumeDraw
+{
+    /// <summary>Of the other runs in which disks are wiped. There an operator replaces members too, and the feature level may be too low.</summary>
+    private const double Share = 0.4;
+
+    public static RunPlan Draw(RunPlan plan)
+    {
+        DeterministicRandom random = new Draws(plan.Seed).Of(Concern.LostVolumes);
+
+        // As in all runs that wipe disks, no node stays broken: with a wiped one that could be a majority.
+        if (plan.Profile.Has(Feature.LostVolumes))
+            plan = plan with { Faults = plan.Faults.With(FaultKind.Wipe, 2 + (plan.Faults.TotalWeight / 2)), Aftermath = new Aftermath[plan.NodeCount] };
+        if (plan.Faults.WeightOf(FaultKind.Wipe) == 0 || !plan.Profile.Picks(Feature.LostVolumes, Share, ref random)) return plan;
+        RaftOptions raft = plan.Node.Raft;
+        TimeSpan wait = random.Between(raft.HeartbeatInterval, raft.ElectionTimeoutMax * (random.Chance(0.7) ? 1 : 4));
+        return plan with { Node = plan.Node with { Raft = raft with { ReplaceEmptyAfter = wait } } };
+    }
+}

@@ -1,0 +1,33 @@
+using DEngine.Core.Members;
+using DEngine.Protocol.Identity;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.World;
+using DEngine.Simulation.World.Nodes;
+
+namespace DEngine.Simulation.Runs;
+
+/// <summary>Once the faults are over, and where the setting is on, each empty member gets its place back although no operator does anything (Z15).</summary>
+internal static class EmptyMemberJudge
+{
+    /// <returns>That a member stays empty or without its vote; empty: none does.</returns>
+    public static string FindUnreplaced(SimulatedWorld world, RunPlan plan, TimeSpan patience)
+    {
+        if (!plan.ReplacesEmpty) return "";
+        bool IsSettled() => world.LeaderOr(-1) >= 0 && world.Members.Equals(world.Checker.CommittedMembership) && !world.Nodes.ToArray().Any(node => IsOwed(world, node));
+        return world.RunUntil(world.Queue.Now + patience, IsSettled) ? "" : $"LIVE an empty member is not replaced by itself: {Phases.Describe(world)}";
+    }
+
+    private static bool IsOwed(SimulatedWorld world, SimulatedNode node)
+    {
+        Membership members = world.Members;
+        int leader = world.LeaderOr(-1);
+        if (node is not { Aftermath: Aftermath.Whole, HasOwnDirectory: true, Node.Raft: var raft } || members.Find(node.Id) is not { } member) return false;
+        if (world.Network.IsCut(leader, node.Position) || world.Network.IsCut(node.Position, leader)) return false;
+        if (world.TakesPart(node)) return member.IsReplacing;
+
+        // The witnesses would be a majority in between: an operator has to change the other members first.
+        Member[] others = [.. members.Members.ToArray().Where(other => other.IsVoter && other.Id != node.Id)];
+        bool mayLeave = 2 * others.Count(other => other.IsWitness) <= others.Length;
+        return raft.History.IsNone && members.Level >= FeatureLevel.Fifth && mayLeave && (members.Replacing.IsNone || member.IsReplacing);
+    }
+}
