@@ -253,7 +253,8 @@ public sealed partial class Node
         _now = now;
         if (!_raft.Admits(from, sender, answering, FrameFormat.KindOf(frame), now))
         {
-            if (FrameFormat.KindOf(frame) is MessageKind.HeartbeatResponse or MessageKind.StaleTerm) _emptyMembers.OnRefusedAnswer(from, sender, answering, now);
+            if (FrameFormat.KindOf(frame) is MessageKind.HeartbeatResponse or MessageKind.StaleTerm)
+                _emptyMembers.OnRefusedAnswer(from, sender, answering, now);
             return;
         }
 

@@ -17,7 +17,8 @@ internal static class EmptyMemberChecker
     {
         foreach (MembershipChange change in proposed.Changes)
         {
-            if (change.NewDirectory is { Directory: var directory } && FindWrong(world, plan, world.Nodes[(int)change.Node.Value - 1], directory, proposed.Before) is { } wrong)
+            if (change.NewDirectory is not { Directory: var directory }) continue;
+            if (FindWrong(world, plan, world.Nodes[(int)change.Node.Value - 1], directory, proposed.Before) is { } wrong)
                 throw new ViolationException($"RPL {leader.Id} replaces {change.Node} by itself, {wrong}; the members were {proposed.Before}");
         }
     }

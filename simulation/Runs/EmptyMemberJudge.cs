@@ -13,7 +13,8 @@ internal static class EmptyMemberJudge
     public static string FindUnreplaced(SimulatedWorld world, RunPlan plan, TimeSpan patience)
     {
         if (!plan.ReplacesEmpty) return "";
-        bool IsSettled() => world.LeaderOr(-1) >= 0 && world.Members.Equals(world.Checker.CommittedMembership) && !world.Nodes.ToArray().Any(node => IsOwed(world, node));
+        bool IsSettled() => world.LeaderOr(-1) >= 0 && world.Members.Equals(world.Checker.CommittedMembership)
+            && !world.Nodes.ToArray().Any(node => IsOwed(world, node));
         return world.RunUntil(world.Queue.Now + patience, IsSettled) ? "" : $"LIVE an empty member is not replaced by itself: {Phases.Describe(world)}";
     }
 

@@ -40,7 +40,7 @@ public enum MemberAttributes : byte
     /// <summary>A learner that the leader promotes when it has caught up, and removes when it makes no progress.</summary>
     Promotable = 4,
 
-    /// <summary>A learner that was a voter on a lost directory. The leader promotes it when it has caught up, and never removes it. From feature level 0.5.</summary>
+    /// <summary>A learner that was a voter on a lost directory. The leader promotes it when it has caught up, and never removes it. From level 0.5.</summary>
     Replacing = 8,
 }
 
