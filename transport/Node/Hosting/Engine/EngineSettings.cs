@@ -52,6 +52,7 @@ internal static class EngineSettings
             GatherInterval = ToGatherInterval(options),
             AppendEntriesMax = options.Replication.AppendEntriesMaxEntries,
             Bootstrap = options.Cluster.Bootstrap,
+            ReplaceEmptyAfter = TimeSpan.FromSeconds(options.Cluster.ReplaceEmptyAfterSeconds),
             LearnerLagMax = options.Promotion.LearnerCatchupThreshold,
             StaleLearnerTimeout = TimeSpan.FromSeconds(options.Promotion.StaleLearnerThresholdSeconds),
         },
@@ -72,6 +73,7 @@ internal static class EngineSettings
             HistoryAgeMax = TimeSpan.FromMinutes(options.Store.KeepMinutes),
             HistoryBytesMax = options.Store.KeepBytes,
             HistoryRevisionsMax = options.Store.KeepRevisions,
+            HistoryRevisionsInterval = options.Store.KeepRevisionsInterval,
             QuotaBytes = options.Store.MaxBytes,
         },
         Archive = new ArchiveOptions
