@@ -8,34 +8,70 @@ namespace DEngine.Server.CommandLine.Certificates;
 /// <summary>A certificate and its private key, as PEM.</summary>
 internal sealed record IssuedCertificate(string Certificate, string Key);
 
-/// <summary>A new authority, which issues certificates for nodes and clients. All keys are ECDSA on P-256.</summary>
+/// <summary>An authority, which issues certificates for nodes and clients. All keys that it makes are ECDSA on P-256.</summary>
 internal sealed class CertificateAuthority : IDisposable
 {
-    private readonly ECDsa _key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+    private readonly AsymmetricAlgorithm _key;
     private readonly X509Certificate2 _root;
 
+    /// <summary>A new one.</summary>
     public CertificateAuthority(DateTimeOffset from, DateTimeOffset until)
     {
+        var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+
         // A name of its own, so that a bundle and a message tell the old authority from the new one.
-        CertificateRequest request = Request($"DEngine authority {RandomNumberGenerator.GetHexString(8, lowercase: true)}", _key);
+        CertificateRequest request = Request($"DEngine authority {RandomNumberGenerator.GetHexString(8, lowercase: true)}", key);
         request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, critical: true));
-        _root = request.CreateSelfSigned(from, until);
+        (_root, _key) = (request.CreateSelfSigned(from, until), key);
     }
+
+    private CertificateAuthority(X509Certificate2 root) => (_root, _key) = (root, (AsymmetricAlgorithm?)root.GetECDsaPrivateKey() ?? root.GetRSAPrivateKey()!);
+
+    public DateTimeOffset Until => _root.NotAfter.ToUniversalTime();
 
     public IssuedCertificate Root => new(_root.ExportCertificatePem() + "\n", _key.ExportPkcs8PrivateKeyPem() + "\n");
 
+    /// <summary>One that was kept, with a key of RSA or ECDSA.</summary>
+    /// <param name="certificates">PEM. While an authority is being exchanged, there are two.</param>
+    /// <param name="key">PEM, without a password.</param>
+    /// <returns>Null: the key is of no authority among them.</returns>
+    /// <exception cref="CryptographicException">A certificate is damaged.</exception>
+    public static CertificateAuthority? Load(string certificates, string key)
+    {
+        X509Certificate2Collection all = [];
+        all.ImportFromPem(certificates);
+        X509Certificate2? root = all.Where(MayIssue).Select(WithKey).FirstOrDefault(found => found is not null);
+        foreach (X509Certificate2 read in all) read.Dispose();
+        return root is null ? null : new CertificateAuthority(root);
+
+        static bool MayIssue(X509Certificate2 certificate) => certificate.Extensions.OfType<X509BasicConstraintsExtension>().Any(limits => limits.CertificateAuthority);
+
+        X509Certificate2? WithKey(X509Certificate2 certificate)
+        {
+            try
+            {
+                return X509Certificate2.CreateFromPem(certificate.ExportCertificatePem(), key);
+            }
+            catch (Exception other) when (other is CryptographicException or ArgumentException)
+            {
+                return null;
+            }
+        }
+    }
+
     /// <param name="name">The common name.</param>
     /// <param name="hosts">Names and addresses of nodes, which make it a member's certificate; none for a client's.</param>
-    /// <param name="from">Not before the authority's own start.</param>
-    /// <param name="until">Not after its end.</param>
+    /// <param name="from">Its start.</param>
+    /// <param name="until">Not after <see cref="Until"/>.</param>
     public IssuedCertificate Issue(string name, IReadOnlyList<string> hosts, DateTimeOffset from, DateTimeOffset until)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         CertificateRequest request = Request(name, key);
         request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForEndEntity(critical: true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, critical: true));
-        request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(_root, includeKeyIdentifier: true, includeIssuerAndSerial: false));
+        if (_root.Extensions.OfType<X509SubjectKeyIdentifierExtension>().FirstOrDefault() is { } identifier)
+            request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromSubjectKeyIdentifier(identifier));
         OidCollection usages = [new Oid(CertificateChecks.ClientUsage)];
         if (hosts.Count > 0)
         {
@@ -51,7 +87,8 @@ internal sealed class CertificateAuthority : IDisposable
         }
 
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension(usages, critical: false));
-        using X509Certificate2 issued = request.Create(_root, from, until, RandomNumberGenerator.GetBytes(16));
+        X509SignatureGenerator signer = _key is RSA rsa ? X509SignatureGenerator.CreateForRSA(rsa, RSASignaturePadding.Pkcs1) : X509SignatureGenerator.CreateForECDsa((ECDsa)_key);
+        using X509Certificate2 issued = request.Create(_root.SubjectName, signer, from, until, RandomNumberGenerator.GetBytes(16));
         return new IssuedCertificate(issued.ExportCertificatePem() + "\n", key.ExportPkcs8PrivateKeyPem() + "\n");
     }
 

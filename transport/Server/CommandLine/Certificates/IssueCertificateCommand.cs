@@ -1,0 +1,84 @@
+using System.CommandLine;
+using System.Security.Cryptography;
+using DEngine.Platform;
+using DEngine.Server.CommandLine.Shared;
+using DEngine.Tls;
+
+namespace DEngine.Server.CommandLine.Certificates;
+
+/// <summary><c>certs issue</c>: a further certificate of an authority whose key was kept.</summary>
+internal sealed class IssueCertificateCommand(Terminal terminal)
+{
+    private readonly Argument<string> _directory = new("DIRECTORY") { Description = $"Has the authority: {CertificateFiles.Authority} and {CertificateFiles.AuthorityKey}" };
+    private readonly Argument<string> _name = new("NAME") { Description = "The common name, which is the user at a login. The files are NAME.pem and NAME-key.pem" };
+    private readonly Option<string[]> _hosts = new("--node-hosts")
+    {
+        Description = "Issue a node's certificate, for these names and addresses. Its holder can join the cluster, and so has full access",
+        HelpName = "HOST,…",
+    };
+
+    private readonly Option<int> _days = CertificateTerms.MakeDays("How long the certificate is valid; at most as long as the authority");
+    private readonly Option<string?> _out = new("--out") { Description = "Where the files go, if not to DIRECTORY; it is made if it is missing", HelpName = "DIR" };
+
+    public Command Build()
+    {
+        Command command = new("issue", "Write a further certificate, for a client or for nodes, from an authority whose key was kept") { _directory, _name, _hosts, _days, _out };
+        command.SetAction(Run);
+        return command;
+    }
+
+    private int Run(ParseResult parsed)
+    {
+        (string directory, string name, int days) = (parsed.GetValue(_directory)!, parsed.GetValue(_name)!, parsed.GetValue(_days));
+        if ((CertificateTerms.ReadHosts(_hosts.Name, parsed.GetValue(_hosts), out string[] hosts)
+            ?? CertificateTerms.MistakeInDays(days) ?? CertificateTerms.MistakeInName("NAME", name)) is { } mistake)
+            return terminal.Fail(ExitCode.WrongUse, mistake);
+        if (name.IndexOfAny(Path.GetInvalidFileNameChars()) >= 0)
+            return terminal.Fail(ExitCode.WrongUse, $"NAME: found {ScreenText.Quote(name)}, allowed: a name that a file can have; --out names the directory");
+        if (OpenSsl.IsMissing)
+            return terminal.Fail(ExitCode.WrongUse, OpenSsl.Needed("making certificates"));
+        try
+        {
+            using CertificateAuthority authority = Load(directory);
+            return Issue(authority, name, hosts, days, parsed.GetValue(_out) ?? directory);
+        }
+        catch (CommandFailedException refused)
+        {
+            return terminal.Fail(refused.ExitCode, refused.Message);
+        }
+    }
+
+    private int Issue(CertificateAuthority authority, string name, string[] hosts, int days, string target)
+    {
+        DateTimeOffset now = DateTimeOffset.UtcNow;
+        if (authority.Until <= now)
+            return terminal.Fail(ExitCode.WrongUse, $"the authority has expired on {CertificateChecks.Show(authority.Until.UtcDateTime)}; make a new one with `dengine certs init`");
+        DateTimeOffset until = authority.Until < now.AddDays(days) ? authority.Until : now.AddDays(days);
+        IssuedCertificate issued = authority.Issue(name, hosts, now - CertificateTerms.Backdating, until);
+        (string certificate, string key) = ($"{name}.pem", $"{name}-key.pem");
+        if (CertificateFiles.Write(target, [(certificate, issued.Certificate), (key, issued.Key)], "give another NAME, or a new directory by --out") is { } failure)
+            return terminal.Fail(ExitCode.WrongUse, failure);
+
+        terminal.Out.WriteLine($"Wrote {Path.Combine(target, certificate)} and {key}; for {(hosts.Length == 0 ? $"the client {name}" : $"nodes at {string.Join(", ", hosts)}")}, "
+            + $"until {CertificateChecks.Show(until.UtcDateTime)}{(until == authority.Until ? ", when the authority expires" : "")}.");
+        return ExitCode.Done;
+    }
+
+    private static CertificateAuthority Load(string directory)
+    {
+        (string certificates, string key) = (Path.Combine(directory, CertificateFiles.Authority), Path.Combine(directory, CertificateFiles.AuthorityKey));
+        if (File.Exists(certificates) && !File.Exists(key))
+            throw Refusal($"{key} is missing, and only the authority's key can issue a certificate. `dengine certs init` writes it if you say --keep-ca-key");
+        try
+        {
+            return CertificateAuthority.Load(File.ReadAllText(certificates), File.ReadAllText(key))
+                ?? throw Refusal($"{key} is not the key of an authority in {certificates}, or it has a password");
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or CryptographicException)
+        {
+            throw Refusal($"the authority in {ScreenText.Quote(directory)} cannot be read: {error.Message}");
+        }
+
+        static CommandFailedException Refusal(string message) => new(ExitCode.WrongUse, message);
+    }
+}
