@@ -1,4 +1,5 @@
 using System.CommandLine;
+using DEngine.Configuration;
 using DEngine.Core.Persistence;
 using DEngine.Directories;
 using DEngine.Protocol.Primitives;
@@ -25,17 +26,23 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
         CustomParser = WholeNumber.From(0L),
     };
 
+    private readonly Option<bool> _ifNew = new("--if-new")
+    {
+        Description = "With --config, before every start: restore only if the node would form a new cluster, and else do nothing and exit with 0",
+    };
+
     public Command Build()
     {
         Command command = new("restore", "Make the data directory of a node of a new cluster from a backup or an archive; for each of its nodes")
         {
-            _file, _config, _directory, _bump,
+            _file, _config, _directory, _bump, _ifNew,
         };
         _archive.AddTo(command);
         command.Add(_key);
         command.Validators.Add(result =>
         {
             if (result.GetResult(_key) is not null && result.GetResult(_archive.From) is null) result.AddError("--key is for an archive: a backup FILE is not encrypted");
+            if (result.GetResult(_ifNew) is { Implicit: false } && result.GetResult(_config) is null) result.AddError("--if-new goes by the node's configuration: add --config FILE");
         });
         command.SetAction(Run);
         return command;
@@ -55,8 +62,14 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
             return terminal.Fail(ExitCode.WrongUse, "say where to restore, by --config FILE or by --data-dir DIR, one of the two");
         try
         {
-            if (config is not null && DataDirectory.ClusterOf(config, terminal) is var cluster
-                && cluster.InitialCluster.Any(member => member.Witness && member.Id == cluster.NodeId))
+            ClusterOptions? cluster = config is null ? null : DataDirectory.ClusterOf(config, terminal);
+            if (cluster is not null && parsed.GetValue(_ifNew) && FirstStart.WhyNot(cluster) is { } reason)
+            {
+                terminal.Out.WriteLine($"nothing was restored: {reason}");
+                return ExitCode.Done;
+            }
+
+            if (cluster is not null && cluster.InitialCluster.Any(member => member.Witness && member.Id == cluster.NodeId))
                 return terminal.Fail(ExitCode.WrongUse, $"node {cluster.NodeId} is a witness, and nothing was restored: start it on an empty directory");
 
             using ArchiveTask? task = file is null ? new ArchiveTask(terminal) : null;
