@@ -8,6 +8,7 @@ using DEngine.Server.CommandLine.Cluster;
 using DEngine.Server.CommandLine.Directories;
 using DEngine.Server.CommandLine.Import;
 using DEngine.Server.CommandLine.KeyValue;
+using DEngine.Server.CommandLine.Kubernetes;
 using DEngine.Server.CommandLine.Leases;
 using DEngine.Server.CommandLine.Locks;
 using DEngine.Server.CommandLine.Machines;
@@ -102,6 +103,7 @@ internal static class DEngineCommandLine
             new RemoveCommand(terminal).Build(),
             new TransferCommand(terminal).Build(),
             new UpgradeCommand(terminal).Build(),
+            new RolloutCommand(terminal).Build(),
             MachineCommand.Build(terminal),
             new AcceptLossCommand(terminal).Build(),
             new ReplaceCommand(terminal).Build(),

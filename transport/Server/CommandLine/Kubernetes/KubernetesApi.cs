@@ -1,0 +1,83 @@
+using System.Net;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using System.Text.Json.Nodes;
+
+namespace DEngine.Server.CommandLine.Kubernetes;
+
+/// <summary>The API server of the pod that this process runs in, as its service account, within its namespace. A refusal is an <see cref="HttpRequestException"/>.</summary>
+internal sealed class KubernetesApi : IDisposable
+{
+    private const string Account = "/var/run/secrets/kubernetes.io/serviceaccount";
+
+    private readonly HttpClient _http;
+    private readonly string _namespace = File.ReadAllText($"{Account}/namespace").Trim();
+
+    private KubernetesApi(Uri server)
+    {
+        X509ChainPolicy trust = new() { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+        trust.CustomTrustStore.ImportFromPemFile($"{Account}/ca.crt");
+        _http = new HttpClient(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false, SslOptions = { CertificateChainPolicy = trust } })
+        {
+            BaseAddress = server,
+            Timeout = TimeSpan.FromSeconds(30),
+        };
+    }
+
+    /// <summary>Null: this is no pod, or it has no token.</summary>
+    public static KubernetesApi? OfThisPod(Func<string, string?> variable) =>
+        variable("KUBERNETES_SERVICE_HOST") is { Length: > 0 } host && ushort.TryParse(variable("KUBERNETES_SERVICE_PORT"), out ushort port) && File.Exists($"{Account}/token")
+            ? new KubernetesApi(new UriBuilder(Uri.UriSchemeHttps, host, port).Uri)
+            : null;
+
+    public Task<JsonNode> GetStatefulSetAsync(string name, CancellationToken cancellationToken) =>
+        SendAsync(HttpMethod.Get, $"/apis/apps/v1/namespaces/{_namespace}/statefulsets/{Uri.EscapeDataString(name)}", body: null, cancellationToken);
+
+    /// <returns>Null: there is none.</returns>
+    public async Task<JsonNode?> FindPodAsync(string name, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await SendAsync(HttpMethod.Get, PathOf("pods", name), body: null, cancellationToken).ConfigureAwait(false);
+        }
+        catch (HttpRequestException refused) when (refused.StatusCode == HttpStatusCode.NotFound)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>The API server refuses it if the disruption budget has no room, or the pod has changed since it was read.</summary>
+    public Task EvictAsync(Pod pod, CancellationToken cancellationToken) => SendAsync(
+        HttpMethod.Post,
+        $"{PathOf("pods", pod.Name)}/eviction",
+        new JsonObject { ["apiVersion"] = "policy/v1", ["kind"] = "Eviction", ["metadata"] = new JsonObject { ["name"] = pod.Name }, ["deleteOptions"] = IfUnchanged(pod) },
+        cancellationToken);
+
+    /// <summary>The same whatever the budget says.</summary>
+    public Task DeleteAsync(Pod pod, CancellationToken cancellationToken) => SendAsync(HttpMethod.Delete, PathOf("pods", pod.Name), IfUnchanged(pod), cancellationToken);
+
+    public Task SetAsync(string configMap, string key, string value, CancellationToken cancellationToken) =>
+        SendAsync(HttpMethod.Patch, PathOf("configmaps", configMap), new JsonObject { ["data"] = new JsonObject { [key] = value } }, cancellationToken);
+
+    public void Dispose() => _http.Dispose();
+
+    private static JsonObject IfUnchanged(Pod pod) => new() { ["preconditions"] = new JsonObject { ["resourceVersion"] = pod.ResourceVersion } };
+
+    private string PathOf(string kind, string name) => $"/api/v1/namespaces/{_namespace}/{kind}/{Uri.EscapeDataString(name)}";
+
+    private async Task<JsonNode> SendAsync(HttpMethod method, string path, JsonNode? body, CancellationToken cancellationToken)
+    {
+        using HttpRequestMessage request = new(method, path);
+
+        // The kubelet exchanges the token before it expires.
+        request.Headers.Authorization = new("Bearer", (await File.ReadAllTextAsync($"{Account}/token", cancellationToken).ConfigureAwait(false)).Trim());
+        if (body is not null) request.Content = new StringContent(body.ToJsonString(), Encoding.UTF8, method == HttpMethod.Patch ? "application/merge-patch+json" : "application/json");
+        using HttpResponseMessage response = await _http.SendAsync(request, cancellationToken).ConfigureAwait(false);
+        JsonNode? answer = response.Content.Headers.ContentType?.MediaType == "application/json"
+            ? JsonNode.Parse(await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false))
+            : null;
+        return response.IsSuccessStatusCode && answer is not null
+            ? answer
+            : throw new HttpRequestException($"{method} {path}: {(string?)answer?["message"] ?? response.ReasonPhrase}", inner: null, response.StatusCode);
+    }
+}

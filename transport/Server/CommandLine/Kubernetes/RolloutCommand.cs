@@ -1,0 +1,90 @@
+using System.CommandLine;
+using System.Net;
+using System.Text.Json.Nodes;
+
+namespace DEngine.Server.CommandLine.Kubernetes;
+
+/// <summary>
+/// <c>rollout</c>: the Job of the Helm chart. A StatefulSet cannot update a cluster by itself: with Parallel it stops a pod while another is down, and with
+/// OrderedReady no second pod starts before the first has a leader. The command keeps no state, so it may be ended and started again at any time.
+/// </summary>
+internal sealed class RolloutCommand(Terminal terminal)
+{
+    private const string BootstrapVariable = "DENGINE__CLUSTER__BOOTSTRAP";
+    private const int MetricsBytesMax = 8 << 20;
+
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1), NodePatience = TimeSpan.FromSeconds(3);
+
+    private readonly Argument<string> _set = new("STATEFULSET") { Description = "In this pod's namespace, with the update strategy OnDelete" };
+    private readonly Option<string> _state = new("--state")
+    {
+        Description = $"The ConfigMap that gets {BootstrapVariable}=false as soon as the cluster has formed",
+        HelpName = "CONFIGMAP",
+        Required = true,
+    };
+
+    private bool _isFormed;
+
+    public Command Build()
+    {
+        Command command = new("rollout", "For the Helm chart's Job: replace outdated pods one at a time, and never one that the majority needs") { _set, _state };
+        command.SetAction(RunAsync);
+        return command;
+    }
+
+    private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
+    {
+        using KubernetesApi? api = KubernetesApi.OfThisPod(terminal.Variable);
+        if (api is null) return terminal.Fail(ExitCode.WrongUse, "rollout runs in a pod with the token of a service account; `helm upgrade` starts it there");
+        using HttpClient nodes = new(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false }) { Timeout = NodePatience, MaxResponseContentBufferSize = MetricsBytesMax };
+        for (string? said = null; !cancellationToken.IsCancellationRequested;)
+        {
+            RolloutStep step;
+            try
+            {
+                step = await StepAsync(api, nodes, parsed.GetValue(_set)!, parsed.GetValue(_state)!, cancellationToken).ConfigureAwait(false);
+            }
+            catch (HttpRequestException refused) when (refused.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden or HttpStatusCode.NotFound)
+            {
+                return terminal.Fail(ExitCode.WrongUse, refused.Message);
+            }
+            catch (Exception passing) when (passing is HttpRequestException or OperationCanceledException)
+            {
+                step = new(RolloutAction.Wait, $"waiting for Kubernetes: {passing.Message}");
+            }
+
+            if (step.Text != said) terminal.Out.WriteLine(said = step.Text);
+            if (step.Action == RolloutAction.Finish) return ExitCode.Done;
+            await Task.Delay(Pause, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        return terminal.Fail(ExitCode.Unreachable, "interrupted; the next `helm upgrade` goes on from here");
+    }
+
+    private async Task<RolloutStep> StepAsync(KubernetesApi api, HttpClient nodes, string name, string state, CancellationToken cancellationToken)
+    {
+        JsonNode set = await api.GetStatefulSetAsync(name, cancellationToken).ConfigureAwait(false);
+        if ((long?)set["status"]?["observedGeneration"] != (long?)set["metadata"]?["generation"] || (string?)set["status"]?["updateRevision"] is not { } revision)
+            return new(RolloutAction.Wait, "waiting for Kubernetes to see the new template");
+
+        IEnumerable<int> ordinals = Enumerable.Range((int?)set["spec"]?["ordinals"]?["start"] ?? 0, (int?)set["spec"]?["replicas"] ?? 0);
+        Pod[] pods = await Task.WhenAll(ordinals.Select(ordinal => ReadAsync($"{name}-{ordinal}"))).ConfigureAwait(false);
+        if (!_isFormed && pods.Any(pod => pod.Node is not null))
+        {
+            await api.SetAsync(state, BootstrapVariable, "false", cancellationToken).ConfigureAwait(false);
+            _isFormed = true;
+            terminal.Out.WriteLine($"the cluster has formed, and {state} says so: empty volumes form no other");
+        }
+
+        var step = RolloutStep.Choose(pods);
+        if (step.Pod is { } stopped)
+            await (step.Action == RolloutAction.Evict ? api.EvictAsync(stopped, cancellationToken) : api.DeleteAsync(stopped, cancellationToken)).ConfigureAwait(false);
+        return step;
+
+        async Task<Pod> ReadAsync(string podName)
+        {
+            var pod = Pod.Read(podName, await api.FindPodAsync(podName, cancellationToken).ConfigureAwait(false), revision);
+            return pod.Metrics is { } metrics ? pod with { Node = await ReadyNode.AskAsync(nodes, metrics, cancellationToken).ConfigureAwait(false) } : pod;
+        }
+    }
+}
