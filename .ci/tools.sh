@@ -49,6 +49,8 @@ need_kubernetes() {
   conda_install kubernetes-server=1.34 || lacks Kubernetes "put kube-apiserver, kube-controller-manager and kubeadm on PATH, or install micromamba"
 }
 
+need_helm() { command -v helm >/dev/null || conda_install kubernetes-helm || lacks helm "put it on PATH, or install micromamba"; }
+
 # The S3 server of the tests.
 need_s3() { command -v weed >/dev/null || conda_install seaweedfs || lacks SeaweedFS "put weed on PATH, or install micromamba"; }
 

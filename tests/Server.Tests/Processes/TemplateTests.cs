@@ -1,29 +1,25 @@
 using System.Net;
+using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using DEngine.Server.Tests.CommandLine;
 using DEngine.Server.Tests.Etcd.Admin;
+using DEngine.Server.Tests.Etcd.Support;
+using DEngine.Server.Tests.Kubernetes.Chart;
 
 namespace DEngine.Server.Tests.Processes;
 
-/// <summary>The files of examples/deployment, with the certificates that its page has the reader make. Only paths, ports and peers' names are replaced.</summary>
-public sealed partial class TemplateTests : IAsyncLifetime, IDisposable
+/// <summary>The files of examples/deployment, with the configurations and certificates that the chart renders. Only paths, ports and peers' names are replaced.</summary>
+public sealed partial class TemplateTests : IDisposable
 {
     private static readonly int[] Pods = [1, 2, 3, 4, 5];
 
     private readonly ScratchDirectory _directory = new();
     private readonly int[] _ports = FreePorts.Take(Pods.Length), _monitoringPorts = FreePorts.Take(Pods.Length);
     private readonly List<RealNode> _nodes = [];
+    private string _manifest = "";
 
     private string Certificates => Path.Combine(_directory.Path, "certs");
-
-    public async Task InitializeAsync()
-    {
-        string hosts = CertificatesCommand().Match(Read("README.md").Split("## Kubernetes")[1]).Groups[1].Value;
-        Assert.Equal(0, (await Session.Run(["certs", "init", Certificates, .. hosts.Split(' ')])).ExitCode);
-    }
-
-    public Task DisposeAsync() => Task.CompletedTask;
 
     public void Dispose()
     {
@@ -31,33 +27,60 @@ public sealed partial class TemplateTests : IAsyncLifetime, IDisposable
         _directory.Dispose();
     }
 
-    [Fact]
+    [FactWith(Helm.Program)]
+    public async Task The_chart_passes_lint_and_refuses_a_misspelled_value()
+    {
+        await Helm.RunAsync(_directory.Path, "lint", "--strict", Helm.Chart);
+        await Helm.RunAsync(_directory.Path, "lint", "--strict", Helm.Chart, "--set", "restore.from=s3://a/b,archive.to=s3://a/b,archive.keySecret=key,metrics.podMonitor=true");
+
+        using Tool misspelled = Helm.Start(_directory.Path, "template", "dengine", Helm.Chart, "--set", "restore.form=s3://a/b");
+        Assert.NotEqual(0, await misspelled.EndAsync());
+    }
+
+    [FactWith(Helm.Program)]
     public async Task Each_of_five_pods_has_a_configuration_and_a_members_certificate()
     {
+        await RenderAsync("--set-json", """settings={ "store": { "max_bytes": 1e10 } }""");
+        string[] arguments = [.. Argument().Matches(_manifest).Select(argument => argument.Groups[1].Value)];
+
+        Assert.Contains("store.max_bytes=10000000000", arguments);
         foreach (int pod in Pods)
         {
-            Session check = await Session.Run(["check", Write(pod, ConfigurationOf(pod)), .. SettingsOf(pod)]);
+            Session check = await Session.Run(["check", Write(pod, ConfigurationOf(pod)), .. arguments, .. SettingsOf(pod)]);
             Assert.True(check.ExitCode == 0, check.Error);
         }
     }
 
-    [Theory]
+    [FactWith(Helm.Program)]
+    public async Task The_nodes_certificate_has_the_names_by_which_other_namespaces_call()
+    {
+        await RenderAsync("--set", "tls.hosts={store.example.test,192.0.2.1}");
+
+        using X509Certificate2 node = X509CertificateLoader.LoadCertificateFromFile(Path.Combine(Certificates, "node.pem"));
+        Assert.All(
+            ["dengine", "dengine.infra", "dengine.infra.svc", "dengine.infra.svc.cluster.local", "dengine-7.dengine-peers.infra.svc", "store.example.test", "192.0.2.1"],
+            host => Assert.True(node.MatchesHostname(host), host));
+    }
+
+    [TheoryWith(Helm.Program)]
     [Trait("Size", "Long")]
-    [InlineData("kubernetes.yaml", true)]
-    [InlineData("kubernetes.yaml", false)]
+    [InlineData("chart", true)]
+    [InlineData("chart", false)]
     [InlineData("dengine.toml", true)]
     public async Task Probes_are_answered_on_IPv4_and_where_there_is_IPv6_on_that_too(string file, bool hasIPv6)
     {
-        RealNode node = Start(1, file == "dengine.toml" ? Read(file) : ConfigurationOf(1), "127.0.0.1", hasIPv6);
+        await RenderAsync();
+        RealNode node = Start(1, file == "chart" ? ConfigurationOf(1) : await File.ReadAllTextAsync(Helm.PathOf("examples", "deployment", file)), "127.0.0.1", hasIPv6);
 
         await Waiting.UntilAsync(() => AnswersAsync("127.0.0.1", 1, "/healthz"), () => node.Said);
         Assert.Equal(hasIPv6, await AnswersAsync("[::1]", 1, "/healthz"));
     }
 
-    [Fact]
+    [FactWith(Helm.Program)]
     [Trait("Size", "Long")]
     public async Task Three_pods_grow_to_five_voters_over_IPv6()
     {
+        await RenderAsync();
         await StartReadyAsync(1, 2, 3);
         Assert.Equal(3, await VotersAsync());
 
@@ -81,26 +104,28 @@ public sealed partial class TemplateTests : IAsyncLifetime, IDisposable
         }
     }
 
-    private static string Read(string name)
-    {
-        string root = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(root, "DEngine.sln"))) root = Path.GetDirectoryName(root)!;
-        return File.ReadAllText(Path.Combine(root, "examples", "deployment", name));
-    }
+    [GeneratedRegex("""^ +- "?(\w+\.[\w.]+=[^"\s]+)""", RegexOptions.Multiline)]
+    private static partial Regex Argument();
 
-    /// <summary>The entry of the ConfigMap that the volume shows under the pod's number.</summary>
-    private static string ConfigurationOf(int pod)
-    {
-        string yaml = Read("kubernetes.yaml");
-        string key = Regex.Match(yaml, $@"key: (\S+), path: {pod}\.toml").Groups[1].Value;
-        return string.Join('\n', yaml.Split('\n').SkipWhile(line => line != $"  {key}: |").Skip(1).TakeWhile(line => line is "" or [' ', ' ', ' ', ..]));
-    }
+    [GeneratedRegex(@"^  (\S+\.pem): (\S+)", RegexOptions.Multiline)]
+    private static partial Regex SecretEntry();
 
-    [GeneratedRegex("dengine certs init certs (.+)")]
-    private static partial Regex CertificatesCommand();
-
-    [GeneratedRegex(@"(?:dengine-|node)(\d)(?:\.dengine-peers)?:9081")]
+    [GeneratedRegex(@"(?:dengine-|node)(\d)(?:\.dengine-peers\.infra\.svc)?:9081")]
     private static partial Regex PeerAddress();
+
+    /// <summary>Also writes the files of the chart's Secrets, and issues a client's certificate from them.</summary>
+    private async Task RenderAsync(params string[] values)
+    {
+        _manifest = await Helm.RunAsync(_directory.Path, ["template", "dengine", Helm.Chart, "--namespace", "infra", "--set", "replicas=5", .. values]);
+        Directory.CreateDirectory(Certificates);
+        foreach (Match file in SecretEntry().Matches(_manifest))
+            await File.WriteAllBytesAsync(Path.Combine(Certificates, file.Groups[1].Value), Convert.FromBase64String(file.Groups[2].Value));
+        Session issued = await Session.Run("certs", "issue", Certificates, "client");
+        Assert.True(issued.ExitCode == 0, issued.Error);
+    }
+
+    private string ConfigurationOf(int pod) =>
+        string.Join('\n', _manifest.Split('\n').SkipWhile(line => line != $"  {pod}.toml: |").Skip(1).TakeWhile(line => line is "" or [' ', ' ', ' ', ..]));
 
     private string[] SettingsOf(int pod) =>
         [$"cluster.node_id={pod}", $"cluster.db_root_dir={_directory.Path}/db", $"cluster.log_dir={_directory.Path}/logs", $"monitoring.prometheus_port={_monitoringPorts[pod - 1]}"];

@@ -1,0 +1,53 @@
+{{- if not .Values.tls.secret }}
+{{- $name := .Release.Name }}
+{{- $namespace := .Release.Namespace }}
+
+{{- $authority := dict }}
+{{- with (lookup "v1" "Secret" $namespace (print $name "-authority")).data }}
+  {{- $authority = buildCustomCert (get . "ca.pem") (get . "ca-key.pem") }}
+{{- else }}
+  {{- $authority = genCAWithKey (print "DEngine authority " (randAlphaNum 8 | lower)) 7300 (genPrivateKey "ecdsa") }}
+{{- end }}
+
+{{- /* The names of all seven pods, so that a cluster grows with the certificate that it has. */}}
+{{- $names := list "localhost" }}
+{{- $addresses := list "127.0.0.1" "::1" }}
+{{- range $suffix := list "" (print "." $namespace) (print "." $namespace ".svc") (print "." $namespace ".svc." .Values.clusterDomain) }}
+  {{- $names = append $names (print $name $suffix) }}
+  {{- range untilStep 1 8 1 }}{{ $names = append $names (printf "%s-%d.%s-peers%s" $name . $name $suffix) }}{{ end }}
+{{- end }}
+{{- range .Values.tls.hosts }}
+  {{- if regexMatch "^[0-9.]+$|:" . }}{{ $addresses = append $addresses . }}{{ else }}{{ $names = append $names . }}{{ end }}
+{{- end }}
+
+{{- /* The nodes' certificate stays until its authority or its hosts change, or it is a year old. The nodes take a new one without a restart. */}}
+{{- $terms := list $authority.Cert $names $addresses | toJson | sha256sum }}
+{{- $old := lookup "v1" "Secret" $namespace (print $name "-node") }}
+{{- $files := $old.data }}
+{{- $renewal := dig "metadata" "annotations" "dengine/renew-from" "" $old }}
+{{- if or (ne $terms (dig "metadata" "annotations" "dengine/terms" "" $old)) (ge (now | date "2006-01-02") $renewal) }}
+  {{- $node := genSignedCertWithKey "dengine node" $addresses $names 824 $authority (genPrivateKey "ecdsa") }}
+  {{- $files = dict "ca.pem" (b64enc $authority.Cert) "node.pem" (b64enc $node.Cert) "node-key.pem" (b64enc $node.Key) }}
+  {{- $renewal = now | dateModify "8760h" | date "2006-01-02" }}
+{{- end }}
+# No pod mounts this. It stays after an uninstall, so that the clients' certificates stay valid.
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ $name }}-authority
+  labels: {{- include "dengine.labels" . | nindent 4 }}
+  annotations: { helm.sh/resource-policy: keep }
+data:
+  ca.pem: {{ b64enc $authority.Cert }}
+  ca-key.pem: {{ b64enc $authority.Key }}
+---
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ $name }}-node
+  labels: {{- include "dengine.labels" . | nindent 4 }}
+  annotations:
+    dengine/terms: {{ quote $terms }}
+    dengine/renew-from: {{ quote $renewal }}
+data: {{- toYaml $files | nindent 2 }}
+{{- end }}

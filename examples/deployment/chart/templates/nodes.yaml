@@ -1,0 +1,116 @@
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ .Release.Name }}
+  labels: {{- include "dengine.labels" . | nindent 4 }}
+spec:
+  serviceName: {{ .Release.Name }}-peers
+  replicas: {{ .Values.replicas }}
+  # A pod's ordinal is its node's number.
+  ordinals: { start: 1 }
+  # No pod is ready without a majority, so none may wait for another.
+  podManagementPolicy: Parallel
+  # A rolling update would stop a pod while another is down, whatever the disruption budget says. The Job replaces the pods.
+  updateStrategy: { type: OnDelete }
+  selector:
+    matchLabels: { app: {{ .Release.Name }} }
+  template:
+    metadata:
+      labels: {{- include "dengine.labels" . | nindent 8 }}
+      annotations:
+        {{- $own := dict "dengine/file" (include "dengine.file" (list . 1) | sha256sum) "prometheus.io/scrape" "true" "prometheus.io/port" (toString .Values.ports.monitoring) }}
+        {{- merge (dict) .Values.podAnnotations $own | toYaml | nindent 8 }}
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 30
+      securityContext:
+        runAsNonRoot: true
+        fsGroup: 1654
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: { app: {{ .Release.Name }} }
+      {{- include "dengine.fields" (list . "imagePullSecrets" "serviceAccountName" "priorityClassName" "nodeSelector" "tolerations" "affinity") | trim | nindent 6 }}
+      {{- if .Values.restore.from }}
+      initContainers:
+        - name: restore
+          args:
+            - snapshot
+            - restore
+            - --if-new
+            - --config=$(CONFIG_PATH)
+            {{- with .Values.restore }}
+            - {{ print "--from=" .from | quote }}
+            {{- range $option, $value := dict "revision" (int64 .revision) "at" .at "history" .history "bump-revision" (int64 .bumpRevision) }}
+            {{- if $value }}
+            - {{ printf "--%s=%v" $option $value | quote }}
+            {{- end }}
+            {{- end }}
+            {{- end }}
+            {{- if .Values.archive.keySecret }}
+            - --key=/etc/dengine-archive/archive.key
+            {{- end }}
+          {{- include "dengine.container" . | nindent 10 }}
+      {{- end }}
+      containers:
+        - name: dengine
+          args:
+            - start
+            - tls.enable_mtls={{ .Values.tls.mutual }}
+            {{- if .Values.restore.from }}
+            # Restored nodes form their cluster all the same.
+            - cluster.bootstrap=false
+            {{- end }}
+            {{- with .Values.archive.to }}
+            - {{ print "backup.to=" . | quote }}
+            {{- if $.Values.archive.keySecret }}
+            - backup.encryption_key_path=/etc/dengine-archive/archive.key
+            {{- end }}
+            {{- end }}
+            {{- include "dengine.settings" (list "" .Values.settings) | trim | nindent 12 }}
+          {{- include "dengine.container" . | nindent 10 }}
+          ports:
+            - { name: node, containerPort: {{ .Values.ports.node }} }
+            - { name: monitoring, containerPort: {{ .Values.ports.monitoring }} }
+          readinessProbe:
+            httpGet: { path: /readyz, port: monitoring }
+            periodSeconds: 2
+            timeoutSeconds: 2
+          # A large state takes time to read.
+          startupProbe:
+            httpGet: { path: /healthz, port: monitoring }
+            periodSeconds: 2
+            failureThreshold: 300
+          # Not /readyz: a restart does not bring a lost majority back.
+          livenessProbe:
+            httpGet: { path: /healthz, port: monitoring }
+            timeoutSeconds: 5
+            failureThreshold: 6
+          lifecycle:
+            preStop:
+              # The pause lets the Service drop this pod. On SIGTERM the node hands leadership over by itself.
+              sleep: { seconds: 3 }
+      volumes:
+        - { name: config, configMap: { name: {{ .Release.Name }}-config } }
+        - { name: tls, secret: { secretName: {{ .Values.tls.secret | default (print .Release.Name "-node") | quote }}, defaultMode: 0440 } }
+        - { name: tmp, emptyDir: {} }
+        {{- with .Values.archive.keySecret }}
+        - { name: archive-key, secret: { secretName: {{ quote . }}, defaultMode: 0440 } }
+        {{- end }}
+        {{- range .Values.volumes }}
+        - {{ toJson . }}
+        {{- end }}
+  volumeClaimTemplates:
+    - metadata: { name: data }
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests: { storage: {{ .Values.storage.size }} }

@@ -1,0 +1,25 @@
+{{- /* What would lose data or the majority is refused before anything changes. */}}
+{{- $name := .Release.Name }}
+{{- $namespace := .Release.Namespace }}
+
+{{- if .Release.IsInstall }}
+  {{- $hasVolumes := false }}
+  {{- range untilStep 1 8 1 }}
+    {{- if lookup "v1" "PersistentVolumeClaim" $namespace (printf "data-%s-%d" $name .) }}{{ $hasVolumes = true }}{{ end }}
+  {{- end }}
+  {{- if and $hasVolumes .Values.restore.from }}
+    {{- fail (printf "An earlier %s has left volumes, and a restore needs new ones. Install without restore.from to go on with their data, or give the data up: kubectl delete pvc,configmap -n %s -l app=%s" $name $namespace $name) }}
+  {{- end }}
+  {{- if and (not $hasVolumes) (lookup "v1" "ConfigMap" $namespace (print $name "-state")).data }}
+    {{- fail (printf "%s has been a cluster here, and its volumes are gone. Put their claims back. To begin anew, empty or with restore.from: kubectl delete configmap -n %s %s-state" $name $namespace $name) }}
+  {{- end }}
+{{- end }}
+
+{{- /* A removed member is not ready. */}}
+{{- range $number := untilStep (int (add1 .Values.replicas)) 8 1 }}
+  {{- range dig "status" "conditions" list (lookup "v1" "Pod" $namespace (printf "%s-%d" $name $number)) }}
+    {{- if and (eq .type "Ready") (eq .status "True") }}
+      {{- fail (printf "replicas=%v would stop %s-%d, which is still a member. Remove it first: kubectl exec -n %s %s-1 -- dengine remove %d" $.Values.replicas $name $number $namespace $name $number) }}
+    {{- end }}
+  {{- end }}
+{{- end }}

@@ -1,0 +1,74 @@
+# Build ../Dockerfile, and push it to a registry of yours. The chart needs DEngine 0.5.0 or later.
+image: dengine:0.5.0
+imagePullSecrets: []
+
+# 3, 5 or 7. The first three form the cluster, and the others join it.
+replicas: 3
+
+# Each pod's volume. Kubernetes refuses a later change here; enlarge the claims themselves.
+storage:
+  size: 10Gi
+  # Empty: the default class.
+  className: ""
+
+# Set a memory limit: a node takes its memory budget from it. See docs/operating/sizing.md.
+resources: {}
+
+# Any field of docs/reference/configuration.md that is no list, by section.
+settings:
+  cluster:
+    # The leader replaces a member that has come back with an empty volume for this long. 0 is never.
+    replace_empty_after_secs: 60
+
+tls:
+  # Clients need a certificate of the authority. If you turn this off, turn logins on.
+  mutual: true
+  # Further names and IP addresses for the nodes' certificate, such as a load balancer's.
+  hosts: []
+  # A Secret of your own with ca.pem, node.pem and node-key.pem. Empty: the chart makes an authority and keeps it.
+  secret: ""
+
+archive:
+  # s3://BUCKET/PREFIX, or a directory in volumeMounts that all pods share. Empty: no archive.
+  to: ""
+  # A Secret whose entry archive.key is from `dengine backup key`. It encrypts the archive, and is the key for a restore.
+  keySecret: ""
+
+# The state with which a new cluster begins. It has no effect once the cluster has formed.
+restore:
+  # An archive. Empty: the cluster begins empty.
+  from: ""
+  # As the options of `dengine snapshot restore`. Without revision and at, it is the archive's last state.
+  revision: 0
+  at: ""
+  history: ""
+  bumpRevision: 0
+
+metrics:
+  # Make a PodMonitor for the Prometheus Operator, with these labels. The pods have prometheus.io annotations either way.
+  podMonitor: false
+  labels: {}
+
+ports:
+  node: 9081
+  # Health, metrics and the live page without keys, in clear text.
+  monitoring: 8081
+
+clusterDomain: cluster.local
+
+# Members are named as dengine-1.dengine-peers, which only their own namespace resolves. For a cluster that began with the template of 0.4.0.
+shortNames: false
+
+# For the container of the node and that of a restore, as Kubernetes spells them. Credentials for S3 go here.
+env: []
+envFrom: []
+volumeMounts: []
+
+# For the nodes' pods. The Job's pod gets nodeSelector and tolerations too.
+volumes: []
+serviceAccountName: ""
+priorityClassName: ""
+podAnnotations: {}
+nodeSelector: {}
+tolerations: []
+affinity: {}

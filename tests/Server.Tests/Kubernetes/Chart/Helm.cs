@@ -1,0 +1,31 @@
+using DEngine.Server.Tests.Etcd.Support;
+
+namespace DEngine.Server.Tests.Kubernetes.Chart;
+
+/// <summary>The real helm. It sees none of the developer's settings, and so no cluster but the one that its arguments name.</summary>
+internal static class Helm
+{
+    public const string Program = "helm";
+
+    public static string Chart => PathOf("examples", "deployment", "chart");
+
+    /// <summary>A file of the repository.</summary>
+    public static string PathOf(params string[] names)
+    {
+        string root = AppContext.BaseDirectory;
+        while (!File.Exists(Path.Combine(root, "DEngine.sln"))) root = Path.GetDirectoryName(root)!;
+        return Path.Combine([root, .. names]);
+    }
+
+    /// <param name="home">A directory for its own files.</param>
+    /// <param name="arguments">Its command.</param>
+    public static Tool Start(string home, params string[] arguments) => new("env", ["-i", $"HOME={home}", Programs.Find(Program)!, .. arguments]);
+
+    /// <returns>What it has printed.</returns>
+    public static async Task<string> RunAsync(string home, params string[] arguments)
+    {
+        using Tool helm = Start(home, arguments);
+        Assert.True(await helm.EndAsync() == 0, $"{helm}");
+        return helm.Out;
+    }
+}
