@@ -101,7 +101,7 @@ public sealed class ObjectTests(ControlPlane plane) : IClassFixture<ControlPlane
     public async Task A_Deployment_gets_its_Pods_is_scaled_and_leaves_nothing_behind()
     {
         const string Apps = "/apis/apps/v1/namespaces/default", Pods = $"{Objects.Namespace}/pods";
-        using Tool controllers = ControllerManager.Start(plane.Credentials, plane.Server);
+        using Tool controllers = ControllerManager.Start(plane.Credentials, plane.Server, "deployment", "replicaset");
 
         await Api.CreateAsync($"{Apps}/deployments", Deployment(replicas: 20));
         await UntilCountAsync(Pods, 20);

@@ -23,9 +23,15 @@ internal sealed class ApiClient : IDisposable
 
     public Task<JsonNode> GetAsync(string path) => CallAsync(HttpMethod.Get, path);
 
-    public Task<JsonNode> CreateAsync(string collection, JsonNode item) => CallAsync(HttpMethod.Post, collection, item);
+    public Task<JsonNode> CreateAsync(string collection, JsonNode item) => CallAsync(HttpMethod.Post, collection, item.ToJsonString());
 
-    public Task<JsonNode> UpdateAsync(string collection, JsonNode item) => CallAsync(HttpMethod.Put, $"{collection}/{item.Name()}", item);
+    public Task<JsonNode> UpdateAsync(string collection, JsonNode item) => CallAsync(HttpMethod.Put, $"{collection}/{item.Name()}", item.ToJsonString());
+
+    public Task<JsonNode> PatchAsync(string path, JsonNode patch) => CallAsync(HttpMethod.Patch, path, patch.ToJsonString(), "application/merge-patch+json");
+
+    /// <summary>Creates an object under the name by which <c>kubectl apply</c> owns its fields.</summary>
+    public Task<JsonNode> ApplyAsync(string collection, string yaml) =>
+        CallAsync(HttpMethod.Post, $"{collection}?fieldManager=kubectl-client-side-apply", yaml, "application/yaml");
 
     public Task<JsonNode> DeleteAsync(string path) => CallAsync(HttpMethod.Delete, path);
 
@@ -53,10 +59,10 @@ internal sealed class ApiClient : IDisposable
 
     public void Dispose() => _http.Dispose();
 
-    private async Task<JsonNode> CallAsync(HttpMethod method, string path, JsonNode? body = null)
+    private async Task<JsonNode> CallAsync(HttpMethod method, string path, string? body = null, string mediaType = "application/json")
     {
         using HttpRequestMessage request = new(method, path);
-        if (body is not null) request.Content = new StringContent(body.ToJsonString(), Encoding.UTF8, "application/json");
+        if (body is not null) request.Content = new StringContent(body, Encoding.UTF8, mediaType);
         using HttpResponseMessage response = await _http.SendAsync(request);
         return response.IsSuccessStatusCode
             ? JsonNode.Parse(await response.Content.ReadAsByteArrayAsync())!

@@ -53,6 +53,16 @@ internal sealed class Credentials : IDisposable
         return path;
     }
 
+    /// <returns>The path of a new file, with which Kubernetes' programs act as the administrator.</returns>
+    public string WriteKubeconfig(string url) => Write($"kubeconfig-{Guid.NewGuid():N}", $$"""
+        apiVersion: v1
+        kind: Config
+        clusters: [{ name: test, cluster: { server: '{{url}}', certificate-authority: '{{Authority}}' } }]
+        users: [{ name: admin, user: { token: '{{Token}}' } }]
+        contexts: [{ name: test, context: { cluster: test, user: admin } }]
+        current-context: test
+        """);
+
     /// <summary>A client that trusts only this authority.</summary>
     public HttpClient Connect(string url) => new(new SocketsHttpHandler
     {

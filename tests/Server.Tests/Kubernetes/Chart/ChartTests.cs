@@ -1,0 +1,183 @@
+using System.Net;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using DEngine.Server.Tests.CommandLine;
+using DEngine.Server.Tests.Etcd.Support;
+using DEngine.Server.Tests.Kubernetes.Support;
+using DEngine.Server.Tests.Limits;
+using Xunit.Abstractions;
+
+namespace DEngine.Server.Tests.Kubernetes.Chart;
+
+/// <summary>The chart under the real helm, API server and controllers. Its pods are processes of the <see cref="Kubelet"/>.</summary>
+[Collection(nameof(Flood))]
+[Trait("Size", "Long")]
+public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output) : IClassFixture<ChartControlPlane>
+{
+    private static readonly string[] Pods = ["dengine-1", "dengine-2", "dengine-3"];
+
+    private ApiClient Api => plane.Server.Client;
+
+    [FactWith(ApiServer.Program, ControllerManager.Program, Helm.Program, "unshare")]
+    public async Task A_writer_loses_nothing_to_an_update_while_a_pod_is_down_to_a_lost_volume_or_to_a_cold_start()
+    {
+        await using Installation release = await Installation.CreateAsync(plane, "infra");
+        Kubelet kubelet = release.Kubelet;
+        await release.HelmAsync("install");
+        using Writer writer = await release.ConnectAsync();
+        Assert.Equal(Pods.Select(pod => $"{pod}.dengine-peers.infra.svc:{release.Ports[0]}"), await writer.VotersAsync());
+        await using Repeater writing = writer.Start();
+        await writing.ProgressAsync(10);
+        (string[] before, JsonNode certificates) = ([.. Pods.Select(pod => kubelet[pod].Uid)], await CertificatesAsync(release));
+
+        // Kubernetes still takes the pod for ready, so the disruption budget alone would let another one go.
+        await kubelet.FailAsync("dengine-1");
+        using (Tool upgrade = release.StartHelm("upgrade", "--set", "image=dengine:next"))
+        {
+            await release.UntilAsync(() => Task.FromResult(kubelet.ToString().Contains("replacing dengine-", StringComparison.Ordinal)));
+            await UntilJobHasLookedAsync(release, times: 5);
+            await writing.ProgressAsync(10);
+            Assert.Equal(before[1..], kubelet.Ready.OrderBy(pod => pod.Name, StringComparer.Ordinal).Select(pod => pod.Uid));
+            await kubelet.MendAsync();
+            await release.AssertSucceedsAsync(upgrade);
+        }
+
+        foreach (string pod in Pods) Assert.Equal("dengine:next", (string?)(await Api.GetAsync(release.PathOf($"pods/{pod}")))["spec"]!["containers"]![0]!["image"]);
+        Assert.Equal([("dengine-2", 2), ("dengine-3", 2)], kubelet.Stops.Order());
+        Assert.True(JsonNode.DeepEquals(certificates, await CertificatesAsync(release)));
+
+        await release.LoseVolumesAsync("dengine-2");
+        await release.UntilAllVoteAsync(writer);
+        await writing.ProgressAsync(10);
+        output.WriteLine($"before the cold start: {writing}");
+
+        await kubelet.FailAsync(Pods);
+        foreach (string pod in Pods) await Api.DeleteAsync(release.PathOf($"pods/{pod}"));
+        await kubelet.MendAsync();
+        await release.UntilAllVoteAsync(writer);
+        await writing.ProgressAsync(10);
+
+        await writing.StopAsync();
+        await writer.AssertNothingIsLostAsync();
+    }
+
+    [FactWith(ApiServer.Program, ControllerManager.Program, Helm.Program, "unshare")]
+    public async Task A_bad_value_stops_at_the_first_pod_and_helm_alone_mends_it()
+    {
+        await using Installation release = await Installation.CreateAsync(plane, "mistaken");
+        string[] mistake = ["--set", "settings.store.max_bites=1", "--timeout", "3s"];
+        await release.AssertRefusedAsync("post-install", "install", mistake);
+        await release.UntilAsync(() => Task.FromResult(release.Kubelet.ToString().Contains("max_bites", StringComparison.Ordinal)));
+        await release.HelmAsync("upgrade");
+        using Writer writer = await release.ConnectAsync();
+        await writer.PutAsync();
+        (int stops, JsonNode before) = (release.Kubelet.Stops.Length, await CertificatesAsync(release));
+
+        await release.AssertRefusedAsync("post-upgrade", "upgrade", [.. mistake, "--set", "tls.hosts={store.example.test}"]);
+        await release.UntilAsync(() => Task.FromResult(Pods.Any(pod => release.Kubelet[pod].Said.Contains("max_bites", StringComparison.Ordinal))));
+        await UntilJobHasLookedAsync(release, times: 3);
+        Assert.Single(release.Kubelet.Stops[stops..]);
+        JsonNode after = await CertificatesAsync(release);
+        Assert.Equal((string?)before["ca.pem"], (string?)after["ca.pem"]);
+        Assert.NotEqual((string?)before["node.pem"], (string?)after["node.pem"]);
+
+        await release.RollBackAsync();
+        Assert.Single(release.Kubelet.Stops.Skip(stops).DistinctBy(stop => stop.Pod));
+        await release.UntilAllVoteAsync(writer);
+        await writer.AssertNothingIsLostAsync();
+    }
+
+    [FactWith(ApiServer.Program, ControllerManager.Program, Helm.Program, "unshare")]
+    public async Task Lost_volumes_give_no_empty_cluster_and_the_archive_brings_the_data_back()
+    {
+        await using Installation release = await Installation.CreateAsync(plane, "archived");
+        await Api.CreateAsync(release.PathOf("persistentvolumeclaims"), JsonNode.Parse("""
+            { "metadata": { "name": "archive" }, "spec": { "accessModes": ["ReadWriteMany"], "resources": { "requests": { "storage": "1Gi" } } } }
+            """)!);
+        Assert.Equal(0, (await Session.Run("backup", "key", $"{release.Directory}/archive.key")).ExitCode);
+        await CreateSecretAsync(release, "key", "archive.key");
+        string[] archive =
+        [
+            "--set", "archive.to=/archive,archive.keySecret=key", "--set", "volumeMounts[0].name=archive,volumeMounts[0].mountPath=/archive",
+            "--set", "volumes[0].name=archive,volumes[0].persistentVolumeClaim.claimName=archive",
+        ];
+        string[] restore = [.. archive, "--set", "restore.from=/archive,replicas=5"];
+        await release.HelmAsync("install", archive);
+        using Writer writer = await release.ConnectAsync();
+        await writer.PutAsync();
+        await writer.BackUpAsync();
+
+        await release.UninstallAsync();
+        await release.AssertRefusedAsync("a restore needs new ones", "install", restore);
+        await release.HelmAsync("install", archive);
+        await writer.AssertNothingIsLostAsync();
+
+        await release.LoseVolumesAsync(Pods);
+        await release.UntilAsync(() => Task.FromResult(Pods.All(pod => release.Kubelet[pod].Said.Contains("so it forms no cluster", StringComparison.Ordinal))));
+        Assert.Empty(release.Kubelet.Ready);
+        await release.UninstallAsync();
+        await release.DeleteAllAsync("persistentvolumeclaims");
+        await release.AssertRefusedAsync("its volumes are gone", "install", archive);
+
+        await release.DeleteAllAsync("configmaps");
+        await release.HelmAsync("install", restore);
+        await release.UntilAllVoteAsync(writer, pods: 5);
+        await writer.AssertNothingIsLostAsync();
+        await release.AssertRefusedAsync("dengine remove 4", "upgrade", archive);
+
+        // The values still ask for a restore. A pod that followed them now would be of another cluster.
+        await writer.PutAsync();
+        await release.Kubelet.FailAsync("dengine-1");
+        await Api.DeleteAsync(release.PathOf("pods/dengine-1"));
+        await release.LoseVolumesAsync("dengine-1");
+        await release.UntilAllVoteAsync(writer, pods: 5);
+        await writer.AssertNothingIsLostAsync();
+    }
+
+    [FactWith(ApiServer.Program, ControllerManager.Program, Helm.Program, "unshare")]
+    public async Task A_cluster_of_the_earlier_template_moves_to_the_chart_while_it_serves()
+    {
+        await using Installation release = await Installation.CreateAsync(plane, "earlier");
+        Assert.Equal(0, (await Session.Run(["certs", "init", release.Directory, "dengine", .. Pods.Select(pod => $"{pod}.dengine-peers")])).ExitCode);
+        await CreateSecretAsync(release, "dengine-tls", "ca.pem", "node.pem", "node-key.pem", "client.pem", "client-key.pem");
+        string template = await File.ReadAllTextAsync(Helm.PathOf("tests", "Server.Tests", "Kubernetes", "Chart", "template-0.4.0.yaml"));
+        foreach (string yaml in Regex.Replace(template, "[89]081", port => $"{release.Ports[port.Value == "9081" ? 0 : 1]}").Split("---\n"))
+        {
+            string version = Regex.Match(yaml, "apiVersion: (.+)").Groups[1].Value, kind = Regex.Match(yaml, "kind: (.+)").Groups[1].Value;
+            await Api.ApplyAsync($"/{(version == "v1" ? "api" : "apis")}/{version}/namespaces/earlier/{kind.ToLowerInvariant()}s", yaml);
+        }
+
+        using Writer writer = new($"https://dengine:{release.Ports[0]}", release.Kubelet, release.Directory);
+        await release.UntilAllVoteAsync(writer);
+        await using Repeater writing = writer.Start();
+        await writing.ProgressAsync(10);
+
+        const string Set = "/apis/apps/v1/namespaces/earlier/statefulsets/dengine";
+        await Api.DeleteAsync($"{Set}?propagationPolicy=Orphan");
+        await release.UntilAsync(async () => await Api.StatusOfAsync(Set) == HttpStatusCode.NotFound);
+        await release.HelmAsync("install", "--take-ownership", "--set", "shortNames=true,tls.secret=dengine-tls");
+
+        Assert.Equal(Pods.Select(pod => (pod, 2)), release.Kubelet.Stops.Order());
+        await writing.ProgressAsync(10);
+        await writing.StopAsync();
+        output.WriteLine($"{writing}");
+        await writer.AssertNothingIsLostAsync();
+    }
+
+    private async Task<JsonNode> CertificatesAsync(Installation release) => (await Api.GetAsync(release.PathOf("secrets/dengine-node")))["data"]!;
+
+    /// <summary>The Job reads the StatefulSet before each of its decisions.</summary>
+    private async Task UntilJobHasLookedAsync(Installation release, int times)
+    {
+        double goal = await LooksAsync() + times;
+        await release.UntilAsync(async () => await LooksAsync() >= goal);
+
+        Task<double> LooksAsync() => Api.MetricAsync("apiserver_request_total", "resource=\"statefulsets\"", "verb=\"GET\"");
+    }
+
+    private Task<JsonNode> CreateSecretAsync(Installation release, string name, params string[] files) => Api.CreateAsync(release.PathOf("secrets"), new JsonObject
+    {
+        ["metadata"] = new JsonObject { ["name"] = name },
+        ["stringData"] = new JsonObject(files.Select(file => KeyValuePair.Create(file, (JsonNode?)File.ReadAllText(Path.Combine(release.Directory, file))))),
+    });
+}

@@ -1,0 +1,114 @@
+using System.Text.Json.Nodes;
+using DEngine.Server.Tests.CommandLine;
+using DEngine.Server.Tests.Etcd.Admin;
+using DEngine.Server.Tests.Etcd.Support;
+using DEngine.Server.Tests.Kubernetes.Support;
+
+namespace DEngine.Server.Tests.Kubernetes.Chart;
+
+/// <summary>A namespace of its own with the policy "restricted", in which the release "dengine" can be installed.</summary>
+internal sealed class Installation : IAsyncDisposable
+{
+    private readonly ScratchDirectory _directory = new();
+    private readonly ApiClient _api;
+    private readonly Containers _containers;
+    private readonly string _kubeconfig;
+
+    private Installation(ControlPlane plane, string space)
+    {
+        (_api, Space, _kubeconfig) = (plane.Server.Client, space, plane.Credentials.WriteKubeconfig(plane.Server.Url));
+        _containers = new Containers(plane, space);
+        Kubelet = new Kubelet(_api, _containers, space);
+    }
+
+    public string Space { get; }
+
+    public Kubelet Kubelet { get; }
+
+    /// <summary>The node's, and that of its metrics.</summary>
+    public int[] Ports { get; } = FreePorts.Take(2);
+
+    /// <summary>For a test's files.</summary>
+    public string Directory => _directory.Path;
+
+    public static async Task<Installation> CreateAsync(ControlPlane plane, string space)
+    {
+        await plane.Server.Client.CreateAsync(
+            "/api/v1/namespaces", JsonNode.Parse($$"""{ "metadata": { "name": "{{space}}", "labels": { "pod-security.kubernetes.io/enforce": "restricted" } } }""")!);
+        return new Installation(plane, space);
+    }
+
+    /// <summary>The path of a collection or an object of the core API.</summary>
+    public string PathOf(string what) => $"/api/v1/namespaces/{Space}/{what}";
+
+    /// <summary>An install or an upgrade. Only the ports and the delay of a replacement differ from the chart's values.</summary>
+    public Tool StartHelm(string verb, params string[] arguments) => Helm.Start(Directory, [
+        verb, "dengine", Helm.Chart, "--kubeconfig", _kubeconfig, "--namespace", Space, "--timeout", "150s",
+        "--set", $"ports.node={Ports[0]},ports.monitoring={Ports[1]},settings.cluster.replace_empty_after_secs=2", .. arguments]);
+
+    public async Task HelmAsync(string verb, params string[] arguments)
+    {
+        using Tool helm = StartHelm(verb, arguments);
+        await AssertSucceedsAsync(helm);
+    }
+
+    public async Task AssertSucceedsAsync(Tool helm) => Assert.True(await helm.EndAsync() == 0, $"{helm}\n{Kubelet}");
+
+    public async Task AssertRefusedAsync(string reason, string verb, params string[] arguments)
+    {
+        using Tool helm = StartHelm(verb, arguments);
+        Assert.True(await helm.EndAsync() != 0 && helm.Error.Contains(reason, StringComparison.Ordinal), $"{helm}");
+    }
+
+    public async Task RollBackAsync()
+    {
+        using Tool helm = Helm.Start(Directory, "rollback", "dengine", "--kubeconfig", _kubeconfig, "--namespace", Space);
+        await AssertSucceedsAsync(helm);
+    }
+
+    /// <summary>Completes when the nodes' pods are gone.</summary>
+    public async Task UninstallAsync()
+    {
+        await Helm.RunAsync(Directory, "uninstall", "dengine", "--kubeconfig", _kubeconfig, "--namespace", Space);
+        await UntilNoneAsync("pods");
+    }
+
+    /// <summary>As <c>kubectl delete COLLECTION -l app=dengine</c> does.</summary>
+    public async Task DeleteAllAsync(string collection)
+    {
+        await _api.DeleteAsync(PathOf($"{collection}?labelSelector=app%3Ddengine"));
+        await UntilNoneAsync(collection);
+    }
+
+    /// <summary>A client in another namespace, with a certificate of the chart's authority.</summary>
+    public async Task<Writer> ConnectAsync()
+    {
+        foreach ((string file, JsonNode? content) in (await _api.GetAsync(PathOf("secrets/dengine-authority")))["data"]!.AsObject())
+            await File.WriteAllBytesAsync(Path.Combine(Directory, file), Convert.FromBase64String((string)content!));
+        Session issued = await Session.Run("certs", "issue", Directory, "client");
+        Assert.True(issued.ExitCode == 0, issued.Error);
+        return new Writer($"https://dengine.{Space}.svc:{Ports[0]}", Kubelet, Directory);
+    }
+
+    /// <summary>Their machines fail, and come back with empty volumes.</summary>
+    public async Task LoseVolumesAsync(params string[] pods)
+    {
+        await Kubelet.FailAsync(pods);
+        foreach (string pod in pods) System.IO.Directory.Delete(await _containers.VolumeOfAsync($"data-{pod}"), recursive: true);
+        await Kubelet.MendAsync();
+    }
+
+    public Task UntilAllVoteAsync(Writer writer, int pods = 3) =>
+        UntilAsync(async () => Kubelet.Ready.Length == pods && (await writer.VotersAsync()).Length == pods);
+
+    public Task UntilAsync(Func<Task<bool>> isSo) => Eventually.HoldsAsync(isSo, Kubelet.ToString);
+
+    public async ValueTask DisposeAsync()
+    {
+        await Kubelet.DisposeAsync();
+        _containers.Dispose();
+        _directory.Dispose();
+    }
+
+    private Task UntilNoneAsync(string collection) => UntilAsync(async () => (await _api.GetAsync(PathOf($"{collection}?labelSelector=app%3Ddengine"))).Items() is []);
+}
