@@ -16,7 +16,7 @@ internal sealed class EmptyMembers(RaftNode raft, RaftOptions options, INetwork 
 {
     private readonly List<Sighting> _sightings = [];
 
-    /// <summary>A node has answered a heartbeat from a directory that does not count.</summary>
+    /// <summary>A node has answered a heartbeat from a directory that does not count, be it only to name a later term.</summary>
     /// <param name="from">The node.</param>
     /// <param name="said">What it says of its directory.</param>
     /// <param name="answering">The life that this node is connected to under that number.</param>
@@ -86,7 +86,8 @@ internal sealed class EmptyMembers(RaftNode raft, RaftOptions options, INetwork 
     private void Propose(MembershipChange change, TimeSpan now)
     {
         Membership before = raft.Membership;
-        if (raft.ChangeMembership([change], now) == MembershipStatus.Proposed) raft.Effects.Events.Add(new ChangeProposed([change], Order: null, before));
+        if (raft.ChangeMembership([change], now) == MembershipStatus.Proposed)
+            raft.Effects.Events.Add(new ChangeProposed([change], Order: null, before) { IsReplacement = true });
     }
 
     private readonly record struct Sighting(PeerProgress Peer, DirectoryStamp Said, TimeSpan Since, TimeSpan Latest);
