@@ -6,8 +6,13 @@ namespace DEngine.Network.Tests;
 
 public sealed class ConnectionPlacesTests : IDisposable
 {
-    private readonly ConnectionPlaces _places = new(clientsMax: 2, spare: 1);
+    private readonly Dictionary<Socket, string> _users = [];
+    private readonly ConnectionPlaces _places;
     private readonly Socket[] _sockets = [.. Enumerable.Range(0, 12).Select(_ => NewSocket())];
+
+    public ConnectionPlacesTests() => _places = new(clientsMax: 2, spare: 1, socket => new Owner(_users.GetValueOrDefault(socket), null));
+
+    private IEnumerable<int> Closed => Enumerable.Range(0, _sockets.Length).Where(number => _sockets[number].SafeHandle.IsClosed);
 
     public void Dispose() => Array.ForEach(_sockets, socket => socket.Dispose());
 
@@ -38,7 +43,30 @@ public sealed class ConnectionPlacesTests : IDisposable
             if (number is 5 or 6) await _places.OnHealthCheckAsync(socket);
         }
 
-        Assert.Equal([3, 5, 7, 8, 9], Enumerable.Range(0, _sockets.Length).Where(number => _sockets[number].SafeHandle.IsClosed));
+        Assert.Equal([3, 5, 7, 8, 9], Closed);
+    }
+
+    [Fact]
+    public void The_owner_that_has_most_gives_its_oldest_connection_and_does_not_take_it_back()
+    {
+        Assert.Equal([true, true, false, true, false, false], ((string[])["noisy", "noisy", "noisy", "quiet", "noisy", "third"]).Select(Admit).ToArray());
+        Assert.Equal([0, 2, 4, 5], Closed);
+
+        bool Admit(string user, int number)
+        {
+            _users[_sockets[number]] = user;
+            if (_places.Take(_sockets[number]) || _places.TryAdmit(_sockets[number])) return true;
+            _sockets[number].Dispose();
+            return false;
+        }
+    }
+
+    [Fact]
+    public void A_flood_does_not_push_another_owner_out_of_the_spare_places()
+    {
+        ConnectionPlaces places = new(clientsMax: 1, spare: 2, socket => new Owner(socket == _sockets[1] ? "root" : null, null));
+        foreach (Socket socket in _sockets) places.Take(socket);
+        Assert.Equal([2, 3, 4, 5, 6, 7, 8], Closed);
     }
 
     [Fact]

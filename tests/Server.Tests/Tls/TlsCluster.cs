@@ -26,6 +26,9 @@ internal sealed class TlsCluster : IAsyncDisposable
     /// <summary>Changes the settings of a node at its next start.</summary>
     public Action<uint, TlsOptions> Configure { get; set; } = (_, _) => { };
 
+    /// <summary>Changes the other settings.</summary>
+    public Action<DEngineOptions>? ConfigureNode { get; init; }
+
     /// <summary>Otherwise the nodes have only the HTTP API.</summary>
     public bool ServesEtcdApi { get; init; }
 
@@ -83,6 +86,7 @@ internal sealed class TlsCluster : IAsyncDisposable
                 ServerPrivateKeyPath = PathOf($"n{node}-key.pem"),
             };
             Configure(node, options.Tls);
+            ConfigureNode?.Invoke(options);
         });
     }
 

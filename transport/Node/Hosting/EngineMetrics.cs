@@ -12,6 +12,7 @@ using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Events;
 using DEngine.Network;
+using DEngine.Network.Limits;
 using DEngine.Network.Requests;
 using DEngine.Protocol.Messages;
 using DEngine.Runtime.EventLoop;
@@ -223,6 +224,9 @@ public sealed partial class EngineMetrics : IDisposable
     }
 
     internal RequestMeter Requests { get; } = new();
+
+    /// <inheritdoc cref="TcpPort.ClientOwners"/>
+    internal IEnumerable<(Owner Owner, string Origin)> ClientOwners => _port?.ClientOwners ?? [];
 
     /// <summary>By the number of the member.</summary>
     internal IReadOnlyDictionary<uint, long> DialFailures => _dialFailures;

@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using DEngine.Network.Limits;
 
 namespace DEngine.Network;
 
@@ -15,8 +16,7 @@ internal static class PlainHttp
         "This node runs inside an application and has no HTTP API. Nothing was done. Turn it on there with AddDEngineHttpApi() or WithHttpApi() of the package "
         + "DEngine.AspNetCore, or call the method of EmbeddedEngine, such as GetStatusAsync or ReplaceMemberAsync (docs/guides/embedding.md).");
 
-    public static readonly ReadOnlyMemory<byte> NoPlace = Answer("429 Too Many Requests\r\nRetry-After: 1", ErrorCodes.Overloaded,
-        "This node has as many connections as it may (raft.limits.max_connections, the memory budget, ulimit -n). Nothing was done. Ask again, or another node.");
+    public static readonly ReadOnlyMemory<byte> NoPlace = Answer("429 Too Many Requests\r\nRetry-After: 1", ErrorCodes.Overloaded, $"Nothing was done. {ConnectionPlaces.Refusal}");
 
     public static readonly ReadOnlyMemory<byte> LongHead = Answer("431 Request Header Fields Too Large", ErrorCodes.TooLarge,
         "A request to the port of the metrics has at most 4 KiB. Leave out cookies and tokens: none is looked at.");
@@ -42,8 +42,9 @@ internal static class PlainHttp
         IsWhole(head) && Encoding.ASCII.GetString(head[..Math.Min(head.Length, 16)]).Split(' ', '?')
             is [var method, var path, ..] && IsHealthCheck(method, path);
 
+    /// <summary><c>/top</c> is among them, because it names the caller that has filled the node.</summary>
     public static bool IsHealthCheck(string method, string? path) =>
-        method is "GET" or "HEAD" && path is "/healthz" or "/health" or "/livez" or "/readyz" or "/primary" or "/replica" or "/metrics" or "/cluster";
+        method is "GET" or "HEAD" && path is "/healthz" or "/health" or "/livez" or "/readyz" or "/primary" or "/replica" or "/metrics" or "/cluster" or "/top";
 
     /// <summary>Reads the request to its end: a socket that is closed with unread bytes is reset, and the answer lost.</summary>
     public static async Task AnswerAsync(Socket socket, ReadOnlyMemory<byte> answer, Memory<byte> buffer, CancellationToken deadline)

@@ -35,8 +35,9 @@ public sealed partial class TcpPort
             // A health check's whole head has to fit, and only a connection without a client's place is looked at for one.
             if (!isForClient) buffer = new byte[Math.Max(buffer.Length, PlainHttp.HeadBytesMax)];
 
-            // Such a connection is told from others, and refused, in HTTP/1.1.
-            tls = await acceptor.AcceptAsync(socket, buffer, prefersHttp2: isForClient && _services.ServesHttp2, deadline.Token).ConfigureAwait(false);
+            // A connection that cannot stay is told from a health check, and refused, in HTTP/1.1.
+            bool prefersHttp2 = _services.ServesHttp2 && (isForClient || ConnectionLogin.Of(socket)?.MayStay() == true);
+            tls = await acceptor.AcceptAsync(socket, buffer, prefersHttp2, deadline.Token).ConfigureAwait(false);
             if (tls is { Certificate: not null, Refusal: null }) ConnectionLogin.Of(socket)?.Prove();
             bool isNative = !tls.IsHttp2 && tls.Received.Span is [Handshake.FirstByte, ..];
             if (tls.Refusal is { } refusal)
@@ -81,6 +82,7 @@ public sealed partial class TcpPort
         tls = tls with { MayBeMember = _services.AdmitsPeers };
         if (http is not null && isForClient) return http(tls);
         if (http is not null && PlainHttp.IsHealthCheck(tls.Received.Span)) return await _places.OnHealthCheckAsync(tls.Socket).ConfigureAwait(false) && http(tls);
+        if (http is not null && TryStay(tls.Socket)) return http(tls);
         if (http is null) Refuse(source, "it speaks HTTP, which a node inside an application does not");
         ReadOnlyMemory<byte> answer = tls.IsHttp2 ? Http2Refusal.GoAway(http is null ? "the node has no HTTP API" : "the node has as many connections as it may")
             : http is null ? PlainHttp.NoApi

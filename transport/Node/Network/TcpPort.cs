@@ -37,6 +37,7 @@ public sealed partial class TcpPort : IAsyncDisposable
     private readonly TcpPortServices _services;
     private readonly TransportOptions _options;
     private readonly ConnectionPlaces _places;
+    private readonly DeletedUsers? _deletedUsers;
     private readonly ByteBudget _memory;
     private readonly ByteBudget _readMemory;
     private readonly AnswerRoom _room;
@@ -69,10 +70,11 @@ public sealed partial class TcpPort : IAsyncDisposable
         _services = services;
         _clients = services.Clients?.Served();
         _options = options;
-        _places = new ConnectionPlaces(options.ConnectionsMax, options.SparePlaces)
+        _places = new ConnectionPlaces(options.ConnectionsMax, options.SparePlaces, static socket => ConnectionLogin.Of(socket)?.Owner ?? default)
         {
             IsStranger = static socket => ConnectionLogin.Of(socket) is { IsStranger: true },
         };
+        if (_clients?.StoreService is { } service) _deletedUsers = new DeletedUsers(service.Access, _places);
         _memory = new ByteBudget(options.ClientBytesMax);
         _readMemory = new ByteBudget(options.ClientBytesMax / 2);
         _room = new AnswerRoom(options.ClientBytesMax);
@@ -88,6 +90,10 @@ public sealed partial class TcpPort : IAsyncDisposable
 
     /// <summary>Connections so far that found the clients' places taken.</summary>
     public long BeyondLimit => Interlocked.Read(ref _beyondLimit);
+
+    /// <summary>The owner and the address of each of the <see cref="ClientConnections"/>.</summary>
+    internal IEnumerable<(Owner Owner, string Origin)> ClientOwners =>
+        _places.ClientSockets.Select(ConnectionLogin.Of).OfType<ConnectionLogin>().Select(static login => (login.Owner, login.Origin));
 
     /// <summary>Binds and listens, so that connections wait until the port is started. <c>[::]</c> takes IPv4 too, also on a machine without IPv6.</summary>
     /// <exception cref="SocketException">The address is taken, or not this machine's.</exception>
@@ -134,6 +140,7 @@ public sealed partial class TcpPort : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await StopAcceptingAsync().ConfigureAwait(false);
+        _deletedUsers?.Dispose();
         foreach (Socket socket in _connections.Keys) PolledStream.Close(socket);
         await Task.WhenAll(_connections.Values).ConfigureAwait(false);
     }
@@ -161,7 +168,8 @@ public sealed partial class TcpPort : IAsyncDisposable
     {
         // Asked now: a socket that is closed no longer gives the address at its other end.
         IPAddress source = TcpSockets.SourceOf(socket);
-        if (_clients?.StoreService is { } service) ConnectionLogin.Begin(socket, service.Access);
+        string origin = source.Equals(IPAddress.None) ? "unix" : source.ToString();
+        if (_clients?.StoreService is { } service) new ConnectionLogin(socket, origin, service.Access, _places, _deletedUsers!).Begin();
         bool isForClient = _places.Take(socket);
         if (!isForClient) OnNoPlace();
         var started = new TaskCompletionSource();
@@ -179,7 +187,8 @@ public sealed partial class TcpPort : IAsyncDisposable
         Interlocked.Increment(ref _beyondLimit);
         if (!_refused.IsDue(IPAddress.Any, _clock.Now, out _)) return;
         _services.Observer.OnListenerTrouble(
-            $"{_options.ConnectionsMax} connections are open already (raft.limits.max_connections, the memory budget, ulimit -n). Members and health checks still get in");
+            $"{_options.ConnectionsMax} connections are open already (raft.limits.max_connections, the memory budget, ulimit -n). "
+            + "The caller that has most gives way, and `dengine top` names it. Members and health checks still get in");
     }
 
     private async Task RunAsync(Socket socket, IPAddress source, bool isForClient, Task started)
@@ -214,7 +223,7 @@ public sealed partial class TcpPort : IAsyncDisposable
     /// <summary>True when the HTTP server has taken the socket over.</summary>
     private async Task<bool> ServeAsync(Socket socket, IPAddress source, bool isForClient)
     {
-        using var deadline = new CancellationTokenSource(isForClient ? _options.HelloTimeout : _options.MemberHelloTimeout);
+        using var deadline = new CancellationTokenSource(isForClient || ConnectionLogin.Of(socket) is { IsStranger: true } ? _options.HelloTimeout : _options.MemberHelloTimeout);
         byte[] buffer = new byte[Handshake.HelloBytesMax];
         if (await PeekFirstByteAsync(socket, buffer.AsMemory(0, 1), deadline.Token).ConfigureAwait(false) is not { } first) return false;
 
@@ -265,6 +274,11 @@ public sealed partial class TcpPort : IAsyncDisposable
         {
             return await _places.OnHealthCheckAsync(socket).ConfigureAwait(false) && http(socket);
         }
+        else if (count > 0 && TryStay(socket))
+        {
+            TcpSockets.Prepare(socket, _options);
+            return http(socket);
+        }
 
         await PlainHttp.AnswerAsync(socket, http is null ? PlainHttp.NoApi : PlainHttp.NoPlace, head, deadline).ConfigureAwait(false);
         return false;
@@ -301,7 +315,8 @@ public sealed partial class TcpPort : IAsyncDisposable
         HandshakeIdentity identity = _identity;
         bool readable = status == HelloStatus.Ok && hello is not null;
         ServerHello answer = readable ? HandshakePolicy.Answer(hello!, identity) : HandshakePolicy.AnswerInvalid(identity);
-        if (answer.Status == HandshakeStatus.Ok && !FindsPlace(socket, hello!, isForClient))
+        string? name = tls?.Certificate is { } certificate ? CertificateChecks.CommonNameOf(certificate) : null;
+        if (answer.Status == HandshakeStatus.Ok && !FindsPlace(socket, hello!, isForClient, name))
             answer = answer with { Status = HandshakeStatus.Full, Version = 0 };
         byte[] answerBytes = new byte[Handshake.HelloBytesMax];
         int answerLength = Handshake.Write(answerBytes, answer);
@@ -317,15 +332,23 @@ public sealed partial class TcpPort : IAsyncDisposable
         deadline.CancelAfter(Timeout.InfiniteTimeSpan);
         await Task.Yield();
         using Stream stream = _services.Clients.Loop.Adopt(tls?.Stream ?? new NetworkStream(socket, ownsSocket: true), isPeer: hello!.Role != ConnectionRole.Client);
-        string? name = tls?.Certificate is { } certificate ? CertificateChecks.CommonNameOf(certificate) : null;
         string? fault = await RunAcceptedAsync(socket, stream, source, name, hello!, answer, buffer.AsMemory(length..received)).ConfigureAwait(false);
         if (fault is not null) Refuse(source, fault);
     }
 
-    private bool FindsPlace(Socket socket, ClientHello hello, bool isForClient)
+    private static bool TryStay(Socket socket) => ConnectionLogin.Of(socket)?.TryStay() == true;
+
+    private bool FindsPlace(Socket socket, ClientHello hello, bool isForClient, string? certificateName)
     {
-        if (hello.Role == ConnectionRole.Client) return isForClient;
-        ConnectionLogin.Of(socket)?.Prove();
+        ConnectionLogin? login = ConnectionLogin.Of(socket);
+        if (hello.Role == ConnectionRole.Client)
+        {
+            if (!isForClient && !TryStay(socket)) return false;
+            if (certificateName is not null) login?.OnLogin(Caller.From(login.Origin, certificateName: certificateName));
+            return login is not { IsRefused: true };
+        }
+
+        login?.Prove();
         if (_services.IsMember(hello.Sender, hello.Directory.Directory)) _places.OnMember(socket, hello.Sender);
         else _places.OnGuest(socket);
         return true;

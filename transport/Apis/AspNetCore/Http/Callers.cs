@@ -3,9 +3,11 @@ using System.Runtime.CompilerServices;
 using System.Security.Cryptography.X509Certificates;
 using DEngine.Engine;
 using DEngine.Network.Access;
+using DEngine.Network.Limits;
 using DEngine.Network.Tls;
 using DEngine.Protocol.Access;
 using DEngine.Tls;
+using Microsoft.AspNetCore.Connections.Features;
 
 namespace DEngine.Server.Http;
 
@@ -36,6 +38,25 @@ internal static class Callers
 
     /// <inheritdoc cref="ConnectionLogin.LacksLogin"/>
     public static bool LacksLogin(HttpContext context) => context.Features.Get<ConnectionLogin>()?.LacksLogin(Of(context)) == true;
+
+    /// <summary>Ends the trial of a connection beyond the node's limit, if the request names a user. True: it has no place, and is closed after the answer.</summary>
+    /// <param name="context">Of the request.</param>
+    /// <param name="etcdLogins">Null: the request is not for etcd's API.</param>
+    public static bool IsTurnedAway(HttpContext context, NodeLogins? etcdLogins)
+    {
+        if (context.Features.Get<ConnectionLogin>() is not { IsOnTrial: true } login) return false;
+        if (!login.IsRefused) _ = etcdLogins is null ? Of(context) : OfEtcd(context, etcdLogins);
+        if (!login.IsRefused) return false;
+        if (!HttpProtocol.IsHttp2(context.Request.Protocol)) context.Response.Headers.Connection = "close";
+        else context.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
+        return true;
+    }
+
+    /// <summary>Throws if the request <see cref="IsTurnedAway"/>.</summary>
+    public static void DemandPlace(HttpContext context, NodeLogins? etcdLogins)
+    {
+        if (IsTurnedAway(context, etcdLogins)) throw new OverloadedException($"Nothing was done. {ConnectionPlaces.Refusal}");
+    }
 
     public static string OriginOf(HttpContext context) => OriginOf(context.Connection.RemoteIpAddress);
 
@@ -88,7 +109,7 @@ internal static class Callers
     private static Caller From(HttpContext context, TokenUses? uses)
     {
         Caller caller = Caller.From(OriginOf(context), TokenOf(context), CertificateNameOf(context), uses);
-        if (caller.HasToken) context.Features.Get<ConnectionLogin>()?.OnToken(caller);
+        if (caller.ClaimedName is not null) context.Features.Get<ConnectionLogin>()?.OnRequest(caller);
         return caller;
     }
 

@@ -1,26 +1,24 @@
 using DEngine.Engine;
+using DEngine.Network.Access;
+using DEngine.Store;
 
 namespace DEngine.Server.Http;
 
-/// <summary>Counts the requests that keep a connection for long, such as watches. A quarter of the connections stays for the requests that they wait for.</summary>
+/// <summary>Limits the requests that keep a connection for long, such as watches. A quarter of the connections stays for the requests that they wait for.</summary>
 internal sealed class HeldConnections
 {
-    private int _count;
+    private readonly WaitingRequests _requests = new();
 
-    /// <exception cref="OverloadedException">All places are taken.</exception>
-    public Place Take(HttpContext context, ClusterView view)
+    /// <returns>Disposed of when the request ends.</returns>
+    /// <exception cref="OverloadedException">All places are taken, and no other owner has clearly more than the caller.</exception>
+    public IDisposable Take(HttpContext context, ClusterView view, NodeLogins logins)
     {
-        int countMax = Math.Max(1, view.Metrics.ClientConnectionsMax * 3 / 4);
-        if (Interlocked.Increment(ref _count) <= countMax) return new Place(this);
-        _ = Interlocked.Decrement(ref _count);
+        (Caller caller, AccessGate access, int countMax) = (Callers.Of(context), logins.Access, Math.Max(1, view.Metrics.ClientConnectionsMax * 3 / 4));
+        IDisposable? place = _requests.TryAdd(context, caller, access, countMax);
+        if (place is null && access.IsAdministrator(caller)) place = _requests.TryAdd(context, caller, access, countMax + WatchShares.Reserve);
+        if (place is not null) return place;
         context.Response.Headers.Connection = "close";
         throw new OverloadedException(
             $"This node serves {countMax} watches over HTTP, three quarters of its connections (raft.limits.max_connections). Watch at another node.");
-    }
-
-    /// <summary>Disposed of once, when the request ends.</summary>
-    public readonly struct Place(HeldConnections places) : IDisposable
-    {
-        public void Dispose() => Interlocked.Decrement(ref places._count);
     }
 }

@@ -91,6 +91,7 @@ internal sealed partial class HttpDispatcher(NodeHandle node, IReadOnlyDictionar
     private Task HandleAsync(HttpContext context)
     {
         HttpRequest request = context.Request;
+        if (!IsEtcdPath(request.Path.Value)) Callers.DemandPlace(context, etcdLogins: null);
 
         // A browser sends a plain POST of any page without asking first.
         if (request.Headers.Origin.Count > 0 && HttpMethods.IsPost(request.Method) && !IsLoginOfOwnPage(request))

@@ -42,7 +42,7 @@ internal static class Routes
         routes.ForStore("/role/services/grant", HttpMethods.Post, roles.GrantAsync);
         routes.ForStore("/role/services/revoke", HttpMethods.Post, roles.RevokeAsync);
         routes.ForUsers("/cluster", Check(cluster.ClusterAsync, IsCrowded));
-        routes.ForRoot(TopApi.Path, Get(new TopApi(node).TopAsync), isJudgedAgain: false);
+        routes.ForRoot(TopApi.Path, Check(new TopApi(node).TopAsync, IsCrowded), isJudgedAgain: false);
         routes.ForRoot("/defrag", Post(keys.DefragmentAsync), isJudgedAgain: false);
         routes.ForRoot("/transfer", Order(cluster.TransferAsync));
         routes.ForRoot("/snapshot", Get(snapshots.SnapshotAsync), isJudgedAgain: false);

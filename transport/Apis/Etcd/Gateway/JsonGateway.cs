@@ -71,6 +71,7 @@ internal sealed class JsonGateway
             if (name.Length > MetadataPrefix.Length) _ = request.Headers.TryAdd(name[MetadataPrefix.Length..], value);
         }
 
+        Callers.DemandPlace(context, _node.Handle.Parts?.Logins);
         return method.Serve(context);
     }
 
@@ -99,7 +100,7 @@ internal sealed class JsonGateway
             Add(method, async context =>
             {
                 TRequest request = await ReadAsync<TRequest>(context, method).ConfigureAwait(false);
-                using HeldConnections.Place? place = TakePlace(context, method);
+                using IDisposable? place = TakePlace(context, method);
                 TResponse response = await handler!(request, new GatewayCallContext(context, method, context.RequestAborted)).ConfigureAwait(false);
                 await GatewayAnswers.WriteAsync(context, (IMessage)response).ConfigureAwait(false);
             });
@@ -138,7 +139,7 @@ internal sealed class JsonGateway
             using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, node.Stopping);
             try
             {
-                using HeldConnections.Place? place = TakePlace(context, method);
+                using IDisposable? place = TakePlace(context, method);
                 await run(new GatewayCallContext(context, method, ending.Token)).ConfigureAwait(false);
             }
             catch (Exception error) when (!context.RequestAborted.IsCancellationRequested)
@@ -150,13 +151,13 @@ internal sealed class JsonGateway
         }
 
         /// <summary>A connection without a login takes no place from users: it is closed as soon as another needs its slot.</summary>
-        private HeldConnections.Place? TakePlace(HttpContext context, IMethod method)
+        private IDisposable? TakePlace(HttpContext context, IMethod method)
         {
             if (!GatewayPaths.Waits(method) || node.Handle.Parts is not { } parts) return null;
 
             // Looking at the caller's token proves its connection.
             _ = Callers.OfEtcd(context, parts.Logins);
-            return context.Features.Get<ConnectionLogin>() is { IsStranger: true } ? null : node.Limits.Held.Take(context, parts.View);
+            return context.Features.Get<ConnectionLogin>() is { IsStranger: true } ? null : node.Limits.Held.Take(context, parts.View, parts.Logins);
         }
     }
 }

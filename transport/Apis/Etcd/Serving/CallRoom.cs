@@ -62,6 +62,8 @@ internal sealed class CallRoom
 
         public bool IsStranger => _login?.IsStranger == true;
 
+        public bool IsOnTrial => _login?.IsOnTrial == true;
+
         /// <summary>Counts a call without a login, whatever the result. False: there is no room, and the connection is closed.</summary>
         /// <param name="weight">See <see cref="WeightOf"/>.</param>
         /// <param name="nodeCallsMax">The limit of all calls, with or without a login.</param>

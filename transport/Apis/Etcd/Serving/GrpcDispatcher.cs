@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using DEngine.Engine;
 using DEngine.Network;
+using DEngine.Network.Access;
 using DEngine.Network.Requests;
 using DEngine.Server.Http;
 using DEngine.Tracing;
@@ -20,13 +21,15 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
 {
     private const string ContentType = "application/grpc";
 
-    /// <summary>Beyond the limit of calls, so that a full node is not taken for dead.</summary>
-    private const int HealthChecksMax = 256;
+    /// <summary>Beyond the limit of calls, so that a full node is not taken for dead and an administrator gets in. Calls that may stay for long get half of it.</summary>
+    private const int ReserveCalls = 256;
 
     private static readonly Status TooManyRequests = EtcdErrors.TooManyRequests().Status;
     private static readonly Status NoGrpc = new(StatusCode.InvalidArgument, "the request is no gRPC");
     private static readonly RequestMethod UnknownMethod = RequestMethod.Of(RequestFace.Grpc, RequestMethod.Other, grpcType: "unary");
     private static readonly RequestMethod UnroutedHttp = RequestMethod.Of(RequestFace.Http, RequestMethod.Other);
+
+    private readonly WaitingRequests _waiting = new();
 
     /// <summary>By their <see cref="CallRoom.WeightOf"/>.</summary>
     private int _calls;
@@ -62,9 +65,12 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         long excess = Interlocked.Add(ref _calls, context.Weight) - CallsMax;
         context.IsStranger = IsStranger(context, isGrpc: method is not null);
         if (context.IsStranger && !context.Connection.TryBeginAsStranger(context.Weight, CallsMax)) return Task.CompletedTask;
-        if (excess > 0 && (excess > HealthChecksMax || !PlainHttp.IsHealthCheck(http.Request.Method, http.Request.Path.Value)))
+        if (method is not null && context.Connection.IsOnTrial && Callers.IsTurnedAway(http, node.Handle.Parts?.Logins)) return RefuseAsync(context, TooManyRequests);
+        if (excess > 0 && !MayExceed(context, isGrpc: method is not null, excess))
             return IsGrpc(http) ? RefuseAsync(context, TooManyRequests) : ApiResponse.WriteErrorAsync(http, ApiError.NoRoom);
         if (method is null) return ServeOtherAsync(context);
+        if (method.Counted.Kind == MethodKind.Waiting && node.Handle.Parts?.Logins is { } logins)
+            context.Place = _waiting.TryAdd(http, Callers.OfEtcd(http, logins), logins.Access);
         context.Refusal = NoGrpc;
         http.Features.Set<IRequestBodyPipeFeature>(new MeteredBody(http, context.RequestMemory, context.Notes, method.Admit));
         return EngineActivities.HasListeners ? ServeTracedAsync(method.Serve, http) : ServeAsync(method.Serve, http);
@@ -72,6 +78,8 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
 
     public void DisposeContext(Slot context, Exception? exception)
     {
+        context.Place?.Dispose();
+        context.Place = null;
         Interlocked.Add(ref _calls, -context.Weight);
         context.Connection.End(context.Http, context.Weight, context.IsStranger);
         context.RequestMemory.TryHold(0);
@@ -92,8 +100,22 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
     private bool IsStranger(Slot call, bool isGrpc)
     {
         if (!call.Connection.IsStranger) return false;
-        _ = isGrpc && node.Handle.Parts is { } parts ? Callers.OfEtcd(call.Http, parts.Logins) : Callers.Of(call.Http);
+        _ = CallerOf(call, isGrpc);
         return call.Connection.IsStranger;
+    }
+
+    private Caller CallerOf(Slot call, bool isGrpc) => isGrpc && node.Handle.Parts is { } parts ? Callers.OfEtcd(call.Http, parts.Logins) : Callers.Of(call.Http);
+
+    /// <summary>A stream that gives way takes a moment to end, so its successor begins in the reserve too.</summary>
+    private bool MayExceed(Slot call, bool isGrpc, long excess)
+    {
+        HttpRequest request = call.Http.Request;
+        if (excess > ReserveCalls || node.Handle.Parts?.Logins.Access is not { } access) return false;
+        if (PlainHttp.IsHealthCheck(request.Method, request.Path.Value) || request.Path.Value is "/etcdserverpb.Auth/Authenticate" or "/login") return true;
+        Caller caller = CallerOf(call, isGrpc);
+        return excess <= ReserveCalls / 2
+            ? _waiting.TryEvictFor(caller, access) || access.IsAdministrator(caller)
+            : call.Method!.Kind != MethodKind.Waiting && access.IsAdministrator(caller);
     }
 
     private static async Task ServeTracedAsync(RequestDelegate method, HttpContext context)
@@ -154,6 +176,9 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
 
         /// <summary>How the call has ended if it has not reached its handler.</summary>
         public Status Refusal { get; set; }
+
+        /// <summary>Among the calls that wait; null: it is none of them.</summary>
+        public IDisposable? Place { get; set; }
 
         /// <summary>The call began on a connection without a login.</summary>
         public bool IsStranger { get; set; }

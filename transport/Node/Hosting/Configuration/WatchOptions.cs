@@ -11,7 +11,7 @@ public sealed class WatchOptions
     /// <summary>No effect: a watcher may lag as far as history reaches. Default 100, range 1 to 1000000.</summary>
     public int WatcherBufferSize { get; set; } = 100;
 
-    /// <summary>Open watches on one node. At the limit, the connection that has most loses one or is refused, as overloaded. Default 10000, range 1 to 1000000.</summary>
+    /// <summary>Open watches on one node. At the limit, the caller that has most loses one or is refused, as overloaded. Default 10000, range 1 to 1000000.</summary>
     public int MaxWatcherCount
     {
         get => _maxWatcherCount ?? 10_000;

@@ -1,3 +1,4 @@
+using DEngine.Engine.Texts;
 using DEngine.Network;
 using DEngine.Store;
 using Microsoft.Extensions.Logging;
@@ -13,11 +14,12 @@ internal sealed partial class WatchLimitLog(ILogger logger, uint node)
 
     public void Write(IReadOnlyCollection<OpenWatch> watches)
     {
-        if (watches.GroupBy(static watch => watch.Connection).MaxBy(static share => share.Count()) is { } largest)
-            LogFull(logger, node, watches.Count, largest.Count(), largest.First().Origin);
+        if (watches.GroupBy(static watch => watch.Owner).MaxBy(static share => share.Count()) is not { } largest) return;
+        string origin = largest.CountBy(static watch => watch.Origin).MaxBy(static address => address.Value).Key;
+        LogFull(logger, node, watches.Count, largest.Count(), largest.Key.User is { } user ? $"the user {PlainText.OneLine(user)}, mostly at {origin}," : origin);
     }
 
-    [LoggerMessage(523, LogLevel.Warning, "[Node {Node}] All {Count} watches are in use, and one connection from {Origin} has {Most} of them. "
+    [LoggerMessage(523, LogLevel.Warning, "[Node {Node}] All {Count} watches are in use, and {Origin} has {Most} of them. "
         + "Clients lose watches or are refused new ones. Look for a leak there, or raise raft.watch.max_watcher_count")]
     private static partial void LogFull(ILogger logger, uint node, int count, int most, string origin);
 }

@@ -2,6 +2,7 @@ using DEngine.Core.Service;
 using DEngine.Engine;
 using DEngine.Load;
 using DEngine.Network.Access;
+using DEngine.Network.Limits;
 using DEngine.Network.Service;
 using DEngine.Protocol.Messages;
 using DEngine.Store.Browsing;
@@ -36,6 +37,9 @@ internal sealed class NodeStore(StoreService service, WatchHub? watches, EngineM
     public long Revision => watches?.Newest.StoreRevision ?? 1;
 
     public int WatchCount => watches?.Count ?? 0;
+
+    /// <summary>The owner and the address of each open watch.</summary>
+    public IEnumerable<(Owner Owner, string Origin)> WatchOwners => (watches?.List() ?? []).Select(static watch => (watch.Owner, watch.Origin));
 
     /// <summary>Whether a read that asks for this consistency gets it.</summary>
     public bool Grants(ReadConsistency asked) => service.Reads.Of(asked) == asked;

@@ -1,6 +1,7 @@
 using DEngine.Core.Nodes;
 using DEngine.Core.Service;
 using DEngine.Core.StateMachine.Access;
+using DEngine.Network.Limits;
 using DEngine.Network.Service;
 using DEngine.Platform;
 using DEngine.Protocol.Access;
@@ -31,6 +32,11 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
 
     /// <inheritdoc cref="PasswordLogins.SlowHashes"/>
     public int SlowHashes => _logins.SlowHashes;
+
+    public Owner OwnerOf(Caller caller) => Owner.Of(caller, State);
+
+    /// <inheritdoc cref="Caller.IsAdministratorIn"/>
+    public bool IsAdministrator(Caller caller) => caller.IsAdministratorIn(State);
 
     /// <summary>What a caller is told of a refusal.</summary>
     public static DEngineException RefusalOf(Caller caller, AccessVerdict verdict, in StoreRequest request) => SummaryOf(request).ToRefusal(verdict, caller.ClaimedName);

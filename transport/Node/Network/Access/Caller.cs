@@ -73,5 +73,8 @@ internal sealed class Caller : ICaller
         return _wasInUse ? user : null;
     }
 
+    /// <summary>Logins are required, and it is a user with the role root.</summary>
+    public bool IsAdministratorIn(AccessState rights) => rights.IsEnabled && this != Trusted && rights.RightsOf(MarkIn(rights)) is { IsRoot: true };
+
     public CallerMark MarkIn(AccessState rights) => this == Trusted ? CallerMark.Trusted : UserIn(rights) is { } user ? new(CallerKind.User, user.Login) : default;
 }

@@ -1,40 +1,76 @@
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
+using DEngine.Core.StateMachine.Access;
+using DEngine.Network.Limits;
 
 namespace DEngine.Network.Access;
 
 /// <summary>
-/// Whether a client's connection has ever shown a valid login. That decides only how much of the node it may use: each request is still judged by its own
+/// Which logins a client's connection has shown, and so who owns it. That decides only how much of the node it may use: each request is still judged by its own
 /// caller. Any thread.
 /// </summary>
-internal sealed class ConnectionLogin
+internal sealed class ConnectionLogin(Socket socket, string origin, AccessGate access, ConnectionPlaces places, DeletedUsers deletedUsers)
 {
     /// <summary>The HTTP server is handed nothing but the socket.</summary>
     private static readonly ConditionalWeakTable<Socket, ConnectionLogin> OfSocket = [];
 
-    private readonly AccessGate _access;
     private volatile bool _isProven;
+    private volatile bool _isOnTrial;
+    private volatile bool _isRefused;
+    private volatile string? _user;
 
-    private ConnectionLogin(AccessGate access) => _access = access;
+    /// <summary>It has carried the requests of several users, as a proxy's does.</summary>
+    private volatile bool _isShared;
+
+    public string Origin => origin;
+
+    public Owner Owner => !_isShared && _user is { } user && access.IsEnabled ? new(user, null) : new(null, origin);
 
     /// <summary>Logins are required, and the connection has shown none.</summary>
-    public bool IsStranger => !_isProven && _access.IsEnabled;
+    public bool IsStranger => !_isProven && access.IsEnabled;
 
-    /// <summary>For a connection that the node's port has accepted.</summary>
-    public static void Begin(Socket socket, AccessGate access) => OfSocket.AddOrUpdate(socket, new ConnectionLogin(access));
+    /// <summary>The clients' places were taken, and the connection is served in a spare one until it names its user.</summary>
+    public bool IsOnTrial => _isOnTrial;
+
+    /// <summary>It has named its user, and no connection has given way. The face says so, and closes it.</summary>
+    public bool IsRefused => _isRefused;
 
     /// <summary>Null: the connection has come to another port.</summary>
     public static ConnectionLogin? Of(Socket socket) => OfSocket.TryGetValue(socket, out ConnectionLogin? login) ? login : null;
 
-    /// <summary>The connection has shown a password or a verified certificate, or is a node's.</summary>
+    /// <summary>For a connection that the node's port has accepted.</summary>
+    public void Begin() => OfSocket.AddOrUpdate(socket, this);
+
+    /// <summary>The connection has shown a verified certificate, or is a node's.</summary>
     public void Prove() => _isProven = true;
 
-    /// <summary>Logins are required, and this caller has none. A proxy's connection carries such callers beside users.</summary>
-    public bool LacksLogin(Caller caller) => _access.State is { IsEnabled: true } rights && caller.UserIn(rights) is null;
+    /// <summary>A connection in a spare place has turned out to be a client's. Without logins its owner is known already. False: it is refused.</summary>
+    public bool TryStay() => (_isOnTrial = access.IsEnabled) || places.TryAdmit(socket);
 
-    /// <summary>A request has come with a token, which may be invalid.</summary>
-    public void OnToken(Caller caller)
+    /// <summary>Whether <see cref="TryStay"/> is likely to succeed.</summary>
+    public bool MayStay() => access.IsEnabled || places.HasLargerOwner(socket);
+
+    /// <summary>Logins are required, and this caller has none. A proxy's connection carries such callers beside users.</summary>
+    public bool LacksLogin(Caller caller) => access.State is { IsEnabled: true } rights && caller.UserIn(rights) is null;
+
+    /// <summary>A native client has logged in, and all its requests are this caller's from now on.</summary>
+    public void OnLogin(Caller caller)
     {
-        if (IsStranger && caller.UserIn(_access.State) is not null) Prove();
+        _user = null;
+        OnRequest(caller);
+    }
+
+    /// <summary>A request has come with a token or a certificate, which may be invalid.</summary>
+    public void OnRequest(Caller caller)
+    {
+        if (!_isOnTrial && (_isShared || caller.ClaimedName == _user)) return;
+        AccessState rights = access.State;
+        if (Owner.Of(caller, rights).User is not { } user) return;
+        if (Interlocked.Exchange(ref _user, user) is { } before && before != user) _isShared = true;
+        Prove();
+        deletedUsers.Start();
+
+        // The spare places are the administrators' reserve.
+        if (_isOnTrial) _isOnTrial = _isRefused = !places.TryAdmit(socket) && !caller.IsAdministratorIn(rights);
     }
 }

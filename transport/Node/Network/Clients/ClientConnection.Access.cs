@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using DEngine.Core.Service;
 using DEngine.Network.Access;
+using DEngine.Network.Limits;
 using DEngine.Network.Requests;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
@@ -68,7 +69,8 @@ internal sealed partial class ClientConnection
         {
             if (user.Length == 0) _ = await _service.Access.CatchUpAsync(CancellationToken.None).ConfigureAwait(false);
             else Caller = await _service.Access.LoginAsync(user, password, Origin, CancellationToken.None).ConfigureAwait(false);
-            if (user.Length > 0) Login?.Prove();
+            if (user.Length > 0) Login?.OnLogin(Caller);
+            if (Login is { IsRefused: true }) throw new OverloadedException(ConnectionPlaces.Refusal);
         }
         catch (NotReadyException)
         {
@@ -86,6 +88,11 @@ internal sealed partial class ClientConnection
         }
 
         AnswerHere(login, status, Encoding.UTF8.GetBytes(failure), outcome);
+        if (Login is not { IsRefused: true }) return;
+
+        // The client learns why, and then goes to another node.
+        while (_answers.InFlight > 0 && !_answers.IsClosed) await _answers.WaitForRoomAsync().ConfigureAwait(false);
+        _answers.Close();
     }
 
     /// <summary>Without a login a long request is neither kept nor parsed, so it takes no room from users.</summary>

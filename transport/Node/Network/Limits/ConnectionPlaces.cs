@@ -1,22 +1,28 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
 using DEngine.Protocol.Primitives;
+using DEngine.Runtime.Polling;
 
 namespace DEngine.Network.Limits;
 
 /// <summary>
 /// Every connection to a node's port has a place, for each takes a descriptor, and the log needs some too (S3). When the clients' places are taken, a new
-/// connection has a moment to show that it is a node's or a health check. Any thread.
+/// connection waits in a spare one, and shows that it is a node's, a health check, or of an owner to which another gives way. Any thread.
 /// </summary>
 /// <param name="clientsMax">For clients, HTTP included.</param>
 /// <param name="spare">For health checks, and as many for nodes that are no members; twice as many for connections that have not said what they are.</param>
-internal sealed class ConnectionPlaces(int clientsMax, int spare)
+/// <param name="ownerOf">Changes its answer when a connection shows a login.</param>
+internal sealed class ConnectionPlaces(int clientsMax, int spare, Func<Socket, Owner> ownerOf)
 {
+    /// <summary>What a client without a place is told.</summary>
+    public const string Refusal = "This node has as many connections as it may (raft.limits.max_connections, the memory budget, ulimit -n), and no other caller has "
+        + "clearly more than this one. Close connections that are not used, or ask another node.";
+
     /// <summary>Two connections each of a member, of its life before, and of a copy of it.</summary>
     private const int OfMember = 6;
 
-    private readonly Places _clients = new(clientsMax);
-    private readonly Places _undecided = new(2 * spare);
+    private readonly Places _clients = new(clientsMax, ownerOf);
+    private readonly Places _undecided = new(2 * spare, ownerOf);
     private readonly Places _checks = new(spare);
     private readonly Places _guests = new(spare);
     private readonly ConcurrentDictionary<NodeId, Places> _members = new();
@@ -29,12 +35,32 @@ internal sealed class ConnectionPlaces(int clientsMax, int spare)
 
     public int Clients => _clients.Count;
 
-    /// <summary>A connection has been accepted. False: it may not stay as a client.</summary>
+    public Socket[] ClientSockets => _clients.Sockets;
+
+    /// <summary>A connection has been accepted. False: it has only a spare place.</summary>
     public bool Take(Socket socket)
     {
         if (_clients.TryTake(socket) || _clients.TryReplace(socket, LoginTime, IsStranger)) return true;
         _undecided.Take(socket);
         return false;
+    }
+
+    /// <summary>Gives a client's place to a connection in a spare one, whose owner is known now. False: no connection gives way, and it stays where it is.</summary>
+    public bool TryAdmit(Socket socket)
+    {
+        if (socket.SafeHandle.IsClosed) return false;
+        if (!_clients.TryTake(socket) && !_clients.TryReplace(socket, LoginTime, IsStranger) && !_clients.TryTakeFromLargest(socket)) return false;
+        _undecided.GiveBack(socket);
+        return true;
+    }
+
+    /// <inheritdoc cref="Places.HasLargerOwner"/>
+    public bool HasLargerOwner(Socket socket) => _clients.HasLargerOwner(socket);
+
+    /// <summary>Closes the clients' connections of some owners.</summary>
+    public void Close(Func<Owner, bool> isClosed)
+    {
+        foreach (Socket socket in _undecided.Sockets.Concat(_clients.Sockets).Where(socket => isClosed(ownerOf(socket)))) PolledStream.Close(socket);
     }
 
     /// <summary>False: it was closed meanwhile.</summary>

@@ -1,11 +1,14 @@
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
 using DEngine.Runtime.Polling;
 using DEngine.Threads;
 
 namespace DEngine.Network.Limits;
 
 /// <summary>So many connections of one kind. One that is closed, such as by the HTTP server, frees its place by that. Any thread.</summary>
-internal sealed class Places(int max)
+/// <param name="max">How many.</param>
+/// <param name="ownerOf">May change its answer while a connection is open. Null: all connections have one owner.</param>
+internal sealed class Places(int max, Func<Socket, Owner>? ownerOf = null)
 {
     private const int PausesMax = 100;
 
@@ -27,6 +30,18 @@ internal sealed class Places(int max)
         }
     }
 
+    public Socket[] Sockets
+    {
+        get
+        {
+            lock (_gate)
+            {
+                Sweep();
+                return [.. _arrivals.Keys];
+            }
+        }
+    }
+
     /// <summary>False: all places are taken.</summary>
     public bool TryTake(Socket socket)
     {
@@ -39,19 +54,41 @@ internal sealed class Places(int max)
         }
     }
 
-    /// <summary>Closes the oldest connection if all places are taken.</summary>
+    /// <summary>If all places are taken, closes the oldest connection of the owner that has most.</summary>
     public void Take(Socket socket)
     {
         Socket oldest;
         lock (_gate)
         {
             if (TryTake(socket)) return;
-            oldest = _arrivals.MinBy(place => place.Value.Number).Key;
+            oldest = FindLargest(socket).Oldest!;
             _arrivals.Remove(oldest);
             _arrivals[socket] = (++_arrived, _clock.Now);
         }
 
         PolledStream.Close(oldest);
+    }
+
+    /// <summary>The same, but only if that owner <see cref="Owner.GivesWay"/>. False: the connection has no place.</summary>
+    public bool TryTakeFromLargest(Socket socket)
+    {
+        Socket oldest;
+        lock (_gate)
+        {
+            if (TryTake(socket)) return true;
+            if (FindLargest(socket) is not (Socket found, GivesWay: true)) return false;
+            _arrivals.Remove(oldest = found);
+            _arrivals[socket] = (++_arrived, _clock.Now);
+        }
+
+        PolledStream.Close(oldest);
+        return true;
+    }
+
+    /// <summary>Whether another owner would give way to this connection.</summary>
+    public bool HasLargerOwner(Socket socket)
+    {
+        lock (_gate) return FindLargest(socket).GivesWay;
     }
 
     /// <summary>Closes the oldest connection that may give way and has been here for so long, and takes its place. False: there is none.</summary>
@@ -60,6 +97,7 @@ internal sealed class Places(int max)
         Socket? oldest = null;
         lock (_gate)
         {
+            if (_arrivals.ContainsKey(socket)) return true;
             (long numberMax, TimeSpan now) = (long.MaxValue, _clock.Now);
             foreach ((Socket other, (long number, TimeSpan at)) in _arrivals)
             {
@@ -105,6 +143,22 @@ internal sealed class Places(int max)
     {
         lock (_gate) return _arrivals.Remove(socket);
     }
+
+    /// <summary>The oldest connection is the most likely one to have been leaked, and a newcomer's is closed last.</summary>
+    private (Socket? Oldest, bool GivesWay) FindLargest(Socket newcomer)
+    {
+        Dictionary<Owner, (int Count, long Number, Socket? Oldest)> shares = [];
+        foreach ((Socket socket, (long number, _)) in _arrivals)
+        {
+            ref (int Count, long Number, Socket? Oldest) share = ref CollectionsMarshal.GetValueRefOrAddDefault(shares, OwnerOf(socket), out _);
+            if (share.Count++ == 0 || number < share.Number) (share.Number, share.Oldest) = (number, socket);
+        }
+
+        (int most, _, Socket? oldest) = shares.Values.DefaultIfEmpty().MaxBy(static share => (share.Count, -share.Number));
+        return (oldest, Owner.GivesWay(most, shares.GetValueOrDefault(OwnerOf(newcomer)).Count));
+    }
+
+    private Owner OwnerOf(Socket socket) => ownerOf?.Invoke(socket) ?? default;
 
     private int Sweep()
     {

@@ -169,7 +169,7 @@ internal static class ConfigurationSchema
         Integer("raft.watch.watcher_buffer_size", 1, 1_000_000, "events",
             o => o.Watch.WatcherBufferSize, (o, v) => o.Watch.WatcherBufferSize = v, "Events that may wait for one slow watcher.", NoQueue),
         Integer("raft.watch.max_watcher_count", 1, 1_000_000, "watchers",
-            o => o.Watch.MaxWatcherCount, (o, v) => o.Watch.MaxWatcherCount = v, "Open watches on this node. At the limit, the connection that has most gives way."),
+            o => o.Watch.MaxWatcherCount, (o, v) => o.Watch.MaxWatcherCount = v, "Open watches on this node. At the limit, the caller that has most gives way."),
         Integer("raft.watch.heartbeat_interval_ms", 100, 3_600_000, "ms",
             o => o.Watch.HeartbeatIntervalMs, (o, v) => o.Watch.HeartbeatIntervalMs = v, "An idle watch that asks for progress gets it this often."),
         Integer("raft.limits.max_key_bytes", 1, 65_536, "bytes",

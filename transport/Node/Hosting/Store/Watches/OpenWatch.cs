@@ -1,4 +1,5 @@
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Network.Limits;
 using DEngine.Protocol.KeyValue;
 using DEngine.Threads;
 
@@ -27,7 +28,7 @@ internal sealed class OpenWatch(WatchRequest request, bool isRemote, TimeSpan op
 
     public TimeSpan OpenedAt => openedAt;
 
-    /// <summary>Equal for the watches that count as one caller's when the node's watches run out.</summary>
+    /// <summary>Equal for the watches of one connection.</summary>
     public object Connection { get; init; } = EmbeddedConnection;
 
     /// <summary>Where its caller is, for the log.</summary>
@@ -36,8 +37,8 @@ internal sealed class OpenWatch(WatchRequest request, bool isRemote, TimeSpan op
     /// <summary>The same for all watches of a connection.</summary>
     public bool MayGiveWay { get; init; } = true;
 
-    /// <summary>Belongs to <see cref="WatchShares"/>.</summary>
-    public LinkedListNode<OpenWatch>? PlaceInShare { get; set; }
+    /// <summary>As of the moment when the watch was opened.</summary>
+    public Owner Owner { get; init; }
 
     /// <summary>Its place has gone to another connection's watch, and it is told of no further change.</summary>
     public bool IsEvicted

@@ -1,5 +1,6 @@
 using DEngine.Core.EventLoop;
 using DEngine.Core.Identity;
+using DEngine.Core.StateMachine.Access;
 using DEngine.Engine;
 using DEngine.Protocol.Messages;
 using DEngine.Runtime.EventLoop;
@@ -37,6 +38,8 @@ internal sealed class WatchGuard(NodeLoop loop, NodeCondition condition, Monoton
 
     /// <summary>Changes with users and roles. Each watch then checks its caller again.</summary>
     public long AccessRevision => loop.Access.Published.Revision;
+
+    public AccessState Rights => loop.Access.Published;
 
     private string? WhyRefused => _isStopped ? NodeCondition.Stopped : condition.WhyRefused;
 

@@ -1,6 +1,7 @@
 using DEngine.Configuration;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Engine;
+using DEngine.Network.Limits;
 using DEngine.Network.Service;
 using DEngine.Protocol.KeyValue;
 using DEngine.Threads;
@@ -46,18 +47,21 @@ internal sealed class WatchHub : IDisposable
     /// <inheritdoc cref="WatchDispatcher{TThreads}.Newest"/>
     public PublishedRoot Newest => _dispatcher.Newest;
 
-    /// <exception cref="OverloadedException">The node has as many watches as it may, and no other connection has clearly more than the caller's.</exception>
+    /// <exception cref="OverloadedException">The node has as many watches as it may, and no other owner or connection has clearly more than the caller's.</exception>
     public OpenWatch Open(WatchRequest request, in RequestContext context)
     {
         Guard.ThrowIfRefused();
-        if (Count >= _countMax && _limitLog.IsDue(Guard.Now)) LogLimit();
+        if (Count >= _countMax && _limitLog.IsDue(Guard.Now)) _limitLog.Write(List());
         var watch = new OpenWatch(request, context.IsRemote, Guard.Now)
         {
             Connection = context.Connection ?? OpenWatch.EmbeddedConnection,
             MayGiveWay = !context.KeepsWatches,
             Origin = context.Caller.Origin,
+            Owner = Owner.Of(context.Caller, Guard.Rights),
         };
-        return _dispatcher.TryOpen(watch, _countMax) ? watch : throw new OverloadedException(
+        bool isOpen = _dispatcher.TryOpen(watch, _countMax)
+            || (context.Caller.IsAdministratorIn(Guard.Rights) && _dispatcher.TryOpen(watch, _countMax + WatchShares.Reserve));
+        return isOpen ? watch : throw new OverloadedException(
             $"This node has {_countMax} open watches, which is its limit. End some, watch at another node, or raise raft.watch.max_watcher_count.");
     }
 
@@ -72,7 +76,7 @@ internal sealed class WatchHub : IDisposable
 
         // After the read, because a read beside the eviction may have skipped changes.
         return !watch.IsEvicted ? isBehind : throw new OverloadedException(
-            $"This watch has been ended to make room for another client's: the node has {_countMax} open watches, which is its limit, and this connection has most "
+            $"This watch has been ended to make room for another client's: the node has {_countMax} open watches, which is its limit, and this caller has most "
             + "of them. Watch again from the last revision at another node, use fewer watches, or raise raft.watch.max_watcher_count.");
     }
 
@@ -84,12 +88,12 @@ internal sealed class WatchHub : IDisposable
         _timer.Dispose();
     }
 
-    /// <summary>The logger is the application's code, so it does not run under the dispatcher's gate.</summary>
-    private void LogLimit()
+    /// <summary>A copy, so that neither a report nor the application's logger runs under the dispatcher's gate.</summary>
+    public OpenWatch[] List()
     {
         OpenWatch[] open = [];
         _dispatcher.Visit(watches => open = [.. watches]);
-        _limitLog.Write(open);
+        return open;
     }
 
     private void OnTimer()

@@ -1,0 +1,203 @@
+using System.Net;
+using System.Net.Sockets;
+using DEngine.Configuration;
+using DEngine.Server.Tests.Access;
+using DEngine.Server.Tests.CommandLine;
+using DEngine.Server.Tests.Etcd.Services;
+using DEngine.Server.Tests.Faces;
+using DEngine.Server.Tests.Processes;
+using DEngine.Server.Tests.Tls;
+using Etcdserverpb;
+using Grpc.Core;
+using Grpc.Net.Client;
+
+namespace DEngine.Server.Tests.Limits;
+
+/// <summary>No caller shuts the others out by what it holds. Beside root there are the users app and noisy, which may both use own/.</summary>
+public sealed class OwnerTests : IDisposable
+{
+    private const int Places = 8;
+
+    private readonly List<IDisposable> _held = [];
+
+    public void Dispose() => _held.ForEach(static held => held.Dispose());
+
+    [Theory]
+    [Faces(Except = [Face.Embedded])]
+    public Task Beside_leaked_connections_another_user_and_root_get_in_and_the_leaker_does_not(Face face) => RunAsync(FewConnections, async cluster =>
+    {
+        await LeakAsync(cluster, "noisy");
+
+        DEngineException refusal = await Assert.ThrowsAnyAsync<DEngineException>(
+            () => cluster.Connect(face, user: "noisy", timeout: TimeSpan.FromSeconds(1)).PutAsync("own/k", "v").AsTask());
+
+        // A native client tries other nodes until its time is over.
+        Assert.Equal(face == Face.Native ? ErrorCodes.NoLeader : ErrorCodes.Overloaded, refusal.Code);
+        await cluster.Connect(face, user: "app").PutAsync("own/k", "v");
+        await cluster.Connect(face, user: "root").PutAsync("k", "v");
+        Assert.InRange(cluster.Leader.Metrics.ClientConnections, 1, Places);
+    });
+
+    [Theory]
+    [Faces(Except = [Face.Embedded])]
+    public Task An_administrator_gets_in_although_no_connection_gives_way(Face face) => RunAsync(FewConnections, async cluster =>
+    {
+        await LeakAsync(cluster, "root");
+        await cluster.Connect(face, user: "root").PutAsync("k", "v");
+    });
+
+    [Fact]
+    public async Task With_TLS_a_certificate_names_the_owner()
+    {
+        await using TlsCluster cluster = new() { ServesEtcdApi = true, ConfigureNode = FewConnections };
+        await cluster.StartAsync(1);
+        await SecureAsync(cluster.Nodes[1].Client.Auth);
+        Uri address = new($"https://{cluster.Nodes.Endpoints[0]}");
+        List<HttpStatusCode> answers = [];
+        for (int i = 0; i <= Places; i++) answers.Add(await GetAsync(HttpOf("noisy"), new Uri(address, "/scan?prefix=own/")));
+        Assert.Equal([.. Enumerable.Repeat(HttpStatusCode.OK, Places), HttpStatusCode.TooManyRequests], answers);
+
+        Assert.Equal(HttpStatusCode.OK, await GetAsync(HttpOf("app"), new Uri(address, "/scan?prefix=own/")));
+        await new KV.KVClient(Held(GrpcChannel.ForAddress(address, new GrpcChannelOptions { HttpClient = HttpOf("root") }))).PutAsync(new() { Key = GrpcNode.Utf8("k") });
+        cluster.Write("client", TlsCluster.Issue(cluster.Authority, "root"));
+        await using DEngineClient native = cluster.Connect();
+        await native.PutAsync("k", "v");
+
+        HttpClient HttpOf(string user) => Held(TlsPortTests.Https(TlsCluster.InCode(TlsCluster.Issue(cluster.Authority, user), cluster.Authority)));
+    }
+
+    [Fact]
+    public Task Without_logins_the_address_that_has_most_gives_way_and_top_gets_in_from_there() => FaceCluster.RunAsync(1, FewConnections, async cluster =>
+    {
+        await LeakAsync(cluster, user: null);
+        Assert.Equal(HttpStatusCode.TooManyRequests, await GetAsync(Http(cluster, token: null), new Uri("/scan?prefix=own/", UriKind.Relative)));
+        Session top = await Session.Run("top", "--once", "--endpoints", cluster.Nodes.Endpoints[0]);
+        Assert.Matches($@"CROWDED: node 1 has {Places} of {Places} connections[\s\S]* {Places} +-  127\.0\.0\.1", top.Out);
+
+        // Only Linux has further addresses on loopback.
+        if (OperatingSystem.IsLinux())
+            Assert.Equal(HttpStatusCode.OK, await GetAsync(Http(cluster, token: null, from: "127.0.0.2"), new Uri("/scan?prefix=own/", UriKind.Relative)));
+    });
+
+    [Fact]
+    public Task The_connections_of_a_deleted_user_end_and_no_other() => RunAsync(configure: null, async cluster =>
+    {
+        foreach (Face face in (Face[])[Face.Http, Face.Grpc])
+        {
+            foreach (string user in (string[])["noisy", "app"]) await cluster.Connect(face, user: user).PutAsync("own/k", "v");
+        }
+
+        await cluster.Connect(Face.Native, user: "noisy").PutAsync("own/k", "v");
+        Assert.Equal((3, 2), (ConnectionsOf("noisy"), ConnectionsOf("app")));
+
+        await cluster.Trusted.Auth.DeleteUserAsync("noisy");
+
+        await Waiting.UntilAsync(() => ConnectionsOf("noisy") == 0);
+        Assert.Equal(2, ConnectionsOf("app"));
+
+        int ConnectionsOf(string user) => cluster.Leader.Metrics.ClientOwners.Count(connection => connection.Owner.User == user);
+    });
+
+    [Theory]
+    [Faces(Except = [Face.Embedded])]
+    public Task A_user_whose_watches_are_spread_over_connections_gives_way(Face face) => RunAsync(options => options.Watch.MaxWatcherCount = 2, async cluster =>
+    {
+        await using Watching first = await Watching.BeginAsync(cluster.Connect(face, user: "noisy"), "own/k");
+        await using Watching newest = await Watching.BeginAsync(cluster.Connect(face, user: "noisy"), "own/k");
+
+        await using Watching admitted = await Watching.BeginAsync(cluster.Connect(face, user: "app"), "own/k");
+
+        await Waiting.UntilAsync(() => cluster.Leader.Parts.Store.WatchOwners.Select(static watch => watch.Owner.User).Order().SequenceEqual(["app", "noisy"]));
+        await using Watching ofRoot = await Watching.BeginAsync(cluster.Connect(face, user: "root"), "own/k");
+        long written = await cluster.Trusted.PutAsync("own/k", "v");
+        foreach (Watching watch in (Watching[])[first, admitted, ofRoot]) Assert.Equal(written, (await watch.NextAsync()).Revision);
+    });
+
+    [Fact]
+    public Task A_user_that_has_all_watches_over_HTTP_gives_way() => RunAsync(FewConnections, async cluster =>
+    {
+        HttpClient noisy = Http(cluster, await TokenOfAsync(cluster, "noisy"));
+        List<HttpStatusCode> answers = [];
+        while (!answers.Contains(HttpStatusCode.TooManyRequests))
+            answers.Add(Held(await noisy.GetAsync(new Uri("/watch?key=own/k", UriKind.Relative), HttpCompletionOption.ResponseHeadersRead)).StatusCode);
+
+        await using Watching admitted = await Watching.BeginAsync(cluster.Connect(Face.Http, user: "app"), "own/k");
+
+        await Waiting.UntilAsync(() => cluster.Leader.Parts.Store.WatchOwners.Count(static watch => watch.Owner.User == "noisy") == answers.Count - 2);
+    });
+
+    [Theory]
+    [InlineData("noisy", "app")]
+    [InlineData("root", "root")]
+    public Task Leaked_streams_of_gRPC_shut_out_neither_another_user_nor_root(string leaker, string newcomer) =>
+        RunAsync(options => (options.Limits.MaxConnections, options.Watch.MaxWatcherCount) = (Places, 1), async cluster =>
+        {
+            Lease.LeaseClient leases = new(Held(GrpcChannel.ForAddress($"http://{cluster.Nodes.Endpoints[0]}", new GrpcChannelOptions { HttpClient = Http(cluster, token: null) })));
+            Metadata login = new() { { "token", await TokenOfAsync(cluster, leaker) } };
+            RpcException refusal = await Assert.ThrowsAsync<RpcException>(async () =>
+            {
+                while (true)
+                {
+                    AsyncDuplexStreamingCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream = Held(leases.LeaseKeepAlive(login));
+                    await Task.WhenAny(stream.RequestStream.WriteAsync(new() { ID = 1 }));
+                    await stream.ResponseStream.MoveNext(CancellationToken.None);
+                }
+            });
+            Assert.Equal(StatusCode.ResourceExhausted, refusal.StatusCode);
+
+            await cluster.Connect(Face.Grpc, user: newcomer).PutAsync("own/k", "v");
+        });
+
+    private static void FewConnections(DEngineOptions options) => options.Limits.MaxConnections = Places;
+
+    private static Task RunAsync(Action<DEngineOptions>? configure, Func<FaceCluster, Task> test) => FaceCluster.RunAsync(1, configure, async cluster =>
+    {
+        await SecureAsync(cluster.Trusted.Auth);
+        await test(cluster);
+    });
+
+    private static async Task SecureAsync(StoreAuth auth)
+    {
+        await SecuredNode.SecureAsync(auth);
+        await SecuredNode.AddUserAsync(auth, "noisy", new KeyPermission(KeyRange.Prefix("own/"), KeyAccess.ReadWrite));
+    }
+
+    private static Task<string> TokenOfAsync(FaceCluster cluster, string user) =>
+        cluster.Leader.Parts.Logins.IssueTokenAsync(user, SecuredNode.PasswordOf(user), "test", CancellationToken.None);
+
+    private static async Task<HttpStatusCode> GetAsync(HttpClient http, Uri address)
+    {
+        using HttpResponseMessage answer = await http.GetAsync(address);
+        return answer.StatusCode;
+    }
+
+    /// <summary>Takes every place with an idle connection.</summary>
+    private async Task LeakAsync(FaceCluster cluster, string? user)
+    {
+        string? token = user is null ? null : await TokenOfAsync(cluster, user);
+        for (int i = 0; i < Places; i++) Assert.Equal(HttpStatusCode.OK, await GetAsync(Http(cluster, token), new Uri("/scan?prefix=own/", UriKind.Relative)));
+    }
+
+    private HttpClient Http(FaceCluster cluster, string? token, string from = "127.0.0.1")
+    {
+        HttpClient http = Held(new HttpClient(new SocketsHttpHandler { UseProxy = false, MaxResponseDrainSize = 0, ConnectCallback = ConnectAsync }));
+        (http.BaseAddress, http.Timeout) = (new Uri($"http://{cluster.Nodes.Endpoints[0]}"), RealCluster.Patience);
+        if (token is not null) http.DefaultRequestHeaders.Add("token", token);
+        return http;
+
+        async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellationToken)
+        {
+            Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+            socket.Bind(new IPEndPoint(IPAddress.Parse(from), 0));
+            await socket.ConnectAsync(context.DnsEndPoint, cancellationToken);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+    }
+
+    private T Held<T>(T held)
+        where T : IDisposable
+    {
+        _held.Add(held);
+        return held;
+    }
+}
