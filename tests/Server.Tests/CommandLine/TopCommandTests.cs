@@ -45,6 +45,7 @@ public sealed class TopCommandTests
             return shown.Out.Contains("user app", StringComparison.Ordinal);
         }, () => shown.ToString());
         Assert.Contains(@"$'own/\x1b[2J\n\xff/'*", shown.Out, StringComparison.Ordinal);
+        Assert.Matches(@"owner[\s\S]* 1 +-  user app at 127\.0\.0\.1", shown.Out);
         Assert.DoesNotMatch("\e|NOT COUNTED", shown.Out);
 
         foreach (string[] login in (string[][])[[], ["--user", $"app:{SecuredNode.PasswordOf("app")}"]])

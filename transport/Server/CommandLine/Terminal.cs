@@ -35,6 +35,17 @@ internal sealed record Terminal(TextWriter Out, TextWriter Error)
         if (IsOutScreen && Variable("TERM") != "dumb") RawOut.Write("\e[H\e[2J"u8);
     }
 
+    /// <summary>Null: there is no screen, or it does not tell its size.</summary>
+    public (int Columns, int Lines)? ReadScreenSize()
+    {
+        if (!IsOutScreen || Variable("TERM") == "dumb") return null;
+        (int columns, int lines) = (Console.WindowWidth, Console.WindowHeight);
+
+        // For that question .NET puts the keys into application mode, and would leave them so.
+        if (!OperatingSystem.IsWindows()) RawOut.Write("\e[?1l\e>"u8);
+        return columns > 1 && lines > 1 ? (columns, lines) : null;
+    }
+
     /// <summary>Puts a <see cref="ScreenWriter"/> in front of each writer that goes to a screen.</summary>
     public static Terminal Of(TextWriter output, bool isOutScreen, TextWriter error, bool isErrorScreen) => new(
         TextWriter.Synchronized(isOutScreen ? new ScreenWriter(output) : output), TextWriter.Synchronized(isErrorScreen ? new ScreenWriter(error) : error))

@@ -9,56 +9,88 @@ namespace DEngine.Server.Http;
 /// <param name="IsEstimate">The rates come from samples.</param>
 /// <param name="Nodes">The members that can have clients.</param>
 /// <param name="Total">Of the nodes that have answered.</param>
-/// <param name="Callers">The most requests first.</param>
-/// <param name="Prefixes">The most requests first. A prefix includes the longer ones.</param>
+/// <param name="Callers">The largest <see cref="TopRates.Share"/> first.</param>
+/// <param name="Prefixes">In the same order. A prefix includes the longer ones.</param>
 /// <param name="Data">Null: no node that has answered has keys.</param>
-internal sealed record TopAnswer(double Seconds, bool IsEstimate, TopNode[] Nodes, TopRates Total, TopCaller[] Callers, TopPrefix[] Prefixes, TopData? Data)
+/// <param name="Held">Null: all nodes that have answered run a release before 0.5.</param>
+internal sealed record TopAnswer(
+    double Seconds, bool IsEstimate, TopNode[] Nodes, TopRates Total, TopCaller[] Callers, TopPrefix[] Prefixes, TopData? Data, TopHeld? Held = null)
 {
-    /// <summary>So many rows for the most requests, bytes and errors. A row that is among several of them is there once.</summary>
-    private static readonly (Func<Tally, double> Of, int RowsMax)[] Measures = [(tally => tally.Count, 8), (tally => tally.Bytes, 5), (tally => tally.Errors, 3)];
+    /// <summary>So many rows for the most requests, bytes, time and errors. A row that is among several of them is there once.</summary>
+    private static readonly (Func<Tally, double> Of, int RowsMax)[] Measures =
+        [(tally => tally.Count, 8), (tally => tally.Bytes, 5), (tally => tally.Seconds, 3), (tally => tally.Errors, 3)];
 
     public static TopAnswer Of(IReadOnlyList<(EngineMember Member, NodeLoad? Load, string? Problem)> nodes)
     {
         NodeLoad[] loads = [.. nodes.Select(node => node.Load).OfType<NodeLoad>()];
         PrefixTree keys = new();
         foreach (NodeLoad load in loads) keys.Add(load.Keys);
-        CallerLoad[] callers = [.. loads.SelectMany(load => load.Callers).GroupBy(caller => (caller.User, caller.Address), (name, alike) => new CallerLoad(name.User, name.Address, Sum(alike)))];
+        CallerLoad[] callers = [.. loads.SelectMany(load => load.Callers).GroupBy(caller => (caller.User, caller.Address)).Select(Sum)];
         IEnumerable<CallerLoad> heavyCallers =
             Measures.SelectMany(measure => callers.Where(caller => measure.Of(caller.Tally) > 0).OrderByDescending(caller => measure.Of(caller.Tally)).Take(measure.RowsMax));
         IEnumerable<PrefixTally> heavyPrefixes = Measures.SelectMany(measure => keys.Heaviest(measure.Of, measure.RowsMax));
         return new(
             Math.Round(loads.Select(load => load.Seconds).DefaultIfEmpty().Max()),
             loads.Any(load => load.IsEstimate),
-            [.. nodes.Select(node => new TopNode(node.Member.Id, node.Member.Address, node.Load is null ? null : TopRates.Of(node.Load.Keys.Total), node.Problem))],
-            TopRates.Of(keys.Total),
-            [.. InOrder(heavyCallers, caller => caller.Tally).Select(caller => new TopCaller(caller.User, caller.Address, TopRates.Of(caller.Tally)))],
-            [.. InOrder(heavyPrefixes, row => row.Tally).Select(row => new TopPrefix(TopKeys.Of(row), TopRates.Of(row.Tally)))],
-            loads.Select(load => load.Data).FirstOrDefault(data => data is not null) is { } sizes ? TopData.Of(sizes) : null);
+            [.. nodes.Select(node => new TopNode(node.Member.Id, node.Member.Address, node.Load is null ? null : RatesOf(node.Load.Keys.Total), node.Problem, TopUse.Of(node.Load?.Held)))],
+            RatesOf(keys.Total),
+            InOrder(heavyCallers.Distinct().Select(caller => new TopCaller(caller.User, caller.Address, RatesOf(caller.Tally), caller.Addresses)), row => row.PerSecond),
+            InOrder(heavyPrefixes.Distinct().Select(row => new TopPrefix(TopKeys.Of(row), RatesOf(row.Tally))), row => row.PerSecond),
+            loads.Select(load => load.Data).FirstOrDefault(data => data is not null) is { } sizes ? TopData.Of(sizes) : null,
+            TopHeld.Of([.. loads.Select(load => load.Held).OfType<NodeHoldings>()]));
+
+        TopRates RatesOf(Tally tally) => TopRates.Of(tally, keys.Total);
     }
 
-    private static IEnumerable<T> InOrder<T>(IEnumerable<T> rows, Func<T, Tally> tallyOf) =>
-        rows.Distinct().OrderByDescending(row => tallyOf(row).Count).ThenByDescending(row => tallyOf(row).Bytes);
+    private static T[] InOrder<T>(IEnumerable<T> rows, Func<T, TopRates> ratesOf) =>
+        [.. rows.OrderByDescending(row => ratesOf(row).Share).ThenByDescending(row => ratesOf(row).Requests)];
 
-    private static Tally Sum(IEnumerable<CallerLoad> callers)
+    private static CallerLoad Sum(IGrouping<(string? User, string? Address), CallerLoad> alike)
     {
         Tally sum = new();
-        foreach (CallerLoad caller in callers) sum.Add(caller.Tally);
-        return sum;
+        foreach (CallerLoad caller in alike) sum.Add(caller.Tally);
+        return new(alike.Key.User, alike.Key.Address, sum, CallerLoad.AddressesOf(alike.Key.User, alike.SelectMany(caller => caller.Addresses ?? [])));
     }
 }
 
-/// <summary>Requests, bytes and errors in a second, and the method of most requests.</summary>
-internal sealed record TopRates(double Requests, double Bytes, double Errors, string? Mostly)
+/// <summary>The load of one second.</summary>
+/// <param name="Requests">That have ended.</param>
+/// <param name="Bytes">Of requests, answers and events.</param>
+/// <param name="Errors">Requests that have failed.</param>
+/// <param name="Mostly">The method with most of the <paramref name="Measure"/>.</param>
+/// <param name="Seconds">That requests have taken, added up.</param>
+/// <param name="Measure">"bytes", "time" or "requests": the one of which this has its largest share. Null: a release before 0.5 has answered.</param>
+/// <param name="Share">Of the cluster's total of that measure, from 0 to 1.</param>
+/// <param name="ErrorKinds">The errors by outcome, the most frequent first. Null: there is none.</param>
+internal sealed record TopRates(
+    double Requests, double Bytes, double Errors, string? Mostly, double Seconds = 0, string? Measure = null, double Share = 0, TopError[]? ErrorKinds = null)
 {
-    public static TopRates Of(Tally tally) =>
-        new(Math.Round(tally.Count, 2), Math.Round(tally.Bytes, 2), Math.Round(tally.Errors, 2), tally.Methods?.OrderByDescending(method => method.Value).FirstOrDefault().Key);
+    public static TopRates Of(Tally tally, Tally total)
+    {
+        // Of equal shares the first counts, so a lone caller is known by the method that moves its bytes.
+        (string Name, double Share, Dictionary<string, double>? Methods)[] measures =
+        [
+            ("bytes", ShareOf(tally.Bytes, total.Bytes), tally.MethodBytes), ("time", ShareOf(tally.Seconds, total.Seconds), tally.MethodSeconds),
+            ("requests", ShareOf(tally.Count, total.Count), tally.Methods),
+        ];
+        (string measure, double share, Dictionary<string, double>? methods) = measures.MaxBy(measure => measure.Share);
+        return new(
+            Math.Round(tally.Count, 2), Math.Round(tally.Bytes, 2), Math.Round(tally.Errors, 2),
+            (methods ?? tally.Methods)?.OrderByDescending(method => method.Value).FirstOrDefault().Key, Math.Round(tally.Seconds, 6), measure, share,
+            tally.ErrorKinds?.OrderByDescending(kind => kind.Value).Select(kind => new TopError(kind.Key, Math.Round(kind.Value, 2))).ToArray());
+
+        static double ShareOf(double part, double whole) => whole > 0 ? Math.Round(part / whole, 3) : 0;
+    }
 }
 
-/// <summary>A member, with its load or with the reason why that is missing.</summary>
-internal sealed record TopNode(uint Id, string Address, TopRates? PerSecond, string? Problem);
+/// <summary>The requests of one second that have failed with one outcome.</summary>
+internal sealed record TopError(string Kind, double Errors);
 
-/// <summary>A user, or an address whose requests have no login.</summary>
-internal sealed record TopCaller(string? User, string? Address, TopRates PerSecond);
+/// <summary>A member, with its load or with the reason why that is missing.</summary>
+internal sealed record TopNode(uint Id, string Address, TopRates? PerSecond, string? Problem, TopUse? Held = null);
+
+/// <summary>A user with its addresses, or an address whose requests have no login.</summary>
+internal sealed record TopCaller(string? User, string? Address, TopRates PerSecond, string[]? Addresses = null);
 
 /// <summary>The keys of a row: those with a prefix, or one key. Bytes that are no UTF-8 are in base64, which the encoding then says.</summary>
 internal sealed record TopKeys(string? Prefix, string? Key, string? Encoding)

@@ -20,7 +20,7 @@ internal sealed class TopApi(NodeHandle node)
         QueryText query = new(context.Request.QueryString.Value, "own", "data");
         (ClusterView view, NodeStore store) = (node.Require().View, node.Require().Store);
         byte[] json = query.Flag("own")
-            ? JsonSerializer.SerializeToUtf8Bytes(await OwnLoadAsync(view.Metrics, store, query.Flag("data")).ConfigureAwait(false), TopJson.Default.NodeLoad)
+            ? JsonSerializer.SerializeToUtf8Bytes(await OwnLoadAsync(view, store, query.Flag("data")).ConfigureAwait(false), TopJson.Default.NodeLoad)
             : JsonSerializer.SerializeToUtf8Bytes(await CollectAsync(context, view, store).ConfigureAwait(false), TopJson.Default.TopAnswer);
         context.Response.Headers.CacheControl = "no-store";
         await ApiResponse.WriteTextAsync(context, ApiResponse.Json, (byte[])[.. json, (byte)'\n']).ConfigureAwait(false);
@@ -32,16 +32,18 @@ internal sealed class TopApi(NodeHandle node)
 
         // Every replica has all keys, so one is enough for their sizes. A witness has none, and no clients either.
         return TopAnswer.Of(await Task.WhenAll(status.Members.Where(member => member.Role != NodeRole.Witness).Select(async member => member.Id == view.NodeId
-            ? (member, await OwnLoadAsync(view.Metrics, store, withData: true).ConfigureAwait(false), null)
+            ? (member, await OwnLoadAsync(view, store, withData: true).ConfigureAwait(false), null)
             : await AskAsync(context, view, member, withData: !store.HasKeys).ConfigureAwait(false))).ConfigureAwait(false));
     }
 
     /// <summary>A witness knows no users, so it cannot tell an administrator, and shows nothing of its own.</summary>
-    private static async Task<NodeLoad> OwnLoadAsync(EngineMetrics metrics, NodeStore store, bool withData)
+    private static async Task<NodeLoad> OwnLoadAsync(ClusterView view, NodeStore store, bool withData)
     {
+        EngineMetrics metrics = view.Metrics;
         if (metrics.IsWitness || metrics.Requests.Sampler is not { } sampler) return new NodeLoad(Seconds: 0, IsEstimate: false, [], new PrefixTree());
         DataSizes? data = withData && store.DataSurvey is { } survey ? await survey.GetAsync().ConfigureAwait(false) : null;
-        return NodeLoad.Of(sampler.Read()) with { Data = data };
+        NodeHoldings held = NodeHoldings.Of(metrics.ClientOwners, metrics.ClientConnectionsMax, store.WatchOwners, view.Options.Watch.MaxWatcherCount);
+        return NodeLoad.Of(sampler.Read()) with { Data = data, Held = held };
     }
 
     private static async Task<(EngineMember, NodeLoad?, string?)> AskAsync(HttpContext context, ClusterView view, EngineMember member, bool withData)

@@ -3,7 +3,14 @@ using DEngine.Network.Requests;
 namespace DEngine.Load;
 
 /// <summary>The load of a user, or of an address whose requests have no login. One of the two is null.</summary>
-internal sealed record CallerLoad(string? User, string? Address, Tally Tally);
+internal sealed record CallerLoad(string? User, string? Address, Tally Tally, string[]? Addresses = null)
+{
+    private const int AddressesMax = 5;
+
+    /// <summary>The few addresses from which a user comes most often, the most frequent first. Null: the caller is an address itself.</summary>
+    public static string[]? AddressesOf(string? user, IEnumerable<string> seen) => user is null ? null
+        : [.. seen.CountBy(static address => address).OrderByDescending(static address => address.Value).Take(AddressesMax).Select(static address => address.Key)];
+}
 
 /// <summary>What one node's clients have caused in a second, on average over the last ones. Nodes send it to each other.</summary>
 /// <param name="Seconds">That it covers.</param>
@@ -11,7 +18,8 @@ internal sealed record CallerLoad(string? User, string? Address, Tally Tally);
 /// <param name="Callers">In no order.</param>
 /// <param name="Keys">Its total is the node's, with the requests that name no key.</param>
 /// <param name="Data">Null: it was not asked for, or the node has no keys.</param>
-internal sealed record NodeLoad(double Seconds, bool IsEstimate, IReadOnlyList<CallerLoad> Callers, PrefixTree Keys, DataSizes? Data = null)
+/// <param name="Held">Null: the node runs a release before 0.5.</param>
+internal sealed record NodeLoad(double Seconds, bool IsEstimate, IReadOnlyList<CallerLoad> Callers, PrefixTree Keys, DataSizes? Data = null, NodeHoldings? Held = null)
 {
     /// <summary>Beyond so many samples, callers and prefixes with a small share are left out, which keeps the message short.</summary>
     private const int SamplesKeptMax = 600;
@@ -22,25 +30,35 @@ internal sealed record NodeLoad(double Seconds, bool IsEstimate, IReadOnlyList<C
     {
         // The first request after a start is no rate of thousands.
         double seconds = Math.Max(1, window.Duration.TotalSeconds);
-        Dictionary<(string? User, string? Address), Tally> callers = [];
+        Dictionary<(string? User, string? Address), (Tally Tally, List<string> Origins)> callers = [];
         PrefixTree keys = new();
-        foreach (LoadSample sample in window.Requests) Add(sample, new Tally { Count = sample.Weight / seconds, Methods = new() { [sample.Method] = sample.Weight / seconds } });
-        foreach (LoadSample sample in window.Bytes) Add(sample, new Tally { Bytes = sample.Weight / seconds, Methods = new() { [sample.Method] = 0 } });
-        foreach (LoadSample sample in window.Errors) Add(sample, new Tally { Errors = sample.Weight / seconds });
+        Add(window.Requests, seconds, static (rate, method) => new Tally { Count = rate, Methods = method });
+        Add(window.Bytes, seconds, static (rate, method) => new Tally { Bytes = rate, MethodBytes = method });
+        Add(window.Ticks, seconds * TimeSpan.TicksPerSecond, static (rate, method) => new Tally { Seconds = rate, MethodSeconds = method });
+        Add(window.Errors, seconds, static (rate, outcome) => new Tally { Errors = rate, ErrorKinds = outcome });
 
         bool isCut = window.Requests.Count + window.Bytes.Count + window.Errors.Count > SamplesKeptMax;
         keys.Prune(IsKept);
-        CallerLoad[] kept = [.. callers.Where(caller => IsKept(caller.Value)).Select(static caller => new CallerLoad(caller.Key.User, caller.Key.Address, caller.Value))];
+        CallerLoad[] kept =
+        [
+            .. callers.Where(caller => IsKept(caller.Value.Tally))
+                .Select(static caller => new CallerLoad(caller.Key.User, caller.Key.Address, caller.Value.Tally, CallerLoad.AddressesOf(caller.Key.User, caller.Value.Origins))),
+        ];
         return new(seconds, window.IsEstimate || isCut, kept, keys);
 
         bool IsKept(Tally tally) => !isCut || tally.Exceeds(ShareMin, keys.Total);
 
-        void Add(LoadSample sample, Tally amounts)
+        void Add(List<LoadSample> samples, double divisor, Func<double, Dictionary<string, double>, Tally> tallyOf)
         {
-            (string?, string?) name = (sample.User, sample.User is null ? sample.Origin : null);
-            if (!callers.TryGetValue(name, out Tally? caller)) callers.Add(name, caller = new Tally());
-            caller.Add(amounts);
-            keys.Add(sample.Key, amounts);
+            foreach (LoadSample sample in samples)
+            {
+                Tally amounts = tallyOf(sample.Weight / divisor, new() { [sample.Method] = sample.Weight / divisor });
+                (string?, string?) name = (sample.User, sample.User is null ? sample.Origin : null);
+                if (!callers.TryGetValue(name, out (Tally Tally, List<string> Origins) caller)) callers.Add(name, caller = (new Tally(), []));
+                caller.Tally.Add(amounts);
+                caller.Origins.Add(sample.Origin);
+                keys.Add(sample.Key, amounts);
+            }
         }
     }
 }

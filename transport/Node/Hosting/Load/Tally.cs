@@ -8,19 +8,37 @@ internal sealed class Tally
 
     public double Bytes { get; set; }
 
+    /// <summary>From the arrival of requests to their answers.</summary>
+    public double Seconds { get; set; }
+
     public double Errors { get; set; }
 
     /// <summary>The requests by the name of their method.</summary>
     public Dictionary<string, double>? Methods { get; set; }
 
+    public Dictionary<string, double>? MethodBytes { get; set; }
+
+    public Dictionary<string, double>? MethodSeconds { get; set; }
+
+    /// <summary>The errors by the name of their outcome.</summary>
+    public Dictionary<string, double>? ErrorKinds { get; set; }
+
     public void Add(Tally other)
     {
-        (Count, Bytes, Errors) = (Count + other.Count, Bytes + other.Bytes, Errors + other.Errors);
-        if (other.Methods is null) return;
-        Methods ??= [];
-        foreach ((string method, double count) in other.Methods) Methods[method] = Methods.GetValueOrDefault(method) + count;
+        (Count, Bytes, Seconds, Errors) = (Count + other.Count, Bytes + other.Bytes, Seconds + other.Seconds, Errors + other.Errors);
+        (Methods, MethodBytes) = (Sum(Methods, other.Methods), Sum(MethodBytes, other.MethodBytes));
+        (MethodSeconds, ErrorKinds) = (Sum(MethodSeconds, other.MethodSeconds), Sum(ErrorKinds, other.ErrorKinds));
     }
 
     /// <summary>Whether it has more than a share of the total by any measure.</summary>
-    public bool Exceeds(double share, Tally total) => Count > share * total.Count || Bytes > share * total.Bytes || Errors > share * total.Errors;
+    public bool Exceeds(double share, Tally total) =>
+        Count > share * total.Count || Bytes > share * total.Bytes || Seconds > share * total.Seconds || Errors > share * total.Errors;
+
+    private static Dictionary<string, double>? Sum(Dictionary<string, double>? sums, Dictionary<string, double>? more)
+    {
+        if (more is null) return sums;
+        sums ??= [];
+        foreach ((string name, double amount) in more) sums[name] = sums.GetValueOrDefault(name) + amount;
+        return sums;
+    }
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using DEngine.Network.Access;
+using DEngine.Store;
 
 namespace DEngine.Network.Requests;
 
@@ -8,12 +9,13 @@ namespace DEngine.Network.Requests;
 /// <param name="IsEstimate">False: every request is among them.</param>
 /// <param name="Requests">Their weights are requests.</param>
 /// <param name="Bytes">Their weights are bytes of requests, answers and events.</param>
-/// <param name="Errors">Their weights are failed requests.</param>
-internal sealed record LoadWindow(TimeSpan Duration, bool IsEstimate, List<LoadSample> Requests, List<LoadSample> Bytes, List<LoadSample> Errors);
+/// <param name="Errors">Their weights are failed requests, and they name the outcome in place of the method.</param>
+/// <param name="Ticks">Their weights are the time from arrival to answer.</param>
+internal sealed record LoadWindow(TimeSpan Duration, bool IsEstimate, List<LoadSample> Requests, List<LoadSample> Bytes, List<LoadSample> Errors, List<LoadSample> Ticks);
 
 /// <summary>
-/// Keeps samples of the last ten to twelve seconds' requests, for <c>dengine top</c>. Requests, bytes and errors are sampled apart, so that a flood of small puts
-/// hides neither one large read nor one failure. A request that is not sampled costs a few multiplications, and writes nothing. Any thread.
+/// Keeps samples of the last ten to twelve seconds' requests, for <c>dengine top</c>. Requests, bytes, time and errors are sampled apart, so that a flood of small
+/// puts hides neither one large read nor one failure. A request that is not sampled costs a few multiplications, and writes nothing. Any thread.
 /// </summary>
 internal sealed class LoadSampler : IDisposable
 {
@@ -23,6 +25,7 @@ internal sealed class LoadSampler : IDisposable
     private const ulong GoldenRatio = 0x9E3779B97F4A7C15;
 
     private static readonly TimeSpan SliceTime = TimeSpan.FromSeconds(2);
+    private static readonly string[] OutcomeNames = [.. Enum.GetValues<RequestOutcome>().Select(RequestSummary.NameOf)];
 
     private readonly Func<Caller, string?> _userOf;
     private readonly Timer _timer;
@@ -45,17 +48,19 @@ internal sealed class LoadSampler : IDisposable
 
     /// <param name="number">Rises by one with each request of its kind.</param>
     /// <param name="method">Of the request.</param>
-    /// <param name="hasFailed">Whether it counts as an error.</param>
+    /// <param name="outcome">Every one but <see cref="RequestOutcome.Ok"/> counts as an error.</param>
+    /// <param name="ticks">From its arrival to its answer; 0: it is meant to wait, or was not timed.</param>
     /// <param name="bytes">Of request and answer.</param>
     /// <param name="subject">Its caller and key.</param>
-    public void OnRequest<TSubject>(long number, RequestMethod method, bool hasFailed, long bytes, TSubject subject)
+    public void OnRequest<TSubject>(long number, RequestMethod method, RequestOutcome outcome, long ticks, long bytes, TSubject subject)
         where TSubject : IRequestSubject
     {
         Slice slice = _current;
         double chance = (long)((((ulong)number * GoldenRatio) + slice.Salt) >> 11) * (1.0 / (1L << 53));
         Offer(slice.Requests, 1, chance, method.Name, subject);
         Offer(slice.Bytes, bytes, chance, method.Name, subject);
-        if (hasFailed) Offer(slice.Errors, 1, chance, method.Name, subject);
+        if (ticks > 0) Offer(slice.Ticks, ticks, chance, method.Name, subject);
+        if (outcome != RequestOutcome.Ok) Offer(slice.Errors, 1, chance, OutcomeNames[(int)outcome], subject);
     }
 
     /// <summary>A watch has delivered events. They are bytes, and no request.</summary>
@@ -66,12 +71,13 @@ internal sealed class LoadSampler : IDisposable
         lock (_gate)
         {
             bool isEstimate = _slices.Any(static slice => slice.Requests.Threshold + slice.Bytes.Threshold + slice.Errors.Threshold > 0);
-            LoadWindow window = new(Stopwatch.GetElapsedTime(_slices.Peek().StartedAt), isEstimate, [], [], []);
+            LoadWindow window = new(Stopwatch.GetElapsedTime(_slices.Peek().StartedAt), isEstimate, [], [], [], []);
             foreach (Slice slice in _slices)
             {
                 slice.Requests.CopyTo(window.Requests);
                 slice.Bytes.CopyTo(window.Bytes);
                 slice.Errors.CopyTo(window.Errors);
+                slice.Ticks.CopyTo(window.Ticks);
             }
 
             return window;
@@ -87,6 +93,7 @@ internal sealed class LoadSampler : IDisposable
             next.Requests.Reset(last.Requests.NextThreshold);
             next.Bytes.Reset(last.Bytes.NextThreshold);
             next.Errors.Reset(last.Errors.NextThreshold);
+            next.Ticks.Reset(last.Ticks.NextThreshold);
             (next.StartedAt, next.Salt) = (Stopwatch.GetTimestamp(), (ulong)Random.Shared.NextInt64() << 1);
             _slices.Enqueue(_current = next);
         }
@@ -115,6 +122,8 @@ internal sealed class LoadSampler : IDisposable
         public SampleBuffer Bytes { get; } = new();
 
         public SampleBuffer Errors { get; } = new();
+
+        public SampleBuffer Ticks { get; } = new();
 
         public long StartedAt { get; set; } = Stopwatch.GetTimestamp();
 

@@ -73,7 +73,7 @@ internal sealed class RequestMeter : IDisposable
         RequestSeries series = Find(method, outcome, status);
         long number = series.Add(method.Kind is MethodKind.Timed or MethodKind.Probe ? elapsed.Ticks : 0);
         if (method.Kind == MethodKind.Probe) return;
-        _sampler?.OnRequest(number, method, outcome != RequestOutcome.Ok, bytes, subject);
+        _sampler?.OnRequest(number, method, outcome, method.Kind == MethodKind.Timed ? elapsed.Ticks : 0, bytes, subject);
         if (method.Kind == MethodKind.Timed && (elapsed >= SlowFrom || bytes >= LargeFromBytes)) Report(series, elapsed, bytes, subject);
     }
 
@@ -84,7 +84,7 @@ internal sealed class RequestMeter : IDisposable
     {
         RequestSeries series = _getsAtOnce[(int)consistency];
         long number = series.Add(ticks: 0);
-        _sampler?.OnRequest(number, series.Method, hasFailed: false, key.Length + valueBytes, new KnownSubject(Caller.Trusted, key));
+        _sampler?.OnRequest(number, series.Method, RequestOutcome.Ok, ticks: 0, key.Length + valueBytes, new KnownSubject(Caller.Trusted, key));
     }
 
     public long GetsAtOnce(ReadConsistency consistency) => _getsAtOnce[(int)consistency].Count;

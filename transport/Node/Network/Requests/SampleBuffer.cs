@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 namespace DEngine.Network.Requests;
 
 /// <summary>One request that stands for others like it.</summary>
-/// <param name="Weight">The requests, bytes or errors that it stands for.</param>
+/// <param name="Weight">The requests, bytes, time or errors that it stands for.</param>
 /// <param name="Method">The name of its method.</param>
 /// <param name="User">Null: its caller has no login.</param>
 /// <param name="Origin">Its caller's address.</param>

@@ -12,9 +12,9 @@ internal sealed class TopCommand(Terminal terminal) : ClusterCommand(terminal)
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
-    private readonly Option<bool> _once = new("--once") { Description = "Print the figures once. Otherwise they are printed every two seconds, until Ctrl+C" };
+    private readonly Option<bool> _once = new("--once") { Description = "Print all rows once. Otherwise those that fit the screen are printed every two seconds, until Ctrl+C" };
 
-    protected override Command Define() => new("top", "Show the callers and key prefixes that cause most requests, bytes and errors, and those that hold most data") { _once };
+    protected override Command Define() => new("top", "Show the callers and key prefixes that cause most load and errors, and who holds most connections, watches and data") { _once };
 
     protected override async Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
     {
@@ -26,9 +26,11 @@ internal sealed class TopCommand(Terminal terminal) : ClusterCommand(terminal)
         {
             while (reply.Status == HttpStatusCode.OK)
             {
-                string text = IsJson(parsed) ? Encoding.UTF8.GetString(reply.Body).TrimEnd() : TextOf(reply.Body);
+                string text = IsJson(parsed) ? Encoding.UTF8.GetString(reply.Body).TrimEnd() + Environment.NewLine
+                    : output.IsOutScreen ? TextOf(reply.Body, output.ReadScreenSize())
+                    : TextOf(reply.Body) + Environment.NewLine;
                 if (!IsJson(parsed)) output.ClearScreen();
-                output.Out.WriteLine(text);
+                output.Out.Write(text);
                 await Task.Delay(Interval, cancellationToken).ConfigureAwait(false);
                 reply = await cluster.GetAsync(TopApi.Path, cancellationToken).ConfigureAwait(false);
             }
@@ -48,5 +50,5 @@ internal sealed class TopCommand(Terminal terminal) : ClusterCommand(terminal)
         return ExitCode.Done;
     }
 
-    private static string TextOf(byte[] body) => TopText.Of(JsonSerializer.Deserialize(body, TopJson.Default.TopAnswer)!);
+    private static string TextOf(byte[] body, (int Columns, int Lines)? screen = null) => TopText.Of(JsonSerializer.Deserialize(body, TopJson.Default.TopAnswer)!, screen);
 }

@@ -8,44 +8,73 @@ namespace DEngine.Server.CommandLine.Cluster;
 /// <summary>The tables of <c>dengine top</c>. A name comes last in its row, so that neither its length nor its script moves a column.</summary>
 internal static class TopText
 {
-    private const int BarWidth = 10;
-    private const double RestShareMin = 0.1;
+    private const int BarWidth = 10, ErrorKindsMax = 3;
+    private const double RestShareMin = 0.1, FullShare = 0.9;
 
-    public static string Of(TopAnswer top)
+    /// <param name="top">A node's answer.</param>
+    /// <param name="screen">What the text has to fit into; null: it has every row.</param>
+    public static string Of(TopAnswer top, (int Columns, int Lines)? screen = null)
     {
-        StringBuilder text = new();
-        string source = top.IsEstimate ? ", estimated from samples" : "";
-        Line($"{Rate(top.Total.Requests)} requests/s, {Size(top.Total.Bytes)}/s and {Rate(top.Total.Errors)} errors/s over the last {top.Seconds} s{source}");
-        Line(string.Join("   ", top.Nodes.Select(node => $"node {node.Id}: {(node.PerSecond is { } load ? $"{Rate(load.Requests)}/s" : "?")}")));
-        foreach (TopNode node in top.Nodes.Where(node => node.Problem is not null)) Line($"NOT COUNTED: node {node.Id} at {Shown(node.Address)} {node.Problem}");
+        ScreenTables text = new();
+        text.Add([.. Headlines(top)], []);
 
         int width = top.Callers.Select(row => row.PerSecond).Concat(top.Prefixes.Select(row => row.PerSecond)).Select(load => MethodOf(load).Length).Append(6).Max();
-        Table("caller", top.Callers.Select(row => (row.PerSecond, row.User is { } user ? $"user {Shown(user)}" : Shown(row.Address ?? ""))));
-        Table("keys", top.Prefixes.Select(row => (row.PerSecond, NameOf(row.Keys))));
-        if (top.Total.Requests - ShownRequests(top) is var rest && rest > RestShareMin * top.Total.Requests)
-            Line($"{Bar(rest, top.Total.Requests)}{Rate(rest),12}  name no key, or keys without a common prefix");
-        if (top.Data is not { } data) return text.ToString();
-
-        Line("");
-        Line($"{Size(data.Bytes)} in {data.Count:N0} {(data.Count == 1 ? "key" : "keys")}{(data.IsEstimate ? ", by prefix estimated from a sample" : "")}");
-        if (data.Prefixes.Length > 0) Line($"{"share",-BarWidth}{"",5}{"size",12}{"count",12}  keys");
-        foreach (TopSize row in data.Prefixes) Line($"{Bar(row.Bytes, data.Bytes)}{Size(row.Bytes),12}{row.Count,12:N0}  {NameOf(row.Keys)}");
-        return text.ToString();
-
-        void Line(string line) => text.AppendLine(line);
-
-        void Table(string title, IEnumerable<(TopRates Load, string Name)> rows)
+        double rest = top.Total.Requests - ShownRequests(top);
+        Table("caller", [.. top.Callers.Select(row => Row(row.PerSecond, NameOf(row.User, row.Address, row.Addresses)))]);
+        Table("keys", [
+            .. top.Prefixes.Select(row => Row(row.PerSecond, NameOf(row.Keys))),
+            .. rest > RestShareMin * top.Total.Requests ? (string[])[$"{100 * rest / top.Total.Requests,3:0}% requests{Rate(rest),8}  name no key, or keys without a common prefix"] : [],
+        ]);
+        if (top.Held is { Owners.Length: > 0 } held)
         {
-            if (!rows.Any()) return;
-            Line("");
-            Line($"{"share",-BarWidth}{"",5}{"requests/s",12}{"bytes/s",12}{"errors/s",10}  {"mostly".PadRight(width)}  {title}");
-            foreach ((TopRates load, string name) in rows)
-            {
-                string errors = load.Errors == 0 ? "-" : Rate(load.Errors);
-                Line($"{Bar(load.Requests, top.Total.Requests)}{Rate(load.Requests),12}{Size(load.Bytes),12}{errors,10}  {MethodOf(load).PadRight(width)}  {name}");
-            }
+            text.Add(
+                ["", $"{"connections",13}{"watches",10}  owner"],
+                held.Owners.Select(row => $"{Count(row.Connections),13}{Count(row.Watches),10}  {NameOf(row.User, row.Address, row.Addresses)}"));
+        }
+
+        if (top.Data is { } data)
+        {
+            string sum = $"{Size(data.Bytes)} in {data.Count:N0} {(data.Count == 1 ? "key" : "keys")}{(data.IsEstimate ? ", by prefix estimated from a sample" : "")}";
+            text.Add(
+                data.Prefixes.Length == 0 ? ["", sum] : ["", sum, $"{"share",-BarWidth}{"",5}{"size",12}{"count",12}  keys"],
+                data.Prefixes.Select(row => $"{Bar(row.Bytes, data.Bytes)}{Size(row.Bytes),12}{row.Count,12:N0}  {NameOf(row.Keys)}"));
+        }
+
+        return text.ToText(screen);
+
+        void Table(string title, string[] rows)
+        {
+            if (rows.Length > 0) text.Add(["", $"{"largest share",-13}{"req/s",8}{"bytes/s",11}{"ms/s",7}{"err/s",7}  {"mostly".PadRight(width)}  {title}"], rows);
+        }
+
+        string Row(TopRates load, string name)
+        {
+            double share = load.Measure is not null ? load.Share : top.Total.Requests > 0 ? load.Requests / top.Total.Requests : 0;
+            return $"{100 * share,3:0}% {load.Measure ?? "requests",-8}{Rate(load.Requests),8}{Size(load.Bytes),11}{Count(1000 * load.Seconds),7}{Count(load.Errors),7}"
+                + $"  {MethodOf(load).PadRight(width)}  {name}";
         }
     }
+
+    private static IEnumerable<string> Headlines(TopAnswer top)
+    {
+        yield return $"{Rate(top.Total.Requests)} requests/s, {Size(top.Total.Bytes)}/s and {Rate(top.Total.Errors)} errors/s over the last {top.Seconds} s{(top.IsEstimate ? ", estimated" : "")}";
+        yield return string.Join("   ", top.Nodes.Select(node => $"node {node.Id}: {(node.PerSecond is { } load ? $"{Rate(load.Requests)}/s" : "?")}"));
+        if (top.Held?.Total is { } total) yield return $"{total.Connections:N0} of {total.ConnectionsMax:N0} connections, {total.Watches:N0} of {total.WatchesMax:N0} watches";
+        if (top.Total.ErrorKinds is { } kinds) yield return $"errors/s: {string.Join(", ", kinds.Take(ErrorKindsMax).Select(kind => $"{Rate(kind.Errors)} {Shown(kind.Kind)}{SourceOf(kind)}"))}";
+        foreach (TopNode node in top.Nodes)
+        {
+            if (node.Problem is not null) yield return $"NOT COUNTED: node {node.Id} at {Shown(node.Address)} {node.Problem}";
+            if (node.Held is { } held && (held.Connections >= FullShare * held.ConnectionsMax || held.Watches >= FullShare * held.WatchesMax))
+                yield return $"CROWDED: node {node.Id} has {held.Connections:N0} of {held.ConnectionsMax:N0} connections, {held.Watches:N0} of {held.WatchesMax:N0} watches";
+        }
+
+        string SourceOf(TopError all) => top.Callers.FirstOrDefault(row => row.PerSecond.ErrorKinds?.Any(own => own.Kind == all.Kind && own.Errors > all.Errors / 2) == true) is { } most
+            ? $" ({NameOf(most.User, most.Address, addresses: null)})"
+            : "";
+    }
+
+    private static string NameOf(string? user, string? address, string[]? addresses) =>
+        user is null ? Shown(address ?? "") : $"user {Shown(user)}{(addresses is [_, ..] ? $" at {Shown(string.Join(", ", addresses))}" : "")}";
 
     /// <summary>A method of etcd's API is known without its service.</summary>
     private static string MethodOf(TopRates load) => Shown(load.Mostly is ['/', ..] route ? route : load.Mostly?.Split('/')[^1] ?? "");
@@ -70,6 +99,8 @@ internal static class TopText
     }
 
     private static string Rate(double rate) => rate.ToString(rate < 10 ? "0.#" : "N0", CultureInfo.InvariantCulture);
+
+    private static string Count(double count) => count == 0 ? "-" : Rate(count);
 
     private static string Size(double bytes)
     {

@@ -1,9 +1,9 @@
-// Who and what loads the cluster, and which prefixes hold most data.
+// Who and what loads the cluster, who holds its connections and watches, and which prefixes hold most data.
 
 import { link } from './api.js';
 import { asText, ofText } from './bytes.js';
 import { byId, el, empty, table } from './dom.js';
-import { compact, count, size, whole } from './format.js';
+import { compact, count, duration, size, whole } from './format.js';
 import { keepShowing, keyLink } from './lists.js';
 
 const rate = number => compact(number < 10 ? Math.round(10 * number) / 10 : number);
@@ -18,24 +18,35 @@ function keysOf({ prefix, key, encoding }) {
   return prefix === undefined ? keyLink(bytes) : el('a', { href: link('keys', { prefix: bytes }) }, asText(bytes), el('span.muted', '*'));
 }
 
-const callerOf = ({ user, address }) => user === undefined ? asText(ofText(address)) : [el('span.muted', 'user '), asText(ofText(user))];
+const callerOf = ({ user, address, addresses = [] }) => user === undefined
+  ? asText(ofText(address))
+  : [el('span.muted', 'user '), asText(ofText(user)), addresses.length > 0 && el('span.muted', ` at ${addresses.join(', ')}`)];
+
+const kindsOf = ({ error_kinds: kinds = [] }) => kinds.slice(0, 3).map(({ kind }) => el('p.muted', kind));
 
 // A method of etcd's API is known without its service.
 const methodOf = (name = '') => name.startsWith('/') ? name : name.split('/').at(-1);
 
 const loadTable = (title, rows, nameOf, total, none) => el('div.card', rows.length
-  ? table([title, 'Mostly', 'Requests/s', 'Bytes/s', 'Errors/s'], rows.map(row => [
+  ? table([title, 'Mostly', 'Requests/s', 'Bytes/s', 'Time/s', 'Errors/s'], rows.map(row => [
     nameOf(row),
     el('code.muted', methodOf(row.per_second.mostly)),
     share(rate(row.per_second.requests), row.per_second.requests, total.requests),
     share(size(row.per_second.bytes), row.per_second.bytes, total.bytes, '.teal'),
-    share(rate(row.per_second.errors), row.per_second.errors, total.errors, '.bad'),
+    share(duration(row.per_second.seconds), row.per_second.seconds, total.seconds, '.violet'),
+    [share(rate(row.per_second.errors), row.per_second.errors, total.errors, '.bad'), kindsOf(row.per_second)],
   ]))
   : empty(none));
 
 const heading = (title, note) => el('div.heading', el('h2', title), el('p', note));
 
 const figure = (name, value) => el('div', el('dt', name), el('dd', value));
+
+const heldTable = ({ total, owners }) => [
+  heading('Who holds what', `${whole(total.connections)} of ${whole(total.connections_max)} connections, ${whole(total.watches)} of ${whole(total.watches_max)} watches`),
+  el('div.card', table(['Owner', 'Connections', 'Watches'], owners.map(row => [
+    callerOf(row), share(whole(row.connections), row.connections, total.connections_max), share(whole(row.watches), row.watches, total.watches_max, '.teal')]))),
+];
 
 const dataTable = data => [
   heading('Most data', `${size(data.bytes)} in ${count(data.count, 'key')}${data.is_estimate ? '; by prefix estimated from a sample' : ''}`),
@@ -45,7 +56,7 @@ const dataTable = data => [
     : empty('There are no prefixes to show.')),
 ];
 
-function render({ seconds, is_estimate, nodes, total, callers, prefixes, data }) {
+function render({ seconds, is_estimate, nodes, total, callers, prefixes, data, held }) {
   const missing = nodes.filter(node => node.problem);
   return [
     missing.length > 0 && el('div.card.verdict.warn',
@@ -55,10 +66,11 @@ function render({ seconds, is_estimate, nodes, total, callers, prefixes, data })
     el('dl.card',
       figure('Requests/s', rate(total.requests)), figure('Bytes/s', size(total.bytes)), figure('Errors/s', rate(total.errors)),
       nodes.map(node => figure(`Requests/s at node ${node.id}`, node.per_second ? rate(node.per_second.requests) : 'unknown'))),
-    heading('Busiest callers', 'By user, or by address where there is no login'),
+    heading('Busiest callers', 'The largest share of requests, bytes or time comes first'),
     loadTable('Caller', callers, callerOf, total, 'There have been no requests.'),
     heading('Busiest keys', 'A prefix includes the longer ones'),
     loadTable('Keys', prefixes, row => keysOf(row.keys), total, 'No request has named a key.'),
+    held && heldTable(held),
     data && dataTable(data),
   ];
 }

@@ -1,0 +1,37 @@
+using DEngine.Load;
+
+namespace DEngine.Server.Http;
+
+/// <summary>Who holds the connections and watches of all nodes.</summary>
+/// <param name="Total">Of the nodes that have answered.</param>
+/// <param name="Owners">The owner with the largest share of a limit comes first.</param>
+internal sealed record TopHeld(TopUse Total, TopOwner[] Owners)
+{
+    /// <summary>For each thing that can be held.</summary>
+    private const int RowsMax = 5;
+
+    /// <summary>Null: there are no nodes.</summary>
+    public static TopHeld? Of(NodeHoldings[] nodes)
+    {
+        if (nodes.Length == 0) return null;
+        TopUse total = new(nodes.Sum(node => node.Connections), nodes.Sum(node => node.ConnectionsMax), nodes.Sum(node => node.Watches), nodes.Sum(node => node.WatchesMax));
+        TopOwner[] owners =
+        [
+            .. nodes.SelectMany(node => node.Owners).GroupBy(owner => (owner.User, owner.Address), (name, alike) => new TopOwner(
+                name.User, name.Address, CallerLoad.AddressesOf(name.User, alike.SelectMany(owner => owner.Addresses ?? [])),
+                alike.Sum(owner => owner.Connections), alike.Sum(owner => owner.Watches))),
+        ];
+        Func<TopOwner, double>[] shares = [owner => (double)owner.Connections / Math.Max(1, total.ConnectionsMax), owner => (double)owner.Watches / Math.Max(1, total.WatchesMax)];
+        IEnumerable<TopOwner> largest = shares.SelectMany(share => owners.Where(owner => share(owner) > 0).OrderByDescending(share).Take(RowsMax));
+        return new(total, [.. largest.Distinct().OrderByDescending(owner => shares.Max(share => share(owner)))]);
+    }
+}
+
+/// <summary>The connections and watches of a node or of all nodes, and their limits.</summary>
+internal sealed record TopUse(int Connections, int ConnectionsMax, int Watches, int WatchesMax)
+{
+    public static TopUse? Of(NodeHoldings? node) => node is null ? null : new(node.Connections, node.ConnectionsMax, node.Watches, node.WatchesMax);
+}
+
+/// <summary>A user with its addresses, or an address where there is no login.</summary>
+internal sealed record TopOwner(string? User, string? Address, string[]? Addresses, int Connections, int Watches);
