@@ -53,11 +53,16 @@ public sealed class BrowserTests(SecuredNode node) : IClassFixture<SecuredNode>
         for (int i = 0; i < 2; i++) await Store.PutAsync($"large/<img src=x>/{i}", new byte[450_000]);
         await using BrowserTab tab = await BrowserTab.OpenAsync($"http://{node.Address}");
         await tab.LogInAsync("app", SecuredNode.PasswordOf("app"));
-        await tab.FollowAsync("Top");
-        await tab.ShowsAsync("#load", "needs the role root");
+        await tab.ShowsAsync("#tabs", "Keys");
+        Assert.DoesNotContain("Top", await tab.Page.InnerTextAsync("#tabs"), StringComparison.Ordinal);
+        await tab.ShowsAsync("#use", "Free disk");
+        await Waiting.UntilAsync(async () =>
+            (await node.SendAsync("/get?key=k", null, token: null)).Status == 401 && (await tab.Page.InnerTextAsync("#use")).Contains("unauthenticated", StringComparison.Ordinal));
 
         await tab.Page.ClickAsync("#logout");
         await tab.LogInAsync("root", SecuredNode.PasswordOf("root"));
+        await tab.FollowAsync("Top");
+        await tab.ShowsAsync("#load", "user root at 127.0.0.1");
         await tab.ShowsAsync("#load", "large/<img src=x>/*");
         await tab.ShowsAsync("#load", "Busiest callers");
         Assert.Equal(0, await tab.Page.Locator("main img").CountAsync());

@@ -43,11 +43,12 @@ public sealed class ServiceTests
 
         await using BrowserTab tab = await BrowserTab.OpenAsync($"http://{cluster.Endpoints[(int)(await cluster.WaitForLeaderAsync()).NodeId % 2]}");
         await tab.LogInAsync("app", SecuredNode.PasswordOf("app"));
-        await tab.FollowAsync("Services");
-        await tab.ShowsAsync("#service-list", "on no service");
+        await tab.ShowsAsync("#use", "Services");
+        Assert.DoesNotContain("Services", await tab.Page.InnerTextAsync("#tabs"), StringComparison.Ordinal);
 
         await tab.Page.ClickAsync("#logout");
         await tab.LogInAsync("auditor", SecuredNode.PasswordOf("auditor"));
+        await tab.FollowAsync("Services");
         string[] texts =
             [$"No bank for away {Markup}", $"No paper for {Markup}", $"declined {Markup}", $"past {Markup}", "2999-01-02 03:04:05 UTC", "Stuck", "Needs attention"];
         foreach (string text in texts) await tab.ShowsAsync("#service-list", text);

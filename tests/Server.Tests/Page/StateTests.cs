@@ -47,8 +47,19 @@ public sealed class StateTests(SecuredNode node) : IClassFixture<SecuredNode>
         await RealCluster.UntilAsync(async () => await SamplesAsync("") is [.., { Reads: >= 50, Commits: > 0, CommitSeconds: > 0, Syncs: > 0, SyncSeconds: > 0, Leader: 1 }]);
         ActivitySample last = (await SamplesAsync(""))[^1];
         Assert.InRange(last.Writes, revision, node.Engine.Metrics.AppliedIndex);
-        Assert.DoesNotContain(last, await SamplesAsync($"?from={last.AtMs + 1}&run={(await StateAsync("")).GetProperty("run")}"));
-        Assert.Contains(last, await SamplesAsync($"?from={last.AtMs + 1}&run=before-a-restart"));
+        Assert.DoesNotContain(await SamplesAsync($"?from={last.AtMs + 1}&run={(await StateAsync("")).GetProperty("run")}"), sample => sample.AtMs == last.AtMs);
+        Assert.Contains(await SamplesAsync($"?from={last.AtMs + 1}&run=before-a-restart"), sample => sample.AtMs == last.AtMs);
+    }
+
+    [Theory]
+    [InlineData("root", true, true)]
+    [InlineData("app", false, true)]
+    [InlineData("nobody", false, false)]
+    public async Task A_user_is_offered_only_the_views_that_would_not_refuse_it(string user, bool top, bool keys)
+    {
+        if (user == "nobody") await SecuredNode.AddUserAsync(node.Engine.Client.Auth, user);
+        JsonElement state = JsonElement.Parse((await node.SendAsync("/ui/state", null, await node.TokenOfAsync(user))).Line);
+        Assert.Equal((top, keys), (state.GetProperty("shows_top").GetBoolean(), state.GetProperty("may_read_keys").GetBoolean()));
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using DEngine.Engine;
+using DEngine.Network.Access;
 using DEngine.Server.Http;
 
 namespace DEngine.Server.Page;
@@ -30,9 +31,8 @@ internal sealed class StateApi(NodeHandle node, bool isMonitoringPort)
             json.WriteBoolean("backup_late"u8, parts.Backups.Archive?.Problem is not null);
             json.WriteString("scheme"u8, parts.View.Options.Tls.EnableTls ? "https" : "http");
             json.WriteBoolean("monitoring_port"u8, isMonitoringPort);
-            json.WriteBoolean("shows_keys"u8, !isMonitoringPort && parts.Store.HasKeys);
-            json.WriteBoolean("shows_services"u8, !isMonitoringPort && parts.Handlers.Machines.Count > 0);
-            json.WriteString("user"u8, isMonitoringPort ? null : parts.Logins.UserOf(Callers.Of(context)));
+            WriteUse(json, parts);
+            WriteViews(json, parts, isMonitoringPort ? null : Callers.Of(context));
             json.WriteString("run"u8, activity.Run);
             json.WriteNumber("now_ms"u8, activity.NowMs);
             json.WritePropertyName("samples"u8);
@@ -44,6 +44,29 @@ internal sealed class StateApi(NodeHandle node, bool isMonitoringPort)
     {
         EngineStatus status = await node.Require().View.GetStatusAsync(context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, status, static (json, status) => WriteMembers(json, status, leadersMembers: null)).ConfigureAwait(false);
+    }
+
+    /// <summary>These are in the metrics too, so the monitoring port may show them.</summary>
+    private static void WriteUse(Utf8JsonWriter json, NodeParts parts)
+    {
+        EngineMetrics metrics = parts.View.Metrics;
+        json.WriteNumber("connections"u8, metrics.ClientConnections);
+        json.WriteNumber("connections_max"u8, metrics.ClientConnectionsMax);
+        json.WriteNumber("watches"u8, parts.Store.WatchCount);
+        json.WriteNumber("watches_max"u8, parts.View.Options.Watch.MaxWatcherCount);
+        json.WriteNumber("services"u8, parts.Handlers.Machines.Count);
+    }
+
+    /// <summary>The page offers only the views that have something for its user. The monitoring port has no caller, and no such views.</summary>
+    private static void WriteViews(Utf8JsonWriter json, NodeParts parts, Caller? caller)
+    {
+        AccessGate access = parts.Logins.Access;
+        bool hasKeys = caller is not null && parts.Store.HasKeys;
+        json.WriteBoolean("shows_keys"u8, hasKeys);
+        json.WriteBoolean("may_read_keys"u8, hasKeys && parts.Store.Browsing.ReadableBy(caller!).Length > 0);
+        json.WriteBoolean("shows_top"u8, hasKeys && (!access.IsEnabled || access.IsAdministrator(caller!)));
+        json.WriteBoolean("shows_services"u8, caller is not null && parts.Inspector.ServicesFor(caller).Any());
+        json.WriteString("user"u8, caller is null ? null : parts.Logins.UserOf(caller));
     }
 
     private static void WriteMembers(Utf8JsonWriter json, EngineStatus status, string? leadersMembers)

@@ -1,8 +1,9 @@
-// The members, and the numbers of the store.
+// The members, what this node has in use, and the numbers of the store.
 
 import { byId, el, prose, show } from './dom.js';
 import { count, duration, size, whole } from './format.js';
-import { isOut, pageOf, problemOf } from './verdict.js';
+import { recentErrors } from './plots.js';
+import { isCrowded, isOut, pageOf, problemOf } from './verdict.js';
 
 const LEARNERS = { promotable: 'It gets a vote when it has caught up.', read_only: 'It serves reads, and has no vote.', no_vote: 'It has no vote yet.', not_joined: 'It has not joined yet.' };
 
@@ -27,7 +28,21 @@ function cardOf(member, state) {
     wrong ? el('p.problem', el(`span.${tone}`, `It ${wrong}. `), prose(advice)) : LEARNERS[member.status] && el('p.problem.muted', LEARNERS[member.status]));
 }
 
+function useOf(state) {
+  const used = (number, max) => el(isCrowded(number, max) ? 'span.warn' : 'span', `${whole(number)} of ${whole(max)}`);
+  const errors = recentErrors();
+  const services = state.halted_state_machines ? el('span.bad', `${whole(state.services)}, ${whole(state.halted_state_machines)} halted`) : whole(state.services);
+  return {
+    Connections: used(state.connections, state.connections_max),
+    Watches: !state.witness && used(state.watches, state.watches_max),
+    'Errors in a minute': errors.length ? errors.slice(0, 3).map(([kind, number], at) => el(at ? 'p.muted' : 'span.warn', `${whole(number)} ${kind}`)) : 'none',
+    'Free disk': state.disk_free_bytes < 0 ? 'not known' : size(state.disk_free_bytes),
+    Services: state.services > 0 && (state.shows_services ? el('a', { href: '#services' }, services) : services),
+  };
+}
+
 function whyNoKeys(state) {
+  if (state.shows_keys) return 'Your roles may read no key.';
   if (state.witness) return 'A witness only votes. Open the page of another member to see the keys.';
   if (!state.monitoring_port) return 'This node has no key-value store, so it shows no keys.';
   const self = state.members.find(member => member.id === state.node_id);
@@ -37,6 +52,8 @@ function whyNoKeys(state) {
 export function showCluster(state) {
   show(byId('seen-by'), state.seen_by_leader ? 'As the leader sees them' : `As node ${state.node_id} sees them in term ${whole(state.term)}. Only a leader knows lag and round trips.`);
   show(byId('members'), state.members.map(member => cardOf(member, state)));
+  show(byId('use-title'), `In use at node ${state.node_id}`);
+  show(byId('use'), facts(useOf(state)));
   show(byId('activity'), `Activity at node ${state.node_id}`);
   show(byId('store'), facts(state.witness ? { Keys: 'none at a witness' } : {
     Keys: whole(state.store_keys),
@@ -47,5 +64,5 @@ export function showCluster(state) {
     History: size(state.store_history_bytes),
     Snapshot: state.snapshot_index ? size(state.snapshot_bytes) : 'none yet',
   }));
-  show(byId('no-keys'), !state.shows_keys && whyNoKeys(state));
+  show(byId('no-keys'), !state.may_read_keys && whyNoKeys(state));
 }

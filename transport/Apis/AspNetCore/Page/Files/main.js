@@ -20,8 +20,8 @@ const VIEWS = new Map([['services', openServices], ['top', openTop], ['keys', op
 
 let state, heardAt, failure, view, leaving;
 
-/** The views that this node has beside the cluster's. */
-const offered = () => [...VIEWS.keys()].filter(name => name === 'services' ? state?.shows_services : state?.shows_keys);
+/** The views beside the cluster's that this node has for this user. */
+const offered = () => [...VIEWS.keys()].filter(name => state?.[{ services: 'shows_services', top: 'shows_top' }[name] ?? 'may_read_keys']);
 
 function navigate() {
   leaving?.abort();

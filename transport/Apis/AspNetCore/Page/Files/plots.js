@@ -40,13 +40,21 @@ function addStep(before, sample) {
   const rate = name => 1000 * grown(name) / grown('at_ms');
   const mean = (sum, number) => grown(number) > 0 ? grown(sum) / grown(number) : null;
   const when = { at: sample.at_ms, time: clock(startedAt + sample.at_ms) };
-  points.push({ ...when, writes: rate('writes'), reads: rate('reads'), syncs: rate('syncs'), latency: mean('commit_seconds', 'commits'), syncTime: mean('sync_seconds', 'timed_syncs') });
+  const errors = Object.entries(sample.errors ?? {}).map(([kind, number]) => [kind, number - (before.errors?.[kind] ?? 0)]);
+  points.push({ ...when, errors, writes: rate('writes'), reads: rate('reads'), syncs: rate('syncs'), latency: mean('commit_seconds', 'commits'), syncTime: mean('sync_seconds', 'timed_syncs') });
   if (grown('snapshot_index') > 0) events.push({ ...when, kind: 'snapshot', text: `Snapshot up to entry ${whole(sample.snapshot_index)}` });
   if (before.leader && !sample.leader) events.push({ ...when, kind: 'loss', text: 'No leader is known' });
   if (!sample.leader) return;
   if (sample.term > term) events.push({ ...when, kind: 'election', text: `Node ${sample.leader} was elected for term ${whole(sample.term)}` });
   else if (!before.leader) events.push({ ...when, kind: 'contact', text: `Found the leader, node ${sample.leader}` });
   term = sample.term;
+}
+
+/** The failed requests of the last minute as [kind, number], the most frequent first. */
+export function recentErrors() {
+  const sums = new Map();
+  for (const [kind, number] of points.filter(point => point.at > last.at_ms - MINUTE_MS).flatMap(point => point.errors)) sums.set(kind, number + (sums.get(kind) ?? 0));
+  return [...sums].filter(([, number]) => number > 0).sort((one, other) => other[1] - one[1]);
 }
 
 /** A young node has fewer minutes to show. */

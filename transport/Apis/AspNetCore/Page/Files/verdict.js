@@ -19,6 +19,8 @@ export const problemOf = member => PROBLEMS[member.problem]?.(member.id) ?? [`re
 
 export const isOut = member => ['unreachable', 'replaced', 'abandoned', 'recovering'].includes(member.problem);
 
+export const isCrowded = (number, max) => number >= 0.9 * max;
+
 export const pageOf = (state, member) => `${state.scheme}://${member.address.replace(/^(0\.0\.0\.0|\[::\])(?=:)/, location.hostname)}/ui`;
 
 function marginOf(members) {
@@ -35,6 +37,8 @@ function* warningsOf(state) {
   if (!state.seen_by_leader) yield 'The leader does not report on its members';
   if (state.halted_state_machines) yield `This node has halted ${count(state.halted_state_machines, 'state machine')}`;
   if (state.backup_late) yield state.backup_age_seconds > 60 ? `The archive lacks the writes of the last ${duration(state.backup_age_seconds)}` : 'A full backup or a listing of the archive is overdue';
+  if (isCrowded(state.connections, state.connections_max)) yield `This node has ${whole(state.connections)} of its ${whole(state.connections_max)} connections in use`;
+  if (isCrowded(state.watches, state.watches_max)) yield `This node has ${whole(state.watches)} of its ${whole(state.watches_max)} watches in use`;
   if (state.relies_on_witness) yield 'New writes may have only one full copy';
   if (state.store_quota_bytes && state.store_live_bytes >= 0.9 * state.store_quota_bytes) {
     yield `The store has used ${size(state.store_live_bytes)} of its ${size(state.store_quota_bytes)}`;
