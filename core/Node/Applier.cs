@@ -13,6 +13,7 @@ using DEngine.Core.StateMachine.Times;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -354,7 +355,7 @@ public sealed class Applier
     private void Run(CallerMark caller, ReadOnlySpan<byte> command)
     {
         if (HasAccessControl && Access.TryAnswer(Applied.Index, caller, command, _reply)) return;
-        bool hasCaller = caller.Login != 0 && ServiceCommand.TryFind(command, out _);
+        bool hasCaller = caller.Login != 0 && (StoreCommand.IsGrant(command) || ServiceCommand.TryFind(command, out _));
         _stateMachine.Apply(hasCaller ? Context with { Caller = Access.State.FindLogin(caller.Login)?.Name } : Context, command, _reply);
     }
 }

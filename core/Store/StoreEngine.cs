@@ -115,6 +115,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
             Deleted = Keys.Deleted.Freeze(),
             Changes = Keys.Changes,
             Leases = Leases.Freeze(),
+            LeasesByOwner = Leases.CountsByOwner,
             Header = _header,
             Digest = Digest,
             LiveBytes = Keys.LiveBytes,

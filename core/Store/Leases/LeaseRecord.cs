@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using System.Text;
+using DEngine.Protocol.Access;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
@@ -14,6 +16,9 @@ internal sealed record LeaseRecord(long Id, long TimeToLiveMs, long DeadlineMs, 
 
     public ImmutableSortedSet<byte[]> Keys { get; init; } = NoKeys;
 
+    /// <summary>The user who has granted it, from feature level 0.5 on; empty: no user has. The name stays when the user is deleted.</summary>
+    public string Owner { get; init; } = "";
+
     /// <summary>Without the keys, whose records name their lease.</summary>
     public ulong Digest()
     {
@@ -21,9 +26,12 @@ internal sealed record LeaseRecord(long Id, long TimeToLiveMs, long DeadlineMs, 
         hash.Add((ulong)Id);
         hash.Add((ulong)(IsImplicit ? -TimeToLiveMs : TimeToLiveMs));
         hash.Add((ulong)DeadlineMs);
+        if (Owner.Length == 0) return hash.Value();
+        Span<byte> name = stackalloc byte[AccessFields.NameBytesMax];
+        hash.Add(name[..Encoding.UTF8.GetBytes(Owner, name)]);
         return hash.Value();
     }
 
     public LeaseInfo ToInfo(LeaseClock clock) =>
-        new(Id, TimeSpan.FromMilliseconds(TimeToLiveMs), TimeSpan.FromMilliseconds(Math.Max(0, DeadlineMs - clock.NowMs))) { KeyCount = Keys.Count };
+        new(Id, TimeSpan.FromMilliseconds(TimeToLiveMs), TimeSpan.FromMilliseconds(Math.Max(0, DeadlineMs - clock.NowMs))) { KeyCount = Keys.Count, Owner = Owner };
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using DEngine.Core.Memory;
 
 namespace DEngine.Core.StateMachine.KeyValue;
@@ -10,10 +11,15 @@ internal sealed class LeaseTable
     private long _stamp;
     private long _attachedBytes;
 
+    public static ImmutableSortedDictionary<string, int> NoOwners { get; } = ImmutableSortedDictionary.Create<string, int>(StringComparer.Ordinal);
+
     public int Count => _deadlines.Count;
 
     /// <summary>Of those that are not <see cref="LeaseRecord.IsImplicit"/>.</summary>
     public int GrantedCount { get; private set; }
+
+    /// <summary>The same by <see cref="LeaseRecord.Owner"/>. An owner without a lease is left out.</summary>
+    public ImmutableSortedDictionary<string, int> CountsByOwner { get; private set; } = NoOwners;
 
     /// <summary>The sum of the leases' digests.</summary>
     public ulong Digest { get; private set; }
@@ -52,17 +58,19 @@ internal sealed class LeaseTable
     /// <summary>Adds a lease, or replaces the one with its id.</summary>
     public void Set(LeaseRecord lease)
     {
-        if (Find(lease.Id) is { } old)
+        LeaseRecord? old = Find(lease.Id);
+        if (old is not null)
         {
             _deadlines.Remove((old.DeadlineMs, old.Id));
             Digest -= old.Digest();
-            if (!old.IsImplicit) GrantedCount--;
         }
 
         _leases = _leases.With(lease, _stamp);
         _deadlines.Add((lease.DeadlineMs, lease.Id));
         Digest += lease.Digest();
-        if (!lease.IsImplicit) GrantedCount++;
+        if (old?.Owner == lease.Owner && old.IsImplicit == lease.IsImplicit) return;
+        if (old is not null) CountGranted(old, -1);
+        CountGranted(lease, 1);
     }
 
     public void Remove(LeaseRecord lease)
@@ -71,7 +79,7 @@ internal sealed class LeaseTable
         _leases = _leases.Without(lease.Id, _stamp);
         _deadlines.Remove((lease.DeadlineMs, lease.Id));
         Digest -= lease.Digest();
-        if (!lease.IsImplicit) GrantedCount--;
+        CountGranted(lease, -1);
     }
 
     public void Attach(ReadOnlySpan<byte> key, long id)
@@ -94,5 +102,13 @@ internal sealed class LeaseTable
     public void RemoveIfUnused(long id)
     {
         if (Find(id) is { IsImplicit: true, Keys.IsEmpty: true } lease) Remove(lease);
+    }
+
+    private void CountGranted(LeaseRecord lease, int change)
+    {
+        if (lease.IsImplicit) return;
+        GrantedCount += change;
+        int count = CountsByOwner.GetValueOrDefault(lease.Owner) + change;
+        CountsByOwner = count == 0 ? CountsByOwner.Remove(lease.Owner) : CountsByOwner.SetItem(lease.Owner, count);
     }
 }

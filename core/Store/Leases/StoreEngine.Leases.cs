@@ -23,12 +23,13 @@ internal sealed partial class StoreEngine
         // Below feature level 0.3 a replica may run 0.2.0, which also counts the lease of each key with a time to live.
         int counted = context.Level >= FeatureLevel.Third ? Leases.GrantedCount : Leases.Count;
         if (counted >= StoreLimits.LeasesMax) return Refused(StoreStatus.TooManyLeases);
-        return Done(AddLease(grant.Id != 0 ? grant.Id : Leases.NewId(context, step: 0), grant.TimeToLiveMs, isImplicit: false));
+        string owner = context.Level >= FeatureLevel.Fifth ? context.Caller ?? "" : "";
+        return Done(AddLease(grant.Id != 0 ? grant.Id : Leases.NewId(context, step: 0), grant.TimeToLiveMs, isImplicit: false, owner));
     }
 
-    private long AddLease(long id, long timeToLiveMs, bool isImplicit)
+    private long AddLease(long id, long timeToLiveMs, bool isImplicit, string owner = "")
     {
-        Leases.Set(new LeaseRecord(id, timeToLiveMs, _header.Clock.NowMs + timeToLiveMs, isImplicit));
+        Leases.Set(new LeaseRecord(id, timeToLiveMs, _header.Clock.NowMs + timeToLiveMs, isImplicit) { Owner = owner });
         return id;
     }
 

@@ -1,4 +1,5 @@
 using System.Buffers;
+using DEngine.Protocol.Access;
 using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Core.StateMachine.KeyValue;
@@ -16,6 +17,9 @@ internal enum StoreItem : byte
 
     /// <summary>A key of the lease before it.</summary>
     LeaseKey = 5,
+
+    /// <summary>A lease with its owner behind it, from feature level 0.5 on.</summary>
+    OwnedLease = 6,
 
     /// <summary>Never written: stands for <see cref="StoreCapture.PagesMark"/>.</summary>
     Pages = byte.MaxValue,
@@ -99,7 +103,7 @@ internal class StoreCapture(PublishedRoot root, int pieceBytes, bool isCheckpoin
         foreach (Item version in isCheckpoint ? [new Item(StoreItem.Pages)] : ReadAhead is { } ahead ? VersionsWithValues(ahead) : Versions()) yield return version;
         foreach (LeaseRecord lease in root.Leases)
         {
-            yield return new Item(StoreItem.Lease, Lease: lease);
+            yield return new Item(lease.Owner.Length == 0 ? StoreItem.Lease : StoreItem.OwnedLease, Lease: lease);
             foreach (byte[] key in lease.Keys) yield return new Item(StoreItem.LeaseKey, Key: key);
         }
     }
@@ -165,8 +169,9 @@ internal class StoreCapture(PublishedRoot root, int pieceBytes, bool isCheckpoin
         if (item.Lease is { } lease)
         {
             fields.Number(lease.Id).Number(lease.TimeToLiveMs).Number(lease.DeadlineMs).Flags(lease.IsImplicit);
+            if (item.Kind == StoreItem.OwnedLease) fields.Name(lease.Owner);
             _written += lease.Digest();
-            return 0;
+            return lease.Owner.Length;
         }
 
         (long revision, long compactRevision, long quotaBytes, LeaseClock clock) = root.Header;

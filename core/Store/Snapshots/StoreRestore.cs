@@ -1,3 +1,4 @@
+using DEngine.Protocol.Access;
 using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Core.StateMachine.KeyValue;
@@ -42,10 +43,10 @@ internal class StoreRestore(StoreEngine engine) : IStateRestore
         var fields = new FieldReader(_piece.AsMemory(0, items.Length));
         while (!fields.IsAtEnd)
         {
-            var kind = (StoreItem)fields.Byte((byte)StoreItem.LeaseKey);
+            var kind = (StoreItem)fields.Byte((byte)StoreItem.OwnedLease);
             fields.Require(engine.Header.HasHistory != (kind == StoreItem.Header));
             if (kind == StoreItem.Header) ReadHeader(fields);
-            else if (kind == StoreItem.Lease) ReadLease(fields);
+            else if (kind is StoreItem.Lease or StoreItem.OwnedLease) ReadLease(fields, kind);
             else if (kind == StoreItem.LeaseKey) ReadLeaseKey(fields);
             else ReadVersion(fields, kind);
         }
@@ -79,12 +80,15 @@ internal class StoreRestore(StoreEngine engine) : IStateRestore
         else engine.Keys.RestorePut(key, value, facts, step);
     }
 
-    private void ReadLease(FieldReader fields)
+    private void ReadLease(FieldReader fields, StoreItem kind)
     {
         var lease = new LeaseRecord(
             _lease = fields.Number(), fields.Number(StoreLimits.TimeToLiveMsMin, StoreLimits.TimeToLiveMsMax), fields.Number(min: 0), fields.Flags(1)[0]);
-        fields.Require(lease.Id != 0);
-        if (fields.IsValid) engine.Leases.Set(lease);
+        string owner = kind == StoreItem.OwnedLease ? fields.Name() : "";
+        fields.Require(lease.Id != 0 && (kind == StoreItem.Lease || (owner.Length > 0 && !lease.IsImplicit)));
+
+        // The leases of one owner share its name, as they do when they are granted.
+        if (fields.IsValid) engine.Leases.Set(lease with { Owner = engine.Leases.CountsByOwner.TryGetKey(owner, out string known) ? known : owner });
     }
 
     private void ReadLeaseKey(FieldReader fields)

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.KeyValue;
@@ -29,6 +30,9 @@ internal sealed class PublishedRoot(TreeView tree, long appliedIndex, long count
     internal ChangeList Changes { get; init; }
 
     internal LeaseSet Leases { get; init; }
+
+    /// <summary>How many granted leases each user has. The empty name has those without an owner.</summary>
+    internal ImmutableSortedDictionary<string, int> LeasesByOwner { get; init; } = LeaseTable.NoOwners;
 
     internal StoreHeader Header { get; init; }
 

@@ -58,7 +58,7 @@ internal sealed class SalvagedCheckpoint(IDisk disk, SnapshotRestore restore, Lo
         {
             var kind = (StoreItem)fields.Byte();
             if (kind == StoreItem.Header) ReadHeader(fields);
-            else if (kind == StoreItem.Lease) Give(kind, item => item.Numbers(_lease = fields.Number(), fields.Number(), fields.Number()).Byte(fields.Byte()));
+            else if (kind is StoreItem.Lease or StoreItem.OwnedLease) ReadLease(fields, kind);
             else if (kind == StoreItem.LeaseKey && _keys is not null) ReadLeaseKey(_keys, fields.Bytes().ToArray());
             else throw new InvalidDataException($"A checkpoint has an item of kind {kind} beside its pages: another version wrote it.");
         }
@@ -70,6 +70,12 @@ internal sealed class SalvagedCheckpoint(IDisk disk, SnapshotRestore restore, Lo
         _ = fields.Number();
         Give(StoreItem.Header, item => item.Numbers(revision, revision, fields.Number(), fields.Number(), fields.Number(), fields.Number()));
     }
+
+    private void ReadLease(FieldReader fields, StoreItem kind) => Give(kind, item =>
+    {
+        item.Numbers(_lease = fields.Number(), fields.Number(), fields.Number()).Byte(fields.Byte());
+        if (kind == StoreItem.OwnedLease) item.Bytes(fields.Bytes().Span);
+    });
 
     private void ReadLeaseKey(SurvivingKeys keys, byte[] key)
     {

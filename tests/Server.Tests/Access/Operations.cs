@@ -50,6 +50,7 @@ internal static class Operations
         ["/lease/keepalive"] = (Keys, "{'id':'$LEASE'}"),
         ["/lease/revoke"] = (Keys, "{'id':'$LEASE'}"),
         ["/leases"] = (Root, ""),
+        ["/leases/revoke"] = (Root, "{'owner':'none'}"),
         ["/role/services"] = (Root, "?role=root"),
         ["/role/services/grant"] = (Root, "{'role':'app','service':'none','access':'events'}"),
         ["/role/services/revoke"] = (Root, "{'role':'app','service':'none'}"),

@@ -55,6 +55,8 @@ internal sealed record AcceptLossRequest(uint[] GiveUp, bool? EmptyStore, bool? 
 [JsonSerializable(typeof(DeleteRequest))]
 [JsonSerializable(typeof(CompactRequest))]
 [JsonSerializable(typeof(LeaseRequest))]
+[JsonSerializable(typeof(OwnedLeasesRequest))]
+[JsonSerializable(typeof(OwnedLeasesAnswer))]
 [JsonSerializable(typeof(SwapRequest))]
 [JsonSerializable(typeof(TransferRequest))]
 [JsonSerializable(typeof(JoinRequest))]

@@ -12,6 +12,9 @@ public sealed record LeaseInfo(long Id, TimeSpan TimeToLive, TimeSpan Remaining)
     /// <summary>Its keys in ascending order, if they were asked for.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> Keys { get; init; } = [];
 
+    /// <summary>The user who has granted it; empty: none. It is not on the native wire.</summary>
+    internal string Owner { get; init; } = "";
+
     /// <summary>Of a grant: the client that has made it, which an application's decorator would hide from the lease's keeper.</summary>
     internal LeaseOrigin Origin { get; init; }
 

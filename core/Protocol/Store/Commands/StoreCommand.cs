@@ -13,6 +13,8 @@ internal abstract record StoreCommand
 
     public static bool IsTransaction(ReadOnlySpan<byte> command) => command is [TransactKind, ..];
 
+    public static bool IsGrant(ReadOnlySpan<byte> command) => command is [GrantKind, ..];
+
     public static bool IsCompaction(ReadOnlySpan<byte> command) => command is [CompactKind, ..];
 
     public static bool IsMaintenance(ReadOnlySpan<byte> command) => command is [MaintainKind, ..];

@@ -1,5 +1,7 @@
 using System.Text.Json;
 using DEngine.Protocol.KeyValue;
+using DEngine.Quotas;
+using DEngine.Store;
 
 namespace DEngine.Server.Http;
 
@@ -29,6 +31,19 @@ internal sealed class LeaseApi(RequestLimits limits)
         if (!await client.RevokeLeaseAsync(id, context.RequestAborted).ConfigureAwait(false))
             throw new LeaseNotFoundException(id);
         await ApiResponse.WriteAsync(context, (id, TimeSpan.Zero), WriteRemaining).ConfigureAwait(false);
+    }
+
+    public async Task RevokeOwnedAsync(HttpContext context, NodeStore store)
+    {
+        (string owner, long fromId) = await SmallBody.ReadAsync(context, limits, ["owner", "from"], static body =>
+            (body.FindText("owner") ?? throw body.Mistake("owner", "is missing"), body.FindLease("from") ?? long.MinValue)).ConfigureAwait(false);
+        (int Revoked, long? NextId) piece = await OwnedLeases.RevokePieceAsync(store, Callers.Of(context), owner, fromId, context.RequestAborted).ConfigureAwait(false);
+        await ApiResponse.WriteAsync(context, piece, static (json, piece) =>
+        {
+            json.WriteNumber("revoked"u8, piece.Revoked);
+            if (piece.NextId is { } next)
+                LeaseFields.WriteId(json, "next"u8, next);
+        }).ConfigureAwait(false);
     }
 
     public async Task ShowAsync(HttpContext context, IKeyValueClient client)
@@ -70,6 +85,8 @@ internal sealed class LeaseApi(RequestLimits limits)
         {
             answer.Json.WriteStartObject();
             Write(answer.Json, leases.Current);
+            if (leases.Current.Owner.Length > 0)
+                answer.Json.WriteString("owner"u8, leases.Current.Owner);
             answer.Json.WriteEndObject();
             await answer.SendIfLongAsync().ConfigureAwait(false);
         }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Text.Json;
 using DEngine.Store;
 
@@ -7,9 +6,6 @@ namespace DEngine.Server.Http;
 /// <summary>A role's permissions on services. Users, roles and permissions on keys are served by etcd's API, which has no words for services.</summary>
 internal sealed class RoleApi(RequestLimits limits)
 {
-    /// <summary>The longest names, written in escapes.</summary>
-    private const int BodyBytesMax = 4 << 10;
-
     private static readonly string[] RevokeNames = ["role", "service", "message"], GrantNames = [.. RevokeNames, "access"];
 
     public static async Task ShowAsync(HttpContext context, IKeyValueClient client)
@@ -53,24 +49,12 @@ internal sealed class RoleApi(RequestLimits limits)
         json.WriteEndArray();
     }
 
-    private static Change Parse(ReadOnlySequence<byte> json, string[] names)
+    private ValueTask<Change> ReadAsync(HttpContext context, string[] names) => SmallBody.ReadAsync(context, limits, names, static body =>
     {
-        try
-        {
-            using JsonDocument document = JsonDocument.Parse(RequestReader.WithoutMark(json));
-            JsonFields body = new(document.RootElement, path: "", outer: null, names);
-            return new Change(Required("role"), Required("service"), body.FindText("message"), body.FindText("access"));
+        return new Change(Required("role"), Required("service"), body.FindText("message"), body.FindText("access"));
 
-            string Required(string name) => body.FindText(name) ?? throw body.Mistake(name, "is missing");
-        }
-        catch (Exception e) when (e is JsonException or InvalidOperationException)
-        {
-            throw RequestReader.Malformed(e, $"{{\"{string.Join("\", \"", names)}\"}}");
-        }
-    }
-
-    private ValueTask<Change> ReadAsync(HttpContext context, string[] names) =>
-        RequestReader.ReadAsync(context, limits, BodyBytesMax, names, static (json, _, names) => Parse(json, names));
+        string Required(string name) => body.FindText(name) ?? throw body.Mistake(name, "is missing");
+    });
 
     private sealed record Change(string Role, string Service, string? Message, string? Access);
 }

@@ -38,6 +38,7 @@ internal static class Routes
         routes.ForStore("/lease/grant", HttpMethods.Post, leases.GrantAsync);
         routes.ForStore("/lease/keepalive", HttpMethods.Post, leases.KeepAliveAsync);
         routes.ForStore("/lease/revoke", HttpMethods.Post, leases.RevokeAsync);
+        routes.ForRoot("/leases/revoke", Post(context => leases.RevokeOwnedAsync(context, node.Require().Store)));
         routes.ForStore("/role/services", HttpMethods.Get, RoleApi.ShowAsync);
         routes.ForStore("/role/services/grant", HttpMethods.Post, roles.GrantAsync);
         routes.ForStore("/role/services/revoke", HttpMethods.Post, roles.RevokeAsync);

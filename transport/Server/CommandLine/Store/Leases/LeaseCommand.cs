@@ -2,12 +2,17 @@ using System.CommandLine;
 using System.Net;
 using System.Text.Json;
 using DEngine.Server.CommandLine.KeyValue;
+using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Server.CommandLine.Leases;
 
 internal sealed record LeaseRequest(string? Id = null, double? TtlSecs = null);
 
-internal sealed record LeaseAnswer(string Id, double TtlSecs, double GrantedTtlSecs, int KeyCount, EntryAnswer[]? Keys);
+internal sealed record LeaseAnswer(string Id, double TtlSecs, double GrantedTtlSecs, int KeyCount, EntryAnswer[]? Keys, string? Owner);
+
+internal sealed record OwnedLeasesRequest(string Owner, string? From);
+
+internal sealed record OwnedLeasesAnswer(long Revoked, string? Next);
 
 internal sealed record LeasesAnswer(LeaseAnswer[] Leases);
 
@@ -28,7 +33,8 @@ internal static class LeaseCommand
     private static byte[] Body(LeaseRequest request) => JsonSerializer.SerializeToUtf8Bytes(request, ApiJson.Default.LeaseRequest);
 
     private static string Line(LeaseAnswer lease) =>
-        $"{lease.Id}\t{lease.TtlSecs:0.#} of {lease.GrantedTtlSecs} s left\t{lease.KeyCount} {(lease.KeyCount == 1 ? "key" : "keys")}";
+        $"{lease.Id}\t{lease.TtlSecs:0.#} of {lease.GrantedTtlSecs} s left\t{lease.KeyCount} {(lease.KeyCount == 1 ? "key" : "keys")}"
+        + (lease.Owner is null ? "" : $"\tof {ScreenText.Quote(lease.Owner)}");
 
     private sealed class Grant(Terminal terminal) : ClusterCommand(terminal)
     {
@@ -97,16 +103,46 @@ internal static class LeaseCommand
 
     private sealed class Revoke(Terminal terminal) : OfOneLease(terminal)
     {
-        protected override Command Define() => new("revoke", "End a lease, and delete its keys; exit code 1 when it had ended") { Id };
+        private readonly Option<string> _owner = new("--owner") { Description = "End all leases that this user has granted, in place of one", HelpName = "NAME" };
 
-        protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
-            cluster.PostAsync("/lease/revoke", BodyOf(parsed), cancellationToken);
+        protected override Command Define()
+        {
+            Id.Arity = ArgumentArity.ZeroOrOne;
+            Command command = new("revoke", "End a lease, and delete its keys; exit code 1 when it had ended") { Id, _owner };
+            command.Validators.Add(given =>
+            {
+                if (given.GetResult(Id) is { Tokens.Count: > 0 } == given.GetResult(_owner) is not null)
+                    given.AddError("give either the ID of a lease or --owner NAME");
+            });
+            return command;
+        }
+
+        protected override async Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
+        {
+            if (parsed.GetValue(_owner) is not { } owner)
+                return await cluster.PostAsync("/lease/revoke", BodyOf(parsed), cancellationToken).ConfigureAwait(false);
+            OwnedLeasesAnswer all = new(Revoked: 0, Next: null);
+            do
+            {
+                byte[] request = JsonSerializer.SerializeToUtf8Bytes(new OwnedLeasesRequest(owner, all.Next), ApiJson.Default.OwnedLeasesRequest);
+                ClusterReply reply = await cluster.PostUntilDoneAsync("/leases/revoke", request, cancellationToken).ConfigureAwait(false);
+                if (reply.Status != HttpStatusCode.OK)
+                    return reply;
+                OwnedLeasesAnswer piece = ReadOwned(reply.Body);
+                all = piece with { Revoked = all.Revoked + piece.Revoked };
+            }
+            while (all.Next is not null);
+            return new ClusterReply(HttpStatusCode.OK, JsonSerializer.SerializeToUtf8Bytes(all, ApiJson.Default.OwnedLeasesAnswer));
+        }
 
         protected override int Show(ParseResult parsed, byte[] body)
         {
-            Terminal.Out.WriteLine("revoked");
+            long? count = parsed.GetValue(_owner) is null ? null : ReadOwned(body).Revoked;
+            Terminal.Out.WriteLine(count is null ? "revoked" : $"revoked {count} {(count == 1 ? "lease" : "leases")}");
             return ExitCode.Done;
         }
+
+        private static OwnedLeasesAnswer ReadOwned(byte[] body) => JsonSerializer.Deserialize(body, ApiJson.Default.OwnedLeasesAnswer)!;
     }
 
     private sealed class ShowOne(Terminal terminal) : OfOneLease(terminal)
@@ -128,7 +164,7 @@ internal static class LeaseCommand
 
     private sealed class List(Terminal terminal) : ClusterCommand(terminal)
     {
-        protected override Command Define() => new("list", "Show all leases: id, time left and number of keys");
+        protected override Command Define() => new("list", "Show all leases: id, time left, number of keys and owner");
 
         protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
             cluster.GetAsync("/leases", cancellationToken);

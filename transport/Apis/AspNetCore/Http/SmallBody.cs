@@ -1,0 +1,28 @@
+using System.Text.Json;
+
+namespace DEngine.Server.Http;
+
+/// <summary>Reads the body of an administrator's request, which is one short JSON object.</summary>
+internal static class SmallBody
+{
+    /// <summary>The longest names, written in escapes.</summary>
+    private const int BytesMax = 8 << 10;
+
+    /// <param name="context">Of the request.</param>
+    /// <param name="limits">The node's.</param>
+    /// <param name="names">The fields that the body may have.</param>
+    /// <param name="read">Must not keep the fields.</param>
+    public static ValueTask<T> ReadAsync<T>(HttpContext context, RequestLimits limits, string[] names, Func<JsonFields, T> read) =>
+        RequestReader.ReadAsync(context, limits, BytesMax, (names, read), static (json, _, form) =>
+        {
+            try
+            {
+                using JsonDocument document = JsonDocument.Parse(RequestReader.WithoutMark(json));
+                return form.read(new JsonFields(document.RootElement, path: "", outer: null, form.names));
+            }
+            catch (Exception e) when (e is JsonException or InvalidOperationException)
+            {
+                throw RequestReader.Malformed(e, $"{{\"{string.Join("\", \"", form.names)}\"}}");
+            }
+        });
+}
