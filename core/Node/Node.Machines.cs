@@ -25,7 +25,7 @@ public sealed partial class Node
     private Refusal? RefusalByMachines(ReadOnlySpan<byte> payload, string? sender)
     {
         if (Machines is null || !SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)) return null;
-        return Machines.RefusalOf(_machineHolder!.PartOf(envelope.Command), _now, sender);
+        return Machines.RefusalOf(_machineHolder!.PartOf(envelope.Command), _now, sender, Access.UserOf(envelope.Command));
     }
 
     private Refusal InRollout(Refusal refusal, ReadOnlySpan<byte> payload) => Machines is not null && SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)

@@ -1,6 +1,7 @@
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
+using DEngine.Tls;
 
 namespace DEngine;
 
@@ -37,6 +38,7 @@ internal static class RefusalErrors
         (uint node, string machine, string subject) = (refusal.Node.Value, refusal.Machine, refusal.Subject);
         string target = machine is "" ? "the key-value store" : $"the state machine \"{machine}\"";
         string raise = $"Once every member runs the new code, say `dengine machine raise {machine}` (RaiseVersionAsync).";
+        string owner = $"\"{CertificateChecks.Show(subject)}\"";
         string lacksWord = $"The command uses \"{subject}\", which version {refusal.Limit} of {target} does not have.";
         return refusal.Cause switch
         {
@@ -90,6 +92,9 @@ internal static class RefusalErrors
             RefusalCause.FedMachineFull =>
                 $"The handlers of \"{machine}\" send commands to \"{subject}\", which has reached its bound of events or of memory. {NothingWritten}. "
                 + $"`dengine machine show {subject}` says how to go on.",
+            RefusalCause.IdempotencyKeys when subject is not "" =>
+                $"The idempotency keys that the user {owner} has sent in the last minute have taken its share of the {refusal.Limit} bytes that \"{machine}\" keeps "
+                + "for them. Try again later.",
             RefusalCause.IdempotencyKeys =>
                 $"The idempotency keys of the last minute have taken the {refusal.Limit} bytes that \"{machine}\" keeps for them. Try again later.",
             RefusalCause.UnknownService =>

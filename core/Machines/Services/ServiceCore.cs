@@ -130,6 +130,10 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
         }
     }
 
+    /// <summary>Whether a command has been applied under its idempotency key, so that a repeat only gets the reply.</summary>
+    public bool Remembers(ServiceCommand.Call call, string? caller, FeatureLevel level) =>
+        call.IdempotencyKey.Length > 0 && KeySpellings.Find(Applied.Keys, caller, call.IdempotencyKey, level) is not null;
+
     /// <summary>What a caller is told about a message that cannot be read.</summary>
     public static string DescribeUnfit(MessageType type, Exception unfit) =>
         $"The JSON is no valid {type.Name}: {(unfit is InvalidDataException { InnerException: { } inner } ? inner : unfit).Message}";
@@ -259,7 +263,7 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
 
         CommandOutcome outcome = type.Run(call.Json.Span, context);
         if (outcome.Failure is null)
-            Applied = Applied with { Keys = Applied.Keys.With(new(key, fingerprint.Value, context.Time, outcome.Reply), KeyBounds) };
+            Applied = Applied with { Keys = Applied.Keys.With(new(key, fingerprint.Value, context.Time, outcome.Reply), KeyBounds, context.Level) };
         Answer(outcome, reply);
     }
 

@@ -27,7 +27,8 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
     /// <param name="isOfService">It is the body of a <see cref="ServiceCommand"/>.</param>
     /// <param name="isOfHandler">A handler on this node sends it, of whichever state machine.</param>
     /// <param name="now">The instant of the attempt.</param>
-    public Refusal? RefusalOf(ReadOnlySpan<byte> command, bool isOfService, bool isOfHandler, TimeSpan now)
+    /// <param name="user">Who has sent it; null: no user.</param>
+    public Refusal? RefusalOf(ReadOnlySpan<byte> command, bool isOfService, bool isOfHandler, TimeSpan now, string? user)
     {
         if (replica.Code is not { } code) return Refuse(RefusalCause.MachineMissing, mayPass: replica.Record.IsUsed);
         if ((OfHalt(now) ?? OfMembers(now)) is { } refusal) return refusal;
@@ -38,7 +39,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
             return Refuse(RefusalCause.HandlersUnregistered, mayPass: true);
         bool isOfCaller = !isOfNode && !isOfHandler && !(isOfService && ServiceCommand.IsCallOfHandler(command));
         if (isOfCaller && _room.RefusalOfGrowth(now) is { } ofGrowth && !code.Shrinks(command, isOfService)) return ofGrowth;
-        if (isOfCaller && isOfService && OfKeys(code.Service, command, now) is { } ofKeys) return ofKeys;
+        if (isOfCaller && isOfService && OfKeys(code.Service, command, user, now) is { } ofKeys) return ofKeys;
         if (_changes != set.Changes) Refresh(code);
         if (_unknown.Count > 0 && UnknownWordIn(code.Commands!, command, isOfService) is { } word) return _unknown[word];
         if (code.Commands is null && !isOfService && code.Version > _version && code.CanApply(command, out int needed) && needed > _version)
@@ -77,10 +78,10 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
         };
     }
 
-    private Refusal? OfKeys(ServiceCore? service, ReadOnlySpan<byte> command, TimeSpan now) =>
-        service?.Applied.Keys.IsFullAt(raft.ClusterTimeAt(now) + set.TimeAhead, service.KeyBounds) == true
-        && ServiceCommand.TryRead(command.ToArray()) is ServiceCommand.Call { IdempotencyKey: not "" }
-            ? new(CommandStatus.Overloaded, RefusalCause.IdempotencyKeys) { Machine = Name, Limit = service.KeyBounds.BytesMax } : null;
+    private Refusal? OfKeys(ServiceCore? service, ReadOnlySpan<byte> command, string? user, TimeSpan now) =>
+        service?.Applied.Keys.IsFullAt(raft.ClusterTimeAt(now) + set.TimeAhead, service.KeyBounds, user, raft.Membership.Level) == true
+        && ServiceCommand.TryRead(command.ToArray()) is ServiceCommand.Call { IdempotencyKey: not "" } call && !service.Remembers(call, user, raft.Membership.Level)
+            ? new(CommandStatus.Overloaded, RefusalCause.IdempotencyKeys) { Machine = Name, Subject = user ?? "", Limit = service.KeyBounds.BytesMax } : null;
 
     private Refusal? OfHalt(TimeSpan now)
     {

@@ -153,7 +153,8 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     /// <param name="command">Without its session.</param>
     /// <param name="now">The instant of the attempt.</param>
     /// <param name="sender">See <see cref="ServiceFeeds.SenderOf"/>.</param>
-    public Refusal? RefusalOf(ReadOnlySpan<byte> command, TimeSpan now, string? sender = null)
+    /// <param name="user">Who has sent it; null: no user.</param>
+    public Refusal? RefusalOf(ReadOnlySpan<byte> command, TimeSpan now, string? sender = null, string? user = null)
     {
         bool isOfService = ServiceCommand.TryFind(command, out command);
         if (isOfService && raft.Membership.Level < FeatureLevel.Fourth) return Refusal.ServicesNeedUpgrade;
@@ -162,7 +163,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
             return Refusal.LeaderCatchingUp;
         command = command[replica.Prefix.Length..];
         if (sender is not null && set.Find(sender) is { } source) Feeds.Add(source, replica, set.Replicas);
-        if (!set.IsIsolating || GateOf(replica).RefusalOf(command, isOfService, isOfHandler: sender is not null, now) is not { } refusal) return null;
+        if (!set.IsIsolating || GateOf(replica).RefusalOf(command, isOfService, isOfHandler: sender is not null, now, user) is not { } refusal) return null;
 
         // A caller learns nothing about a service through a command that it cannot send.
         return isOfService && replica.Code is { } code && ServiceCommand.TryRead(command.ToArray()) is ServiceCommand.Call call

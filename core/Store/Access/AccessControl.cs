@@ -67,6 +67,9 @@ internal sealed class AccessControl(IStore? store)
         return true;
     }
 
+    /// <summary>The user that a command's mark names, by the applied users; null: none.</summary>
+    public string? UserOf(ReadOnlySpan<byte> command) => CallerMark.Take(ref command).Login is not 0 and var login ? State.FindLogin(login)?.Name : null;
+
     /// <summary>Whether the applied rights let a caller run a command.</summary>
     public bool Allows(CallerMark caller, ReadOnlySpan<byte> command) => !State.IsEnabled || Judge(caller, command) == AccessVerdict.Allowed;
 
