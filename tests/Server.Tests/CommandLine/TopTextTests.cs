@@ -73,6 +73,7 @@ public sealed class TopTextTests
     private TopAnswer Answer(DataSizes? data = null)
     {
         NodeHoldings held = NodeHoldings.Of(Enumerable.Repeat((new Owner("leaker", null), "10.0.0.9"), 50), connectionsMax: 100, [], watchesMax: 100);
-        return TopAnswer.Of([(new EngineMember { Id = 1, Address = "10.0.0.1:9081", Role = NodeRole.Leader, Status = "active" }, NodeLoad.Of(_window) with { Data = data, Held = held }, null)]);
+        return TopAnswer.Of(
+            [(new EngineMember { Id = 1, Address = "10.0.0.1:9081", Role = NodeRole.Leader, Status = "active" }, NodeLoad.Of(_window) with { Data = data, Held = held }, null)]);
     }
 }

@@ -72,7 +72,7 @@ public sealed class OwnerTests : IDisposable
         await LeakAsync(cluster, user: null);
         Assert.Equal(HttpStatusCode.TooManyRequests, await GetAsync(Http(cluster, token: null), new Uri("/scan?prefix=own/", UriKind.Relative)));
         Session top = await Session.Run("top", "--once", "--endpoints", cluster.Nodes.Endpoints[0]);
-        Assert.Matches($@"CROWDED: node 1 has {Places} of {Places} connections[\s\S]* {Places} +-  127\.0\.0\.1", top.Out);
+        Assert.Matches($@"CROWDED: node 1 has {Places} of {Places} connections[\s\S]* {Places} +- +-  127\.0\.0\.1", top.Out);
 
         // Only Linux has further addresses on loopback.
         if (OperatingSystem.IsLinux())

@@ -65,6 +65,8 @@ public sealed class BrowserTests(SecuredNode node) : IClassFixture<SecuredNode>
         await tab.ShowsAsync("#load", "user root at 127.0.0.1");
         await tab.ShowsAsync("#load", "large/<img src=x>/*");
         await tab.ShowsAsync("#load", "Busiest callers");
+        await Store.GrantLeaseAsync(TimeSpan.FromHours(1));
+        await tab.ShowsAsync("#load", "no owner");
         Assert.Equal(0, await tab.Page.Locator("main img").CountAsync());
         await tab.Page.SetViewportSizeAsync(360, 700);
         Assert.Equal(360, await tab.Page.EvaluateAsync<int>("document.documentElement.scrollWidth"));

@@ -29,6 +29,7 @@ internal sealed record TopAnswer(
         IEnumerable<CallerLoad> heavyCallers =
             Measures.SelectMany(measure => callers.Where(caller => measure.Of(caller.Tally) > 0).OrderByDescending(caller => measure.Of(caller.Tally)).Take(measure.RowsMax));
         IEnumerable<PrefixTally> heavyPrefixes = Measures.SelectMany(measure => keys.Heaviest(measure.Of, measure.RowsMax));
+        DataSizes? sizes = loads.Select(load => load.Data).FirstOrDefault(data => data is not null);
         return new(
             Math.Round(loads.Select(load => load.Seconds).DefaultIfEmpty().Max()),
             loads.Any(load => load.IsEstimate),
@@ -36,8 +37,8 @@ internal sealed record TopAnswer(
             RatesOf(keys.Total),
             InOrder(heavyCallers.Distinct().Select(caller => new TopCaller(caller.User, caller.Address, RatesOf(caller.Tally), caller.Addresses)), row => row.PerSecond),
             InOrder(heavyPrefixes.Distinct().Select(row => new TopPrefix(TopKeys.Of(row), RatesOf(row.Tally))), row => row.PerSecond),
-            loads.Select(load => load.Data).FirstOrDefault(data => data is not null) is { } sizes ? TopData.Of(sizes) : null,
-            TopHeld.Of([.. loads.Select(load => load.Held).OfType<NodeHoldings>()]));
+            sizes is null ? null : TopData.Of(sizes),
+            TopHeld.Of([.. loads.Select(load => load.Held).OfType<NodeHoldings>()], sizes));
 
         TopRates RatesOf(Tally tally) => TopRates.Of(tally, keys.Total);
     }

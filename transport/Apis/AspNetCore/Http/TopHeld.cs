@@ -1,29 +1,38 @@
 using DEngine.Load;
+using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Server.Http;
 
-/// <summary>Who holds the connections and watches of all nodes.</summary>
+/// <summary>Who holds the connections and watches of all nodes, and the leases.</summary>
 /// <param name="Total">Of the nodes that have answered.</param>
 /// <param name="Owners">The owner with the largest share of a limit comes first.</param>
-internal sealed record TopHeld(TopUse Total, TopOwner[] Owners)
+/// <param name="Leases">Of the cluster.</param>
+internal sealed record TopHeld(TopUse Total, TopOwner[] Owners, int Leases)
 {
     /// <summary>For each thing that can be held.</summary>
     private const int RowsMax = 5;
 
     /// <summary>Null: there are no nodes.</summary>
-    public static TopHeld? Of(NodeHoldings[] nodes)
+    public static TopHeld? Of(NodeHoldings[] nodes, DataSizes? data)
     {
         if (nodes.Length == 0) return null;
         TopUse total = new(nodes.Sum(node => node.Connections), nodes.Sum(node => node.ConnectionsMax), nodes.Sum(node => node.Watches), nodes.Sum(node => node.WatchesMax));
+        IEnumerable<TopOwner> parts = nodes.SelectMany(node => node.Owners)
+            .Select(owner => new TopOwner(owner.User, owner.Address, owner.Addresses, owner.Connections, owner.Watches, Leases: 0))
+            .Concat((data?.LeasesByOwner ?? []).Select(owner => new TopOwner(owner.Key is "" ? null : owner.Key, Address: null, Addresses: null, Connections: 0, Watches: 0, owner.Value)));
         TopOwner[] owners =
         [
-            .. nodes.SelectMany(node => node.Owners).GroupBy(owner => (owner.User, owner.Address), (name, alike) => new TopOwner(
+            .. parts.GroupBy(owner => (owner.User, owner.Address), (name, alike) => new TopOwner(
                 name.User, name.Address, CallerLoad.AddressesOf(name.User, alike.SelectMany(owner => owner.Addresses ?? [])),
-                alike.Sum(owner => owner.Connections), alike.Sum(owner => owner.Watches))),
+                alike.Sum(owner => owner.Connections), alike.Sum(owner => owner.Watches), alike.Sum(owner => owner.Leases))),
         ];
-        Func<TopOwner, double>[] shares = [owner => (double)owner.Connections / Math.Max(1, total.ConnectionsMax), owner => (double)owner.Watches / Math.Max(1, total.WatchesMax)];
+        Func<TopOwner, double>[] shares =
+        [
+            owner => (double)owner.Connections / Math.Max(1, total.ConnectionsMax), owner => (double)owner.Watches / Math.Max(1, total.WatchesMax),
+            owner => (double)owner.Leases / StoreLimits.LeasesMax,
+        ];
         IEnumerable<TopOwner> largest = shares.SelectMany(share => owners.Where(owner => share(owner) > 0).OrderByDescending(share).Take(RowsMax));
-        return new(total, [.. largest.Distinct().OrderByDescending(owner => shares.Max(share => share(owner)))]);
+        return new(total, [.. largest.Distinct().OrderByDescending(owner => shares.Max(share => share(owner)))], data?.Leases ?? 0);
     }
 }
 
@@ -33,5 +42,5 @@ internal sealed record TopUse(int Connections, int ConnectionsMax, int Watches, 
     public static TopUse? Of(NodeHoldings? node) => node is null ? null : new(node.Connections, node.ConnectionsMax, node.Watches, node.WatchesMax);
 }
 
-/// <summary>A user with its addresses, or an address where there is no login.</summary>
-internal sealed record TopOwner(string? User, string? Address, string[]? Addresses, int Connections, int Watches);
+/// <summary>A user with its addresses, or an address where there is no login. The row with neither has the leases that no user has granted.</summary>
+internal sealed record TopOwner(string? User, string? Address, string[]? Addresses, int Connections, int Watches, int Leases);

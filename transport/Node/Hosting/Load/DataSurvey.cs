@@ -10,7 +10,9 @@ namespace DEngine.Load;
 /// <param name="Bytes">Of the whole store, exactly.</param>
 /// <param name="IsEstimate">The prefixes' figures come from a sample of the keys.</param>
 /// <param name="Prefixes">Those that hold most bytes, the largest first.</param>
-internal sealed record DataSizes(long Keys, long Bytes, bool IsEstimate, IReadOnlyList<PrefixTally> Prefixes);
+/// <param name="Leases">That have been granted.</param>
+/// <param name="LeasesByOwner">Of the users that have most. The empty name has those without an owner.</param>
+internal sealed record DataSizes(long Keys, long Bytes, bool IsEstimate, IReadOnlyList<PrefixTally> Prefixes, int Leases = 0, Dictionary<string, int>? LeasesByOwner = null);
 
 /// <summary>
 /// Finds the prefixes that hold most data. It walks a view of the index on a thread of the pool, so it neither holds up the loop nor reads a value. Its cost is
@@ -18,7 +20,7 @@ internal sealed record DataSizes(long Keys, long Bytes, bool IsEstimate, IReadOn
 /// </summary>
 internal sealed class DataSurvey(IStore store)
 {
-    private const int KeysWalkedMax = 250_000, PrefixesMax = 10, KeysBetweenPrunings = 4096;
+    private const int KeysWalkedMax = 250_000, PrefixesMax = 10, OwnersMax = 50, KeysBetweenPrunings = 4096;
 
     /// <summary>A survey is repeated after so many times its duration, within the limits below.</summary>
     private const int RestPerWork = 50;
@@ -50,7 +52,9 @@ internal sealed class DataSurvey(IStore store)
             if (++seen % KeysBetweenPrunings == 0) tree.Prune(tally => tally.Bytes >= bytesKept, Encoding.Latin1.GetString(row.KeyBytes));
         }
 
-        return new(root.Count, root.LiveBytes, isEstimate, [.. tree.Heaviest(static tally => tally.Bytes, PrefixesMax).OrderByDescending(static row => row.Tally.Bytes)]);
+        return new(
+            root.Count, root.LiveBytes, isEstimate, [.. tree.Heaviest(static tally => tally.Bytes, PrefixesMax).OrderByDescending(static row => row.Tally.Bytes)],
+            root.LeasesByOwner.Values.Sum(), root.LeasesByOwner.OrderByDescending(static owner => owner.Value).Take(OwnersMax).ToDictionary());
     }
 
     /// <exception cref="NotReadyException">The store has been closed.</exception>

@@ -9,7 +9,7 @@ namespace DEngine.Server.CommandLine.Cluster;
 internal static class TopText
 {
     private const int BarWidth = 10, ErrorKindsMax = 3;
-    private const double RestShareMin = 0.1, FullShare = 0.9;
+    private const double RestShareMin = 0.1, CrowdedShare = 0.9;
 
     /// <param name="top">A node's answer.</param>
     /// <param name="screen">What the text has to fit into; null: it has every row.</param>
@@ -28,8 +28,8 @@ internal static class TopText
         if (top.Held is { Owners.Length: > 0 } held)
         {
             text.Add(
-                ["", $"{"connections",13}{"watches",10}  owner"],
-                held.Owners.Select(row => $"{Count(row.Connections),13}{Count(row.Watches),10}  {NameOf(row.User, row.Address, row.Addresses)}"));
+                ["", $"{"connections",13}{"watches",10}{"leases",10}  owner"],
+                held.Owners.Select(row => $"{Count(row.Connections),13}{Count(row.Watches),10}{Count(row.Leases),10}  {NameOf(row.User, row.Address, row.Addresses)}"));
         }
 
         if (top.Data is { } data)
@@ -57,15 +57,17 @@ internal static class TopText
 
     private static IEnumerable<string> Headlines(TopAnswer top)
     {
-        yield return $"{Rate(top.Total.Requests)} requests/s, {Size(top.Total.Bytes)}/s and {Rate(top.Total.Errors)} errors/s over the last {top.Seconds} s{(top.IsEstimate ? ", estimated" : "")}";
+        yield return $"{Rate(top.Total.Requests)} requests/s, {Size(top.Total.Bytes)}/s and {Rate(top.Total.Errors)} errors/s over the last {top.Seconds} s"
+            + (top.IsEstimate ? ", estimated" : "");
         yield return string.Join("   ", top.Nodes.Select(node => $"node {node.Id}: {(node.PerSecond is { } load ? $"{Rate(load.Requests)}/s" : "?")}"));
-        if (top.Held?.Total is { } total) yield return $"{total.Connections:N0} of {total.ConnectionsMax:N0} connections, {total.Watches:N0} of {total.WatchesMax:N0} watches";
-        if (top.Total.ErrorKinds is { } kinds) yield return $"errors/s: {string.Join(", ", kinds.Take(ErrorKindsMax).Select(kind => $"{Rate(kind.Errors)} {Shown(kind.Kind)}{SourceOf(kind)}"))}";
+        if (top.Held is { } held) yield return $"{UseOf(held.Total)}, {held.Leases:N0} {(held.Leases == 1 ? "lease" : "leases")}";
+        if (top.Total.ErrorKinds is { } kinds)
+            yield return $"errors/s: {string.Join(", ", kinds.Take(ErrorKindsMax).Select(kind => $"{Rate(kind.Errors)} {Shown(kind.Kind)}{SourceOf(kind)}"))}";
         foreach (TopNode node in top.Nodes)
         {
             if (node.Problem is not null) yield return $"NOT COUNTED: node {node.Id} at {Shown(node.Address)} {node.Problem}";
-            if (node.Held is { } held && (held.Connections >= FullShare * held.ConnectionsMax || held.Watches >= FullShare * held.WatchesMax))
-                yield return $"CROWDED: node {node.Id} has {held.Connections:N0} of {held.ConnectionsMax:N0} connections, {held.Watches:N0} of {held.WatchesMax:N0} watches";
+            if (node.Held is { } use && (use.Connections >= CrowdedShare * use.ConnectionsMax || use.Watches >= CrowdedShare * use.WatchesMax))
+                yield return $"CROWDED: node {node.Id} has {UseOf(use)}";
         }
 
         string SourceOf(TopError all) => top.Callers.FirstOrDefault(row => row.PerSecond.ErrorKinds?.Any(own => own.Kind == all.Kind && own.Errors > all.Errors / 2) == true) is { } most
@@ -73,8 +75,10 @@ internal static class TopText
             : "";
     }
 
+    private static string UseOf(TopUse use) => $"{use.Connections:N0} of {use.ConnectionsMax:N0} connections, {use.Watches:N0} of {use.WatchesMax:N0} watches";
+
     private static string NameOf(string? user, string? address, string[]? addresses) =>
-        user is null ? Shown(address ?? "") : $"user {Shown(user)}{(addresses is [_, ..] ? $" at {Shown(string.Join(", ", addresses))}" : "")}";
+        user is null ? Shown(address ?? "no owner") : $"user {Shown(user)}{(addresses is [_, ..] ? $" at {Shown(string.Join(", ", addresses))}" : "")}";
 
     /// <summary>A method of etcd's API is known without its service.</summary>
     private static string MethodOf(TopRates load) => Shown(load.Mostly is ['/', ..] route ? route : load.Mostly?.Split('/')[^1] ?? "");

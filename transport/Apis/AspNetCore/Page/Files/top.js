@@ -1,4 +1,4 @@
-// Who and what loads the cluster, who holds its connections and watches, and which prefixes hold most data.
+// Who and what loads the cluster, who holds its connections, watches and leases, and which prefixes hold most data.
 
 import { link } from './api.js';
 import { asText, ofText } from './bytes.js';
@@ -19,7 +19,7 @@ function keysOf({ prefix, key, encoding }) {
 }
 
 const callerOf = ({ user, address, addresses = [] }) => user === undefined
-  ? asText(ofText(address))
+  ? address === undefined ? el('span.muted', 'no owner') : asText(ofText(address))
   : [el('span.muted', 'user '), asText(ofText(user)), addresses.length > 0 && el('span.muted', ` at ${addresses.join(', ')}`)];
 
 const kindsOf = ({ error_kinds: kinds = [] }) => kinds.slice(0, 3).map(({ kind }) => el('p.muted', kind));
@@ -42,10 +42,14 @@ const heading = (title, note) => el('div.heading', el('h2', title), el('p', note
 
 const figure = (name, value) => el('div', el('dt', name), el('dd', value));
 
-const heldTable = ({ total, owners }) => [
-  heading('Who holds what', `${whole(total.connections)} of ${whole(total.connections_max)} connections, ${whole(total.watches)} of ${whole(total.watches_max)} watches`),
-  el('div.card', table(['Owner', 'Connections', 'Watches'], owners.map(row => [
-    callerOf(row), share(whole(row.connections), row.connections, total.connections_max), share(whole(row.watches), row.watches, total.watches_max, '.teal')]))),
+const heldTable = ({ total, owners, leases }) => [
+  heading('Who holds what', `${whole(total.connections)} of ${whole(total.connections_max)} connections, ${whole(total.watches)} of ${whole(total.watches_max)} watches, ${count(leases, 'lease')}`),
+  el('div.card', table(['Owner', 'Connections', 'Watches', 'Leases'], owners.map(row => [
+    callerOf(row),
+    share(whole(row.connections), row.connections, total.connections_max),
+    share(whole(row.watches), row.watches, total.watches_max, '.teal'),
+    share(whole(row.leases), row.leases, leases, '.violet'),
+  ]))),
 ];
 
 const dataTable = data => [
