@@ -12,6 +12,7 @@ using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Events;
 using DEngine.Network;
+using DEngine.Network.Limits;
 using DEngine.Network.Requests;
 using DEngine.Protocol.Messages;
 using DEngine.Runtime.EventLoop;
@@ -228,6 +229,9 @@ public sealed partial class EngineMetrics : IDisposable
     /// <summary>By the number of the member. A node that is no member now has no count, so that no alert takes it for one that is down.</summary>
     internal IEnumerable<KeyValuePair<uint, long>> DialFailures =>
         _dialFailures.Where(failures => _loop?.Counters.Members.IsMember(new Protocol.Primitives.NodeId(failures.Key)) == true);
+
+    /// <inheritdoc cref="TcpPort.ClientOwners"/>
+    internal IEnumerable<(Owner Owner, string Origin)> ClientOwners => _port?.ClientOwners ?? [];
 
     /// <summary>Whether a majority of the voters was found to lack what it has acknowledged, and no loss has been accepted since.</summary>
     internal bool IsMajorityLost => Volatile.Read(ref _isMajorityLost);

@@ -38,11 +38,12 @@ internal static class Routes
         routes.ForStore("/lease/grant", HttpMethods.Post, leases.GrantAsync);
         routes.ForStore("/lease/keepalive", HttpMethods.Post, leases.KeepAliveAsync);
         routes.ForStore("/lease/revoke", HttpMethods.Post, leases.RevokeAsync);
+        routes.ForRoot("/leases/revoke", Post(context => leases.RevokeOwnedAsync(context, node.Require().Store)));
         routes.ForStore("/role/services", HttpMethods.Get, RoleApi.ShowAsync);
         routes.ForStore("/role/services/grant", HttpMethods.Post, roles.GrantAsync);
         routes.ForStore("/role/services/revoke", HttpMethods.Post, roles.RevokeAsync);
         routes.ForUsers("/cluster", Check(cluster.ClusterAsync, IsCrowded));
-        routes.ForRoot(TopApi.Path, Get(new TopApi(node).TopAsync), isJudgedAgain: false);
+        routes.ForRoot(TopApi.Path, Check(new TopApi(node).TopAsync, IsCrowded), isJudgedAgain: false);
         routes.ForRoot("/defrag", Post(keys.DefragmentAsync), isJudgedAgain: false);
         routes.ForRoot("/transfer", Order(cluster.TransferAsync));
         routes.ForRoot("/snapshot", Get(snapshots.SnapshotAsync), isJudgedAgain: false);
