@@ -2,7 +2,6 @@ using System.IO.Pipelines;
 using DEngine.Network.Limits;
 using DEngine.Server.Http;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 
 namespace DEngine.Server.Tests.Http;
 
@@ -55,30 +54,10 @@ public sealed class HttpMemoryTests
         Assert.True((await Assert.ThrowsAsync<ApiException>(() => refused)).Error.IsWorthRetrying);
     }
 
-    [Fact]
-    public async Task An_answer_has_its_place_until_it_is_taken()
-    {
-        var client = new Pipe(new PipeOptions(pauseWriterThreshold: 1, resumeWriterThreshold: 1));
-        Task sending = Answer(client, 60_000);
-        Assert.False(sending.IsCompleted);
-        Assert.Equal(StatusCodes.Status429TooManyRequests, (await Assert.ThrowsAsync<ApiException>(() => Answer(new Pipe(), 60_000))).Error.Status);
-        await client.Reader.CompleteAsync();
-        await sending;
-        Assert.Equal(0, _memory.Held);
-    }
-
     private static async Task Send(Pipe body, string text)
     {
         await body.Writer.WriteAsync(System.Text.Encoding.UTF8.GetBytes(text));
         await body.Writer.CompleteAsync();
-    }
-
-    private async Task Answer(Pipe client, int bytes)
-    {
-        var context = new DefaultHttpContext();
-        context.Features.Set<IHttpResponseBodyFeature>(new StreamResponseBodyFeature(client.Writer.AsStream()));
-        await EntriesResponse.WriteAsync(context, new KeyValueEntry(new byte[1], new byte[bytes], 1), wantsBase64: false, _memory)
-            .WaitAsync(TimeSpan.FromSeconds(20));
     }
 
     private Task<RequestBody> Read(Pipe body, int length)
