@@ -72,10 +72,13 @@ public sealed partial class Node
     private Refusal? RefusalByLevel(ReadOnlySpan<byte> payload)
     {
         FeatureLevel level = _raft.Membership.Level;
-        if (level >= FeatureLevel.Fourth || _storeKeeper is null || !SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)) return null;
+        if (level >= FeatureLevel.Fifth || _storeKeeper is null || !SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)) return null;
         ReadOnlySpan<byte> command = envelope.Command;
         bool needsSecond = StoreCommand.IsIn(command) || AccessCommand.IsIn(command) || CallerMark.IsIn(command);
         _ = CallerMark.Take(ref command);
+        if (StoreCommand.IsTransaction(command) && level >= FeatureLevel.Second && TxnRules.NeedsFifthLevel(Store!.Parser.Read(command)))
+            return Refusal.NeedsLevel($"Transactions of more than {StoreLimits.OperationsMax} operations", FeatureLevel.Fifth);
+        if (level >= FeatureLevel.Fourth) return null;
         return AccessCommand.IsOfService(command) ? Refusal.ServicePermissionsNeedUpgrade : needsSecond && level < FeatureLevel.Second ? Refusal.StoreNeedsUpgrade : null;
     }
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using DEngine.Core.Log;
 using DEngine.Core.Memory;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Primitives;
 
@@ -91,6 +92,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
 
         bool isSimple = KeyValueCommand.TryRead(command, out KeyValueCommand simple);
         StoreCommand? read = isSimple || !_header.HasHistory ? null : Parser.Read(command);
+        if (context.Level < FeatureLevel.Fifth && TxnRules.NeedsFifthLevel(read)) read = null;
         if (!isSimple && read is null)
         {
             // It changes nothing, so it does not move the clock either.

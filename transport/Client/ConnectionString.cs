@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 
 namespace DEngine;
@@ -27,6 +28,8 @@ internal sealed class ConnectionString
         new(nameof(DEngineClientOptions.RequestsMax), "a number from 1", (o, text) => ToNumber(text) is > 0 and int count ? o with { RequestsMax = count } : null),
         new(nameof(DEngineClientOptions.KeyBytesMax), "a number from 1", (o, text) => ToNumber(text) is > 0 and int bytes ? o with { KeyBytesMax = bytes } : null),
         new(nameof(DEngineClientOptions.ValueBytesMax), "a number from 0", (o, text) => ToNumber(text) is { } bytes ? o with { ValueBytesMax = bytes } : null),
+        new(nameof(DEngineClientOptions.TxnOperationsMax), "a number from 128 to 4096", (o, text) =>
+            ToNumber(text) is >= StoreLimits.OperationsMax and <= StoreLimits.OperationsCeiling and int count ? o with { TxnOperationsMax = count } : null),
         new(nameof(DEngineClientOptions.User), "a user's name", (o, text) => text.Length > 0 ? o with { User = text } : null),
         new(nameof(DEngineClientOptions.Password), "any text", (o, text) => o with { Password = text }),
         new("EscapedPassword", "text as in a URL", (o, text) => o with { Password = Uri.UnescapeDataString(text) }),

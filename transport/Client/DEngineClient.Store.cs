@@ -97,7 +97,7 @@ public sealed partial class DEngineClient : IStoreClient, IStoreChannel
 
     IAsyncEnumerable<WatchBatch> IStoreChannel.WatchAsync(WatchRequest request, CancellationToken cancellationToken) => FollowAsync(request, cancellationToken);
 
-    private static InvalidRequestException BeyondLimits() => new("The key or its value is beyond the limits of the node (raft.limits).", ErrorCodes.TooLarge);
+    private static InvalidRequestException BeyondLimits() => new("A key, a value or the length of the transaction is beyond the limits of the node (raft.limits).", ErrorCodes.TooLarge);
 
     /// <content>Answers to reads, from wire version 3 on.</content>
     private sealed partial class Wire

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using DEngine.Connection;
 using DEngine.Platform;
 using DEngine.Protocol.Client;
+using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire.Frames;
@@ -46,12 +47,14 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
         ArgumentOutOfRangeException.ThrowIfLessThan(options.RequestsMax, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(options.KeyBytesMax, 1);
         ArgumentOutOfRangeException.ThrowIfNegative(options.ValueBytesMax);
+        ArgumentOutOfRangeException.ThrowIfLessThan(options.TxnOperationsMax, StoreLimits.OperationsMax);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(options.TxnOperationsMax, StoreLimits.OperationsCeiling);
         CheckLogin(options);
         _options = options with { RequestTimeout = Timeouts.Finite(options.RequestTimeout) };
         _endpoints = new EndpointList<MemberEndpoint>(
             [.. options.Endpoints.Select(given => new MemberEndpoint(default, Parse(given).ToString()))], static (one, other) => one.Address == other.Address);
         if (_endpoints.Count == 0) throw new ArgumentException("At least one endpoint is needed.", nameof(options));
-        _requests = new KeyValueRequests(options.KeyBytesMax, options.ValueBytesMax);
+        _requests = new KeyValueRequests(options.KeyBytesMax, options.ValueBytesMax, options.TxnOperationsMax);
         _calls = new StoreCalls(this, _requests.Rules);
 
         // As long as any node sends: what a cluster holds can be read, whatever this client may write.

@@ -37,6 +37,9 @@ public sealed record DEngineClientOptions
     /// <summary>Longest value to send, in bytes; the cluster has a limit of its own. Default 1.5 MiB.</summary>
     public int ValueBytesMax { get; init; } = KeyValueLimits.DefaultValueBytesMax;
 
+    /// <summary>Most operations in a branch of a transaction to send, 128 to 4096; the cluster's limit is <c>raft.limits.max_txn_ops</c>. Default 128.</summary>
+    public int TxnOperationsMax { get; init; } = StoreLimits.OperationsMax;
+
     /// <summary>Most requests that wait, 1 and up; more are refused as overloaded. Default 10000.</summary>
     public int RequestsMax { get; init; } = 10_000;
 

@@ -4,7 +4,7 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine;
 
 /// <summary>Makes commands and measures keys and values, before anything is sent.</summary>
-internal sealed class KeyValueRequests(int keyBytesMax, int valueBytesMax)
+internal sealed class KeyValueRequests(int keyBytesMax, int valueBytesMax, int operationsMax = StoreLimits.OperationsMax)
 {
     /// <summary>Most entries of one scan.</summary>
     public const int ScanEntriesMax = StoreLimits.PageEntriesMax;
@@ -12,7 +12,7 @@ internal sealed class KeyValueRequests(int keyBytesMax, int valueBytesMax)
     /// <summary>Most bytes of keys and values of one scan, beyond its first entry.</summary>
     public const int ScanBytesMax = StoreLimits.PageBytesMax;
 
-    public TxnRules Rules { get; } = new(keyBytesMax, valueBytesMax);
+    public TxnRules Rules { get; } = new(keyBytesMax, valueBytesMax, operationsMax);
 
     public CommandBuffer Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {

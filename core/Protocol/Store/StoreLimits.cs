@@ -4,10 +4,19 @@ namespace DEngine.Protocol.KeyValue;
 internal static class StoreLimits
 {
     /// <summary>Conditions of a transaction, and operations of each branch. A nested transaction gets what its parent's longest list leaves, as in etcd.</summary>
+    /// <remarks>It is the default of a setting, and the limit of the log below feature level 0.5.</remarks>
     public const int OperationsMax = 128;
 
+    /// <summary>The highest value of that setting, and the limit of the log from feature level 0.5 on.</summary>
+    public const int OperationsCeiling = 4096;
+
     /// <summary>Conditions and operations of a transaction with all that is nested in it. This bounds the reply that a session remembers.</summary>
-    public const int PartsMax = 512;
+    /// <remarks>It grows with the setting of <see cref="OperationsMax"/>.</remarks>
+    public const int PartsMax = PartsPerOperation * OperationsMax;
+
+    public const int PartsCeiling = PartsPerOperation * OperationsCeiling;
+
+    public const int PartsPerOperation = 4;
 
     public const int DepthMax = 16;
 

@@ -94,7 +94,7 @@ internal readonly struct Row
 
     /// <summary>Whether the bytes of a summary were a row. If not, no other member has a meaning.</summary>
     public bool IsValid => _end <= _bytes.Length && ValueLength < int.MaxValue
-        && ModifyRevision >= 1 && Version >= 0 && CreateRevision >= 0 && CreateRevision <= ModifyRevision && Step <= StoreLimits.PartsMax;
+        && ModifyRevision >= 1 && Version >= 0 && CreateRevision >= 0 && CreateRevision <= ModifyRevision && Step <= StoreLimits.PartsCeiling;
 
     /// <summary>The digest of the version with its value, without a look at a long value.</summary>
     public ulong Digest => HasLongValue ? BinaryPrimitives.ReadUInt64LittleEndian(Tail.Span) : Facts.Digest(KeyBytes, Tail.Span);

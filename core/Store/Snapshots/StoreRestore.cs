@@ -65,7 +65,7 @@ internal class StoreRestore(StoreEngine engine) : IStateRestore
     {
         ReadOnlySpan<byte> key = fields.Bytes().Span;
         long revision = fields.Number(kind == StoreItem.Base ? 1 : _lastChange, engine.Header.Revision);
-        int step = kind == StoreItem.Base ? 0 : (int)fields.Number(0, StoreLimits.PartsMax);
+        int step = kind == StoreItem.Base ? 0 : (int)fields.Number(0, StoreLimits.PartsCeiling);
         if (kind != StoreItem.Base) _lastChange = revision;
         if (kind == StoreItem.Delete)
         {

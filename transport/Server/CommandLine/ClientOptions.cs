@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using DEngine.Configuration;
 using DEngine.Connection;
 using DEngine.Server.CommandLine.Access;
 using DEngine.Server.CommandLine.Certificates;
@@ -98,7 +99,7 @@ internal sealed class ClientOptions(Terminal terminal, bool oneNode, bool isLeng
         };
         try
         {
-            return new DEngineClient(hasLimits ? options : options with { KeyBytesMax = int.MaxValue, ValueBytesMax = int.MaxValue });
+            return new DEngineClient(hasLimits ? options : options with { KeyBytesMax = int.MaxValue, ValueBytesMax = int.MaxValue, TxnOperationsMax = LimitsOptions.TxnOpsCeiling });
         }
         catch (ArgumentException e) when (login is not null)
         {

@@ -62,7 +62,7 @@ internal sealed record StoreReply(StoreStatus Status, bool Succeeded, long Index
         fields.Require(fields.Byte() == Mark);
         return new StoreReply(
             (StoreStatus)fields.Byte((byte)StoreStatus.UpgradeRequired), fields.Flags(1)[0], fields.Number(min: 0), fields.Number(min: 0),
-            fields.List(StoreLimits.PartsMax, static fields => fields.Number()));
+            fields.List(StoreLimits.PartsCeiling, static fields => fields.Number()));
     }
 
     public void Write(FieldWriter fields)

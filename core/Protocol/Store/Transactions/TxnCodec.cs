@@ -22,7 +22,7 @@ internal static class TxnCodec
     /// <summary>Reads the layout only; <see cref="TxnRules"/> judges the content.</summary>
     public static Txn Read(FieldReader fields)
     {
-        int partsLeft = StoreLimits.PartsMax;
+        int partsLeft = StoreLimits.PartsCeiling;
         return Read(fields, depth: 1, ref partsLeft);
     }
 

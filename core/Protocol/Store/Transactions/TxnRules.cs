@@ -23,10 +23,18 @@ internal enum MistakeKind
 /// <summary>Judges transactions and ranges: for the caller before it sends one, and again when one is applied.</summary>
 /// <param name="keyBytesMax">Configured; see <see cref="OfLog"/>.</param>
 /// <param name="valueBytesMax">The same.</param>
-internal sealed class TxnRules(int keyBytesMax, int valueBytesMax)
+/// <param name="operationsMax">The same; see <see cref="StoreLimits.OperationsMax"/>.</param>
+internal sealed class TxnRules(int keyBytesMax, int valueBytesMax, int operationsMax = StoreLimits.OperationsMax)
 {
     /// <summary>Sizes may differ between nodes, so they must not decide what a committed entry does.</summary>
-    public static TxnRules OfLog { get; } = new(int.MaxValue, int.MaxValue);
+    public static TxnRules OfLog { get; } = new(int.MaxValue, int.MaxValue, StoreLimits.OperationsCeiling);
+
+    private static TxnRules BelowFifthLevel { get; } = new(int.MaxValue, int.MaxValue);
+
+    public int OperationsMax => operationsMax;
+
+    /// <summary>See <see cref="StoreLimits.PartsMax"/>.</summary>
+    public int PartsMax => StoreLimits.PartsPerOperation * operationsMax;
 
     /// <summary>Bytes of an encoded transaction. The largest compare-and-swap has as many, so frames have room for it.</summary>
     public long TransactionBytesMax { get; } = Math.Max(StoreLimits.TransactionBytesLeast, keyBytesMax + (2L * valueBytesMax));
@@ -45,10 +53,17 @@ internal sealed class TxnRules(int keyBytesMax, int valueBytesMax)
         _ => null,
     };
 
+    /// <summary>Whether a command that <see cref="OfLog"/> lets pass is a transaction that is too long for releases before 0.5.</summary>
+    public static bool NeedsFifthLevel(StoreCommand? command)
+    {
+        int parts = 0;
+        return command is StoreCommand.Transact transact && BelowFifthLevel.ShapeMistakeOf(transact.Transaction, StoreLimits.OperationsMax, depth: 1, ref parts) is not null;
+    }
+
     public RequestMistake? MistakeOf(Txn transaction)
     {
         int parts = 0;
-        return ShapeMistakeOf(transaction, StoreLimits.OperationsMax, depth: 1, ref parts) ?? (!WriteConflicts.AreIn(transaction) ? null
+        return ShapeMistakeOf(transaction, operationsMax, depth: 1, ref parts) ?? (!WriteConflicts.AreIn(transaction) ? null
             : new(MistakeKind.DuplicateKey, "One branch of the transaction puts a key twice, or puts and deletes it. A key changes once in a revision."));
     }
 
@@ -66,16 +81,16 @@ internal sealed class TxnRules(int keyBytesMax, int valueBytesMax)
     public RequestMistake? MistakeOfValue(int bytes) => bytes <= valueBytesMax ? null
         : new(MistakeKind.TooLarge, $"The value has {bytes} bytes; at most {valueBytesMax} are allowed (raft.limits.max_value_bytes).");
 
-    private RequestMistake? ShapeMistakeOf(Txn transaction, int operationsMax, int depth, ref int parts)
+    private RequestMistake? ShapeMistakeOf(Txn transaction, int operationsLeft, int depth, ref int parts)
     {
         int longest = Math.Max(transaction.Conditions.Length, Math.Max(transaction.Success.Length, transaction.Failure.Length));
         parts += transaction.Conditions.Length + transaction.Success.Length + transaction.Failure.Length;
         if (depth > StoreLimits.DepthMax) return new(MistakeKind.TooManyOperations, $"Transactions may be nested {StoreLimits.DepthMax} deep.");
-        if (longest > operationsMax || parts > StoreLimits.PartsMax)
+        if (longest > operationsLeft || parts > PartsMax)
         {
             return new(MistakeKind.TooManyOperations,
-                $"The transaction is too long. It may have {StoreLimits.OperationsMax} conditions and as many operations in each branch; a nested one gets what its "
-                + $"parent leaves of that, and all together may have {StoreLimits.PartsMax}.");
+                $"The transaction is too long. It may have {operationsMax} conditions and as many operations in each branch; a nested one gets what its "
+                + $"parent leaves of that, and all together may have {PartsMax} (raft.limits.max_txn_ops).");
         }
 
         foreach (TxnCondition condition in transaction.Conditions)
@@ -83,8 +98,8 @@ internal sealed class TxnRules(int keyBytesMax, int valueBytesMax)
             if ((MistakeOf(condition.Keys) ?? MistakeOfValue(condition.Value.Length)) is { } mistake) return mistake;
         }
 
-        return ShapeMistakeOf(transaction.Success, operationsMax - longest, depth, ref parts)
-            ?? ShapeMistakeOf(transaction.Failure, operationsMax - longest, depth, ref parts);
+        return ShapeMistakeOf(transaction.Success, operationsLeft - longest, depth, ref parts)
+            ?? ShapeMistakeOf(transaction.Failure, operationsLeft - longest, depth, ref parts);
     }
 
     private RequestMistake? ShapeMistakeOf(TxnOperation[] branch, int nestedOperationsMax, int depth, ref int parts)

@@ -53,7 +53,7 @@ internal static class StoreCodec
         var fields = new FieldReader(bytes);
         StoreQuery query = fields.Byte(max: TimeOfKind) switch
         {
-            RangesKind => new StoreQuery.Ranges(fields.List(StoreLimits.PartsMax, ReadRange)),
+            RangesKind => new StoreQuery.Ranges(fields.List(StoreLimits.PartsCeiling, ReadRange)),
             EvaluateKind => new StoreQuery.Evaluate(TxnCodec.Read(fields)),
             LeaseKind => new StoreQuery.Lease(fields.Number(), fields.Flags(1)[0] ? fields.Bytes() : default(ReadOnlyMemory<byte>?)),
             LeasesKind => new StoreQuery.Leases(fields.Number()),
@@ -88,7 +88,7 @@ internal static class StoreCodec
             Reply = flags[1] ? StoreReply.Read(fields) : null,
             Access = flags[2] ? AccessView.Read(fields) : null,
             Time = flags[3] ? ReadTime(fields) : null,
-            Pages = fields.List(StoreLimits.PartsMax, ReadPage),
+            Pages = fields.List(StoreLimits.PartsCeiling, ReadPage),
             Leases = fields.List(StoreLimits.PageEntriesMax, ReadLease),
         };
         return fields.IsComplete ? answer : null;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 
-namespace DEngine.Hosting.Tests.Machines.Services;
+namespace DEngine.Hosting.Tests.Services;
 
 /// <summary>The leader reads a command's JSON on the pool before it proposes the command.</summary>
 public sealed class CommandCheckTests

@@ -94,7 +94,9 @@ internal sealed record RequestLimits(int KeyBytesMax, int ValueBytesMax, ByteBud
     public long SwapBodyBytesMax => BodyBytesMax + (2L * ValueBytesMax);
 
     /// <summary>The same for the longest transaction, which is at least as long as a swap.</summary>
-    public long TxnBodyBytesMax { get; } = (2 * new TxnRules(KeyBytesMax, ValueBytesMax).TransactionBytesMax) + (StoreLimits.PartsMax * 256L);
+    public long TxnBodyBytesMax => (2 * Transactions.TransactionBytesMax) + (Transactions.PartsMax * 256L);
+
+    public TxnRules Transactions { get; init; } = new(KeyBytesMax, ValueBytesMax);
 
     /// <summary>For entries and events that are sent from the store.</summary>
     public AnswerRoom Room { get; init; } = new(16 << 20);
@@ -110,6 +112,7 @@ internal sealed record RequestLimits(int KeyBytesMax, int ValueBytesMax, ByteBud
     public static RequestLimits Of(DEngineOptions options) =>
         new(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, new ByteBudget(2 * MemoryPlan.PendingWriteBytesOf(options)))
         {
+            Transactions = new TxnRules(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, options.Limits.MaxTxnOps),
             Room = new AnswerRoom(6 * MemoryPlan.PendingWriteBytesOf(options)),
             GatheredMemory = new ByteBudget(2 * MemoryPlan.PendingWriteBytesOf(options)),
             GatheredBytesMax = AnswerLimit.BytesOf(options),

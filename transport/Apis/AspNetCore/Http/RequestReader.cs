@@ -49,7 +49,7 @@ internal static class RequestReader
 
     /// <exception cref="ApiException">The body is no transaction; nothing was done.</exception>
     public static ValueTask<TxnRequest> ReadTxnAsync(HttpContext context, RequestLimits limits) =>
-        ReadAsync(context, limits, limits.TxnBodyBytesMax, 0, static (json, _, _) => TxnReader.Parse(json));
+        ReadAsync(context, limits, limits.TxnBodyBytesMax, 0, static (json, limits, _) => TxnReader.Parse(json, limits.Transactions.OperationsMax));
 
     /// <summary>Waits for the whole body, within the limits of memory, and parses it.</summary>
     public static async ValueTask<TBody> ReadAsync<TState, TBody>(

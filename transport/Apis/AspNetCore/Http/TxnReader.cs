@@ -18,7 +18,7 @@ internal static class TxnReader
     private const int JsonDepthMax = 3 * (StoreLimits.DepthMax + 1);
 
     /// <summary>No condition or operation has 64 tokens, even with every option.</summary>
-    private const int TokensMax = 64 * StoreLimits.PartsMax;
+    private const int TokensPerPart = 64;
 
     private static readonly string[] TxnNames = ["compare", "success", "failure"];
     private static readonly string[] KeyNames = ["key", "prefix", "start", "end"];
@@ -30,14 +30,14 @@ internal static class TxnReader
 
     /// <summary>The result keeps nothing of the buffer.</summary>
     /// <exception cref="ApiException">It is no transaction.</exception>
-    public static TxnRequest Parse(ReadOnlySequence<byte> json)
+    public static TxnRequest Parse(ReadOnlySequence<byte> json, int operationsMax = StoreLimits.OperationsMax)
     {
         json = RequestReader.WithoutMark(json);
         if (json.IsEmpty)
             throw Invalid($"the body is empty; expected {Expected}");
         try
         {
-            Measure(json);
+            Measure(json, operationsMax);
             using JsonDocument document = JsonDocument.Parse(json);
             JsonFields body = new(document.RootElement, path: "", outer: null, TxnNames);
             return new TxnRequest(TxnOf(body), body.HasBase64Values);
@@ -49,15 +49,15 @@ internal static class TxnReader
     }
 
     /// <summary>Bounds the recursion, and the memory of the document, which has 12 bytes for each token.</summary>
-    private static void Measure(ReadOnlySequence<byte> json)
+    private static void Measure(ReadOnlySequence<byte> json, int operationsMax)
     {
         Utf8JsonReader reader = new(json);
         for (int tokens = 1; reader.Read(); tokens++)
         {
             if (reader.CurrentDepth > JsonDepthMax)
                 throw Invalid($"the body is nested too deeply; transactions may be nested {StoreLimits.DepthMax} deep");
-            if (tokens > TokensMax)
-                throw Invalid($"the transaction is too long; compare, success and failure may have {StoreLimits.OperationsMax} entries each");
+            if (tokens > TokensPerPart * StoreLimits.PartsPerOperation * operationsMax)
+                throw Invalid($"the transaction is too long; compare, success and failure may have {operationsMax} entries each (raft.limits.max_txn_ops)");
         }
     }
 

@@ -124,10 +124,10 @@ internal sealed class JsonGateway
         private async ValueTask<TRequest> ReadAsync<TRequest>(HttpContext context, IMethod method)
         {
             await AccessBinder.DemandLoginAsync(node, method, context).ConfigureAwait(false);
-            TRequest read = await RequestReader.ReadAsync(context, node.Limits, node.Limits.TxnBodyBytesMax, 0, static (json, _, _) =>
+            TRequest read = await RequestReader.ReadAsync(context, node.Limits, node.Limits.TxnBodyBytesMax, 0, static (json, limits, _) =>
             {
                 TRequest request = Activator.CreateInstance<TRequest>();
-                ProtoJsonReader.TryRead(ref json, isLast: true, (IMessage)request!);
+                ProtoJsonReader.TryRead(ref json, isLast: true, (IMessage)request!, limits.Transactions.PartsMax);
                 return request;
             }).ConfigureAwait(false);
             RequestNotes.Of(context)?.Key = EtcdCounting.KeyOf(read);

@@ -21,15 +21,16 @@ internal static class ProtoJsonReader
     private const int DepthMax = 128;
 
     /// <summary>No condition or operation has 64 tokens, even with every field.</summary>
-    private const int TokensMax = 64 * StoreLimits.PartsMax;
+    private const int TokensPerPart = 64;
 
     /// <summary>Reads the next value of a body into an empty message.</summary>
     /// <param name="bytes">What has come; afterwards what follows the value.</param>
     /// <param name="isLast">The body ends with these bytes.</param>
     /// <param name="message">Untouched unless there is a value.</param>
+    /// <param name="partsMax">See <see cref="TxnRules.PartsMax"/>.</param>
     /// <returns>False: there is no whole value.</returns>
     /// <exception cref="RpcException">It is no JSON, or not such a message.</exception>
-    public static bool TryRead(ref ReadOnlySequence<byte> bytes, bool isLast, IMessage message)
+    public static bool TryRead(ref ReadOnlySequence<byte> bytes, bool isLast, IMessage message, int partsMax = StoreLimits.PartsMax)
     {
         SequenceReader<byte> start = new(bytes);
         _ = start.AdvancePastAny(" \t\r\n"u8);
@@ -38,7 +39,7 @@ internal static class ProtoJsonReader
         try
         {
             Utf8JsonReader reader = new(bytes, isLast, new JsonReaderState(new JsonReaderOptions { MaxDepth = DepthMax + 1 }));
-            RequestShape shape = new(message.Descriptor);
+            RequestShape shape = new(message.Descriptor, partsMax);
             Measure(reader, shape);
             if (!JsonDocument.TryParseValue(ref reader, out JsonDocument? document)) return false;
             using (document) _ = Fill(message, document.RootElement, ref shape);
@@ -57,7 +58,7 @@ internal static class ProtoJsonReader
         for (int tokens = 1; reader.Read(); tokens++)
         {
             if (reader.CurrentDepth >= DepthMax) throw RequestShape.TooDeep();
-            if (tokens > TokensMax) throw shape.TooLong();
+            if (tokens > TokensPerPart * shape.PartsMax) throw shape.TooLong();
             if (reader is { CurrentDepth: 0, TokenType: not (JsonTokenType.StartObject or JsonTokenType.StartArray) }) return;
         }
     }

@@ -128,7 +128,7 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
 
     private static async Task<Rpc.TxnResponse> CommitAsync(EtcdCall call, TxnRequest request, ReadConsistency? consistency, ServerCallContext context)
     {
-        Txn transaction = Requests.TxnOf(request);
+        Txn transaction = Requests.TxnOf(request, call.Store.Rules.OperationsMax);
         AnswerScope scope = call.ScopeOf(context);
         TxnResult result;
         try

@@ -2,7 +2,6 @@ using System.Collections.Frozen;
 using System.Diagnostics.CodeAnalysis;
 using DEngine.Etcd.Services;
 using DEngine.Network.Requests;
-using DEngine.Protocol.KeyValue;
 using DEngine.Server.Http;
 using Google.Protobuf;
 using Grpc.AspNetCore.Server;
@@ -33,7 +32,7 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder, IServiceMethodProvide
         parts.AddSingleton<IServiceMethodProvider<EtcdServices>>(this).AddSingleton<IGrpcServiceActivator<EtcdServices>>(this);
         parts.AddGrpc(options =>
         {
-            long transactionBytesMax = new TxnRules(node.Limits.KeyBytesMax, node.Limits.ValueBytesMax).TransactionBytesMax;
+            long transactionBytesMax = node.Limits.Transactions.TransactionBytesMax;
             (options.IgnoreUnknownServices, options.MaxReceiveMessageSize) = (true, (int)Math.Min(int.MaxValue, transactionBytesMax));
         });
         _provider = parts.BuildServiceProvider();
@@ -80,6 +79,8 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder, IServiceMethodProvide
     /// <summary>Adds methods whose exceptions become etcd's errors.</summary>
     private sealed class Binder(ServiceMethodProviderContext<EtcdServices> methods, EtcdNode node) : ServiceBinderBase
     {
+        private int PartsMax => node.Limits.Transactions.PartsMax;
+
         [UnconditionalSuppressMessage("Trimming", "IL2091", Justification = "A message's parser keeps its constructor.")]
         public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, Grpc.Core.UnaryServerMethod<TRequest, TResponse>? handler)
         {
@@ -92,7 +93,7 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder, IServiceMethodProvide
                 },
                 method.ResponseMarshaller.ContextualDeserializer);
             Method<TRequest, TResponse> served = new(method.Type, method.ServiceName, method.Name, method.RequestMarshaller, responses);
-            methods.AddUnaryMethod(ProtoReader.Guard(served), [], async (_, request, context) =>
+            methods.AddUnaryMethod(ProtoReader.Guard(served, PartsMax), [], async (_, request, context) =>
             {
                 try
                 {
@@ -113,13 +114,14 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder, IServiceMethodProvide
         public override void AddMethod<TRequest, TResponse>(
             Method<TRequest, TResponse> method, Grpc.Core.ServerStreamingServerMethod<TRequest, TResponse>? handler) =>
             methods.AddServerStreamingMethod(
-                ProtoReader.Guard(method), [], (_, request, responses, context) =>
+                ProtoReader.Guard(method, PartsMax), [], (_, request, responses, context) =>
                     StreamAsync(() => handler!(request, EtcdCounting.Counted(responses, Note(request, context)), context), context));
 
         public override void AddMethod<TRequest, TResponse>(
             Method<TRequest, TResponse> method, Grpc.Core.DuplexStreamingServerMethod<TRequest, TResponse>? handler) =>
             methods.AddDuplexStreamingMethod(
-                ProtoReader.Guard(method), [], (_, requests, responses, context) => StreamAsync(() => handler!(requests, responses, context), context));
+                ProtoReader.Guard(method, PartsMax), [], (_, requests, responses, context) =>
+                    StreamAsync(() => handler!(requests, responses, context), context));
 
         private static RequestNotes Note(object request, ServerCallContext context)
         {

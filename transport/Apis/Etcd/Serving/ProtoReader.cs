@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using DEngine.Etcd.Rpc.Rust;
+using DEngine.Protocol.KeyValue;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
@@ -11,15 +12,15 @@ namespace DEngine.Etcd.Serving;
 internal static class ProtoReader
 {
     /// <summary>The same method, whose requests are read here.</summary>
-    public static Method<TRequest, TResponse> Guard<TRequest, TResponse>(Method<TRequest, TResponse> method) => new(
+    public static Method<TRequest, TResponse> Guard<TRequest, TResponse>(Method<TRequest, TResponse> method, int partsMax) => new(
         method.Type, method.ServiceName, method.Name,
-        Marshallers.Create(method.RequestMarshaller.ContextualSerializer, static context => Read<TRequest>(context.PayloadAsReadOnlySequence())),
+        Marshallers.Create(method.RequestMarshaller.ContextualSerializer, context => Read<TRequest>(context.PayloadAsReadOnlySequence(), partsMax)),
         method.ResponseMarshaller);
 
     /// <summary>The result keeps nothing of the buffer.</summary>
     /// <exception cref="RpcException">It is malformed, or has too many parts.</exception>
     [UnconditionalSuppressMessage("Trimming", "IL2091", Justification = "A message's parser keeps its constructor.")]
-    public static TRequest Read<TRequest>(ReadOnlySequence<byte> bytes)
+    public static TRequest Read<TRequest>(ReadOnlySequence<byte> bytes, int partsMax = StoreLimits.PartsMax)
     {
         TRequest request = Activator.CreateInstance<TRequest>();
         if (request is ClientReadRequest read)
@@ -29,7 +30,7 @@ internal static class ProtoReader
         }
 
         IMessage message = (IMessage)request!;
-        RequestShape shape = new(message.Descriptor);
+        RequestShape shape = new(message.Descriptor, partsMax);
         Measure(bytes, message.Descriptor, depth: 1, ref shape);
         try
         {

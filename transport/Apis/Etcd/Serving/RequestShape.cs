@@ -9,18 +9,21 @@ namespace DEngine.Etcd.Serving;
 /// bytes alone bounds too little. Every request that the store accepts is within these limits, and <see cref="TxnRules"/> has the exact ones.
 /// </summary>
 /// <param name="request">Its type.</param>
-internal struct RequestShape(MessageDescriptor request)
+/// <param name="partsMax">See <see cref="TxnRules.PartsMax"/>.</param>
+internal struct RequestShape(MessageDescriptor request, int partsMax)
 {
     /// <summary>Of one message, without the items of its lists. The widest has 13, and a newer client may send some that are unknown here.</summary>
     private const int MessageFieldsMax = 32;
 
-    private const int FieldsMax = 16 * StoreLimits.PartsMax;
+    private const int FieldsPerPart = 16;
 
     /// <summary>Messages within each other: two for each transaction. Protobuf's parser gives up at 100.</summary>
     private const int DepthMax = 99;
 
     private long _items;
     private int _fields;
+
+    public readonly int PartsMax => partsMax;
 
     public static RpcException TooDeep() =>
         EtcdErrors.Own(StatusCode.InvalidArgument, $"the request is nested too deeply; transactions may be nested {StoreLimits.DepthMax} deep");
@@ -33,18 +36,18 @@ internal struct RequestShape(MessageDescriptor request)
     /// <summary>So many more items of a list.</summary>
     public void OnItems(long count)
     {
-        if ((_items += count) > StoreLimits.PartsMax) throw TooLong();
+        if ((_items += count) > partsMax) throw TooLong();
     }
 
     /// <summary>A field that is no item of a list, known or not.</summary>
     /// <param name="ofMessage">How many its message has had, with this one.</param>
     public void OnField(int ofMessage)
     {
-        if (ofMessage > MessageFieldsMax || ++_fields > FieldsMax)
+        if (ofMessage > MessageFieldsMax || ++_fields > FieldsPerPart * partsMax)
             throw EtcdErrors.Own(StatusCode.InvalidArgument, "the request has too many fields that are unknown or given again");
     }
 
     public readonly RpcException TooLong() => request.ClrType == typeof(Rpc.TxnRequest)
         ? EtcdErrors.TooManyOperations()
-        : EtcdErrors.Own(StatusCode.InvalidArgument, $"the request has too many parts; its lists may have {StoreLimits.PartsMax} items together");
+        : EtcdErrors.Own(StatusCode.InvalidArgument, $"the request has too many parts; its lists may have {partsMax} items together");
 }

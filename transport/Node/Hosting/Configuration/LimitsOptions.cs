@@ -7,6 +7,8 @@ namespace DEngine.Configuration;
 /// </summary>
 public sealed class LimitsOptions
 {
+    internal const int TxnOpsCeiling = StoreLimits.OperationsCeiling;
+
     private int? _maxConnections;
 
     /// <summary>Bytes of a key. Default 4096, range 1 to 65536.</summary>
@@ -14,6 +16,9 @@ public sealed class LimitsOptions
 
     /// <summary>Bytes of a value. Default 1572864, range 1 to 16777216.</summary>
     public int MaxValueBytes { get; set; } = KeyValueLimits.DefaultValueBytesMax;
+
+    /// <summary>Conditions of a transaction, and operations of each branch. Default 128, range 128 to 4096. More than 128 need feature level 0.5.</summary>
+    public int MaxTxnOps { get; set; } = StoreLimits.OperationsMax;
 
     /// <summary>
     /// Connections of clients at one time, HTTP included. Default 10000, range 1 to 1000000. Unless it is set, it is no more than the memory budget

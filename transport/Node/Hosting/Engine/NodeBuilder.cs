@@ -206,7 +206,7 @@ internal sealed class NodeBuilder
         {
             Node = _context.NodeId,
             Store = IStoreHolder.StoreIn(_storage.StateMachine),
-            Limits = new KeyValueRequests(Options.Limits.MaxKeyBytes, Options.Limits.MaxValueBytes),
+            Limits = new KeyValueRequests(Options.Limits.MaxKeyBytes, Options.Limits.MaxValueBytes, Options.Limits.MaxTxnOps),
             Reads = new ReadRule(EngineSettings.ToConsistency(Options.ReadConsistency.DefaultPolicy), Options.ReadConsistency.AllowClientOverride),
             Requests = Metrics.Requests,
             ReadCounts = Metrics.ReadCounts,

@@ -65,7 +65,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
         if (ServiceRead.IsIn(query)) return OnServiceRead(message, query);
         if (StoreCodec.TryReadQuery(query.ToArray()) is not { } asked) return false;
         RequestMistake? mistake = _service.Encoded.MistakeOf(asked);
-        if (mistake is { Kind: not MistakeKind.TooLarge }) return false;
+        if (mistake is { Kind: not (MistakeKind.TooLarge or MistakeKind.TooManyOperations) }) return false;
         _answers.OnRequest();
         ClientRead read = RentRead(message.Id, ClientRead.QueryLimit, mistake is null ? query : default, default);
         read.Method = StoreMethods.Native.Of(StoreRequest.Of(asked));

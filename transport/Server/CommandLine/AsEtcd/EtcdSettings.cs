@@ -164,6 +164,7 @@ internal sealed partial class EtcdSettings
         // To etcd a negative quota is none.
         if (ReadNumber("quota-backend-bytes", long.MinValue, long.MaxValue) is { } quota) Options.Store.MaxBytes = Math.Clamp(quota, 0, 1L << 50);
         if (ReadNumber("max-request-bytes", 1, 16 << 20) is { } bytes) Options.Limits.MaxValueBytes = (int)bytes;
+        if (ReadNumber("max-txn-ops", 1, LimitsOptions.TxnOpsCeiling) is { } operations) Options.Limits.MaxTxnOps = Math.Max(Options.Limits.MaxTxnOps, (int)operations);
         if (ReadNumber("auth-token-ttl", 1, 2_592_000) is { } seconds) Options.Auth.TokenTtlSecs = (int)seconds;
         if (_given["watch-progress-notify-interval"] is not { } text || text is "0" or "0s") return;
         if (MillisecondsOf(text) is { } interval) Options.Watch.HeartbeatIntervalMs = (int)Math.Clamp(interval, 100, 3_600_000);

@@ -67,17 +67,19 @@ internal static class Requests
         request.Success.Concat(request.Failure).SelectMany(static op => op.RequestRange is { } range ? [range] : op.RequestTxn is { } nested ? RangesIn(nested) : []);
 
     /// <summary>etcd counts the parts before it looks at them.</summary>
-    public static Txn TxnOf(TxnRequest request) => Math.Max(request.Compare.Count, Math.Max(request.Success.Count, request.Failure.Count)) > StoreLimits.OperationsMax
+    public static Txn TxnOf(TxnRequest request, int operationsMax) => Math.Max(request.Compare.Count, Math.Max(request.Success.Count, request.Failure.Count)) > operationsMax
         ? throw EtcdErrors.TooManyOperations()
-        : new([.. request.Compare.Select(ConditionOf)], [.. request.Success.Select(OperationOf)], [.. request.Failure.Select(OperationOf)]);
+        : new([.. request.Compare.Select(ConditionOf)], BranchOf(request.Success, operationsMax), BranchOf(request.Failure, operationsMax));
 
-    private static TxnOperation OperationOf(RequestOp op) => op.RequestCase switch
+    private static TxnOperation[] BranchOf(IEnumerable<RequestOp> branch, int operationsMax) => [.. branch.Select(op => OperationOf(op, operationsMax))];
+
+    private static TxnOperation OperationOf(RequestOp op, int operationsMax) => op.RequestCase switch
     {
         RequestOp.RequestOneofCase.RequestRange => Txn.Get(RangeOf(op.RequestRange.Key, op.RequestRange.RangeEnd), OptionsOf(op.RequestRange)),
         RequestOp.RequestOneofCase.RequestPut => PutOf(op.RequestPut),
         RequestOp.RequestOneofCase.RequestDeleteRange =>
             Txn.Delete(RangeOf(op.RequestDeleteRange.Key, op.RequestDeleteRange.RangeEnd), op.RequestDeleteRange.PrevKv),
-        RequestOp.RequestOneofCase.RequestTxn => TxnOf(op.RequestTxn),
+        RequestOp.RequestOneofCase.RequestTxn => TxnOf(op.RequestTxn, operationsMax),
         _ => throw EtcdErrors.Invalid("key not found"),
     };
 

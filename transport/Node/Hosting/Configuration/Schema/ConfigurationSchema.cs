@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Configuration.Schema;
 
@@ -178,6 +179,8 @@ internal static class ConfigurationSchema
             o => o.Limits.MaxKeyBytes, (o, v) => o.Limits.MaxKeyBytes = v, "The longest key."),
         Integer("raft.limits.max_value_bytes", 1, 16 << 20, "bytes",
             o => o.Limits.MaxValueBytes, (o, v) => o.Limits.MaxValueBytes = v, "The longest value."),
+        Integer("raft.limits.max_txn_ops", StoreLimits.OperationsMax, StoreLimits.OperationsCeiling, "operations",
+            o => o.Limits.MaxTxnOps, (o, v) => o.Limits.MaxTxnOps = v, "The most conditions of a transaction, and operations of each branch. More than 128 need feature level 0.5."),
         Integer("raft.limits.max_connections", 1, 1_000_000, "connections",
             o => o.Limits.MaxConnections, (o, v) => o.Limits.MaxConnections = v,
             "Concurrent client connections, HTTP included. Unless it is set, the memory budget may lower it. The open-file limit caps it: `ulimit -n 1024` allows 576."),
