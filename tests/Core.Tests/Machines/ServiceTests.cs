@@ -133,10 +133,12 @@ public sealed class ServiceTests : IDisposable
         RememberedKeys calls = RememberedKeys.Empty;
         IdempotencyBounds bounds = IdempotencyBounds.Usual;
         byte[] reply = new byte[1 << 20];
-        for (int i = 0; i < 40; i++) calls = calls.With(new RememberedKey($"{i}", 0, TimeSpan.FromSeconds(i), reply), bounds);
+        for (int i = 0; i < 40; i++) calls = calls.With(new RememberedKey(KeyOf($"{i}"), 0, TimeSpan.FromSeconds(i), reply), bounds);
         Assert.Equal((40, true), (calls.All.Count, calls.IsFullAt(TimeSpan.FromSeconds(40), bounds)));
-        calls = calls.With(new RememberedKey("new", 0, TimeSpan.FromMinutes(2), reply), bounds);
-        Assert.Equal((null, true), (calls.Find("0"), calls.Find("39") is not null && calls.Bytes <= bounds.BytesMax));
+        calls = calls.With(new RememberedKey(KeyOf("new"), 0, TimeSpan.FromMinutes(2), reply), bounds);
+        Assert.Equal((null, true), (calls.Find(KeyOf("0")), calls.Find(KeyOf("39")) is not null && calls.Bytes <= bounds.BytesMax));
+
+        static string KeyOf(string key) => RememberedKeys.KeyOf(caller: null, key);
     }
 
     [Fact]
