@@ -120,6 +120,10 @@ public sealed class Applier
         return status;
     }
 
+    /// <summary>Whether the session of a command has applied its number, so that another entry with it changes nothing.</summary>
+    internal bool HasApplied(scoped in SessionEnvelope envelope) => _sessions.Find(envelope.SessionId)?.Replies is { } replies
+        && (envelope.Sequence < replies.AcknowledgedBelow || (replies.Fits(envelope.Sequence) && replies.TryGet(envelope.Sequence, out _, out _)));
+
     /// <summary>Why this node could not apply a command, if it were committed; null: it could.</summary>
     internal Refusal? RefusalOf(ReadOnlySpan<byte> payload)
     {

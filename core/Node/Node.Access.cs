@@ -2,6 +2,7 @@ using DEngine.Core.Orders;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Access;
 using DEngine.Protocol.Access;
+using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Members;
@@ -26,6 +27,12 @@ public sealed partial class Node
     /// <summary>The same for a caller from the network; see <see cref="PendingOrder.HasCaughtUp"/>.</summary>
     internal PendingOrder SubmitOrder(MemberOrder order, TimeSpan deadline, CallerMark caller, bool hasCaughtUp = false) =>
         _orderClient.Add(new PendingOrder(order, deadline) { Caller = caller, HasCaughtUp = hasCaughtUp });
+
+    /// <summary>Whether this node has applied a command before: in its session, or under its idempotency key.</summary>
+    /// <param name="payload">The command behind its session's header, which is zero if it has no session yet.</param>
+    /// <param name="user">Who sends it.</param>
+    internal bool IsRepeat(ReadOnlySpan<byte> payload, string user) =>
+        SessionEnvelope.TryRead(payload, out SessionEnvelope envelope) && (_applier.HasApplied(envelope) || Machines?.Remembers(envelope.Command, user) == true);
 
     /// <summary>A witness, or a node that has not caught up, knows no users and has let anyone in.</summary>
     internal OrderResponse ServeOrder(NodeId from, OrderRequest request, TimeSpan now) =>

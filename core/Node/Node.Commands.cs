@@ -140,7 +140,7 @@ public sealed partial class Node
         if (kind != EntryKind.Command) return null;
         if (values.Refusal is { } lost) return lost;
         if (IsOutgrown && _timer.CostOf(payload) is not null) return Refusal.MemoryInUse;
-        return Memory.RefusalOf(payload, IsOutgrown || IsHistoryInTheWay, _applier.Applied);
+        return Memory.RefusalOf(payload, IsOutgrown || IsHistoryInTheWay, _applier.Applied) ?? (Store is { } engine ? _quotas.RefusalOf(payload, engine) : null);
     }
 
     /// <summary>The command is parsed only when the disk is nearly full, which keeps the usual put cheap.</summary>

@@ -1,5 +1,6 @@
 using DEngine.Core.DiskSpace;
 using DEngine.Core.Memory;
+using DEngine.Core.Quotas;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Times;
 using DEngine.Protocol.Access;
@@ -28,6 +29,8 @@ public sealed partial class Node
 
     /// <summary>Null: the node has no key-value store.</summary>
     private readonly StoreUpkeep? _upkeep;
+
+    private readonly QuotaKeeper _quotas;
 
     /// <inheritdoc cref="PageKeeper.IsWaiting"/>
     internal bool WaitsForValues => _pages is { IsWaiting: true };
@@ -83,6 +86,7 @@ public sealed partial class Node
         _fullDisks.Tick(_freeSpace.IsOwnDiskFull(0), _freeSpace.IsUnwritable(_now), Memory.Budget, now);
         SharedLogins.Tick(now);
         Memory.Tick(IsOutgrown, now);
+        if (Store is { } engine) _quotas.Tick(engine);
         _upkeep?.Tick(_freeSpace.IsOwnDiskFull(0), now);
         _pages?.Tick(now);
         _raft.StateBytes = Store?.Keys is { } keys ? keys.LiveBytes + keys.HistoryBytes : 0;

@@ -9,6 +9,7 @@ using DEngine.Core.Orders;
 using DEngine.Core.Output;
 using DEngine.Core.Pacing;
 using DEngine.Core.Persistence;
+using DEngine.Core.Quotas;
 using DEngine.Core.Raft;
 using DEngine.Core.Reads;
 using DEngine.Core.Recovery;
@@ -100,6 +101,7 @@ public sealed partial class Node
         if (_machineHolder is not null) Machines = new MachineKeeper(_machineHolder.Set, _raft, _sender, ports, _options, SubmitControl);
         if (Machines is not null) _services = new ServiceKeeper(Machines, _raft, _timer, _options.Limits);
         Memory = new MemoryKeeper(_raft, () => Store, _options, _sender);
+        _quotas = new QuotaKeeper(_raft, _applier, Memory);
         _fullDisks = new FullDisks(_raft, ports.Network, _sender, _options.Raft.ElectionTimeoutMin);
         if (IStoreHolder.StoreIn(start.StateMachine) is { } store) _storeKeeper = new StoreKeeper(store, _raft, _options.Store);
         _storeKeeper?.OnRestored(start.Restore?.Ages ?? default, _applier.Time);

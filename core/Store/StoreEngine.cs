@@ -1,8 +1,11 @@
 using System.Buffers;
 using DEngine.Core.Log;
 using DEngine.Core.Memory;
+using DEngine.Core.StateMachine.Quotas;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Quotas;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
@@ -33,10 +36,12 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
 
     public LeaseTable Leases { get; } = new();
 
+    public QuotaBook Quotas => Keys.Quotas;
+
     public StoreHeader Header => _header;
 
     /// <inheritdoc cref="IStateMachine.StateDigest"/>
-    public ulong Digest => Keys.Digest + Leases.Digest + _header.Digest;
+    public ulong Digest => Keys.Digest + Leases.Digest + Quotas.Table.Digest + _header.Digest;
 
     /// <summary>Of the keys and leases that exist.</summary>
     public StoreSize Size => Keys.LiveSize + Leases.Size;
@@ -91,8 +96,9 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
         StoreCommand? read = isSimple || !_header.HasHistory ? null : Held.CommandAt(context.Index) ?? StoreCommand.TryRead(command);
         if (!isSimple && read is null)
         {
-            // It changes nothing, so it does not move the clock either.
-            new KeyValueReply(KeyValueStatus.Invalid, false, context.Index).Write(reply);
+            // Neither changes a key or a lease, so neither moves the clock.
+            if (context.Level >= FeatureLevel.Fifth && _header.HasHistory && QuotaCommand.TryRead(command) is { } change) Change(change).Write(new FieldWriter(reply));
+            else new KeyValueReply(KeyValueStatus.Invalid, false, context.Index).Write(reply);
             return;
         }
 
@@ -116,6 +122,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
             Changes = Keys.Changes,
             Leases = Leases.Freeze(),
             LeasesByOwner = Leases.CountsByOwner,
+            Quotas = Quotas.Table,
             Header = _header,
             Digest = Digest,
             LiveBytes = Keys.LiveBytes,
@@ -169,6 +176,13 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
         StoreCommand.Maintain maintain => Maintain(maintain),
         _ => throw new InvariantViolationException($"unknown command {command}"),
     };
+
+    private StoreReply Change(Quota change)
+    {
+        bool succeeded = Quotas.Change(change);
+        Work += Quotas.CountMore();
+        return Done() with { Succeeded = succeeded };
+    }
 
     private StoreReply Compact(long revision)
     {

@@ -298,7 +298,7 @@ public sealed partial class DEngineClient
             EngineActivities.End(failed.Read.Span, status, ReadStatus.Ready);
             failed.End(status switch
             {
-                ReadStatus.Overloaded => new OverloadedException("Too many reads are waiting, on the node or in this client."),
+                ReadStatus.Overloaded => failed.Read.Refusal?.ToException() ?? new OverloadedException("Too many reads are waiting, on the node or in this client."),
                 ReadStatus.Stopping => client._isDisposed ? Disposed() : client.NotServed(),
                 ReadStatus.NoLeader => client.NotServed(),
                 ReadStatus.Unauthenticated => client.ErrorOf(AccessVerdict.Unauthenticated, failed.Read.Summary),

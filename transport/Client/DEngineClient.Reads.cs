@@ -39,6 +39,15 @@ public sealed partial class DEngineClient
         }
     }
 
+    private void OnReadPutOff(long connection, ulong id, Refusal refusal)
+    {
+        lock (_gate)
+        {
+            _reads.GetValueOrDefault(id)?.Read.Refusal = refusal;
+            _router.OnReadPutOff(connection, id, _clock.Now);
+        }
+    }
+
     /// <summary>Under the gate.</summary>
     private void FailReads(Func<Exception> error)
     {
@@ -75,6 +84,9 @@ public sealed partial class DEngineClient
         public ServiceAnswer? ServiceAnswer { get; set; }
 
         public ReadConsistency Consistency { get; init; }
+
+        /// <summary>The last one that a quota has given it.</summary>
+        public Refusal? Refusal { get; set; }
 
         public Activity? Span { get; set; }
 

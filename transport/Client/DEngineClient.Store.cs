@@ -111,6 +111,12 @@ public sealed partial class DEngineClient : IStoreClient, IStoreChannel
         public bool OnAnswer(in ClientAnswer message, ReadOnlySpan<byte> answer)
         {
             if (message.Status == ReadStatus.Ready && ServiceAnswer.IsIn(answer)) return OnServiceAnswer(message.Id, answer);
+            if (message.Status == ReadStatus.Overloaded && RefusalCodec.Read(OperationOutcome.Overloaded, answer) is { IsOfQuota: true } refusal)
+            {
+                client.OnReadPutOff(Id, message.Id, refusal);
+                return true;
+            }
+
             StoreAnswer? served = StoreCodec.TryReadAnswer(answer.ToArray());
             if (served is null && message.Status == ReadStatus.Ready) return false;
             client.OnReadAnswer(Id, message.Id, message.Status, read =>

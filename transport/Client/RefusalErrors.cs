@@ -9,6 +9,7 @@ namespace DEngine;
 internal static class RefusalErrors
 {
     private const string NothingWritten = "Nothing was written";
+    private const string RaiseQuota = "An administrator raises the quota with `dengine quota set`.";
 
     /// <summary>Whether all that the refusal says is that no leader took the command. The caller's own node or connection then knows more.</summary>
     public static bool IsOfNoLeader(this Refusal refusal) => refusal is { Status: CommandStatus.NoLeader, Cause: RefusalCause.NoLeader or RefusalCause.Unstated };
@@ -27,8 +28,8 @@ internal static class RefusalErrors
             (RefusalCause.BeyondLimits, _) => new InvalidRequestException(text, refusal.Machine is "" ? ErrorCodes.InvalidRequest : ErrorCodes.TooLarge),
             (RefusalCause.UnfitJson, _) => new InvalidRequestException(text),
             (RefusalCause.UnknownService or RefusalCause.UnknownMessage, _) => new InvalidRequestException(text, ErrorCodes.NotFound) { IsConfidential = true },
-            (_, CommandStatus.Overloaded) => new OverloadedException(text),
-            (_, CommandStatus.StorageFull) => new StorageFullException(text),
+            (_, CommandStatus.Overloaded) => new OverloadedException(text) { IsOfQuota = refusal.IsOfQuota },
+            (_, CommandStatus.StorageFull) => new StorageFullException(text) { IsOfQuota = refusal.IsOfQuota },
             _ => new InvalidRequestException(text) { IsConfidential = true },
         };
     }
@@ -97,6 +98,21 @@ internal static class RefusalErrors
                 + "for them. Try again later.",
             RefusalCause.IdempotencyKeys =>
                 $"The idempotency keys of the last minute have taken the {refusal.Limit} bytes that \"{machine}\" keeps for them. Try again later.",
+            RefusalCause.LeaseShare when subject is "" =>
+                $"No lease was granted: {refusal.Amount} leases without an owner have taken their share of the memory for data, and the rest is kept for keys. "
+                + "Revoke leases that are not needed (`dengine lease list`), or give the nodes more memory.",
+            RefusalCause.LeaseShare =>
+                $"No lease was granted: the user {owner} has {refusal.Amount} leases, which is its share of the room for them, and the rest is kept for others. "
+                + "Revoke leases that are not needed; `dengine lease revoke --owner` ends all of a user's.",
+            RefusalCause.RateQuota =>
+                $"Nothing was done: the user {owner} has reached its quota of {refusal.Limit} requests a second at node {node}. Send fewer, and try again. {RaiseQuota}",
+            RefusalCause.LeaseQuota =>
+                $"No lease was granted: the user {owner} has {refusal.Amount} leases, and its quota is {refusal.Limit} leases. Revoke some. {RaiseQuota}",
+            RefusalCause.BytesQuota =>
+                $"{NothingWritten}: the prefix {owner} would exceed its quota of {refusal.Limit} bytes, of which {refusal.Amount} are used. Delete keys there. {RaiseQuota}",
+            RefusalCause.KeysQuota =>
+                $"{NothingWritten}: the prefix {owner} would exceed its quota of {refusal.Limit} keys, of which {refusal.Amount} are used. Delete keys there. {RaiseQuota}",
+            RefusalCause.QuotaUndecided => $"{NothingWritten}: writes that are under way may use up the quota of {owner}, or are changing it. Try again.",
             RefusalCause.UnknownService =>
                 $"Node {node} exposes no service \"{machine}\". The nodes add it with AddDEngineService, and expose its messages with .Expose().",
             RefusalCause.BeyondLimits or RefusalCause.Halted or RefusalCause.UnknownMessage or RefusalCause.UnfitJson => subject,

@@ -3,6 +3,7 @@ using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
+using DEngine.Protocol.Quotas;
 
 namespace DEngine.Core.DiskSpace;
 
@@ -19,7 +20,7 @@ internal static class DiskGrowth
         if (!SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)) return true;
         ReadOnlySpan<byte> command = envelope.Command;
         _ = CallerMark.Take(ref command);
-        if (envelope.Closes || AccessCommand.IsIn(command) || MachineControl.IsIn(command) || RevisionMarker.IsIn(command)) return false;
+        if (envelope.Closes || AccessCommand.IsIn(command) || QuotaCommand.IsIn(command) || MachineControl.IsIn(command) || RevisionMarker.IsIn(command)) return false;
         if (KeyValueCommand.TryRead(command, out KeyValueCommand simple)) return simple.Operation != KeyValueOperation.Delete;
         return StoreCommand.TryRead(command) switch
         {

@@ -179,6 +179,11 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         return (isOfService && !ServiceCommand.IsCall(command)) || code.Shrinks(command, isOfService);
     }
 
+    /// <inheritdoc cref="StateMachine.Services.ServiceCore.Remembers"/>
+    public bool Remembers(ReadOnlySpan<byte> command, string user) =>
+        ServiceCommand.TryFind(command, out command) && set.Find(command) is { IsRunning: true, Code.Service: { } service } replica
+        && ServiceCommand.TryRead(command[replica.Prefix.Length..].ToArray()) is ServiceCommand.Call call && service.Remembers(call, user, raft.Membership.Level);
+
     public MachineGate GateOf(Replica replica) => CareOf(replica).Gate;
 
     /// <summary>Whether a replica that serves no reads may do so again without an operator.</summary>

@@ -6,6 +6,8 @@ namespace DEngine.Protocol.Client;
 /// <content>Reads: they change nothing, so each is sent again until it is answered.</content>
 public sealed partial class ClientRouter
 {
+    private const int PutOffDoublingsMax = 3;
+
     private readonly Dictionary<ulong, LinkedListNode<PendingRead>> _readsById = [];
     private readonly LinkedList<PendingRead> _reads = new();
 
@@ -38,6 +40,7 @@ public sealed partial class ClientRouter
         Heard(ProofOf(status, isKnown ? node!.Value.Consistency : ReadConsistency.Eventual), now);
         if (!isKnown) return false;
         PendingRead read = node!.Value;
+        read.PutOffs = 0;
         switch (ReadRetry.After(status, isElsewhere: true, read.Deadline, now))
         {
             case ReadStep.Done:
@@ -55,6 +58,16 @@ public sealed partial class ClientRouter
                 Invariant.Broken("a read is done, asked again, or failed");
                 return false;
         }
+    }
+
+    /// <summary>A quota has refused a read. It is asked again after a pause that doubles, and is overloaded if its deadline comes first.</summary>
+    internal void OnReadPutOff(long connection, ulong id, TimeSpan now)
+    {
+        if (connection != _connection) return;
+        Heard(ProofOf(ReadStatus.Overloaded, ReadConsistency.Eventual), now);
+        if (_readsById.GetValueOrDefault(id)?.Value is not { } read) return;
+        read.SentAt = null;
+        read.NextAttempt = now + (_options.ReadRetryInterval * (1 << Math.Min(read.PutOffs++, PutOffDoublingsMax)));
     }
 
     /// <summary>A node answers an eventual read whatever it knows of a leader.</summary>
@@ -93,7 +106,7 @@ public sealed partial class ClientRouter
             if (now >= read.Deadline)
             {
                 Remove(read.Id);
-                _port.FailRead(read.Id, ReadStatus.NoLeader);
+                _port.FailRead(read.Id, read.PutOffs > 0 ? ReadStatus.Overloaded : ReadStatus.NoLeader);
             }
             else if (read.SentAt is null && _connection != 0 && now >= read.NextAttempt)
             {
@@ -151,5 +164,8 @@ public sealed partial class ClientRouter
         public TimeSpan? SentAt { get; set; }
 
         public TimeSpan NextAttempt { get; set; }
+
+        /// <summary>How many of its last attempts a quota has refused.</summary>
+        public int PutOffs { get; set; }
     }
 }

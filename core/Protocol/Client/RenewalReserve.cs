@@ -1,15 +1,19 @@
 using DEngine.Protocol.Access;
 using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Quotas;
 
 namespace DEngine.Protocol.Client;
 
-/// <summary>A queue of writes that is full has a quarter more room for renewals of leases. Else a flood of puts would cost everyone's locks.</summary>
+/// <summary>
+/// A queue of writes that is full has a quarter more room for renewals of leases. Else a flood of puts would cost everyone's locks. A change of a quota may use
+/// that room too, because it is what ends the flood.
+/// </summary>
 internal static class RenewalReserve
 {
     public static bool IsFor(ReadOnlySpan<byte> command)
     {
         _ = CallerMark.Take(ref command);
-        return StoreCommand.IsRenewal(command);
+        return StoreCommand.IsRenewal(command) || QuotaCommand.TryRead(command) is not null;
     }
 
     /// <summary>A limit of requests or bytes, as it is for renewals.</summary>

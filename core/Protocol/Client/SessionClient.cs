@@ -358,10 +358,10 @@ public sealed partial class SessionClient
     {
         operation.Attempt = 0;
 
-        // What memory or disk has no room for must not hold up the window, for renewals and deletions still pass.
-        bool waitsForMemory = RefusalCodec.CauseIn(status, reply) == RefusalCause.MemoryInUse;
-        bool isInTheWay = (waitsForMemory || status == CommandStatus.StorageFull) && (long)(_nextSequence - operation.Sequence) > _options.WindowMax / 2;
-        operation.IsPutOff = status == CommandStatus.Overloaded && waitsForMemory && !isInTheWay;
+        // What memory, disk or a quota has no room for must not hold up the window, for renewals and deletions still pass.
+        bool waitsForRoom = RefusalCodec.CauseIn(status, reply) is RefusalCause.MemoryInUse or RefusalCause.RateQuota or RefusalCause.QuotaUndecided;
+        bool isInTheWay = (waitsForRoom || status == CommandStatus.StorageFull) && (long)(_nextSequence - operation.Sequence) > _options.WindowMax / 2;
+        operation.IsPutOff = status == CommandStatus.Overloaded && waitsForRoom && !isInTheWay;
         operation.LastRefusal = status == CommandStatus.NoLeader || operation.IsPutOff ? reply.ToArray() : null;
         switch (status)
         {

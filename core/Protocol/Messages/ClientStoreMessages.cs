@@ -20,7 +20,10 @@ internal readonly record struct ClientQuery(ulong Id, ReadConsistency Consistenc
     public void Write(ref BodyWriter body) => body.UInt64(Id).Byte((byte)Consistency);
 }
 
-/// <summary>Answer to <see cref="ClientQuery"/>, or with one page to <see cref="ClientScan"/>. If the read was served, a <see cref="StoreAnswer"/> is attached.</summary>
+/// <summary>
+/// Answer to <see cref="ClientQuery"/>, or with one page to <see cref="ClientScan"/>. If the read was served, a <see cref="StoreAnswer"/> is attached. From wire
+/// version 5 on it also answers any read that a quota has refused, with the <see cref="Refusal"/> attached.
+/// </summary>
 internal readonly record struct ClientAnswer(ulong Id, ReadStatus Status) : IMessage<ClientAnswer>
 {
     public static MessageKind Kind => MessageKind.ClientAnswer;

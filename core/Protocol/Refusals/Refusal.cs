@@ -27,6 +27,11 @@ internal sealed record Refusal(CommandStatus Status, RefusalCause Cause)
 
     public static Refusal StoreNeedsUpgrade { get; } = NeedsLevel("History, transactions, leases and watches", FeatureLevel.Second);
 
+    public static Refusal QuotasNeedUpgrade { get; } = NeedsLevel("Quotas", FeatureLevel.Fifth);
+
+    /// <summary>A quota or an owner's share has refused, and not a limit of the cluster.</summary>
+    public bool IsOfQuota => Cause is >= RefusalCause.LeaseShare and <= RefusalCause.QuotaUndecided;
+
     /// <summary>Where the obstacle is.</summary>
     public NodeId Node { get; init; }
 

@@ -95,4 +95,22 @@ internal enum RefusalCause : byte
 
     /// <summary>The state machine's handlers feed the one in the subject, which has reached its bound of events or fills a heap.</summary>
     FedMachineFull = 30,
+
+    /// <summary>The user in the subject has an amount of leases, which is its share of the room for them. Without a subject: the leases that have no owner.</summary>
+    LeaseShare = 31,
+
+    /// <summary>The user in the subject has sent the node its limit of requests a second.</summary>
+    RateQuota = 32,
+
+    /// <summary>The user in the subject has an amount of leases, and its quota is the limit.</summary>
+    LeaseQuota = 33,
+
+    /// <summary>The prefix in the subject has an amount of bytes, and the command would take it beyond the limit.</summary>
+    BytesQuota = 34,
+
+    /// <summary>The same for its number of keys.</summary>
+    KeysQuota = 35,
+
+    /// <summary>Entries that are not applied yet may use up or change the quota of the user or prefix in the subject.</summary>
+    QuotaUndecided = 36,
 }

@@ -66,6 +66,9 @@ internal static class RefusalCodec
     {
         RefusalCause.MemoryInUse or RefusalCause.MemoryBudget or RefusalCause.HeapFull or RefusalCause.EventBound or RefusalCause.FedMachineFull => MemoryWord,
         RefusalCause.LargeDeletion => DeletionWord,
+
+        // The word makes a released session back off after "overloaded", and keeps it from blaming the disk after "storage full".
+        >= RefusalCause.LeaseShare and <= RefusalCause.QuotaUndecided => MemoryWord,
         _ => default,
     };
 

@@ -1,4 +1,5 @@
 using DEngine.Core.Memory;
+using DEngine.Core.StateMachine.Quotas;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.KeyValue;
@@ -22,6 +23,7 @@ internal sealed class VersionedKeys
         (_fill, Values, Rows) = (fill, values, new RowStore(fill.SlabRowsMax, values.Place, fill.Limits));
         (Live, Deleted) = (new KeyValueTree(fill, Rows), new KeyValueTree(fill, Rows));
         Recent = new RecentReads(fill.RecentMarks, values.RecentBytesMax);
+        Quotas = new QuotaBook(Live);
     }
 
     public IValueStore Values { get; }
@@ -33,6 +35,8 @@ internal sealed class VersionedKeys
     public KeyValueTree Deleted { get; }
 
     public RecentReads Recent { get; }
+
+    public QuotaBook Quotas { get; }
 
     public ChangeList Changes => _changes with { Rows = Rows.Table };
 
@@ -173,7 +177,7 @@ internal sealed class VersionedKeys
         TreeSlot slot = Live.Seek(row.Key);
         if (slot.Address != 0) Uncount(RowIn(slot));
         Live.Set(slot, Add(row, isInPage));
-        CountLive(row.Key.Length, row.ValueLength);
+        CountLive(row.Key, row.ValueLength, sign: 1);
         return slot.Address == 0;
     }
 
@@ -183,7 +187,7 @@ internal sealed class VersionedKeys
         if (KeepsHistory) (row.PreviousAddress, row.IsPreviousTombstone) = (tombstone != 0 ? tombstone : slot.Address, tombstone != 0);
         long address = Add(row, isInPage);
         Live.Set(slot, address);
-        CountLive(row.Key.Length, row.ValueLength);
+        CountLive(row.Key, row.ValueLength, sign: 1);
         if (slot.Address != 0) Uncount(replaced);
         if (KeepsHistory) Remember(row, address, replaced.ValueLength);
         else if (slot.Address != 0) Drop(replaced);
@@ -244,9 +248,14 @@ internal sealed class VersionedKeys
         _changes.Add(revision, address);
     }
 
-    private void CountLive(int keyLength, int valueLength) => (LiveBytes, _liveKeyBytes) = (LiveBytes + keyLength + valueLength, _liveKeyBytes + keyLength);
+    private void CountLive(ReadOnlySpan<byte> key, int valueLength, int sign)
+    {
+        long bytes = (long)key.Length + valueLength;
+        (LiveBytes, _liveKeyBytes) = (LiveBytes + (sign * bytes), _liveKeyBytes + (sign * key.Length));
+        Quotas.OnKey(key, sign, bytes);
+    }
 
-    private void Uncount(in Row row) => CountLive(-row.KeyLength, -row.ValueLength);
+    private void Uncount(in Row row) => CountLive(row.KeyBytes, row.ValueLength, sign: -1);
 
     private void CountHistory(int keyLength, long replacedValueLength, bool isDeletion, int sign)
     {

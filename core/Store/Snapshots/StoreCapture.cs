@@ -1,6 +1,8 @@
 using System.Buffers;
+using DEngine.Core.StateMachine.Quotas;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Quotas;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
@@ -21,13 +23,16 @@ internal enum StoreItem : byte
     /// <summary>A lease with its owner behind it, from feature level 0.5 on.</summary>
     OwnedLease = 6,
 
+    /// <summary>From feature level 0.5 on.</summary>
+    Quota = 7,
+
     /// <summary>Never written: stands for <see cref="StoreCapture.PagesMark"/>.</summary>
     Pages = byte.MaxValue,
 }
 
 /// <summary>
 /// Writes a published state in pieces. Without history they hold the records in order of key (<see cref="RecordCodec"/>). With it they hold the header, the
-/// records that no kept change has made, the changes in order, and the leases. Every version passes by, so this is where memory that has changed by itself is
+/// records that no kept change has made, the changes in order, the leases, and the quotas. Every version passes by, so this is where memory that has changed by itself is
 /// found out.
 /// </summary>
 /// <param name="root">Of an open view. A checkpoint reads neither trees nor values, and needs none.</param>
@@ -106,6 +111,8 @@ internal class StoreCapture(PublishedRoot root, int pieceBytes, bool isCheckpoin
             yield return new Item(lease.Owner.Length == 0 ? StoreItem.Lease : StoreItem.OwnedLease, Lease: lease);
             foreach (byte[] key in lease.Keys) yield return new Item(StoreItem.LeaseKey, Key: key);
         }
+
+        foreach (Quota quota in root.Quotas.All) yield return new Item(StoreItem.Quota, Quota: quota);
     }
 
     private IEnumerable<Item> Versions()
@@ -174,6 +181,13 @@ internal class StoreCapture(PublishedRoot root, int pieceBytes, bool isCheckpoin
             return lease.Owner.Length;
         }
 
+        if (item.Quota is { } quota)
+        {
+            quota.Write(fields);
+            _written += QuotaTable.DigestOf(quota);
+            return quota.Name.Length;
+        }
+
         (long revision, long compactRevision, long quotaBytes, LeaseClock clock) = root.Header;
         fields.Number(revision).Number(compactRevision).Number(quotaBytes).Number(clock.NowMs).Number(clock.Term).Number(clock.StampMs);
         _written += root.Header.Digest;
@@ -181,5 +195,5 @@ internal class StoreCapture(PublishedRoot root, int pieceBytes, bool isCheckpoin
     }
 
     private readonly record struct Item(
-        StoreItem Kind, Row Row = default, ReadOnlyMemory<byte> Value = default, LeaseRecord? Lease = null, byte[]? Key = null, bool IsPause = false);
+        StoreItem Kind, Row Row = default, ReadOnlyMemory<byte> Value = default, LeaseRecord? Lease = null, byte[]? Key = null, Quota? Quota = null, bool IsPause = false);
 }

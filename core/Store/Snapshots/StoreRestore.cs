@@ -1,5 +1,6 @@
 using DEngine.Protocol.Access;
 using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Quotas;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
@@ -43,11 +44,12 @@ internal class StoreRestore(StoreEngine engine) : IStateRestore
         var fields = new FieldReader(_piece.AsMemory(0, items.Length));
         while (!fields.IsAtEnd)
         {
-            var kind = (StoreItem)fields.Byte((byte)StoreItem.OwnedLease);
+            var kind = (StoreItem)fields.Byte((byte)StoreItem.Quota);
             fields.Require(engine.Header.HasHistory != (kind == StoreItem.Header));
             if (kind == StoreItem.Header) ReadHeader(fields);
             else if (kind is StoreItem.Lease or StoreItem.OwnedLease) ReadLease(fields, kind);
             else if (kind == StoreItem.LeaseKey) ReadLeaseKey(fields);
+            else if (kind == StoreItem.Quota) ReadQuota(fields);
             else ReadVersion(fields, kind);
         }
 
@@ -89,6 +91,13 @@ internal class StoreRestore(StoreEngine engine) : IStateRestore
 
         // The leases of one owner share its name, as they do when they are granted.
         if (fields.IsValid) engine.Leases.Set(lease with { Owner = engine.Leases.CountsByOwner.TryGetKey(owner, out string known) ? known : owner });
+    }
+
+    private void ReadQuota(FieldReader fields)
+    {
+        var quota = Quota.Read(fields);
+        fields.Require(fields.IsValid && quota.HasLimit && engine.Quotas.Change(quota));
+        _ = engine.Quotas.CountMore(long.MaxValue);
     }
 
     private void ReadLeaseKey(FieldReader fields)

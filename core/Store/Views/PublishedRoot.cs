@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using DEngine.Core.StateMachine.Quotas;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.KeyValue;
@@ -33,6 +34,9 @@ internal sealed class PublishedRoot(TreeView tree, long appliedIndex, long count
 
     /// <summary>How many granted leases each user has. The empty name has those without an owner.</summary>
     internal ImmutableSortedDictionary<string, int> LeasesByOwner { get; init; } = LeaseTable.NoOwners;
+
+    /// <summary>The counts of its prefixes are those of the present, and not of this state.</summary>
+    internal QuotaTable Quotas { get; init; } = QuotaTable.Empty;
 
     internal StoreHeader Header { get; init; }
 

@@ -4,6 +4,7 @@ using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Quotas;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Pages;
 using DEngine.Storage.Snapshots;
@@ -13,7 +14,7 @@ namespace DEngine.Storage.Backups.Salvaging;
 
 /// <summary>
 /// Gives a checkpoint to a restore as if it were a whole snapshot of the keys that survive, without history: history with holes would tell watches a past that
-/// never was. Sessions, users, leases and the application's state machines pass unchanged.
+/// never was. Sessions, users, leases, quotas and the application's state machines pass unchanged.
 /// </summary>
 internal sealed class SalvagedCheckpoint(IDisk disk, SnapshotRestore restore, LostKeys lost)
 {
@@ -51,7 +52,7 @@ internal sealed class SalvagedCheckpoint(IDisk disk, SnapshotRestore restore, Lo
         foreach (LoadedRow record in _keys.TakeUnleased()) Give(record);
     }
 
-    /// <summary>Beside its pages, a checkpoint has the store's header and its leases.</summary>
+    /// <summary>Beside its pages, a checkpoint has the store's header, its leases and its quotas.</summary>
     private void ReadItems(FieldReader fields)
     {
         while (!fields.IsAtEnd)
@@ -60,6 +61,7 @@ internal sealed class SalvagedCheckpoint(IDisk disk, SnapshotRestore restore, Lo
             if (kind == StoreItem.Header) ReadHeader(fields);
             else if (kind is StoreItem.Lease or StoreItem.OwnedLease) ReadLease(fields, kind);
             else if (kind == StoreItem.LeaseKey && _keys is not null) ReadLeaseKey(_keys, fields.Bytes().ToArray());
+            else if (kind == StoreItem.Quota) Give(kind, Quota.Read(fields).Write);
             else throw new InvalidDataException($"A checkpoint has an item of kind {kind} beside its pages: another version wrote it.");
         }
     }

@@ -26,7 +26,7 @@ public sealed class AllocationTests
     private const int Noted = 160;
 
     /// <summary>A published root and its views of the two trees.</summary>
-    private const int Published = 216 + (2 * 64);
+    private const int Published = 232 + (2 * 64);
 
     /// <summary>One leaf and two branches copied, and a published root.</summary>
     private const int CopiedByARunOfOne = 464 + (2 * 712) + Published;

@@ -85,6 +85,8 @@ internal static partial class EtcdErrors
 
     private static RpcException Translate(DEngineException refusal, EtcdNode node, HttpContext context) => refusal.Code switch
     {
+        // etcd has no quotas, and its words for a full store would send an operator to compact and defragment.
+        _ when refusal.IsOfQuota => Own(StatusCode.ResourceExhausted, refusal.Message),
         ErrorCodes.TooLarge => TooLarge(),
         ErrorCodes.Overloaded => TooManyRequests(),
         ErrorCodes.NoLeader => NoLeader(),

@@ -5,6 +5,7 @@ using DEngine.Server.CommandLine.Cluster;
 using DEngine.Server.CommandLine.KeyValue;
 using DEngine.Server.CommandLine.Leases;
 using DEngine.Server.CommandLine.Machines;
+using DEngine.Server.CommandLine.Quotas;
 
 namespace DEngine.Server.CommandLine;
 
@@ -57,6 +58,8 @@ internal sealed record AcceptLossRequest(uint[] GiveUp, bool? EmptyStore, bool? 
 [JsonSerializable(typeof(LeaseRequest))]
 [JsonSerializable(typeof(OwnedLeasesRequest))]
 [JsonSerializable(typeof(OwnedLeasesAnswer))]
+[JsonSerializable(typeof(QuotaRequest))]
+[JsonSerializable(typeof(QuotasAnswer))]
 [JsonSerializable(typeof(SwapRequest))]
 [JsonSerializable(typeof(TransferRequest))]
 [JsonSerializable(typeof(JoinRequest))]

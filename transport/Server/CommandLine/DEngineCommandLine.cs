@@ -11,6 +11,7 @@ using DEngine.Server.CommandLine.KeyValue;
 using DEngine.Server.CommandLine.Leases;
 using DEngine.Server.CommandLine.Locks;
 using DEngine.Server.CommandLine.Machines;
+using DEngine.Server.CommandLine.Quotas;
 using DEngine.Server.CommandLine.Reverts;
 using DEngine.Server.CommandLine.Shared;
 using DEngine.Server.CommandLine.Snapshots;
@@ -115,6 +116,7 @@ internal static class DEngineCommandLine
             new UserCommand(terminal).Build(),
             new RoleCommand(terminal).Build(),
             AuthCommand.Build(terminal),
+            QuotaCommands.Build(terminal),
         };
         return root;
     }

@@ -13,6 +13,9 @@ public abstract class DEngineException : Exception
 
     /// <summary>The outcome of a command whose refusal has named no cause, as that of a release before 0.5; otherwise null.</summary>
     internal OperationOutcome? UnexplainedOutcome { get; set; }
+
+    /// <inheritdoc cref="Protocol.Messages.Refusal.IsOfQuota"/>
+    internal bool IsOfQuota { get; init; }
 }
 
 /// <summary>The request can never succeed as it is: mend it. Nothing has changed.</summary>

@@ -13,6 +13,7 @@ internal static class Routes
         KeyValueApi keys = new(node, limits, reads);
         LeaseApi leases = new(limits);
         RoleApi roles = new(limits);
+        QuotaApi quotas = new(node, limits);
         ClusterApi cluster = new(node, limits);
         MachinesApi machines = new(node, limits);
         SnapshotApi snapshots = new(node, limits);
@@ -39,6 +40,9 @@ internal static class Routes
         routes.ForStore("/lease/keepalive", HttpMethods.Post, leases.KeepAliveAsync);
         routes.ForStore("/lease/revoke", HttpMethods.Post, leases.RevokeAsync);
         routes.ForRoot("/leases/revoke", Post(context => leases.RevokeOwnedAsync(context, node.Require().Store)));
+        routes.ForRoot("/quotas", Get(quotas.ListAsync));
+        routes.ForRoot("/quota/set", Post(quotas.SetAsync));
+        routes.ForRoot("/quota/delete", Post(quotas.DeleteAsync));
         routes.ForStore("/role/services", HttpMethods.Get, RoleApi.ShowAsync);
         routes.ForStore("/role/services/grant", HttpMethods.Post, roles.GrantAsync);
         routes.ForStore("/role/services/revoke", HttpMethods.Post, roles.RevokeAsync);
@@ -146,6 +150,7 @@ internal static class Routes
         {
             await ClusterMetrics.WriteToAsync(page, parts.View, parts.Readiness, node.RoundTrips, context.RequestAborted).ConfigureAwait(false);
             RequestMetrics.WriteTo(page, parts.View.Metrics);
+            QuotaMetrics.WriteTo(page, parts.Store);
             EtcdMetrics.WriteTo(page, parts.View.Metrics, node.RoundTrips);
         }
 

@@ -26,7 +26,9 @@ internal static class GatewayAnswers
     public static Task WriteErrorAsync(HttpContext context, Status error, int? httpStatus = null, string? cause = null)
     {
         if (cause is not null) context.Response.Headers[DetailHeader] = string.Concat(cause.Take(DetailLengthMax).Select(static c => c is >= ' ' and <= '~' ? c : '?'));
-        return SendAsync(context, httpStatus ?? HttpStatusOf(error.StatusCode), json =>
+        int status = httpStatus ?? HttpStatusOf(error.StatusCode);
+        if (status == StatusCodes.Status429TooManyRequests) context.Response.Headers.RetryAfter = "1";
+        return SendAsync(context, status, json =>
         {
             json.WriteString("error"u8, error.Detail);
             json.WriteNumber("code"u8, (int)error.StatusCode);

@@ -90,6 +90,7 @@ internal sealed class ServiceGateway(
         (TimeSpan startedAt, Exception? failure) = (store.Now, null);
         try
         {
+            if (read is ServiceRead.Query) _ = await store.Rates.DemandAsync(context, cancellationToken).ConfigureAwait(false);
             _ = await Access.DemandAsync(context.Caller, RequestOf(read), cancellationToken).ConfigureAwait(false);
 
             // The embedding application cannot go to another node, so its readers wait here also while there is no leader.

@@ -50,8 +50,13 @@ internal sealed class NodeStore(StoreService service, WatchHub? watches, EngineM
         if (!caller.IsAnonymous || service.Access.IsEnabled || connection is not null) return Create(caller);
         return _anonymous[insistsOnConsistency ? 1 : 0] ??= Create(Caller.From(origin: ""));
 
-        EngineClient Create(Caller asking) =>
-            new(service, new RequestContext(asking) { IsRemote = true, InsistsOnConsistency = insistsOnConsistency, Connection = connection });
+        EngineClient Create(Caller asking) => new(service, new RequestContext(asking)
+        {
+            IsRemote = true,
+            InsistsOnConsistency = insistsOnConsistency,
+            Connection = connection,
+            IsWithinRate = service.Rates.MayRefuse ? new() : null,
+        });
     }
 
     /// <summary>The store, for a service that may write only while this node leads in <paramref name="term"/>; 0: no fence.</summary>

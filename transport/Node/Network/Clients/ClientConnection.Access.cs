@@ -104,6 +104,12 @@ internal sealed partial class ClientConnection
         ReadOnlyMemory<byte> payload = command.Payload;
         StoreRequest request = StoreRequest.Command(kind == EntryKind.RegisterSession ? default : payload[SessionEnvelope.HeaderSize..]);
         bool closes = kind != EntryKind.RegisterSession && request.Bytes.IsEmpty;
+        if (!request.Bytes.IsEmpty && _service.Rates.Count(Caller) is { } refusal && !await _service.Rates.IsExemptAsync(payload, refusal).ConfigureAwait(false))
+        {
+            Refuse(command, refusal);
+            return false;
+        }
+
         Admission admission = closes
             ? Admission.Of(_service.Access.State, Caller, request)
             : await _service.Access.AdmitAsync(Caller, request, CancellationToken.None).ConfigureAwait(false);

@@ -39,7 +39,7 @@ internal sealed partial class ClientConnection
     private ClientRead RentRead(ulong id, int limit, ReadOnlySpan<byte> key, ReadOnlySpan<byte> after)
     {
         ClientRead read = _answers.TakeSpare() ?? new ClientRead(this);
-        (read.Id, read.ArrivedAt, read.Outcome) = (id, _arrivedAt, RequestOutcome.Ok);
+        (read.Id, read.ArrivedAt, read.Outcome, read.Refusal) = (id, _arrivedAt, RequestOutcome.Ok, null);
         read.Method = limit == ClientRead.QueryLimit ? StoreMethods.Native.Other : limit > 0 ? StoreMethods.Native.Scan : StoreMethods.Native.Get;
         read.Span = Spans?.StartRead();
         read.Set(limit, key, after);
@@ -63,7 +63,8 @@ internal sealed partial class ClientConnection
     {
         read.Consistency = _service.Counted(_services.ConsistencyOf(asked));
         read.Span?.SetTag(EngineActivities.ConsistencyTag, read.Consistency.ToString());
-        PauseFor(_service.BeginRead(read));
+        if ((read.Refusal = _service.Rates.Count(Caller)) is null) PauseFor(_service.BeginRead(read));
+        else DecideHere(read, ReadStatus.Overloaded);
     }
 
     private void DecideHere(ClientRead read, ReadStatus status)
@@ -186,7 +187,9 @@ internal sealed partial class ClientConnection
     private void WriteFailure(FrameBuffer frames, ClientRead read, ReadStatus status)
     {
         if (!SpeaksStore && status is ReadStatus.Unauthenticated or ReadStatus.PermissionDenied) status = ReadStatus.NoStore;
-        if (read.IsQuery) MessageEncoder.Write(frames, new ClientAnswer(read.Id, status));
+        if (KnowsCauses && read.Refusal?.Encode() is { } cause && cause.Length <= _frameBytesMax - ResultOverheadBytes)
+            MessageEncoder.Write(frames, new ClientAnswer(read.Id, status), new(cause));
+        else if (read.IsQuery) MessageEncoder.Write(frames, new ClientAnswer(read.Id, status));
         else if (read.IsScan) MessageEncoder.BeginScanResult(frames, read.Id).End(status, more: false, revision: 0);
         else MessageEncoder.Write(frames, new ClientGetResult(read.Id, status, Found: false, Revision: 0));
     }
@@ -269,6 +272,9 @@ internal sealed partial class ClientConnection
         public ReadOnlySpan<byte> Key => !IsQuery ? _bytes.AsSpan(0, _keyLength) : IsOfService ? default : StoreMethods.KeyOf(StoreCodec.TryReadQuery(Bytes)).Span;
 
         public ReadStatus Status { get; set; }
+
+        /// <summary>Why it is <see cref="ReadStatus.Overloaded"/>, if a quota has refused it.</summary>
+        public Refusal? Refusal { get; set; }
 
         public ReadConsistency Consistency { get; set; }
 

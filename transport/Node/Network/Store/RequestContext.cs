@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using DEngine.Network.Access;
 using DEngine.Network.Requests;
 
@@ -15,6 +16,9 @@ internal readonly record struct RequestContext(Caller Caller)
 
     /// <summary>The face for which the service counts the request. Null: the face counts it, for one of its requests may be several of the service's.</summary>
     public RequestFace? CountedAs { get; init; }
+
+    /// <summary>Shared by the steps of one request of a face, so that its caller's rate counts it once and never ends it halfway. Null: each step counts.</summary>
+    public StrongBox<bool>? IsWithinRate { get; init; }
 
     /// <summary>The term in which this node must lead for a write to be proposed; 0: any leader takes it.</summary>
     public long Fence { get; init; }

@@ -6,6 +6,7 @@ using DEngine.Core.StateMachine.Access;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Network.Access;
 using DEngine.Network.Answers;
+using DEngine.Network.Quotas;
 using DEngine.Network.Requests;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
@@ -35,6 +36,7 @@ internal sealed class StoreService
     {
         (Loop, _reader, _clock, Errors) = (loop, reader, clock, errors);
         Access = new AccessGate(loop, CatchUpAsync, audit);
+        Rates = new RequestRates(this);
         loop.LoginProofs.UnixMs = static () => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         loop.OnAnswersDue += Answers.Flush;
     }
@@ -42,6 +44,8 @@ internal sealed class StoreService
     public NodeLoop Loop { get; }
 
     public AccessGate Access { get; }
+
+    public RequestRates Rates { get; }
 
     public RequestErrors Errors { get; }
 
@@ -107,7 +111,8 @@ internal sealed class StoreService
     /// <param name="resultOf">Runs on the thread that has read.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     public Call<T> QueryAsync<T>(in RequestContext context, in StoreRequest request, ReadConsistency? asked, Func<ReadResult, T> resultOf, CancellationToken cancellationToken) =>
-        new PendingQuery<T>(this, context.Caller, request, Counted(Reads.Of(asked, context.InsistsOnConsistency)), resultOf, cancellationToken)
+        Rates.Count(context) is { } refusal ? RequestRates.RefuseAsync<T>(refusal, cancellationToken)
+        : new PendingQuery<T>(this, context.Caller, request, Counted(Reads.Of(asked, context.InsistsOnConsistency)), resultOf, cancellationToken)
         {
             IsCounted = context.CountedAs is not null,
         }.Begin();
@@ -121,7 +126,7 @@ internal sealed class StoreService
 
         // What is in memory cannot fail, so the callers need no try block.
         if (Store is not { } store || !Loop.Admits(consistency) || !store.TryGetAtOnce(key.Span, out found)) return false;
-        if (Access.State is { IsEnabled: true } rights && !Admission.Of(rights, context.Caller, StoreRequest.Get(key)).IsAllowed) return false;
+        if (Access.State is { IsEnabled: true } rights && (!Admission.Of(rights, context.Caller, StoreRequest.Get(key)).IsAllowed || Rates.Count(context) is not null)) return false;
         if (context.CountedAs is null) Counted(consistency);
         else Requests.RecordGetAtOnce(consistency, key, found?.Value.Length ?? 0);
         return true;
@@ -222,6 +227,7 @@ internal sealed class StoreService
 
     private async Call<T> AdmitAndExecuteAsync<T>(RequestContext context, CommandBuffer command, ReplyForm<T> form, CancellationToken cancellationToken)
     {
+        if (Rates.MayRefuse) _ = await Rates.DemandAsync(context, command, cancellationToken).ConfigureAwait(false);
         CallerMark mark = await Access.DemandAsync(context.Caller, RequestOf(command), cancellationToken).ConfigureAwait(false);
         return await Submit(context, mark, command, form, cancellationToken).ConfigureAwait(false);
     }

@@ -10,6 +10,9 @@ namespace DEngine.Server.CommandLine.Access;
 /// <param name="description">Whose user it is.</param>
 internal sealed class LoginArguments(Terminal terminal, string prefix = "DENGINE", string description = "Log in as this user")
 {
+    /// <summary>The value of <see cref="User"/> where a command has taken it for its own use. The parser allows no null, and no argument can hold this.</summary>
+    public const string NoLogin = "\0";
+
     public Option<string> User { get; } = new("--user")
     {
         Description = $"{description}. When left out: {prefix}_USER. A missing password comes from {prefix}_PASSWORD, or is asked for",
@@ -37,7 +40,7 @@ internal sealed class LoginArguments(Terminal terminal, string prefix = "DENGINE
     public Login? Read(ParseResult parsed)
     {
         string? file = parsed.GetValue(PasswordFile);
-        if ((parsed.GetValue(User) ?? Variable("USER")) is not { } text)
+        if ((parsed.GetValue(User) is { } named and not NoLogin ? named : Variable("USER")) is not { } text)
             return file is null ? null : throw new CommandFailedException(ExitCode.WrongUse, "--password-file: name its user with --user");
         string[] parts = text.Split(':', 2);
         if (parts[0].Length == 0) throw new CommandFailedException(ExitCode.WrongUse, "--user: the name is empty; give NAME or NAME:PASSWORD");

@@ -8,6 +8,7 @@ using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
+using DEngine.Protocol.Quotas;
 using DEngine.Protocol.Services;
 using DEngine.Store;
 
@@ -45,6 +46,8 @@ internal sealed class EntryChanges
         // A user who changes a password, or deletes a user, may have no login afterwards.
         if (_applier.Access.State.Revision == entry.Index && _lastAccessChange is { } change)
             _tell(Describe(ArchivedChangeKind.Access, caller) with { User = change.User, Description = TextOf(change.Command) });
+        else if (QuotaCommand.TryRead(command) is { } quota && _applier.Access.Allows(caller, command))
+            _tell(Describe(ArchivedChangeKind.Access, caller) with { Description = TextOf(quota) });
         else if (TextOfMachineCommand(command) is { } text && _applier.Access.Allows(caller, command))
             _tell(Describe(ArchivedChangeKind.Command, caller) with { Description = text });
     }
@@ -85,6 +88,8 @@ internal sealed class EntryChanges
         AccessAction.RevokeServicePermission => $"revokes the permission on {TextOf(command.Service!)} from the role {command.Role}",
         _ => throw new ArgumentOutOfRangeException(nameof(command)),
     };
+
+    private static string TextOf(Quota change) => $"{(change.HasLimit ? "sets" : "deletes")} the quota of the {RequestSummary.NameOf(change.Kind)} {change.Name}";
 
     private static string TextOf(ServicePermission permission) =>
         permission.Message.Length == 0 ? $"service {permission.Service}" : $"message {permission.Message} of service {permission.Service}";

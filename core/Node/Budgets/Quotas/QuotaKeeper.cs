@@ -1,0 +1,111 @@
+using DEngine.Core.Memory;
+using DEngine.Core.Raft;
+using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Core.StateMachine.Quotas;
+using DEngine.Protocol.Access;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Quotas;
+
+namespace DEngine.Core.Quotas;
+
+/// <summary>
+/// Keeps out of the log what would exceed a quota of bytes, keys or leases, or its owner's share of the leases (V6). A command is refused for good only if it does
+/// not fit into the applied state. If the writes in flight decide that, its session tries again.
+/// </summary>
+internal sealed class QuotaKeeper(RaftNode raft, Applier applier, MemoryKeeper memory)
+{
+    private WritesInFlight? _inFlight;
+
+    /// <summary>No change of a quota that this node has proposed lies behind this entry.</summary>
+    private long _changeIndex;
+
+    /// <summary>A new leader may not have applied a deletion or a quota that the last one has acknowledged.</summary>
+    private bool HasCaughtUp => applier.Applied.Term == raft.Term;
+
+    private bool MayBeChanging => applier.AppliedIndex < _changeIndex || (!HasCaughtUp && raft.Membership.Level >= FeatureLevel.Fifth);
+
+    /// <summary>Why the leader does not take a command; null: it is proposed next.</summary>
+    public Refusal? RefusalOf(ReadOnlySpan<byte> payload, StoreEngine engine)
+    {
+        if (!SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)) return null;
+        ReadOnlySpan<byte> command = envelope.Command;
+        var caller = CallerMark.Take(ref command);
+        if (QuotaCommand.IsIn(command))
+        {
+            _changeIndex = raft.Log.LastIndex + 1;
+            return raft.Membership.Level < FeatureLevel.Fifth ? Refusal.QuotasNeedUpgrade : null;
+        }
+
+        Refusal? refusal = StoreCommand.IsGrant(command) ? RefusalOfGrant(caller, engine)
+            : !engine.Quotas.Table.Prefixes.IsEmpty || MayBeChanging ? RefusalOfPuts(command, engine)
+            : null;
+        return refusal is null || applier.HasApplied(envelope) ? null : refusal;
+    }
+
+    /// <summary>At the end of a pass, on every node.</summary>
+    public void Tick(StoreEngine engine)
+    {
+        _ = engine.Quotas.CountMore();
+
+        // It must not keep a state alive that a snapshot has replaced.
+        if (_inFlight?.IsOf(engine, raft.Term) == false) _inFlight = null;
+    }
+
+    private static Refusal Undecided(string name) => new(CommandStatus.Overloaded, RefusalCause.QuotaUndecided) { Subject = name };
+
+    private WritesInFlight InFlight(StoreEngine engine)
+    {
+        if (_inFlight?.IsOf(engine, raft.Term) != true) _inFlight = new WritesInFlight(applier, engine, raft.Term);
+        _inFlight.Read(raft.Log);
+        return _inFlight;
+    }
+
+    private Refusal? RefusalOfPuts(ReadOnlySpan<byte> command, StoreEngine engine)
+    {
+        if (MayBeChanging && new PrefixGrowth(InFlight(engine).Changing, engine).Add(command).ByPrefix.Keys.FirstOrDefault() is { } changing)
+            return Undecided(changing.Quota.Name);
+        foreach ((PrefixQuota prefix, (long keys, long bytes)) in new PrefixGrowth(engine.Quotas.Table, engine).Add(command).ByPrefix)
+        {
+            if (keys == 0 && bytes == 0) continue;
+            (Quota quota, PrefixUse use) = prefix;
+            (long Keys, long Bytes) coming = InFlight(engine).Puts.ByPrefix.GetValueOrDefault(prefix);
+            Refusal? refusal = Judge(RefusalCause.KeysQuota, quota.Name, quota.Keys, use.Keys, coming.Keys, keys)
+                ?? Judge(RefusalCause.BytesQuota, quota.Name, quota.Bytes, use.Bytes, coming.Bytes, bytes);
+            if (refusal is not null) return refusal;
+        }
+
+        return null;
+    }
+
+    private Refusal? RefusalOfGrant(CallerMark caller, StoreEngine engine)
+    {
+        WritesInFlight inFlight = InFlight(engine);
+        string owner = "";
+        if (raft.Membership.Level >= FeatureLevel.Fifth)
+        {
+            // A login is the index of an entry, which the caller's node may have applied before this one.
+            if (caller.Login > applier.AppliedIndex && caller.Login <= raft.Log.LastIndex) return Refusal.LeaderCatchingUp;
+            owner = applier.Access.State.FindLogin(caller.Login)?.Name ?? "";
+        }
+
+        if (inFlight.Changing.Users.ContainsKey(owner)) return Undecided(owner);
+        (long held, long coming) = (engine.Leases.CountsByOwner.GetValueOrDefault(owner), inFlight.GrantsOf(owner));
+        return Judge(RefusalCause.LeaseQuota, owner, engine.Quotas.Table.Users.GetValueOrDefault(owner)?.Leases, held, coming, more: 1)
+            ?? (!OwnerShare.IsUsedUp(held + coming, FreeLeases(owner, engine) - inFlight.GrantCount) ? null
+                : new Refusal(CommandStatus.StorageFull, RefusalCause.LeaseShare) { Subject = owner, Amount = held + coming });
+    }
+
+    /// <summary>Leases without an owner may reach <see cref="StoreLimits.LeasesMax"/>: without logins there is no other owner for whom to keep a part of it.</summary>
+    private long FreeLeases(string owner, StoreEngine engine) => Math.Min(
+        owner.Length == 0 ? int.MaxValue : StoreLimits.LeasesMax - engine.Leases.GrantedCount,
+        memory.RefusedFromBytes is > 0 and var limit ? (limit - memory.DataBytes) / StoreSize.LeaseBytes : int.MaxValue);
+
+    private Refusal? Judge(RefusalCause cause, string name, long? limit, long used, long coming, long more) =>
+        limit is not { } most || more == 0 || used + coming + more <= most ? null
+        : used + more > most && HasCaughtUp ? new Refusal(CommandStatus.StorageFull, cause) { Subject = name, Amount = used, Limit = most }
+        : Undecided(name);
+}

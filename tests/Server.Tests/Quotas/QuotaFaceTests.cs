@@ -1,0 +1,128 @@
+using System.Net.Http.Headers;
+using DEngine.Server.CommandLine;
+using DEngine.Server.Tests.Access;
+using DEngine.Server.Tests.CommandLine;
+
+namespace DEngine.Server.Tests.Quotas;
+
+/// <summary>Each test has a user of its own, who may write under its name.</summary>
+public sealed class QuotaFaceTests(SecuredNode node) : IClassFixture<SecuredNode>
+{
+    private const string Root = "--user root:secret:root";
+
+    [Fact]
+    public async Task An_administrator_sets_lists_and_deletes_quotas()
+    {
+        await AddUserAsync("ada");
+        await node.Engine.Client.PutAsync("ada/k", "value");
+
+        Assert.Equal("user 'ada'\t0 of 3 leases", (await RunAsync($"quota set --user ada --leases 3 {Root}")).Out.Trim());
+        Assert.Equal(2, (await RunAsync($"quota set {Root} --user ada --requests-per-second 100")).Out.Trim().Split('\n').Length);
+        Assert.Equal("", (await RunAsync($"quota set --prefix ada/ --bytes 1.5KiB --keys 7 {Root}")).Error);
+        Assert.Contains("prefix 'ada/'\t10 of 1536 bytes|prefix 'ada/'\t1 of 7 keys|", (await RunAsync($"quota list {Root}")).Out.ReplaceLineEndings("|"), StringComparison.Ordinal);
+        string metrics = await node.Http.GetStringAsync(new Uri("/metrics", UriKind.Relative));
+        Assert.Contains("dengine_quota_used{node_id=\"1\",prefix=\"ada/\",resource=\"bytes\"} 10\n", metrics, StringComparison.Ordinal);
+        Assert.Contains("dengine_quota_limit{node_id=\"1\",resource=\"leases\",user=\"ada\"} 3\n", metrics, StringComparison.Ordinal);
+
+        Assert.Equal(2, (await RunAsync("quota delete --user ada --user ada:secret:ada")).ExitCode);
+        Assert.Contains("requires a login", (await RunAsync("quota delete --user ada")).Error, StringComparison.Ordinal);
+        Assert.Equal(0, (await RunAsync("quota delete --user ada", userVariable: "root:secret:root")).ExitCode);
+        Assert.Equal(1, (await RunAsync($"quota delete --user ada {Root}")).ExitCode);
+    }
+
+    [Theory]
+    [InlineData("quota set --leases 1", "name the quota")]
+    [InlineData("quota set --user app", "Give a limit")]
+    [InlineData("quota set --user app --keys 1", "for a prefix")]
+    [InlineData("quota set --prefix p --leases 1", "for a user")]
+    [InlineData("quota set --prefix p --user app --keys 1", "one user or of one prefix")]
+    [InlineData("quota set --prefix p --bytes 2XB", "a number of bytes")]
+    [InlineData("quota set --user nobody --leases 1", "There is no user")]
+    [InlineData("lease revoke", "either the ID")]
+    [InlineData("lease revoke 7 --owner app", "either the ID")]
+    public async Task A_wrong_use_says_what_is_wrong(string command, string reason)
+    {
+        Session refused = await RunAsync($"{command} {Root}");
+        Assert.Contains(reason, refused.Error, StringComparison.Ordinal);
+        Assert.Equal(2, refused.ExitCode);
+    }
+
+    [Fact]
+    public async Task The_list_of_leases_names_their_owner_and_one_command_revokes_them()
+    {
+        await AddUserAsync("leaky");
+        for (int i = 0; i < 2; i++) await RunAsync("lease grant 600 --user leaky:secret:leaky");
+        long other = (await node.Engine.Client.GrantLeaseAsync(TimeSpan.FromHours(1))).Id;
+
+        Assert.Contains("0 keys\tof 'leaky'", (await RunAsync($"lease list {Root}")).Out, StringComparison.Ordinal);
+        Assert.Equal("revoked 2 leases", (await RunAsync($"lease revoke --owner leaky {Root}")).Out.Trim());
+        Assert.Equal("revoked", (await RunAsync($"lease revoke {other} {Root}")).Out.Trim());
+    }
+
+    [Fact]
+    public async Task Every_face_names_the_quota_of_a_prefix()
+    {
+        const string Named = "would exceed its quota of 0 keys";
+        string token = await AddUserAsync("full"), put = $"{{'key':'{JsonCalls.Base64("full/k")}'}}";
+        await RunAsync($"quota set --prefix full/ --keys 0 {Root}");
+        await using DEngineClient native = Connect("full", TimeSpan.FromMinutes(1));
+
+        foreach (IKeyValueClient client in (IKeyValueClient[])[node.Engine.Client, native])
+            Assert.Contains(Named, (await Assert.ThrowsAsync<StorageFullException>(() => client.PutAsync("full/k", "v").AsTask())).Message, StringComparison.Ordinal);
+        AssertRefused(507, Named, await node.SendAsync("/put", "{'key':'full/k','value':'v'}", token));
+        AssertRefused(429, Named, await node.SendAsync("/v3/kv/put", put, token));
+        AssertRefused(8, Named, await node.CallAsync("/etcdserverpb.KV/Put", put, token));
+    }
+
+    [Fact]
+    public async Task Every_remote_face_names_the_quota_of_a_rate()
+    {
+        const string Named = "has reached its quota of 1 requests a second";
+        string token = await AddUserAsync("fast"), key = $"{{'key':'{JsonCalls.Base64("fast/k")}'}}";
+        await RunAsync($"quota set --user fast --requests-per-second 1 {Root}");
+        await using DEngineClient native = Connect("fast", TimeSpan.FromSeconds(1));
+
+        await Task.WhenAll(
+            UntilNamedAsync(async () => (await Record.ExceptionAsync(() => native.GetAsync("fast/k").AsTask()) as OverloadedException)?.Message),
+            UntilNamedAsync(async () => (await Record.ExceptionAsync(() => native.PutAsync("fast/k", "v").AsTask()) as OverloadedException)?.Message),
+            UntilNamedAsync(() => RefusalWithPauseAsync("/get?key=fast/k", json: null)),
+            UntilNamedAsync(() => RefusalWithPauseAsync("/put", "{'key':'fast/k','value':'v'}")),
+            UntilNamedAsync(() => RefusalWithPauseAsync("/v3/kv/range", key)),
+            UntilNamedAsync(async () => await node.CallAsync("/etcdserverpb.KV/Put", key, token) is (8, var text) ? text : null));
+
+        static Task UntilNamedAsync(Func<Task<string?>> refusal) => Waiting.UntilAsync(async () =>
+            (await Task.WhenAll(Enumerable.Range(0, 5).Select(_ => refusal()))).Any(text => text?.Contains(Named, StringComparison.Ordinal) == true));
+
+        async Task<string?> RefusalWithPauseAsync(string path, string? json)
+        {
+            using HttpRequestMessage request = new(json is null ? HttpMethod.Get : HttpMethod.Post, new Uri(path, UriKind.Relative));
+            (request.Content, request.Headers.Authorization) = (json is null ? null : new StringContent(json.Replace('\'', '"')), new AuthenticationHeaderValue("Bearer", token));
+            using HttpResponseMessage answer = await node.Http.SendAsync(request);
+            return (int)answer.StatusCode == 429 && answer.Headers.RetryAfter is not null ? await answer.Content.ReadAsStringAsync() : null;
+        }
+    }
+
+    private static void AssertRefused(int status, string text, (int Status, string Text) answer)
+    {
+        Assert.Contains(text, answer.Text, StringComparison.Ordinal);
+        Assert.Equal(status, answer.Status);
+    }
+
+    private DEngineClient Connect(string user, TimeSpan timeout) =>
+        new(new DEngineClientOptions { Endpoints = [node.Address], User = user, Password = SecuredNode.PasswordOf(user), RequestTimeout = timeout });
+
+    /// <returns>Its token.</returns>
+    private async Task<string> AddUserAsync(string name)
+    {
+        await SecuredNode.AddUserAsync(node.Engine.Client.Auth, name, new KeyPermission(KeyRange.Prefix($"{name}/"), KeyAccess.ReadWrite));
+        return await node.TokenOfAsync(name);
+    }
+
+    private async Task<Session> RunAsync(string command, string? userVariable = null)
+    {
+        using StringWriter output = new(), error = new();
+        Terminal terminal = new(output, error) { Variable = name => name == "DENGINE_USER" ? userVariable : null };
+        int exitCode = await DEngineCommandLine.RunAsync([.. command.Split(' '), "-e", node.Address, "--timeout", "60"], terminal);
+        return new Session(exitCode, output.ToString(), error.ToString());
+    }
+}

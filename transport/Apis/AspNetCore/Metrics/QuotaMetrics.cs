@@ -1,0 +1,17 @@
+using DEngine.Quotas;
+using DEngine.Store;
+
+namespace DEngine.Server.Metrics;
+
+/// <summary>The limit and the use of each quota. Both have the same labels, so one divides by the other.</summary>
+internal static class QuotaMetrics
+{
+    public static void WriteTo(PrometheusText page, NodeStore store)
+    {
+        QuotaUse[] uses = [.. QuotaReport.Of(store.Service)];
+        page.WriteGauges("dengine_quota_limit", "A limit of the quota of a user or a prefix", [.. uses.Select(use => (LabelsOf(use), (double)use.Limit))]);
+        page.WriteGauges("dengine_quota_used", "What is used of that limit; a rate is that of the last second at this node", [.. uses.Select(use => (LabelsOf(use), (double)use.Used))]);
+
+        string LabelsOf(QuotaUse use) => PrometheusText.Labels([new("node_id", store.Service.Node), new(RequestSummary.NameOf(use.Kind), use.Name), new("resource", use.Resource)]);
+    }
+}

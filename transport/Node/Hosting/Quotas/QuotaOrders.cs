@@ -1,0 +1,48 @@
+using DEngine.Network.Access;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Quotas;
+using DEngine.Store;
+using DEngine.Tls;
+
+namespace DEngine.Quotas;
+
+/// <summary>Sets and deletes quotas for an administrator, whose right the log judges again.</summary>
+internal static class QuotaOrders
+{
+    /// <summary>Sets the limits that the quota names, and leaves its other limits as they are.</summary>
+    public static async Task SetAsync(NodeStore store, Caller caller, Quota quota, CancellationToken cancellationToken)
+    {
+        if (!quota.HasLimit) throw new InvalidRequestException("Give a limit: requests a second or leases for a user, bytes or keys for a prefix.");
+        await CheckAsync(store, quota, cancellationToken).ConfigureAwait(false);
+
+        // A misspelt name would limit no one, in silence.
+        if (quota.Kind == QuotaKind.User && store.Service.Access.State.FindUser(quota.Name) is null)
+            throw new InvalidRequestException($"There is no user \"{CertificateChecks.Show(quota.Name)}\". `dengine user list` shows the users.", ErrorCodes.UserNotFound);
+        if (!await ChangeAsync(store, caller, quota, cancellationToken).ConfigureAwait(false))
+            throw new InvalidRequestException($"The cluster has {Quota.CountMax} quotas, and takes no more. Delete one first: `dengine quota list` shows them.");
+    }
+
+    /// <returns>False: there was no such quota.</returns>
+    public static async Task<bool> DeleteAsync(NodeStore store, Caller caller, QuotaKind kind, string name, CancellationToken cancellationToken)
+    {
+        var deletion = new Quota(kind, name);
+        await CheckAsync(store, deletion, cancellationToken).ConfigureAwait(false);
+        return await ChangeAsync(store, caller, deletion, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>The level is checked here too, because a leader of release 0.4 would take the command into its log.</summary>
+    private static async Task CheckAsync(NodeStore store, Quota change, CancellationToken cancellationToken)
+    {
+        if (change.Mistake is { } mistake) throw new InvalidRequestException(mistake);
+        _ = await store.Service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+        if (store.Service.Loop.Counters.Members.Level < FeatureLevel.Fifth) throw Refusal.QuotasNeedUpgrade.ToException();
+    }
+
+    private static async Task<bool> ChangeAsync(NodeStore store, Caller caller, Quota change, CancellationToken cancellationToken)
+    {
+        byte[]? reply = await StoreCalls.ChannelOf(store.ClientFor(caller))!.ExecuteAsync(QuotaCommand.Encode(change), cancellationToken).ConfigureAwait(false);
+        return StoreReply.TryRead(reply)?.Succeeded ?? throw Refusal.QuotasNeedUpgrade.ToException();
+    }
+}

@@ -1,0 +1,103 @@
+using System.Collections.Concurrent;
+using DEngine.Core.DiskSpace;
+using DEngine.Core.StateMachine.Quotas;
+using DEngine.Network.Access;
+using DEngine.Network.Service;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Services;
+using DEngine.Threads;
+
+namespace DEngine.Network.Quotas;
+
+/// <summary>Holds each user to its quota of requests a second at this node, for all faces together. Any thread.</summary>
+internal sealed class RequestRates(StoreService service)
+{
+    /// <summary>
+    /// A refusal over HTTP or gRPC is held back. Their clients may ask again at once, and would then cost the node more than they did without a quota. The pause
+    /// is random, or callers that were refused together would return together for ever. Native clients back off by themselves.
+    /// </summary>
+    private const int RefusalPauseMsMin = 250, RefusalPauseMsMax = 750;
+
+    private readonly ConcurrentDictionary<string, RateBucket> _buckets = new(StringComparer.Ordinal);
+
+    /// <summary>The quotas for which buckets were last dropped.</summary>
+    private volatile QuotaTable _tidied = QuotaTable.Empty;
+
+    /// <summary>False: no request is counted.</summary>
+    public bool MayRefuse => service.Access.IsEnabled && !Quotas.Users.IsEmpty;
+
+    private QuotaTable Quotas => service.Store?.Newest.Quotas ?? QuotaTable.Empty;
+
+    /// <inheritdoc cref="RateBucket.RateAt"/>
+    public long RateOf(string user) => _buckets.TryGetValue(user, out RateBucket? bucket) ? bucket.RateAt(service.Now) : 0;
+
+    /// <summary>Counts a request. Null: its caller is within its rate, or has none.</summary>
+    public Refusal? Count(Caller caller)
+    {
+        if (!MayRefuse || caller.ClaimedName is not { } user) return null;
+        QuotaTable quotas = Quotas;
+        if (!ReferenceEquals(quotas, _tidied)) DropBucketsBeside(quotas);
+
+        // A caller that only claims a name must not use up that user's rate.
+        if (quotas.Users.GetValueOrDefault(user)?.RequestsPerSecond is not { } limit || caller.UserIn(service.Access.State) is null) return null;
+        return _buckets.GetOrAdd(user, static _ => new RateBucket()).TryTake(limit, service.Now) ? null
+            : new Refusal(CommandStatus.Overloaded, RefusalCause.RateQuota) { Subject = user, Limit = limit, Node = new NodeId(service.Node) };
+    }
+
+    /// <summary>The same for one step of a face's request, of which only the first counts.</summary>
+    public Refusal? Count(in RequestContext context)
+    {
+        if (context.IsWithinRate is { Value: true }) return null;
+        Refusal? refusal = Count(context.Caller);
+        context.IsWithinRate?.Value = refusal is null;
+        return refusal;
+    }
+
+    /// <summary>Whether a command passes beyond the rate: it adds no data, as a deletion, a renewal or a change of a quota, or it has been applied before.</summary>
+    /// <param name="payload">The command behind its session's header, which is zero if it has no session yet.</param>
+    /// <param name="refusal">That it would get.</param>
+    public async Call<bool> IsExemptAsync(ReadOnlyMemory<byte> payload, Refusal refusal)
+    {
+        if (!DiskGrowth.IsCausedBy(EntryKind.Command, payload.Span)) return true;
+        try
+        {
+            return MayBeRepeat(payload.Span) && await service.Loop.CallAsync((node, _) => node.IsRepeat(payload.Span, refusal.Subject)).ConfigureAwait(false);
+        }
+        catch (ObjectDisposedException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Counts a command that has no session yet, and throws its refusal.</summary>
+    public async Call<bool> DemandAsync(RequestContext context, CommandBuffer command, CancellationToken cancellationToken)
+    {
+        if (Count(context) is not { } refusal) return true;
+        if (!await IsExemptAsync(command.Fill(0, 0, 0), refusal).ConfigureAwait(false)) return await RefuseAsync<bool>(refusal, cancellationToken).ConfigureAwait(false);
+        context.IsWithinRate?.Value = true;
+        return true;
+    }
+
+    /// <summary>Counts a read, and throws its refusal.</summary>
+    public Call<bool> DemandAsync(in RequestContext context, CancellationToken cancellationToken) =>
+        Count(context) is { } refusal ? RefuseAsync<bool>(refusal, cancellationToken) : new(true);
+
+    /// <summary>Ends with the refusal's exception.</summary>
+    public static async Call<T> RefuseAsync<T>(Refusal refusal, CancellationToken cancellationToken)
+    {
+        await Task.Delay(Random.Shared.Next(RefusalPauseMsMin, RefusalPauseMsMax), cancellationToken).ConfigureAwait(false);
+        throw refusal.ToException();
+    }
+
+    private static bool MayBeRepeat(ReadOnlySpan<byte> payload) =>
+        SessionEnvelope.TryRead(payload, out SessionEnvelope envelope) && (envelope.SessionId != 0 || ServiceCommand.TryFind(envelope.Command, out _));
+
+    private void DropBucketsBeside(QuotaTable quotas)
+    {
+        _tidied = quotas;
+        foreach (string user in _buckets.Keys.Where(user => !quotas.Users.ContainsKey(user))) _buckets.TryRemove(user, out _);
+    }
+}
