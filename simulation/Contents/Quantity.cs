@@ -138,6 +138,12 @@ internal enum Quantity : byte
     /// <summary>Commands that a leader has refused for the memory budget.</summary>
     MemoryRefusals,
 
+    /// <summary>Commands that a leader has refused for the quota of a prefix or a user.</summary>
+    TenantRefusals,
+
+    /// <summary>Those of them that were grants of leases.</summary>
+    RefusedGrants,
+
     Checkpoints,
 
     /// <summary>Steps of saves that have moved live values to a new page.</summary>

@@ -66,6 +66,7 @@ internal sealed class SweepContents
         Feature.Witnesses => Quantity.WitnessPasses,
         Feature.MemoryFirst => Quantity.UnsyncedWrites,
         Feature.Transfers => Quantity.Transfers,
+        Feature.Quotas => Quantity.TenantRefusals,
         _ => throw new ArgumentOutOfRangeException(nameof(feature)),
     };
 }

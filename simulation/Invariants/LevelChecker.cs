@@ -7,6 +7,7 @@ using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Quotas;
 using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Invariants;
@@ -81,12 +82,13 @@ internal sealed class LevelChecker(SafetyChecker checker)
             throw new ViolationException($"LVL {node} writes a snapshot of level {capture.Level} up to {capture.Last}, where the cluster is at {level}");
     }
 
-    private static bool ChangesServicePermission(ReadOnlySpan<byte> payload)
+    /// <summary>Without its caller; empty: the entry has none.</summary>
+    private static ReadOnlySpan<byte> CommandIn(Entry entry)
     {
-        if (!SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)) return false;
+        if (entry.Kind != EntryKind.Command || !SessionEnvelope.TryRead(entry.Payload.Span, out SessionEnvelope envelope)) return [];
         ReadOnlySpan<byte> command = envelope.Command;
         _ = CallerMark.Take(ref command);
-        return AccessCommand.TryRead(command) is { NamesService: true };
+        return command;
     }
 
     private void JudgeNew(NodeId leader, in Entry entry)
@@ -106,8 +108,9 @@ internal sealed class LevelChecker(SafetyChecker checker)
             throw new ViolationException($"LVL {leader} appends {entry} at level {level}, which has no such command of the store");
         }
 
-        if (level < FeatureLevel.Fourth && entry.Kind == EntryKind.Command && ChangesServicePermission(entry.Payload.Span))
+        if (level < FeatureLevel.Fourth && AccessCommand.TryRead(CommandIn(entry)) is { NamesService: true })
             throw new ViolationException($"LVL {leader} appends {entry} at level {level}, which has no permissions on services");
+        if (level < FeatureLevel.Fifth && QuotaCommand.IsIn(CommandIn(entry))) throw new ViolationException($"LVL {leader} appends {entry} at level {level}, which has no quotas");
         if (members is null || level == before) return;
 
         // The voters alone form a cluster, at the newest level that all of them know.

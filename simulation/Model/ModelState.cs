@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
 using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Quotas;
 
 namespace DEngine.Simulation.Model;
 
@@ -19,7 +20,31 @@ internal sealed record ModelEvent(ModelRecord Record, ModelRecord? Previous)
 }
 
 /// <summary>A lease of keys. <c>Granted</c> and <c>Renewed</c> are indexes of entries; an implicit lease was made by a put with a time to live.</summary>
-internal sealed record ModelLease(long Id, long TimeToLiveMs, long DeadlineMs, bool IsImplicit, long Granted, long Renewed);
+internal sealed record ModelLease(long Id, long TimeToLiveMs, long DeadlineMs, bool IsImplicit, long Granted, long Renewed)
+{
+    /// <summary>Empty: none.</summary>
+    public string Owner { get; init; } = "";
+}
+
+/// <summary>One limit of a user or a prefix. <c>SetAt</c> is the index of the entry that has last changed its quota.</summary>
+internal sealed record ModelLimit(QuotaKind Kind, string Name, string Resource, long Most, long SetAt)
+{
+    public const string Rate = "rate", Leases = "leases", Bytes = "bytes", Keys = "keys";
+
+    public static IEnumerable<ModelLimit> Of(Quota quota, long index) =>
+        from limit in new (string Resource, long? Most)[] { (Rate, quota.RequestsPerSecond), (Leases, quota.Leases), (Bytes, quota.Bytes), (Keys, quota.Keys) }
+        where limit.Most is not null
+        select new ModelLimit(quota.Kind, quota.Name, limit.Resource, limit.Most.GetValueOrDefault(), index);
+
+    public long UseIn(ModelState state) => Resource switch
+    {
+        Rate => 0,
+        Leases => state.Leases.Values.Count(lease => lease.Owner == Name),
+        _ => state.Records.Values.Where(record => record.Key.StartsWith(Name, StringComparison.Ordinal)).Sum(record => Resource == Keys ? 1 : record.Key.Length + record.Value.Length),
+    };
+
+    public override string ToString() => $"{Most} {Resource} of {Kind} '{Name}'";
+}
 
 /// <summary>The whole store after one entry. History is a list of these.</summary>
 internal sealed record ModelState
@@ -29,6 +54,8 @@ internal sealed record ModelState
     public ImmutableSortedDictionary<string, ModelRecord> Records { get; init; } = ImmutableSortedDictionary.Create<string, ModelRecord>(StringComparer.Ordinal);
 
     public ImmutableSortedDictionary<long, ModelLease> Leases { get; init; } = ImmutableSortedDictionary<long, ModelLease>.Empty;
+
+    public ImmutableList<ModelLimit> Limits { get; init; } = [];
 
     /// <summary>Of the last change.</summary>
     public long Revision { get; init; }
@@ -82,14 +109,23 @@ internal sealed record ModelState
         Events = state.Events.Add(new(new ModelRecord(key, "", 0, Index, 0), Records[key])),
     });
 
-    public ModelState Grant(long id, long timeToLiveMs, bool isImplicit) =>
-        this with { Leases = Leases.SetItem(id, new ModelLease(id, timeToLiveMs, ClockMs + timeToLiveMs, isImplicit, Index, Index)) };
+    public ModelState Grant(long id, long timeToLiveMs, bool isImplicit, string owner = "") =>
+        this with { Leases = Leases.SetItem(id, new ModelLease(id, timeToLiveMs, ClockMs + timeToLiveMs, isImplicit, Index, Index) { Owner = owner }) };
 
     public ModelState Renew(long id) => Leases.TryGetValue(id, out ModelLease? lease)
         ? this with { Leases = Leases.SetItem(id, lease with { DeadlineMs = ClockMs + lease.TimeToLiveMs, Renewed = Index }) }
         : this;
 
     public ModelState End(long lease) => Delete(KeysOf(lease)) with { Leases = Leases.Remove(lease) };
+
+    /// <summary>A change without a limit deletes its quota, and any other leaves the limits that it does not name.</summary>
+    public ModelState Change(Quota change)
+    {
+        ModelLimit[] named = [.. ModelLimit.Of(change, Index)];
+        ImmutableList<ModelLimit> old = Limits.FindAll(limit => (limit.Kind, limit.Name) == (change.Kind, change.Name));
+        IEnumerable<ModelLimit> kept = old.Where(limit => named.Length > 0 && !named.Any(other => other.Resource == limit.Resource));
+        return this with { Limits = Limits.RemoveRange(old).AddRange(named).AddRange(kept.Select(limit => limit with { SetAt = Index })) };
+    }
 
     /// <summary>Whether a revision can be read from this state; 0 is the present.</summary>
     public StoreStatus StatusOf(long revision) =>

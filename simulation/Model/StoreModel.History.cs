@@ -3,6 +3,7 @@ using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Quotas;
 
 namespace DEngine.Simulation.Model;
 
@@ -18,6 +19,7 @@ internal sealed partial class StoreModel
     private readonly List<ModelState> _past = [];
     private (long Term, long TimeMs) _stamp, _counted;
     private byte[] _chosen = [];
+    private FeatureLevel _level;
 
     /// <summary>Of the run.</summary>
     public StepLimits Limits { get; init; }
@@ -28,6 +30,7 @@ internal sealed partial class StoreModel
     public void Begin(in Entry entry, ReadOnlySpan<byte> reply)
     {
         _past.Add(State);
+        if (entry.Stamp.Level > _level) _level = entry.Stamp.Level;
         (_stamp, _chosen) = ((entry.Term, Math.Max(_stamp.TimeMs, (long)entry.Stamp.Time.TotalMilliseconds)), reply.ToArray());
         State = State with { Index = entry.Index, Events = [], Expired = [], Responses = [] };
         if (!State.HasHistory && entry.Stamp.Level >= FeatureLevel.Second) State = State with { Revision = entry.Index, CompactRevision = entry.Index };
@@ -40,11 +43,20 @@ internal sealed partial class StoreModel
         _counted = _stamp;
     }
 
-    private byte[] Apply(StoreCommand command)
+    private static byte[] BytesOf(StoreReply reply)
     {
         var bytes = new ArrayBufferWriter<byte>();
-        Execute(command).Write(new FieldWriter(bytes));
+        reply.Write(new FieldWriter(bytes));
         return bytes.WrittenSpan.ToArray();
+    }
+
+    private byte[] Apply(StoreCommand command) => BytesOf(Execute(command));
+
+    private byte[] Apply(Quota change)
+    {
+        int before = State.Limits.Count;
+        State = State.Change(change);
+        return BytesOf(Done() with { Succeeded = change.HasLimit || State.Limits.Count < before });
     }
 
     private StoreReply Execute(StoreCommand command)
@@ -60,7 +72,7 @@ internal sealed partial class StoreModel
             case StoreCommand.Grant grant:
                 if (State.Leases.ContainsKey(grant.Id)) return Refused(StoreStatus.LeaseExists, grant.Id);
                 long id = grant.Id == 0 ? NewLease(0) : grant.Id;
-                State = State.Grant(id, grant.TimeToLiveMs, isImplicit: false);
+                State = State.Grant(id, grant.TimeToLiveMs, isImplicit: false, _level >= FeatureLevel.Fifth ? Access.Caller ?? "" : "");
                 return Done(id);
             case StoreCommand.Renew renew:
                 State = renew.Ids.Aggregate(State, (state, lease) => state.Renew(lease));

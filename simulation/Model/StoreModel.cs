@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Quotas;
 
 namespace DEngine.Simulation.Model;
 
@@ -24,6 +26,7 @@ internal sealed partial class StoreModel
     {
         if (State.Index != index) State = State with { Index = index, Events = [] };
         if (State.HasHistory && Access.Apply(State, ref command) is { } answer) return answer;
+        if (_level >= FeatureLevel.Fifth && QuotaCommand.TryRead(command) is { } change) return Apply(change);
         if (State.HasHistory && command is [(>= Put and <= LastOfStore) or Append or Add, ..]) CountTime();
         byte[] reply = State.HasHistory && StoreCommand.TryRead(command) is { } read ? Apply(read) : ApplySimple(index, command);
         if (!State.Leases.IsEmpty) EndUnusedLeases();

@@ -20,4 +20,7 @@ internal enum Feature : byte
 
     /// <summary>Of whole states, to followers that the log no longer reaches.</summary>
     Transfers,
+
+    /// <summary>Of users and prefixes. Only together with <see cref="Transactions"/>, whose clients set them.</summary>
+    Quotas,
 }

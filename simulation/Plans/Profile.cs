@@ -13,7 +13,8 @@ internal readonly record struct Profile
     private const double Share = 0.53;
 
     /// <summary>Those that chance draws most rarely in a form that does much are listed twice.</summary>
-    private static readonly Feature[] Choices = [.. Enum.GetValues<Feature>(), Feature.Pages, Feature.Transactions, Feature.Archive, Feature.Service];
+    private static readonly Feature[] Choices =
+        [.. Enum.GetValues<Feature>().Except([Feature.Quotas]), Feature.Pages, Feature.Transactions, Feature.Archive, Feature.Service];
 
     private readonly int _bits;
 
@@ -25,13 +26,13 @@ internal readonly record struct Profile
 
     public bool NeedsThreeNodes => Has(Feature.Damage) || Has(Feature.MemberChanges) || Has(Feature.Witnesses) || Has(Feature.Transfers);
 
-    /// <summary>Two to four features, or none.</summary>
+    /// <summary>Two to four features, or none. Quotas join half of those with transactions.</summary>
     public static Profile Draw(ulong seed)
     {
         DeterministicRandom random = new Draws(seed).Of(Concern.Profile);
         int bits = 0;
         for (long count = random.Chance(Share) ? random.Between(2, 4) : 0; int.PopCount(bits) < count;) bits |= 1 << (int)Choices[random.Next(Choices.Length)];
-        return new Profile(bits);
+        return new Profile(new Profile(bits).Has(Feature.Transactions) && random.Chance(0.5) ? bits | (1 << (int)Feature.Quotas) : bits);
     }
 
     public bool Has(Feature feature) => (_bits >> (int)feature & 1) != 0;

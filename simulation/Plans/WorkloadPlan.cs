@@ -63,6 +63,9 @@ public sealed record WorkloadPlan
     /// <summary>Share of the operations under faults that are transactions, queries, watches, leases, locks and compactions.</summary>
     internal double StoreShare { get; init; }
 
+    /// <summary>Share of those that set or delete a quota instead.</summary>
+    internal double QuotaShare { get; init; }
+
     /// <summary>Processes beside the clients that compete for a lock, with the real lease keeper.</summary>
     internal int LockHolders { get; init; }
 

@@ -3,7 +3,9 @@ using System.Text;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Quotas;
 using DEngine.Protocol.Services;
 using DEngine.Simulation.Checking.Histories;
 using DEngine.Simulation.Contents;
@@ -45,9 +47,10 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
             StoreAction.None when IsCall(operation) => BeginCall(operation),
             StoreAction.None => Note(operation, now),
             StoreAction.Access => AccessDraw.Change(world.States.Access, hasService: plan.Machine is not null, ref random).Encode().Span.ToArray(),
+            StoreAction.Quota => QuotaCommand.Encode(QuotaDraw.Change(plan.Workload, world.States.Access.IsEnabled, ref random)).Span.ToArray(),
             _ => _store.Begin(operation.Step),
         };
-        return operation.Command = AccessDraw.WithCaller(command, operation.Step.Store == StoreAction.Access, world.States.Access, ref random);
+        return operation.Command = AccessDraw.WithCaller(command, operation.Step.Store is StoreAction.Access or StoreAction.Quota, world.States.Access, ref random);
     }
 
     /// <summary>A command has been applied. Gives the word for what came of it.</summary>
@@ -72,8 +75,8 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
         if (operation.Step.Store != StoreAction.None && StoreReply.TryRead(reply.ToArray()) is { } ofStore)
         {
             CommittedStates states = JudgeReply(operation, reply, ofStore.Index);
-            if (operation.Step.Store != StoreAction.Access) _store.OnApplied(operation, states, ofStore);
-            else world.Administrators.OnAcknowledged(states, ofStore.Index);
+            if (operation.Step.Store == StoreAction.Access) world.Administrators.OnAcknowledged(states, ofStore.Index);
+            else if (operation.Step.Store != StoreAction.Quota) _store.OnApplied(operation, states, ofStore);
             return nameof(HistoryEventType.Ok);
         }
 
@@ -129,6 +132,14 @@ internal sealed class OperationBook(SimulatedWorld world, RunPlan plan, int clie
         bool isUnique = operation.Function != ClientFunction.Delete && operation.Step.Store is StoreAction.None or StoreAction.Txn;
         if (!operation.IsRead && isUnique) world.Commands.OnFailed(Client, operation.Command);
         return Failed(operation, now);
+    }
+
+    public void RefusedByQuota(ClientOperation operation, Refusal refusal)
+    {
+        QuotaChecker.OnRefused(
+            refusal, operation.Command, world.Branches.All.SelectMany(branch => Enumerable.Range(0, (int)branch.LastIndex).Select(age => branch.At(branch.LastIndex - age).Store)));
+        if (refusal.Cause is RefusalCause.LeaseQuota or RefusalCause.KeysQuota or RefusalCause.BytesQuota) world.Contents.Add(Quantity.TenantRefusals);
+        if (refusal.Cause is RefusalCause.LeaseQuota) world.Contents.Add(Quantity.RefusedGrants);
     }
 
     /// <summary>It certainly did not happen.</summary>

@@ -19,9 +19,11 @@ internal sealed class OperationDraw(RunPlan plan, int client, MachineBooks? book
     private readonly Draws _draws = new(plan.Seed);
     private readonly TimeSkipDraw _timeSkips = new(plan);
 
-    /// <summary>In a quarter of the runs, and most of those of the swarm's service. A refused command would hide what another state machine is owed.</summary>
-    private readonly bool _changesRights =
-        plan.Machine is null or { MayRequireLogins: true } && new Draws(plan.Seed).Of(Concern.StorePlan, 1).Chance(plan.Machine is null ? 0.25 : 0.75);
+    /// <summary>
+    /// In a quarter of the runs, and most of those with quotas or of the swarm's service. A refused command would hide what another state machine is owed.
+    /// </summary>
+    private readonly bool _changesRights = plan.Machine is null or { MayRequireLogins: true }
+        && new Draws(plan.Seed).Of(Concern.StorePlan, 1).Chance(plan is { Machine: null, Workload.QuotaShare: 0 } ? 0.25 : 0.75);
 
     private WorkloadPlan Load => plan.Workload;
 
@@ -31,6 +33,7 @@ internal sealed class OperationDraw(RunPlan plan, int client, MachineBooks? book
         DeterministicRandom random = _draws.Of(Concern.StoreAction, client, number);
         if (!random.Chance(Load.StoreShare)) return null;
         StoreAction action = StoreMix[random.Next(StoreMix.Length)];
+        if (Load.QuotaShare > 0 && random.Chance(Load.QuotaShare)) action = StoreAction.Quota;
         OperationStep step = OperationStep.OfStore(client, number, _changesRights && random.Chance(0.4) ? StoreAction.Access : action);
         return step.Function == ClientFunction.Scan ? step with { FromFollower = random.Chance(0.5) } : step with { ThroughNode = random.Chance(0.3) };
     }

@@ -27,4 +27,7 @@ internal enum StoreAction : byte
 
     /// <summary>Compacts to the newest revision.</summary>
     CompactAll,
+
+    /// <summary>Sets or deletes a quota.</summary>
+    Quota,
 }

@@ -123,6 +123,8 @@ internal sealed class CommittedStates
         JudgeHeader();
         _times.OnCommitted(entry, _records.State.Revision);
         MemoryChecker.OnCommitted(_records.State, _plan.Node.Memory);
+        QuotaChecker.OnCommitted(_records.State, index => At(index).Store);
+        QuotaChecker.JudgeUse(_store.Store.Engine.Quotas.Table, _records.State);
         if (_applier.Access.State.Revision == entry.Index) AdmissionChecker.Judge(_applier.Access.State, Access);
         _digests.Add(_applier.Digest);
         CountSessions(entry, status);

@@ -17,10 +17,11 @@ internal sealed class QueryChecker(CommittedStates states, string who)
     public static ModelRecord RecordOf(KeyValueEntry entry) =>
         new(ModelState.Text(entry.Key), ModelState.Text(entry.Value), entry.CreateRevision, entry.Revision, entry.Version, entry.Lease);
 
-    /// <summary>A state that has come out of a snapshot has the model's history and leases.</summary>
+    /// <summary>A state that has come out of a snapshot has the model's history, leases and quotas.</summary>
     public void JudgeWhole(PublishedRoot root)
     {
         Ask(root, new StoreQuery.Leases(FromId: 0));
+        QuotaChecker.JudgeWhole(root, states.At(root.AppliedIndex).Store);
         long oldest = states.At(root.AppliedIndex).Store.CompactRevision;
         if (oldest > 0) new WatchChecker(who, new WatchRequest(KeyRange.All, new() { FromRevision = oldest, WithPrevious = true })).Read(states, root);
     }
@@ -58,8 +59,8 @@ internal sealed class QueryChecker(CommittedStates states, string who)
 
     private static string Join(IEnumerable<string> parts) => string.Join("; ", parts);
 
-    private static string TextOf(long id, double timeToLiveMs, double leftMs, int? count, IEnumerable<string> keys) =>
-        $"lease {id} has {(long)leftMs} of {(long)timeToLiveMs} ms and {count} keys [{Join(keys)}]";
+    private static string TextOf(long id, double timeToLiveMs, double leftMs, int? count, IEnumerable<string> keys, string owner) =>
+        $"lease {id}{(owner.Length > 0 ? $" of {owner}" : "")} has {(long)leftMs} of {(long)timeToLiveMs} ms and {count} keys [{Join(keys)}]";
 
     private static IEnumerable<string> Responses(TxnResult result) => result.Responses.SelectMany(response =>
     {
@@ -74,7 +75,7 @@ internal sealed class QueryChecker(CommittedStates states, string who)
         StoreQuery.Ranges => Join(answer.Pages.Select(page => ModelState.Page(page.Entries.Select(RecordOf), page.More, page.Count))),
         StoreQuery.Evaluate evaluate => $"{answer.Reply!.Succeeded} {Join(Responses(new TxnOutcome(evaluate.Transaction, answer.Reply).ToResult(answer.Pages)))}",
         _ => Join(answer.Leases.Select(lease =>
-            TextOf(lease.Id, lease.TimeToLive.TotalMilliseconds, lease.Remaining.TotalMilliseconds, lease.KeyCount, lease.Keys.Select(ModelState.Text)))),
+            TextOf(lease.Id, lease.TimeToLive.TotalMilliseconds, lease.Remaining.TotalMilliseconds, lease.KeyCount, lease.Keys.Select(ModelState.Text), lease.Owner))),
     };
 
     private string Expected(StoreQuery query, ModelState state)
@@ -84,7 +85,8 @@ internal sealed class QueryChecker(CommittedStates states, string who)
             if (!state.HasHistory) return $"{StoreStatus.UpgradeRequired}";
             var one = query as StoreQuery.Lease;
             return Join(state.Leases.Values.Where(lease => one is null || one.Id == lease.Id).Select(lease => TextOf(
-                lease.Id, lease.TimeToLiveMs, Math.Max(0, lease.DeadlineMs - state.ClockMs), state.KeysOf(lease.Id).Length, one is null ? [] : state.KeysOf(lease.Id))));
+                lease.Id, lease.TimeToLiveMs, Math.Max(0, lease.DeadlineMs - state.ClockMs), state.KeysOf(lease.Id).Length, one is null ? [] : state.KeysOf(lease.Id),
+                lease.Owner)));
         }
 
         var run = new TxnModel(state, state, revision => states.At(revision).Store, newLease: _ => 0);

@@ -29,6 +29,6 @@ internal sealed class AlarmModel(ServiceCodec codec)
         _calls.OnApplied(context, done, data.PendingCalls.All.Select(call => call.Id));
         _failures.OnApplied(done, data);
         if (CallText.Read(applied.Command).IdempotencyKey is [_, ..] key)
-            _keys.OnApplied($"{context.Caller}/{key}", step, hasEmitted: applied.StoredEvents.Count > 0, context.Time, ((IServiceHolder)applied.State).Service.KeyBounds);
+            _keys.OnApplied(key, step, hasEmitted: applied.StoredEvents.Count > 0, context.Time, ((IServiceHolder)applied.State).Service.KeyBounds, context.Caller);
     }
 }

@@ -6,7 +6,7 @@ namespace DEngine.Simulation.Machines.Services;
 
 /// <summary>
 /// A command with an idempotency key is applied once. A repeat gets the first reply, and another command with that key is refused. A key is forgotten only
-/// when it is old, or when it has its least age and younger keys need its room.
+/// when it is old, or when it has its least age and younger keys need its room. Among several owners the largest gives way, so older keys of others count too.
 /// </summary>
 internal sealed class KeyedCallChecker
 {
@@ -14,6 +14,7 @@ internal sealed class KeyedCallChecker
     private const int KeyBytesMax = 320;
 
     private readonly Dictionary<string, (MachineCoverage.Decoded Step, TimeSpan Time, long Number)> _first = [];
+    private readonly HashSet<string?> _owners = [];
     private long _applied;
 
     /// <param name="key">Of the call.</param>
@@ -21,13 +22,16 @@ internal sealed class KeyedCallChecker
     /// <param name="hasEmitted">Shows that the handler has run, because each command with a key emits an event.</param>
     /// <param name="time">Of its entry.</param>
     /// <param name="bounds">Of the service.</param>
-    public void OnApplied(string key, MachineCoverage.Decoded step, bool hasEmitted, TimeSpan time, IdempotencyBounds bounds)
+    /// <param name="owner">The user who has sent it; null: none.</param>
+    public void OnApplied(string key, MachineCoverage.Decoded step, bool hasEmitted, TimeSpan time, IdempotencyBounds bounds, string? owner = null)
     {
+        key = owner is null ? key : $"{owner}/{key}";
+        _owners.Add(owner);
         bool isKnown = _first.TryGetValue(key, out (MachineCoverage.Decoded Step, TimeSpan Time, long Number) first);
         if (hasEmitted)
         {
             TimeSpan age = time - first.Time;
-            bool mayBeForgotten = age > bounds.AgeMax || (age >= bounds.AgeMin && (_applied - first.Number) * KeyBytesMax > bounds.BytesMax);
+            bool mayBeForgotten = age > bounds.AgeMax || (age >= bounds.AgeMin && (_applied - (_owners.Count > 1 ? 0 : first.Number)) * KeyBytesMax > bounds.BytesMax);
             if (isKnown && !mayBeForgotten) throw new ViolationException($"a second command with the key {key} is applied");
             _first[key] = (step, time, _applied++);
             return;

@@ -9,7 +9,7 @@ internal static class ProfileDraw
     public static RunPlan Prepare(RunPlan plan)
     {
         Profile profile = plan.Profile;
-        if (profile.Has(Feature.Pages) || profile.Has(Feature.Witnesses) || profile.Has(Feature.MemoryBudget))
+        if (profile.Has(Feature.Pages) || profile.Has(Feature.Witnesses) || profile.Has(Feature.MemoryBudget) || profile.Has(Feature.Quotas))
             plan = plan with { Faults = plan.Faults.With(FaultKind.WrongEffect, 0) };
         if (profile.Has(Feature.Pages)) plan = plan with { Node = plan.Node with { Snapshots = plan.Node.Snapshots with { IsEnabled = true } } };
         return profile.Has(Feature.Damage) ? plan with { Faults = plan.Faults.With(FaultKind.Damage, 2 + (plan.Faults.TotalWeight / 2)) } : plan;

@@ -25,7 +25,7 @@ internal static class StorePlanDraw
         // The size of a disk was drawn for the live data.
         if (plan.Disk.CapacityBytes != long.MaxValue) bounds = new StoreBounds { HistoryAgeMin = timeout / 100, HistoryBytesMax = hasTransactions ? HistoryBytesOnSmallDisk : 1 };
         if (!hasTransactions) return plan.Profile.Has(Feature.MemoryBudget) ? WithMemory(With(plan, bounds)) : With(plan, bounds);
-        plan = RoomDraw.WithRoomFor(plan, StateBytes);
+        plan = WithQuotas(RoomDraw.WithRoomFor(plan, StateBytes));
         if (random.Chance(0.3)) bounds = bounds with { HistoryRevisionsMax = random.Between(1, 40) };
         if (random.Chance(0.3)) bounds = bounds with { HistoryAgeMax = timeout * random.Between(2, 10) };
 
@@ -37,6 +37,14 @@ internal static class StorePlanDraw
                 plan.Workload with { StoreShare = random.Between(4, 9) / 10.0, LockHolders = random.Chance(0.5) ? (int)random.Between(2, 3) : 0 }, plan.Seed),
             Faults = plan is { IsForming: false, Faults.Updates: Updates.None } ? plan.Faults with { Updates = Updates.Upgrade } : plan.Faults,
         });
+    }
+
+    /// <summary>A leader whose state has gone wrong would judge by other sizes.</summary>
+    private static RunPlan WithQuotas(RunPlan plan)
+    {
+        DeterministicRandom random = new Draws(plan.Seed).Of(Concern.StorePlan, 3);
+        if (!plan.Profile.Picks(Feature.Quotas, 0.15, ref random) || plan.Faults.WeightOf(FaultKind.WrongEffect) > 0) return plan;
+        return plan with { Workload = plan.Workload with { QuotaShare = random.Between(1, 3) / 10.0 } };
     }
 
     private static WorkloadPlan WithBrokenLocks(WorkloadPlan workload, ulong seed)

@@ -63,6 +63,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         new("shared-connections", p => Text(p.Workload.Native.Shared), (p, w) => WithNative(p, p.Workload.Native with { Shared = w.Fraction("share", 1) })),
         Count("dead-endpoints", p => p.Workload.Native.DeadEndpoints, (p, n) => WithNative(p, p.Workload.Native with { DeadEndpoints = n }), 0, 8),
         new("store-share", p => Text(p.Workload.StoreShare), (p, w) => WithLoad(p, p.Workload with { StoreShare = w.Fraction("share", 1) })),
+        new("quota-share", p => Text(p.Workload.QuotaShare), (p, w) => WithLoad(p, p.Workload with { QuotaShare = w.Fraction("share", 1) })),
         Count("lock-holders", p => p.Workload.LockHolders, (p, n) => WithLoad(p, p.Workload with { LockHolders = n }), 0, 8),
         new("broken-locks", p => Text(p.Workload.BrokenLocks), (p, w) => WithLoad(p, p.Workload with { BrokenLocks = w.Fraction("share", 1) })),
         new("refused-watches", p => Text(p.Workload.RefusedWatches), (p, w) => WithLoad(p, p.Workload with { RefusedWatches = w.Fraction("share", 1) })),

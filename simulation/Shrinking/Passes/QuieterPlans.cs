@@ -14,6 +14,7 @@ internal static class QuieterPlans
         WorkloadPlan load = plan.Workload;
         FaultPlan faults = plan.Faults;
         if (load.ClientCount > ClientsKept) yield return plan with { Workload = load with { ClientCount = load.ClientCount / 2 } };
+        if (load.QuotaShare > 0) yield return plan with { Workload = load with { QuotaShare = 0 } };
         if (load.StoreShare > 0) yield return plan with { Workload = load with { StoreShare = 0 } };
         if (load.LockHolders > 0) yield return plan with { Workload = load with { LockHolders = load.LockHolders - 1 } };
         if (load.BrokenLocks > 0) yield return plan with { Workload = load with { BrokenLocks = 0, RefusedWatches = 0 } };

@@ -393,7 +393,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         bool mayRefuse = status == CommandStatus.NoLeader && ((Faults.HasFailedRead && Pages?.Store.HasFailedReads == true) || Pages?.Store.Damage is not null);
         _conduct!.Requests.OnAnswered(token, isFailed: !mayRefuse && status is CommandStatus.NoLeader or CommandStatus.Unknown, Now);
         bool areKeysFull = _host.Service is { } service && service.Applied.Keys.Bytes > service.KeyBounds.BytesMax;
-        _conduct.Deadlines.OnAnswered(token, isOverloaded: status == CommandStatus.Overloaded && !areKeysFull);
+        bool isOfQuota = RefusalCodec.CauseIn(status, reply) == RefusalCause.QuotaUndecided;
+        _conduct.Deadlines.OnAnswered(token, isOverloaded: status == CommandStatus.Overloaded && !areKeysFull && !isOfQuota);
         if (status == CommandStatus.Applied && IsLeader) DivergenceChecker.OnServed(this, Running);
         _world.Answer(this, (long)token, new Answer { Status = status, Leader = leader, Reply = reply.ToArray() });
         if (status == CommandStatus.Applied) _world.OnMoment(this, Moment.Answer);

@@ -26,7 +26,7 @@ public sealed class ContentsTests
     public void A_sweep_passes_and_has_every_operation_and_with_enough_seeds_every_fault_and_pair_of_features()
     {
         var contents = new SweepContents();
-        Assert.Equal(66 + 55, contents.MissingPairs.Count());
+        Assert.Equal(66 + 66, contents.MissingPairs.Count());
         var happened = new HashSet<Type>();
         var traces = new HashSet<ulong>();
         var operations = new HashSet<(ClientFunction, ReadConsistency, bool FromFollower)>();

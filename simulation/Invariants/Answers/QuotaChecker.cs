@@ -1,0 +1,77 @@
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Core.StateMachine.Quotas;
+using DEngine.Protocol.Access;
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Quotas;
+using DEngine.Simulation.Model;
+
+namespace DEngine.Simulation.Invariants.Answers;
+
+/// <summary>No committed state exceeds a quota, a quota refuses only what does not fit, and every replica knows the quotas and the owners of leases (V6).</summary>
+internal static class QuotaChecker
+{
+    /// <summary>A quota that is set below what is there takes nothing away, and lets nothing be added to that.</summary>
+    /// <param name="state">Behind the newest entry.</param>
+    /// <param name="past">The state behind an entry.</param>
+    public static void OnCommitted(ModelState state, Func<long, ModelState> past)
+    {
+        foreach (ModelLimit limit in state.Limits)
+        {
+            if (limit.UseIn(state) is var use && use > limit.Most && use > limit.UseIn(past(limit.SetAt)))
+                throw new ViolationException($"QUOTA at index {state.Index} the use is {use}, beyond the quota of {limit} from index {limit.SetAt}");
+        }
+    }
+
+    /// <summary>The use that a node reports and judges by is the model's.</summary>
+    public static void JudgeUse(QuotaTable quotas, ModelState state)
+    {
+        foreach ((Quota quota, PrefixUse use) in quotas.Prefixes)
+        {
+            var bytes = new ModelLimit(quota.Kind, quota.Name, ModelLimit.Bytes, 0, 0);
+            if ((bytes.UseIn(state), (bytes with { Resource = ModelLimit.Keys }).UseIn(state)) is var expected && expected != (use.Bytes, use.Keys))
+                throw new ViolationException($"QUOTA at index {state.Index} bytes and keys of '{quota.Name}' are {(use.Bytes, use.Keys)}; the model says {expected}");
+        }
+    }
+
+    /// <summary>For a state that may have come out of a snapshot.</summary>
+    public static void JudgeWhole(PublishedRoot root, ModelState state)
+    {
+        string shown = TextOf(root.Quotas.All.SelectMany(quota => ModelLimit.Of(quota, 0)), root.LeasesByOwner);
+        string expected = TextOf(state.Limits, state.Leases.Values.Where(lease => !lease.IsImplicit).CountBy(lease => lease.Owner));
+        if (shown != expected) throw new ViolationException($"QUOTA at index {state.Index} a store has [{shown}]; the model has [{expected}]");
+
+        static string TextOf(IEnumerable<ModelLimit> limits, IEnumerable<KeyValuePair<string, int>> owners) => string.Join(
+            ", ", limits.Select(limit => $"{limit}").Concat(owners.Select(owner => $"'{owner.Key}' owns {owner.Value}")).Order(StringComparer.Ordinal));
+    }
+
+    /// <param name="refusal">Of a quota, or of an owner's share.</param>
+    /// <param name="command">That was refused.</param>
+    /// <param name="committed">Every state that there has been.</param>
+    public static void OnRefused(Refusal refusal, ReadOnlySpan<byte> command, IEnumerable<ModelState> committed)
+    {
+        _ = CallerMark.Take(ref command);
+        (long keys, long bytes) = KeyValueCommand.TryRead(command, out KeyValueCommand simple)
+            ? simple.Operation == KeyValueOperation.Delete ? (0, 0) : (1, simple.Key.Length + simple.Value.Length)
+            : StoreCommand.TryRead(command) is StoreCommand.Transact transact ? MostOf(transact.Transaction) : (0, 0);
+        long leases = StoreCommand.TryRead(command) is StoreCommand.Grant ? 1 : 0;
+        if (keys + leases == 0) throw new ViolationException($"QUOTA a command that adds nothing is refused for {refusal.Cause}");
+        (string resource, long most) = refusal.Cause switch
+        {
+            RefusalCause.LeaseQuota => (ModelLimit.Leases, leases),
+            RefusalCause.KeysQuota => (ModelLimit.Keys, keys),
+            RefusalCause.BytesQuota => (ModelLimit.Bytes, bytes),
+            _ => ("", 0),
+        };
+        bool isTrue = resource.Length == 0 || (refusal.Amount + most > refusal.Limit && committed.Any(state => state.Limits.Exists(limit =>
+            (limit.Name, limit.Resource, limit.Most) == (refusal.Subject, resource, refusal.Limit) && limit.UseIn(state) == refusal.Amount)));
+        if (!isTrue) throw new ViolationException($"QUOTA a command that adds at most {most} {resource} gets {refusal}, which no committed state bears out");
+    }
+
+    private static (long Keys, long Bytes) MostOf(TxnOperation operation)
+    {
+        if (operation is not Txn transaction) return operation is PutOperation put ? (1, put.Key.Length + put.Value.Length) : (0, 0);
+        (long Keys, long Bytes)[][] branches = [[.. transaction.Success.Select(MostOf)], [.. transaction.Failure.Select(MostOf)]];
+        return (branches.Max(branch => branch.Sum(step => step.Keys)), branches.Max(branch => branch.Sum(step => step.Bytes)));
+    }
+}

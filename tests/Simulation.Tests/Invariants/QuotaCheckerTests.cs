@@ -1,0 +1,43 @@
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Core.StateMachine.Quotas;
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Quotas;
+using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Model;
+using static DEngine.Simulation.Tests.Invariants.Stage;
+
+namespace DEngine.Simulation.Tests.Invariants;
+
+public sealed class QuotaCheckerTests
+{
+    private static readonly Quota OneKey = new(QuotaKind.Prefix, "s/") { Keys = 1 };
+    private static readonly ModelState Full = new ModelState().Put("s/a", "", lease: 0).Change(OneKey);
+
+    [Fact]
+    public void Nothing_is_added_beyond_a_quota()
+    {
+        ModelState beyond = Full.Put("s/b", "", lease: 0);
+        QuotaChecker.OnCommitted(beyond, _ => beyond);
+        Red("QUOTA", "the use is 2", () => QuotaChecker.OnCommitted(beyond, _ => Full));
+    }
+
+    [Fact]
+    public void A_quota_refuses_only_what_does_not_fit()
+    {
+        var refusal = new Refusal(CommandStatus.StorageFull, RefusalCause.KeysQuota) { Subject = "s/", Amount = 1, Limit = 1 };
+        QuotaChecker.OnRefused(refusal, Command(Txn.Put("s/b", "")), [Full]);
+        Red("QUOTA", "adds nothing", () => QuotaChecker.OnRefused(refusal, Command(Txn.Delete("s/a")), [Full]));
+        Red("QUOTA", "no committed state", () => QuotaChecker.OnRefused(refusal, Command(Txn.Put("s/b", "")), [Full.Delete(["s/a"])]));
+
+        static byte[] Command(TxnOperation operation) => new StoreCommand.Transact(Txn.Do(operation)).Encode().Span.ToArray();
+    }
+
+    [Fact]
+    public void A_store_has_the_quotas_the_use_and_the_owners_of_the_model()
+    {
+        Red("QUOTA", "1 keys of Prefix", () => QuotaChecker.JudgeWhole(PublishedRoot.Initial, Full));
+        Red("QUOTA", "'user' owns 1", () => QuotaChecker.JudgeWhole(PublishedRoot.Initial, new ModelState().Grant(1, 1000, isImplicit: false, "user")));
+        Red("QUOTA", "the model says (3, 1)", () => QuotaChecker.JudgeUse(QuotaTable.Empty.With(OneKey), Full));
+    }
+}
