@@ -38,7 +38,7 @@ export PATH := $(PATH):$(CURDIR)/artifacts/tools/usr/bin:$(CURDIR)/artifacts/too
 .DEFAULT_GOAL := build
 # Two targets would compile the same libraries at once.
 .NOTPARALLEL:
-.PHONY: build server simulator dist packages test test-unit release-check test-long test-store test-etcd test-kubernetes test-update test-platforms coverage tidy api format bench bench-etcd bench-check bench-services bench-calls bench-archive bench-large bench-flat bench-snapshot bench-join bench-restart sweep bit-flips corpus mutants torture rounds limits soak fuzz clean help
+.PHONY: build server simulator dist packages test test-unit release-check test-long test-store test-etcd test-kubernetes test-update test-platforms coverage tidy api format bench bench-etcd bench-check bench-services bench-calls bench-archive bench-large bench-flat bench-snapshot bench-join bench-restart bench-tenants sweep bit-flips corpus mutants torture rounds limits soak fuzz clean help
 .PHONY: start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean-log-db perf-cluster console-cluster tokio-console-cluster
 
 build: ## the server and the simulator: dist/dengine, dist/dengine-sim; NATIVE=no is quicker, and needs the runtime
@@ -174,6 +174,9 @@ bench-snapshot: server ## writers while 1 GiB is saved and installed; 10 GB of m
 
 bench-join: server ## writers while a fourth node joins and fetches 1 GiB; JOIN="--keys 400000 --seconds 10"
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- join dist/dengine $(JOIN)
+
+bench-tenants: server ## a quiet tenant's p99 alone, and beside a flood that root has given quotas; under a minute
+	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- tenants dist/dengine
 
 bench-restart: server ## how long nodes take to serve again with 1,000,000 entries behind their snapshot; a minute or two
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- restart dist/dengine

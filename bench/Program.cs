@@ -9,6 +9,7 @@ using DEngine.Bench.Large;
 using DEngine.Bench.Micro;
 using DEngine.Bench.Services;
 using DEngine.Bench.Snapshots;
+using DEngine.Bench.Tenants;
 
 switch (args)
 {
@@ -50,6 +51,12 @@ switch (args)
         return await ClusterCommand.UntilInterruptedAsync(ServicesCommand.RunCallsAsync);
     case ["archive", string executable, .. string[] options]:
         return await ClusterCommand.UntilInterruptedAsync(stop => ArchiveCommand.RunAsync(executable, options, stop));
+    case ["tenants", string executable]:
+        return await ClusterCommand.UntilInterruptedAsync(stop => TenantsCommand.RunAsync(executable, TenantsCommand.ConnectionsDefault, stop));
+    case ["tenants", string executable, string connections] when ushort.TryParse(connections, out ushort count) && count > 0:
+        return await ClusterCommand.UntilInterruptedAsync(stop => TenantsCommand.RunAsync(executable, count, stop));
+    case [Flood.Command, string endpoint, string connections]:
+        return await Flood.RunAsync(endpoint, int.Parse(connections, CultureInfo.InvariantCulture));
     case ["replay", string archive]:
         return await ReplayCommand.RunAsync(archive);
     case ["state"]:
@@ -84,6 +91,8 @@ switch (args)
             services [RELEASE_DIRECTORY]  a service's commands beside puts, 100,000 timers at rest and due at once, and a JsonStateMachine beside that release's
             archive EXECUTABLE [--release DIRECTORY] [--hours N] [--release-hours N] [--days N]
                                           a restore of 24 hours of one put a second from a distant S3, beside 0.4.0's of 1 hour; listings after 7 days
+            tenants EXECUTABLE [CONNECTIONS]
+                                          a quiet tenant beside a flood of requests, leases and 2,000 connections; fails if quotas leave its p99 above 3 times
             replay DIRECTORY              entries that a restore from that archive replays in a second
             state                         what a key costs the two key-value stores, in bytes of memory and in time
             strategies                    puts by turns with DiskFirst and MemFirst, by flush policy: medians and their ratio

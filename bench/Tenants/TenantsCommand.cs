@@ -1,0 +1,123 @@
+using System.Diagnostics;
+using DEngine.Bench.Cluster;
+using DEngine.Bench.Statistics;
+
+namespace DEngine.Bench.Tenants;
+
+/// <summary>
+/// A quiet tenant beside a <see cref="Flood"/> on one node. During the flood the quiet one connects and is served, and root sets quotas by the command line.
+/// Then the quiet one's latency is measured by turns: beside the flood, and alone while the flood's process is stopped.
+/// </summary>
+internal static class TenantsCommand
+{
+    public const string Password = "secret";
+
+    /// <summary>More than the node has places for.</summary>
+    public const int ConnectionsDefault = 2000;
+
+    private const string Quiet = "quiet";
+    private const int Rounds = 8;
+    private const double RatioMax = 3;
+
+    /// <summary>The runtime takes three quarters of a container of 512 MiB.</summary>
+    private const long HeapBytes = 384 << 20;
+
+    /// <summary>After a stop the flood's requests drain, and after a start it uses up the second's worth of requests that it has saved.</summary>
+    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(0.6), Turn = TimeSpan.FromSeconds(1.4);
+
+    private static readonly string[][] Orders =
+    [
+        ["quota", "set", "--user", Flood.User, "--requests-per-second", "200", "--leases", "1000"],
+        ["quota", "set", "--prefix", $"{Flood.User}/", "--bytes", "1MB"],
+        ["lease", "revoke", "--owner", Flood.User],
+    ];
+
+    public static DEngineClient Connect(string endpoint, string? user) =>
+        new(new DEngineClientOptions { Endpoints = [endpoint], User = user, Password = user is null ? null : Password });
+
+    public static async Task<int> RunAsync(string executable, int connections, CancellationToken cancellationToken)
+    {
+        DirectoryInfo directory = Directory.CreateTempSubdirectory("dengine-bench-");
+        try
+        {
+            string endpoint = $"127.0.0.1:{FreePorts.Take(1)[0]}";
+            var start = new ProcessStartInfo(executable, ["start", "--config", ServerCluster.WriteConfig(directory.FullName, [endpoint], node: 0)]);
+            (start.Environment["LOG_LEVEL"], start.Environment["DOTNET_GCHeapHardLimit"]) = ("error", $"0x{HeapBytes:X}");
+            using var node = new ServerProcess(start, endpoint);
+            await AddUsersAsync(endpoint, cancellationToken);
+            using var flood = new ServerProcess(new ProcessStartInfo(Environment.ProcessPath!, [Flood.Command, endpoint, $"{connections}"]), endpoint);
+            await Task.Delay(TimeSpan.FromSeconds(4), cancellationToken);
+
+            await using DEngineClient quiet = Connect(endpoint, Quiet);
+            await quiet.GrantLeaseAsync(TimeSpan.FromHours(1), cancellationToken: cancellationToken);
+            int[] unlimited = await MeasureAsync(quiet, cancellationToken);
+            foreach (string[] order in Orders) await OrderAsync(executable, endpoint, order, cancellationToken);
+            (List<int[]> alone, List<int[]> beside) = ([], []);
+            for (int round = 0; round < Rounds; round++)
+            {
+                flood.Pause();
+                alone.Add(await MeasureAsync(quiet, cancellationToken));
+                flood.Continue();
+                beside.Add(await MeasureAsync(quiet, cancellationToken));
+            }
+
+            node.ThrowIfEnded();
+            await OrderAsync(executable, endpoint, ["quota", "list"], cancellationToken);
+            return Report(alone, [unlimited], beside);
+        }
+        finally
+        {
+            directory.Delete(recursive: true);
+        }
+    }
+
+    private static async Task AddUsersAsync(string endpoint, CancellationToken cancellationToken)
+    {
+        await using DEngineClient client = Connect(endpoint, user: null);
+        foreach (string user in (string[])["root", Quiet, Flood.User])
+        {
+            await client.Auth.AddUserAsync(user, Password, cancellationToken);
+            await client.Auth.AddRoleAsync(user, cancellationToken);
+            await client.Auth.GrantPermissionAsync(user, KeyRange.Prefix($"{user}/"), KeyAccess.ReadWrite, cancellationToken);
+            await client.Auth.GrantRoleAsync(user, user, cancellationToken);
+        }
+
+        await client.Auth.EnableAsync(cancellationToken);
+    }
+
+    private static async Task OrderAsync(string executable, string endpoint, string[] order, CancellationToken cancellationToken)
+    {
+        Console.WriteLine($"$ dengine {string.Join(' ', order)}");
+        var start = new ProcessStartInfo(executable, [.. order, "--endpoints", endpoint]) { Environment = { ["DENGINE_USER"] = $"root:{Password}" } };
+        using Process command = Process.Start(start)!;
+        await command.WaitForExitAsync(cancellationToken);
+        if (command.ExitCode != 0) throw new IOException($"Beside the flood, root's command ended with code {command.ExitCode}.");
+    }
+
+    /// <summary>One put at a time, with a pause between. A refusal ends the benchmark.</summary>
+    private static async Task<int[]> MeasureAsync(DEngineClient quiet, CancellationToken cancellationToken)
+    {
+        var latencies = new LatencyCounts();
+        for (long start = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(start) < Settling + Turn;)
+        {
+            long begun = Stopwatch.GetTimestamp();
+            await quiet.PutAsync($"{Quiet}/key", "value", cancellationToken);
+            if (Stopwatch.GetElapsedTime(start) > Settling) latencies.Add(begun, Stopwatch.GetTimestamp());
+            await Task.Delay(2, cancellationToken);
+        }
+
+        return latencies.Take();
+    }
+
+    private static int Report(List<int[]> alone, List<int[]> unlimited, List<int[]> beside)
+    {
+        MarkdownTable.Write(
+            ["the quiet tenant's puts", "p50 ms", "p99 ms"],
+            [Row("alone", alone), Row("beside the flood, without quotas", unlimited), Row("beside the flood, with quotas", beside)], textColumns: 1);
+        double ratio = LatencyCounts.PercentileMs(beside, 99) / LatencyCounts.PercentileMs(alone, 99);
+        Console.WriteLine($"\nWith quotas the p99 is {ratio:0.00} times what it is alone; at most {RatioMax} are allowed.");
+        return ratio <= RatioMax ? 0 : 1;
+
+        static string[] Row(string name, List<int[]> turns) => [name, $"{LatencyCounts.PercentileMs(turns, 50):0.00}", $"{LatencyCounts.PercentileMs(turns, 99):0.00}"];
+    }
+}
