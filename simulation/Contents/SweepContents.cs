@@ -67,6 +67,7 @@ internal sealed class SweepContents
         Feature.MemoryFirst => Quantity.UnsyncedWrites,
         Feature.Transfers => Quantity.Transfers,
         Feature.LostVolumes => Quantity.ReplacedEmpties,
+        Feature.Quotas => Quantity.TenantRefusals,
         _ => throw new ArgumentOutOfRangeException(nameof(feature)),
     };
 }

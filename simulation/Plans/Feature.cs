@@ -23,4 +23,7 @@ internal enum Feature : byte
 
     /// <summary>Wiped disks, whose members the leaders replace by themselves.</summary>
     LostVolumes,
+
+    /// <summary>Of users and prefixes. Only together with <see cref="Transactions"/>, whose clients set them.</summary>
+    Quotas,
 }

@@ -97,7 +97,7 @@ public sealed class TransactionTests
             Do(Put("a", "", new() { TimeToLive = TimeSpan.FromMilliseconds(1) })), Do(Put("a", "", new() { Lease = 1, KeepLease = true })),
         ];
         Assert.All(refused, transaction => Assert.NotNull(Rules.MistakeOf(transaction)));
-        Assert.All(refused, transaction => Assert.Null(StoreCommand.TryRead(new StoreCommand.Transact(transaction).Encode().Span)));
+        Assert.All(refused, transaction => Assert.Null(StoreReply.TryRead(_store.Apply(new StoreCommand.Transact(transaction).Encode().Span))));
         Assert.All([TimeSpan.Zero, TimeSpan.FromSeconds(-1), TimeSpan.MaxValue], timeToLive => Assert.NotNull(TxnRules.MistakeOf(timeToLive)));
         Assert.Equal(MistakeKind.TooLarge, Rules.MistakeOf(If(Value("a").Is("nine bytes")))?.Kind);
     }

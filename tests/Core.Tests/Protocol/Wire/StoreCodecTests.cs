@@ -80,7 +80,7 @@ public sealed class StoreCodecTests
     public void A_query_neither_writes_nor_names_more_ranges_than_a_transaction_can()
     {
         Assert.Null(StoreCodec.TryReadQuery(Bytes(new StoreQuery.Evaluate(Txn.Do(Txn.Get("a")).Else(Txn.Do(Txn.Delete("a")))))));
-        RangeQuery[] ranges = [.. Enumerable.Repeat(new RangeQuery("a", RangeOptions.Default), StoreLimits.PartsMax + 1)];
+        RangeQuery[] ranges = [.. Enumerable.Repeat(new RangeQuery("a", RangeOptions.Default), StoreLimits.PartsCeiling + 1)];
         Assert.NotNull(StoreCodec.TryReadQuery(Bytes(new StoreQuery.Ranges(ranges[1..]))));
         Assert.Null(StoreCodec.TryReadQuery(Bytes(new StoreQuery.Ranges(ranges))));
     }
