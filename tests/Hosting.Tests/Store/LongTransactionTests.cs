@@ -32,6 +32,9 @@ public sealed class LongTransactionTests
     public async Task A_long_transaction_stays_out_of_a_log_that_an_older_release_may_read()
     {
         await using EngineCluster cluster = new(1, options => options.Limits.MaxTxnOps = 1000) { KnownLevel = FeatureLevel.Fourth };
+        await (await cluster.StartNodeAsync(1)).Client.PutAsync("formed", "at level 0.4");
+        await cluster.StopNodeAsync(1);
+        cluster.KnownLevel = FeatureLevel.Newest;
         await cluster.StartNodeAsync(1);
         await cluster.LeaderAsync();
 

@@ -20,7 +20,7 @@ internal sealed class PrefixGrowth(QuotaTable quotas, StoreEngine present)
     {
         if (quotas.Prefixes.IsEmpty) return this;
         if (!KeyValueCommand.TryRead(command, out KeyValueCommand simple))
-            return StoreCommand.IsTransaction(command) && StoreCommand.TryRead(command) is StoreCommand.Transact transact ? Add([transact.Transaction]) : this;
+            return StoreCommand.IsTransaction(command) && present.Parser.Read(command) is StoreCommand.Transact transact ? Add([transact.Transaction]) : this;
         if (simple.Operation != KeyValueOperation.Delete) AddPut(simple.Key, simple.Value.Length);
         return this;
     }
