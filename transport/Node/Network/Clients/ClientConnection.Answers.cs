@@ -257,7 +257,7 @@ internal sealed partial class ClientConnection
     private static int BytesOf(KeyValueEntry entry) => entry.Key.Length + entry.Value.Length;
 
     /// <summary>What the answer to a read looks like.</summary>
-    private readonly record struct ReadForm(ulong Id, bool IsQuery, bool IsScan);
+    private readonly record struct ReadForm(ulong Id, bool IsQuery, bool IsScan, Refusal? Refusal);
 
     /// <summary>A read under way; reused by its connection.</summary>
     private sealed class ClientRead(ClientConnection connection) : IPendingRead, IRequestSubject
@@ -298,7 +298,7 @@ internal sealed partial class ClientConnection
 
         public bool IsQuery => Limit == QueryLimit;
 
-        public ReadForm Form => new(Id, IsQuery, IsScan);
+        public ReadForm Form => new(Id, IsQuery, IsScan, Refusal);
 
         /// <summary>The query is a <see cref="ServiceRead"/>.</summary>
         public bool IsOfService => IsQuery && ServiceRead.IsIn(Bytes.Span);
