@@ -105,6 +105,7 @@ internal sealed class WorkloadStore(NodeFill fill, SimulatedPages? pages = null)
         PublishedRoot root = Store.Read(0, static (root, _) => root);
         return pages is null ? root : new PublishedRoot(root.Tree, root.AppliedIndex, root.Count, pages.Copies)
         {
+            Shared = new(),
             Deleted = root.Deleted,
             Changes = root.Changes,
             Leases = root.Leases,
