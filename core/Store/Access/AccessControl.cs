@@ -87,6 +87,10 @@ internal sealed class AccessControl(IStore? store)
 
         // Not even root may fire a timer, or send a command that the service does not expose.
         if (Level >= FeatureLevel.Fourth && caller.Kind != CallerKind.Trusted && ServiceCommand.IsOfNode(command)) return AccessVerdict.Denied;
+
+        // Release 0.4 cannot read such a transaction, but as a leader it lets one in. All replicas must give the reply that it gives.
+        if (Level < FeatureLevel.Fifth && !rights.IsRoot && StoreCommand.IsTransaction(command) && TxnRules.NeedsFifthLevel(store?.Engine.Parser.Read(command)))
+            return AccessVerdict.Denied;
         return rights.MayRun(command, store?.Engine.Leases, store?.Engine.Parser) ? AccessVerdict.Allowed : AccessVerdict.Denied;
     }
 }

@@ -66,6 +66,18 @@ public sealed class ServiceRightsTests
         Assert.All(_replicas, replica => Assert.Equal(["ada", "ada"], replica.Service.State.Names));
     }
 
+    /// <summary>A leader of 0.4 lets the transaction into the log, and its replicas cannot read it. They deny such a command to all but root.</summary>
+    [Fact]
+    public void A_long_transaction_gets_the_reply_of_release_0_4_until_the_upgrade()
+    {
+        Change(new(AccessAction.GrantPermission, Role: Guest) { Keys = KeyRange.All, Access = KeyAccess.Write });
+        var command = new StoreCommand.Transact(Txn.Do(Enumerable.Range(0, 200).Select(key => Txn.Put($"{key}", ""))));
+
+        Assert.Equal(AccessVerdict.Denied, AccessRefusal.In(Send(_ada, command.Encode())));
+        _level = FeatureLevel.Fifth;
+        Assert.Equal(AccessVerdict.Allowed, AccessRefusal.In(Send(_ada, command.Encode())));
+    }
+
     [Fact]
     public void A_call_without_a_valid_login_is_refused()
     {
