@@ -132,7 +132,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
             LiveBytes = Keys.LiveBytes,
             HistoryBytes = Keys.HistoryBytes,
             Recent = Keys.Recent,
-            Events = Keys.Events,
+            Shared = Keys.Shared,
             Wear = Keys.Wear,
             Limits = Limits,
         };

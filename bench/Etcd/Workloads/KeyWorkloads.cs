@@ -48,6 +48,9 @@ internal sealed class Pages(LoadOrder order) : EtcdWorkload(order)
         int first = Case.Operation == Operation.List ? _listed : drawn;
         RangeResponse page = await StoreOf(caller).RangeAsync(new RangeRequest { Key = KeyOf(first), RangeEnd = PrefixEnd, Limit = Limit, Revision = _revision });
         Check(page.Count == Case.Keys - first && page.Records.Count == Math.Min(Limit, page.Count), "a page has the wrong count or length");
+
+        // Others write while Kubernetes lists, so the later pages are of the past.
+        if (Case.Operation == Operation.List && first == 0) await StoreOf(caller).PutAsync(new PutRequest { Key = KeyOf(0), Value = Value });
         if (Case.Operation == Operation.List) (_listed, _revision) = page.More ? (first + Limit, page.Header.Revision) : (0, 0);
     };
 }

@@ -36,7 +36,7 @@ internal sealed class VersionedKeys
 
     public RecentReads Recent { get; }
 
-    public RecentEvents Events { get; } = new();
+    public SharedWork Shared { get; } = new();
 
     public QuotaBook Quotas { get; }
 

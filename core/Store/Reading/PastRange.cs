@@ -15,6 +15,7 @@ internal sealed class PastRange(PublishedRoot root, KeyRange keys, long revision
     public long Count()
     {
         if (keys.IsSingleKey) return Records(descending: false).Count();
+        if (Counts?.Find(keys, LastChange) is { } known) return known;
         (ChangeList changes, long count) = (root.Changes, TreeReader.Count(root.Tree, keys));
         int first = IsPresent ? changes.Count : changes.PositionOf(revision);
         if (changes.Count - first > Math.Max(count, root.Limits.Of(StepLimit.RecentChanges, RecentChangesMax))) return Records(descending: false).LongCount();
@@ -26,6 +27,14 @@ internal sealed class PastRange(PublishedRoot root, KeyRange keys, long revision
 
         return count;
     }
+
+    /// <summary>Spares the next page of a list its count.</summary>
+    public void KeepCountBehind(ReadOnlySpan<byte> key, long count) => Counts?.Keep(keys.Behind(key.ToArray(), descending: false), LastChange, count);
+
+    private RecentCounts? Counts => beforeStep == RangeQuery.WholeRevision ? root.Shared?.Counts : null;
+
+    /// <summary>The first page of a list is of the newest state, and the others name the store's revision at that time.</summary>
+    private long LastChange => Math.Min(revision, root.StoreRevision);
 
     private bool IsPresent => revision > root.StoreRevision || (revision == root.StoreRevision && beforeStep == RangeQuery.WholeRevision);
 

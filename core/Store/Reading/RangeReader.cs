@@ -33,8 +33,13 @@ internal static class RangeReader
         }
 
         bytes = counted + ((long)addresses.Count * (EntryBytes - entryBytes));
-        bool isRead = addresses.Count == 0 || memory?.TryHold(bytes) != false;
-        return new RangeResult(isRead ? Load(root, addresses, options.KeysOnly) : [], more, options.CountOnly || options.WithCount ? range.Count() : null, revision)
+        long? count = options.CountOnly || options.WithCount ? range.Count() : null;
+        if (more && count is { } all && HasFirstKeys(options)) range.KeepCountBehind(root.Rows[addresses[^1]].KeyBytes, all - addresses.Count);
+
+        // A page that ends before a large value may be short. Its sender can go on behind it only if it is unread.
+        bool isCut = more && addresses.Count < options.Limit && memory is { IsOneFrame: false };
+        bool isRead = addresses.Count == 0 || (!isCut && memory?.TryHold(bytes) != false);
+        return new RangeResult(isRead ? Load(root, addresses, options.KeysOnly) : [], more, count, revision)
         {
             StoreRevision = root.StoreRevision,
             Unread = isRead ? null : new(new RangeQuery(query.Keys.Copy(), options with { Revision = revision }) { BeforeStep = beforeStep }, addresses.Count, bytes),
@@ -44,6 +49,10 @@ internal static class RangeReader
     public static bool Passes(Row record, RangeOptions options) =>
         record.ModifyRevision >= options.MinRevision && (options.MaxRevision == 0 || record.ModifyRevision <= options.MaxRevision)
         && record.CreateRevision >= options.MinCreateRevision && (options.MaxCreateRevision == 0 || record.CreateRevision <= options.MaxCreateRevision);
+
+    /// <summary>Whether a page has the lowest keys of its range, and skips none.</summary>
+    private static bool HasFirstKeys(RangeOptions options) =>
+        options is { Limit: > 0, OrderBy: RangeOrder.Key, Descending: false, MinRevision: 0, MaxRevision: 0, MinCreateRevision: 0, MaxCreateRevision: 0 };
 
     private static List<KeyValueEntry> Load(PublishedRoot root, List<long> addresses, bool keysOnly)
     {

@@ -1,8 +1,8 @@
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// The events that watches have made last, so that a change is copied out of the slabs once, however many watches match it. It belongs to one store, whose
-/// addresses name its events, and a restore begins a new one. Any thread: a slot is replaced whole, and two watches that race only make the same event twice.
+/// The events that watches have made last, so that a change is copied out of the slabs once, however many watches match it. The store's addresses
+/// name the events. Any thread: a slot is replaced whole, and two watches that race only make the same event twice.
 /// </summary>
 internal sealed class RecentEvents
 {

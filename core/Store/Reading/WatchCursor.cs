@@ -145,7 +145,7 @@ internal sealed class WatchCursor(WatchRequest request, int missesMax = 1024)
         return new WatchBatch(first.Revision, events) { Offset = found.NextOffset };
     }
 
-    private WatchBatch BatchAt(PublishedRoot root, int position) => root.Events!.BatchOf(root.Changes[position], request.Options.WithPrevious, root.Values);
+    private WatchBatch BatchAt(PublishedRoot root, int position) => root.Shared!.Events.BatchOf(root.Changes[position], request.Options.WithPrevious, root.Values);
 
     /// <summary>The changes of one batch.</summary>
     /// <param name="Count">How many.</param>

@@ -55,7 +55,7 @@ internal sealed class PublishedRoot(TreeView tree, long appliedIndex, long count
     internal RecentReads? Recent { get; init; }
 
     /// <inheritdoc cref="Recent"/>
-    internal RecentEvents? Events { get; init; }
+    internal SharedWork? Shared { get; init; }
 
     internal IndexWear Wear { get; init; }
 

@@ -78,6 +78,29 @@ public sealed class AnswerCostTests
         }
     }
 
+    [Fact]
+    public void Each_page_of_a_list_counts_the_keys_from_its_start_while_others_write_and_list()
+    {
+        var random = new Random(1);
+        SortedSet<string> keys = new(StringComparer.Ordinal);
+        List<(string Start, string End, RangeOptions Options, string[] Keys)> lists = [];
+        for (int step = 0; step < 3000; step++)
+        {
+            (string key, bool isPut) = ($"{random.Next(60):00}", random.Next(3) > 0);
+            _ = isPut ? keys.Add(key) : keys.Remove(key);
+            _store.Do(isPut ? Put(key, "") : Delete(key));
+            while (lists.Count < 4)
+                lists.Add(("", random.Next(2) == 0 ? "" : "4", new() { Limit = 5, WithCount = true, Revision = _store.Index, MinRevision = random.Next(2) * Math.Max(0, step - 50) }, [.. keys]));
+
+            (string start, string end, RangeOptions options, string[] state) = lists[0];
+            RangeResult page = _store.Ask(KeyRange.Between(start, end), options).Pages[0];
+
+            Assert.Equal(state.Count(one => KeyRange.Between(start, end).Contains(KeyRange.Key(one).Start.Span)), page.Count);
+            lists.RemoveAt(0);
+            if (page.More) lists.Add((page.Entries[^1].KeyText + "\0", end, options, state));
+        }
+    }
+
     /// <summary>The model lists the writes of every run that a transaction may have, and compares each with each.</summary>
     [Fact]
     public void A_transaction_is_refused_just_if_one_of_its_runs_would_change_a_key_twice()

@@ -2,6 +2,7 @@ using DEngine.Etcd.Rpc;
 using DEngine.Protocol.KeyValue;
 using DEngine.Server.Tests.Etcd.Services;
 using Grpc.Core;
+using Grpc.Net.Client;
 using static DEngine.Server.Tests.Etcd.Services.GrpcNode;
 
 namespace DEngine.Server.Tests.Etcd.Limits;
@@ -19,5 +20,28 @@ public sealed class LargeRangeTests(GrpcNode node) : IClassFixture<GrpcNode>
 
         Assert.Equal(StatusCode.InvalidArgument, refusal.StatusCode);
         Assert.Matches("^dengine: Nothing was done: .* delete 200000 keys.* delete in pieces", refusal.Status.Detail);
+    }
+
+    [Fact]
+    public async Task A_range_goes_on_behind_a_value_that_is_longer_than_a_page()
+    {
+        GrpcNode large = new() { Configure = options => options.Limits.MaxValueBytes = StoreLimits.PageBytesMax };
+        await large.InitializeAsync();
+        try
+        {
+            await large.PutAsync("p/a", "short");
+            await large.Engine.Client.PutAsync("p/b", new byte[StoreLimits.PageBytesMax]);
+            await large.PutAsync("p/c", "short");
+            using GrpcChannel channel = GrpcChannel.ForAddress($"http://{large.Channel.Target}", new() { MaxReceiveMessageSize = null, HttpHandler = new SocketsHttpHandler { UseProxy = false } });
+
+            RangeResponse range = await new KV.KVClient(channel).RangeAsync(Prefix("p/"), deadline: Deadline);
+
+            Assert.Equal(["p/a", "p/b", "p/c"], range.Kvs.Select(static entry => entry.Key.ToStringUtf8()));
+            Assert.False(range.More);
+        }
+        finally
+        {
+            await large.DisposeAsync();
+        }
     }
 }

@@ -58,7 +58,7 @@ internal sealed class Answers(AnswerScope scope, ServerCallContext context)
     private static bool Changes(TxnResult result) =>
         result.Responses.Any(static response => response.Kind == TxnResponseKind.Put || response.Deleted > 0 || (response.Nested is { } nested && Changes(nested)));
 
-    /// <summary>A page that the store's limits have cut is longer than any loan, so it is unread, and its list goes on to the end of the range.</summary>
+    /// <summary>A page that the store's limits have cut is unread, and its list goes on to the end of the range.</summary>
     private ListPart AddEntries(IMessage owner, int field, UnreadPage unread, long countMax = long.MaxValue) =>
         Long.Add(owner, field, ItemMessage.KeyValue, RangeList.Of(scope, unread.Query, context.CancellationToken), countMax);
 
