@@ -17,11 +17,12 @@ internal static class LongResponse
         return new AnswerOutput(context.Response.BodyWriter, room, cancellationToken);
     }
 
-    /// <summary>A scope that ends with the request.</summary>
+    /// <summary>A scope that ends with the request, and is a feature of it.</summary>
     public static AnswerScope ScopeOf(HttpContext context, StoreService service, RequestLimits limits)
     {
         AnswerScope scope = new(service, limits.Room);
         context.Response.RegisterForDispose(scope);
+        context.Features.Set(scope);
         return scope;
     }
 }

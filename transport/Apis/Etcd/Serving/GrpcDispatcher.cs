@@ -3,6 +3,7 @@ using System.Globalization;
 using DEngine.Engine;
 using DEngine.Network;
 using DEngine.Network.Access;
+using DEngine.Network.Answers;
 using DEngine.Network.Requests;
 using DEngine.Server.Http;
 using DEngine.Tracing;
@@ -134,7 +135,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         await method(context).ConfigureAwait(false);
 
         // The library leaves a unary answer unflushed, and its room is given back when the request ends. An error has only headers, which must end the stream.
-        if (!context.Response.HasStarted || context.Features.Get<AnswerMemory>() is null) return;
+        if (!context.Response.HasStarted || (context.Features.Get<AnswerMemory>() is null && context.Features.Get<AnswerScope>() is not { IsFree: false })) return;
         try
         {
             _ = await context.Response.BodyWriter.FlushAsync().ConfigureAwait(false);

@@ -138,10 +138,11 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
 
     private ReadStatus WriteBatch(FrameBuffer frames, ulong id, WatchBatch batch)
     {
-        // Events that have been read are within their watch's loan, and a batch weighs more than its frame.
-        if (batch.Unread is not { } unread || TryHoldAnswer(_answerShare + unread.Weight)) return WriteEvents(frames, id, batch);
-        if (unread.Weight > FrameFormat.PayloadBytesMax(_frameBytesMax) && WriteEvents(new FrameBuffer(_frameBytesMax), id, batch) is ReadStatus.TooLarge) return ReadStatus.TooLarge;
-        _longFrame = new LongFrame(unread.Weight, frame => WriteEvents(frame, id, batch));
+        // A batch weighs more than its frame.
+        long weight = batch.Unread?.Weight ?? WatchWindow.WeightOf(batch);
+        if (!ClientWatches.IsLong(batch, weight) || TryHoldAnswer(_answerShare + weight)) return WriteEvents(frames, id, batch);
+        if (weight > FrameFormat.PayloadBytesMax(_frameBytesMax) && WriteEvents(new FrameBuffer(_frameBytesMax), id, batch) is ReadStatus.TooLarge) return ReadStatus.TooLarge;
+        _longFrame = new LongFrame(weight, frame => WriteEvents(frame, id, batch));
         return ReadStatus.Ready;
     }
 

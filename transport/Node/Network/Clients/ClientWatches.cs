@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.ExceptionServices;
 using System.Text;
+using DEngine.Network.Limits;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
@@ -39,6 +40,9 @@ internal sealed class ClientWatches(Func<HistoryId> history, int frameBytesMax, 
 
     /// <summary>Whether <see cref="Gather"/> would add something. The writing task.</summary>
     public bool HasOutput => !_queue.IsEmpty || history() != _toldHistory;
+
+    /// <summary>Whether the frame of a batch needs memory beyond the connection's own.</summary>
+    public static bool IsLong(WatchBatch batch, long weight) => batch.Unread is not null || weight > ByteBudget.FreeBytes;
 
     /// <summary>The reading task. The watch's first message counts as the request's answer. False: the id is in use.</summary>
     public bool TryBegin(ulong id, WatchHandle handle, Func<CancellationToken, IAsyncEnumerable<WatchBatch>> batches)
@@ -102,7 +106,7 @@ internal sealed class ClientWatches(Func<HistoryId> history, int frameBytesMax, 
                 WriteBatch(frames, next.Watch, next.Batch, next.Weight, write);
 
                 // Its frame may be sent behind all that has been gathered.
-                if (next.Batch.Unread is not null) break;
+                if (IsLong(next.Batch, next.Weight)) break;
             }
             else if (next.End is not null)
             {

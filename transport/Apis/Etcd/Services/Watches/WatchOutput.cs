@@ -1,5 +1,6 @@
 using DEngine.Etcd.Rpc;
 using DEngine.Etcd.Serving;
+using DEngine.Network.Limits;
 using Grpc.Core;
 
 namespace DEngine.Etcd.Services.Watches;
@@ -10,8 +11,8 @@ namespace DEngine.Etcd.Services.Watches;
 /// </summary>
 internal sealed class WatchOutput : IAsyncDisposable
 {
-    /// <summary>A watch that finds so many bytes unflushed flushes them itself, and so waits for the client.</summary>
-    private const int UnflushedBytesMax = 32 << 10;
+    /// <summary>A watch that finds so many bytes unflushed flushes them itself, and so keeps its loan while it waits for the client.</summary>
+    private const int UnflushedBytesMax = ByteBudget.FreeBytes;
 
     private readonly IServerStreamWriter<WatchResponse> _responses;
     private readonly HttpContext _context;
