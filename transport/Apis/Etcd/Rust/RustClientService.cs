@@ -150,6 +150,17 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
     {
         EtcdCall call = node.Enter(context, insistsOnConsistency: false);
         (AnswerScope scope, ReadConsistency? consistency) = (call.ScopeOf(context), ConsistencyOf(request));
+        ClientResponse response = new() { ReadData = new() };
+        if (request.KeysInChunks(StoreLimits.OperationsMax).Take(2).ToArray() is [var few])
+        {
+            TxnResult read = await call.Store.CommitAsync(Txn.Do(few.Select(static key => Txn.Get(key))), consistency, scope, context.CancellationToken).ConfigureAwait(false);
+            if (read.Responses.Select(static get => get.Unread).OfType<UnreadPage>().FirstOrDefault() is { } unread)
+                SendFromStore(response.ReadData, ClientResponse.Types.Read.ResultsFieldNumber, new KeyList(scope, unread.Query.Options.Revision, request.KeysFrom), context);
+            else
+                response.ReadData.Results.AddRange(read.Responses.SelectMany(static get => get.Entries).Select(ItemMessage.PairOf));
+            return response;
+        }
+
         KeyList? pairs = null;
 
         // A first query confirms the state, before the view is opened. The keys are asked for afterwards, which checks the caller's rights (A1).
@@ -160,7 +171,6 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
             _ = await call.Store.CommitAsync(Txn.Do(keys.Select(static key => Txn.Get(key, Counting))), ReadConsistency.Eventual, context.CancellationToken).ConfigureAwait(false);
         }
 
-        ClientResponse response = new() { ReadData = new() };
         if (pairs is not null) SendFromStore(response.ReadData, ClientResponse.Types.Read.ResultsFieldNumber, pairs, context);
         return response;
     }
