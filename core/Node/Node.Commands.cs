@@ -43,8 +43,12 @@ public sealed partial class Node
     /// <param name="kind"><see cref="EntryKind.Command"/> or <see cref="EntryKind.RegisterSession"/>.</param>
     /// <param name="payload">Kept; must not change any more.</param>
     /// <param name="now">The instant of arrival.</param>
-    public void SubmitCommand(ulong token, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now) =>
-        Execute(ReplyTarget.Sink(token), kind, payload, _now = now);
+    public void SubmitCommand(ulong token, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now)
+    {
+        _now = now;
+        if (kind == EntryKind.Command && _options.Requests?.RefusalOfTransaction(payload, Store?.Parser) is { } mistake) Tell(ReplyTarget.Sink(token), mistake);
+        else Execute(ReplyTarget.Sink(token), kind, payload, now);
+    }
 
     /// <summary>
     /// A command carried through by the node's own session: retried across leader changes, applied once. Answered exactly once, through
@@ -165,8 +169,11 @@ public sealed partial class Node
         Invariant.Holds(isProposed, "what is not refused is proposed");
         if (values.Values is { } held) _pages!.Gate.Hold(position.Index, held);
         MachineCost? cost = _timer.CostOf(payload.Span);
-        _proposals.Enqueue(new Proposal(position, target, payload.Length, cost, kind == EntryKind.Command ? Memory.Promise() : default, Store?.Parser.Parsed));
         PendingWriteBytes += payload.Length;
+
+        // Small operations take many times their bytes as objects, so a long queue is parsed again when it is applied.
+        StoreCommand? parsed = PendingWriteBytes <= _options.PendingWriteBytesMax / 16 ? Store?.Parser.Parsed : null;
+        _proposals.Enqueue(new Proposal(position, target, payload.Length, cost, kind == EntryKind.Command ? Memory.Promise() : default, parsed));
         cost?.Proposed += 1;
     }
 
@@ -181,6 +188,11 @@ public sealed partial class Node
     private void Refuse(ReplyTarget target, Refusal refusal)
     {
         CountRefusal(refusal.Status);
+        Tell(target, refusal);
+    }
+
+    private void Tell(ReplyTarget target, Refusal refusal)
+    {
         ReadOnlySpan<byte> reply = refusal.At(Id).Encode();
         bool knowsCauses = _raft.KnowsCauses(target.Route == ReplyRoute.Peer ? target.Peer : Id);
         Answer(target, refusal.Status, knowsCauses ? reply : RefusalCodec.ForRelease(refusal.Status, reply));

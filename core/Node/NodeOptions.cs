@@ -3,6 +3,7 @@ using DEngine.Core.Archive;
 using DEngine.Core.Divergence;
 using DEngine.Core.Memory;
 using DEngine.Core.Raft;
+using DEngine.Core.Service;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine.Sessions;
 using DEngine.Protocol.Client;
@@ -30,6 +31,9 @@ public sealed record NodeOptions
     /// their turn in the node's own session are counted apart, and may be as many.
     /// </summary>
     public long PendingWriteBytesMax { get; init; } = 16 << 20;
+
+    /// <summary>Judges the transactions of clients that have a session of their own. Null: they have been judged.</summary>
+    internal RequestLimits? Requests { get; init; }
 
     /// <summary>Most reads that wait; more are answered Overloaded.</summary>
     public int PendingReadsMax { get; init; } = 10_000;

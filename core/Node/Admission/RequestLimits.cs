@@ -1,3 +1,4 @@
+using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
@@ -23,6 +24,25 @@ internal sealed class RequestLimits(TxnRules rules)
     /// <summary>Whether a command that came over the network may enter the log.</summary>
     public bool MayPropose(EntryKind kind, ReadOnlySpan<byte> payload) => RefusalOf(kind, payload) is null;
 
+    /// <summary>The same for a node that asks <see cref="RefusalOfTransaction"/> itself, so that a transaction is parsed once.</summary>
+    public bool MaySubmit(EntryKind kind, ReadOnlySpan<byte> payload) =>
+        kind == EntryKind.Command && SessionEnvelope.TryRead(payload, out SessionEnvelope envelope) && StoreCommand.IsTransaction(envelope.Command)
+            ? envelope.Command.Length <= rules.TransactionBytesMax
+            : MayPropose(kind, payload);
+
+    /// <summary>Why a transaction may not enter the log; null: it may, or the command is none.</summary>
+    /// <param name="payload">It may have its caller's mark.</param>
+    /// <param name="parser">The loop's, if the node has a store.</param>
+    public Refusal? RefusalOfTransaction(ReadOnlyMemory<byte> payload, CommandParser? parser)
+    {
+        if (!SessionEnvelope.TryRead(payload.Span, out SessionEnvelope envelope)) return null;
+        ReadOnlySpan<byte> command = envelope.Command;
+        _ = CallerMark.Take(ref command);
+        if (!StoreCommand.IsTransaction(command)) return null;
+        parser?.Begin(payload);
+        return RefusalOf(parser is null ? StoreCommand.TryRead(command) : parser.Read(command));
+    }
+
     /// <summary>Why a command that came over the network may not enter the log; null: it may.</summary>
     public Refusal? RefusalOf(EntryKind kind, ReadOnlySpan<byte> payload)
     {
@@ -46,10 +66,12 @@ internal sealed class RequestLimits(TxnRules rules)
 
     private Refusal? RefusalOfStoreCommand(ReadOnlySpan<byte> command) => command.Length > rules.TransactionBytesMax
         ? Refusal.BeyondLimits($"The request has {command.Length} bytes; at most {rules.TransactionBytesMax} are allowed (raft.limits).")
-        : StoreCommand.TryRead(command) switch
-        {
-            null or StoreCommand.Maintain => Refusal.Unreadable,
-            StoreCommand.Transact transact => Refuse(rules.MistakeOf(transact.Transaction)),
-            _ => null,
-        };
+        : RefusalOf(StoreCommand.TryRead(command));
+
+    private Refusal? RefusalOf(StoreCommand? command) => command switch
+    {
+        null or StoreCommand.Maintain => Refusal.Unreadable,
+        StoreCommand.Transact transact => Refuse(rules.MistakeOfShape(transact.Transaction)),
+        _ => null,
+    };
 }

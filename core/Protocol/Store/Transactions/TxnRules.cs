@@ -54,17 +54,16 @@ internal sealed class TxnRules(int keyBytesMax, int valueBytesMax, int operation
     };
 
     /// <summary>Whether a command that <see cref="OfLog"/> lets pass is a transaction that is too long for releases before 0.5.</summary>
-    public static bool NeedsFifthLevel(StoreCommand? command)
-    {
-        int parts = 0;
-        return command is StoreCommand.Transact transact && BelowFifthLevel.ShapeMistakeOf(transact.Transaction, StoreLimits.OperationsMax, depth: 1, ref parts) is not null;
-    }
+    public static bool NeedsFifthLevel(StoreCommand? command) => command is StoreCommand.Transact transact && BelowFifthLevel.MistakeOfShape(transact.Transaction) is not null;
 
-    public RequestMistake? MistakeOf(Txn transaction)
+    public RequestMistake? MistakeOf(Txn transaction) => MistakeOfShape(transaction) ?? (!WriteConflicts.AreIn(transaction) ? null
+        : new(MistakeKind.DuplicateKey, "One branch of the transaction puts a key twice, or puts and deletes it. A key changes once in a revision."));
+
+    /// <summary>All but a key that is written twice, which a transaction that has been parsed does not have.</summary>
+    public RequestMistake? MistakeOfShape(Txn transaction)
     {
         int parts = 0;
-        return ShapeMistakeOf(transaction, operationsMax, depth: 1, ref parts) ?? (!WriteConflicts.AreIn(transaction) ? null
-            : new(MistakeKind.DuplicateKey, "One branch of the transaction puts a key twice, or puts and deletes it. A key changes once in a revision."));
+        return ShapeMistakeOf(transaction, operationsMax, depth: 1, ref parts);
     }
 
     /// <summary>A bound may have one byte more than a key: the next page begins at the last key with a zero behind it.</summary>

@@ -10,6 +10,7 @@ using DEngine.Core.Snapshots;
 using DEngine.Network;
 using DEngine.Network.Limits;
 using DEngine.Protocol.Client;
+using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire.Frames;
@@ -93,6 +94,7 @@ internal static class EngineSettings
         PendingWritesMax = options.Backpressure.MaxPendingWrites,
         PendingWriteBytesMax = MemoryPlan.PendingWriteBytesOf(options),
         PendingReadsMax = options.Backpressure.MaxPendingReads,
+        Requests = new(new TxnRules(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, options.Limits.MaxTxnOps)),
     };
 
     /// <summary>The same within a memory budget.</summary>

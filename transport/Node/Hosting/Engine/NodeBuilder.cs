@@ -218,7 +218,7 @@ internal sealed class NodeBuilder
     private TcpPortServices PortServices(HandshakeIdentity identity, StoreService service, ServiceGateway gateway, EngineObserver observer, NodeTls? tls) => new()
     {
         Identity = identity with { ConnectedAs = _network.Value.ConnectedAs },
-        Clients = new ClientServices(service.Loop, _storage.Reader, service.Encoded.MayPropose, asked => service.Reads.Of(asked))
+        Clients = new ClientServices(service.Loop, _storage.Reader, service.Encoded.MaySubmit, asked => service.Reads.Of(asked))
         {
             Members = _board.ForClients,
             HasStore = service.Store is not null,
