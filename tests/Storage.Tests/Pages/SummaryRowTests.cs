@@ -26,7 +26,7 @@ public sealed class SummaryRowTests
     [InlineData(-1, 5, 1, 0)]
     [InlineData(5, 5, -1, 0)]
     [InlineData(5, 5, 1, -1)]
-    [InlineData(5, 5, 1, StoreLimits.PartsMax + 1)]
+    [InlineData(5, 5, 1, StoreLimits.PartsCeiling + 1)]
     public void A_row_with_a_number_that_no_version_has_is_refused(long createRevision, long revision, long version, int step) =>
         Assert.Throws<InvalidDataException>(() => Read(Encode(new NewRow("key"u8, [], new RecordFacts(createRevision, revision, version, 0), step)), slots: 1));
 
