@@ -21,11 +21,29 @@ public sealed class RolloutStepTests
     [InlineData("LFF", 4, "Wait")]
     [InlineData("LFF", 5, "Wait")]
     [InlineData("LFFff", 4, "Evict 2")]
-    public void A_running_node_is_stopped_only_while_all_others_serve_and_are_a_majority(string pods, int voters, string expected)
-    {
-        var step = RolloutStep.Choose([.. pods.Select(PodOf)]);
+    public void A_running_node_is_stopped_only_while_all_others_serve_and_are_a_majority(string pods, int voters, string expected) =>
+        Assert.Equal(expected, Choose(new PodHistory(), pods, voters));
 
-        Assert.Equal(expected, $"{step.Action} {step.Pod?.Name}".Trim());
+    [Theory]
+    [InlineData("LiF", "IiF")]
+    [InlineData("LiF", "IiN")]
+    [InlineData("LnF", "InN")]
+    [InlineData("LiFFF", "LiIFF")]
+    public void A_pod_that_restarts_does_not_get_a_template_that_has_failed(string before, string restarting)
+    {
+        PodHistory history = new();
+
+        Assert.Equal("Wait", Choose(history, before, before.Length));
+        Assert.Equal("Wait", Choose(history, restarting, before.Length));
+    }
+
+    [Fact]
+    public void Pods_that_have_never_run_get_the_new_template_although_none_is_ready() => Assert.Equal("Delete 2", Choose(new PodHistory(), "nII", 3));
+
+    private static string Choose(PodHistory history, string pods, int voters)
+    {
+        var step = RolloutStep.Choose([.. pods.Select(PodOf).Select(history.Observe)]);
+        return $"{step.Action} {step.Pod?.Name}".Trim();
 
         Pod PodOf(char letter, int place)
         {

@@ -30,6 +30,9 @@ internal sealed record Pod(string Name, PodPhase Phase, bool IsOutdated)
     /// <summary>What its node says. Null: the node does not answer, or is not ready.</summary>
     public ReadyNode? Node { get; init; }
 
+    /// <summary>This run of the rollout has seen it serve.</summary>
+    public bool HasServed { get; init; }
+
     public bool Serves => Phase == PodPhase.Ready && Node is not null;
 
     /// <param name="name">The pod's.</param>

@@ -6,7 +6,7 @@ namespace DEngine.Server.CommandLine.Kubernetes;
 
 /// <summary>
 /// <c>rollout</c>: the Job of the Helm chart. A StatefulSet cannot update a cluster by itself: with Parallel it stops a pod while another is down, and with
-/// OrderedReady no second pod starts before the first has a leader. The command keeps no state, so it may be ended and started again at any time.
+/// OrderedReady no second pod starts before the first has a leader. The command stores no progress, so it may be ended and started again at any time.
 /// </summary>
 internal sealed class RolloutCommand(Terminal terminal)
 {
@@ -23,6 +23,7 @@ internal sealed class RolloutCommand(Terminal terminal)
         Required = true,
     };
 
+    private readonly PodHistory _history = new();
     private bool _isFormed;
 
     public Command Build()
@@ -76,7 +77,7 @@ internal sealed class RolloutCommand(Terminal terminal)
             terminal.Out.WriteLine($"the cluster has formed, and {state} says so: empty volumes form no other");
         }
 
-        var step = RolloutStep.Choose(pods);
+        var step = RolloutStep.Choose([.. pods.Select(_history.Observe)]);
         if (step.Pod is { } stopped)
             await (step.Action == RolloutAction.Evict ? api.EvictAsync(stopped, cancellationToken) : api.DeleteAsync(stopped, cancellationToken)).ConfigureAwait(false);
         return step;

@@ -18,7 +18,8 @@ internal sealed record RolloutStep(RolloutAction Action, string Text, Pod? Pod =
     public static RolloutStep Choose(IReadOnlyList<Pod> pods)
     {
         // No majority counts on such a pod, and the new template may be what mends it.
-        if (pods.FirstOrDefault(pod => pod is { IsOutdated: true, Phase: PodPhase.Idle, Node: null }) is { } idle)
+        // A pod that has served is only restarting. Its old template works, and the new one may not.
+        if (pods.FirstOrDefault(pod => pod is { IsOutdated: true, Phase: PodPhase.Idle, Node: null, HasServed: false }) is { } idle)
             return new(RolloutAction.Delete, $"replacing {idle.Name}, whose node does not run", idle);
 
         Pod[] down = [.. pods.Where(pod => !pod.Serves)];
