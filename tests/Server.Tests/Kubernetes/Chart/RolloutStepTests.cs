@@ -21,7 +21,13 @@ public sealed class RolloutStepTests
     [InlineData("LFF", 4, "Wait")]
     [InlineData("LFF", 5, "Wait")]
     [InlineData("LFFff", 4, "Evict 2")]
-    public void A_running_node_is_stopped_only_while_all_others_serve_and_are_a_majority(string pods, int voters, string expected) =>
+    [InlineData("LFFNN", 5, "Delete 4")]
+    [InlineData("LFFFNSN", 7, "Delete 5")]
+    [InlineData("LFFnN", 5, "Wait")]
+    [InlineData("LFFNN", 4, "Wait")]
+    [InlineData("LFNNN", 5, "Wait")]
+    [InlineData("NNN", 3, "Wait")]
+    public void A_running_node_is_stopped_only_while_a_majority_serves_without_it(string pods, int voters, string expected) =>
         Assert.Equal(expected, Choose(new PodHistory(), pods, voters));
 
     [Theory]

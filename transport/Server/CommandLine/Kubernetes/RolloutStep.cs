@@ -14,7 +14,7 @@ internal enum RolloutAction
 /// <param name="Pod">The one to stop.</param>
 internal sealed record RolloutStep(RolloutAction Action, string Text, Pod? Pod = null)
 {
-    /// <summary>A running node is stopped only while all other pods serve, and are a majority of the voters without it.</summary>
+    /// <summary>A node that serves is stopped only while all other pods serve. Any running node is stopped only while a majority of the voters serves without it.</summary>
     public static RolloutStep Choose(IReadOnlyList<Pod> pods)
     {
         // No majority counts on such a pod, and the new template may be what mends it.
@@ -23,20 +23,23 @@ internal sealed record RolloutStep(RolloutAction Action, string Text, Pod? Pod =
             return new(RolloutAction.Delete, $"replacing {idle.Name}, whose node does not run", idle);
 
         Pod[] down = [.. pods.Where(pod => !pod.Serves)];
-        if (down is not ([] or [{ IsOutdated: true }]))
+        if (down.Any(pod => !pod.IsOutdated) || down.Length > pods.Count / 2)
             return new(RolloutAction.Wait, $"waiting for {string.Join(", ", down.Select(pod => pod.Name))} to be ready; `kubectl describe pod` and `kubectl logs` say why not");
 
         // The leader is last, so that leadership moves once.
         if ((down.FirstOrDefault() ?? pods.Where(pod => pod.IsOutdated).MinBy(pod => pod.Node!.IsLeader)) is not { } next)
             return new(RolloutAction.Finish, $"all {pods.Count} pods are up to date and ready");
 
-        // A learner is ready too. While one of three members is being replaced there are two voters, and both are needed.
-        foreach (int voters in pods.Where(pod => pod != next).Select(pod => pod.Node!.Voters))
+        // A learner is ready too, so each absent pod counts as a voter. While one of three members is being replaced there are two voters, and both are needed.
+        Pod[] staying = [.. pods.Where(pod => pod.Serves && pod != next)];
+        int absent = pods.Count - staying.Length;
+        foreach (int voters in staying.Select(pod => pod.Node!.Voters))
         {
-            if (Math.Min(voters, pods.Count) - 1 <= voters / 2)
+            if (Math.Min(voters, pods.Count) - absent <= voters / 2)
                 return new(RolloutAction.Wait, $"waiting, because the cluster has {voters} voters and {pods.Count} pods, so its majority may need {next.Name}; see `dengine cluster`");
         }
 
-        return new(RolloutAction.Evict, $"replacing {next.Name}", next);
+        // The disruption budget refuses every eviction while two pods are down.
+        return new(absent > 1 ? RolloutAction.Delete : RolloutAction.Evict, $"replacing {next.Name}", next);
     }
 }
