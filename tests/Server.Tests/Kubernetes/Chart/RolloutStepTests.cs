@@ -7,6 +7,7 @@ public sealed class RolloutStepTests
     /// <summary>A letter is a pod, and a capital is outdated: Follower, Leader, Not ready, Silent while Kubernetes takes it for ready, Idle, or Gone.</summary>
     [Theory]
     [InlineData("lff", 3, "Finish")]
+    [InlineData("lff", 5, "Wait")]
     [InlineData("LFF", 3, "Evict 2")]
     [InlineData("Lff", 3, "Evict 1")]
     [InlineData("LFg", 3, "Wait")]

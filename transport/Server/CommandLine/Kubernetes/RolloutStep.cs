@@ -28,7 +28,11 @@ internal sealed record RolloutStep(RolloutAction Action, string Text, Pod? Pod =
 
         // The leader is last, so that leadership moves once.
         if ((down.FirstOrDefault() ?? pods.Where(pod => pod.IsOutdated).MinBy(pod => pod.Node!.IsLeader)) is not { } next)
-            return new(RolloutAction.Finish, $"all {pods.Count} pods are up to date and ready");
+        {
+            return pods.Any(pod => pod.Node!.Voters > pods.Count)
+                ? new(RolloutAction.Wait, $"waiting, because the cluster has more voters than its {pods.Count} pods; `dengine remove` the voters without a pod, or raise replicas again")
+                : new(RolloutAction.Finish, $"all {pods.Count} pods are up to date and ready");
+        }
 
         // A learner is ready too, so each absent pod counts as a voter. While one of three members is being replaced there are two voters, and both are needed.
         Pod[] staying = [.. pods.Where(pod => pod.Serves && pod != next)];
