@@ -56,6 +56,9 @@ ports:
 
 clusterDomain: cluster.local
 
+# An update stops a ready pod only when the others have been ready for this long. Keep it above the time for which DNS keeps a pod's old address, which is 30 s as a rule.
+settleSeconds: 35
+
 # Members are named as dengine-1.dengine-peers, which only their own namespace resolves. For a cluster that began with the template of 0.4.0.
 shortNames: false
 

@@ -27,7 +27,7 @@ spec:
       containers:
         - name: rollout
           image: {{ .Values.image | quote }}
-          args: [rollout, {{ .Release.Name }}, --state, {{ .Release.Name }}-state]
+          args: [rollout, {{ .Release.Name }}, --state, {{ .Release.Name }}-state, --settle, {{ int .Values.settleSeconds | quote }}]
           resources:
             requests: { cpu: 10m, memory: 64Mi }
             limits: { memory: 256Mi }

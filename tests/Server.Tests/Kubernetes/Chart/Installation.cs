@@ -41,10 +41,10 @@ internal sealed class Installation : IAsyncDisposable
     /// <summary>The path of a collection or an object of the core API.</summary>
     public string PathOf(string what) => $"/api/v1/namespaces/{Space}/{what}";
 
-    /// <summary>An install or an upgrade. Only the ports and the delay of a replacement differ from the chart's values.</summary>
+    /// <summary>An install or an upgrade. Only the ports and two delays differ from the chart's values.</summary>
     public Tool StartHelm(string verb, params string[] arguments) => Helm.Start(Directory, [
         verb, "dengine", Helm.Chart, "--kubeconfig", _kubeconfig, "--namespace", Space, "--timeout", "150s",
-        "--set", $"ports.node={Ports[0]},ports.monitoring={Ports[1]},settings.cluster.replace_empty_after_secs=2", .. arguments]);
+        "--set", $"ports.node={Ports[0]},ports.monitoring={Ports[1]},settleSeconds=1,settings.cluster.replace_empty_after_secs=2", .. arguments]);
 
     public async Task HelmAsync(string verb, params string[] arguments)
     {

@@ -29,7 +29,7 @@ public sealed class RolloutStepTests
     [InlineData("LFNNN", 5, "Wait")]
     [InlineData("NNN", 3, "Wait")]
     public void A_running_node_is_stopped_only_while_a_majority_serves_without_it(string pods, int voters, string expected) =>
-        Assert.Equal(expected, Choose(new PodHistory(), pods, voters));
+        Assert.Equal(expected, Choose(new PodHistory(TimeSpan.Zero), pods, voters));
 
     [Theory]
     [InlineData("LiF", "IiF")]
@@ -38,18 +38,33 @@ public sealed class RolloutStepTests
     [InlineData("LiFFF", "LiIFF")]
     public void A_pod_that_restarts_does_not_get_a_template_that_has_failed(string before, string restarting)
     {
-        PodHistory history = new();
+        PodHistory history = new(TimeSpan.Zero);
 
         Assert.Equal("Wait", Choose(history, before, before.Length));
         Assert.Equal("Wait", Choose(history, restarting, before.Length));
     }
 
     [Fact]
-    public void Pods_that_have_never_run_get_the_new_template_although_none_is_ready() => Assert.Equal("Delete 2", Choose(new PodHistory(), "nII", 3));
+    public void Pods_that_have_never_run_get_the_new_template_although_none_is_ready() => Assert.Equal("Delete 2", Choose(new PodHistory(TimeSpan.Zero), "nII", 3));
 
-    private static string Choose(PodHistory history, string pods, int voters)
+    [Fact]
+    public void A_ready_pod_is_stopped_only_when_the_others_have_settled()
     {
-        var step = RolloutStep.Choose([.. pods.Select(PodOf).Select(history.Observe)]);
+        PodHistory history = new(TimeSpan.FromSeconds(35));
+
+        Assert.Equal("Wait", Choose(history, "LfF", 3, second: 0));
+        Assert.Equal("Evict 3", Choose(history, "LfF", 3, second: 35));
+        Assert.Equal("Wait", Choose(history, "Lfg", 3, second: 36));
+        Assert.Equal("Wait", Choose(history, "Lff", 3, second: 40));
+        Assert.Equal("Wait", Choose(history, "Lff", 3, second: 74));
+        Assert.Equal("Evict 1", Choose(history, "Lff", 3, second: 75));
+        Assert.Equal("Wait", Choose(history, "glf", 3, second: 76));
+        Assert.Equal("Finish", Choose(history, "flf", 3, second: 80));
+    }
+
+    private static string Choose(PodHistory history, string pods, int voters, int second = 0)
+    {
+        var step = RolloutStep.Choose([.. pods.Select(PodOf).Select(pod => history.Observe(pod, TimeSpan.FromSeconds(second)))]);
         return $"{step.Action} {step.Pod?.Name}".Trim();
 
         Pod PodOf(char letter, int place)

@@ -33,6 +33,9 @@ internal sealed record Pod(string Name, PodPhase Phase, bool IsOutdated)
     /// <summary>This run of the rollout has seen it serve.</summary>
     public bool HasServed { get; init; }
 
+    /// <summary>It has served for so long that DNS gives every peer its present address.</summary>
+    public bool IsSettled { get; init; }
+
     public bool Serves => Phase == PodPhase.Ready && Node is not null;
 
     /// <param name="name">The pod's.</param>

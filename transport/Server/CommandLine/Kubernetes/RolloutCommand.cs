@@ -1,6 +1,8 @@
 using System.CommandLine;
+using System.Diagnostics;
 using System.Net;
 using System.Text.Json.Nodes;
+using DEngine.Server.CommandLine.Shared;
 
 namespace DEngine.Server.CommandLine.Kubernetes;
 
@@ -23,12 +25,20 @@ internal sealed class RolloutCommand(Terminal terminal)
         Required = true,
     };
 
-    private readonly PodHistory _history = new();
+    private readonly Option<int> _settle = new("--settle")
+    {
+        Description = "How long the other pods must have been ready before a ready pod is stopped; longer than the cluster's DNS keeps an old address",
+        HelpName = "SECONDS",
+        CustomParser = WholeNumber.From(0),
+        Required = true,
+    };
+
+    private readonly long _startedAt = Stopwatch.GetTimestamp();
     private bool _isFormed;
 
     public Command Build()
     {
-        Command command = new("rollout", "For the Helm chart's Job: replace outdated pods one at a time, and never one that the majority needs") { _set, _state };
+        Command command = new("rollout", "For the Helm chart's Job: replace outdated pods one at a time, and never one that the majority needs") { _set, _state, _settle };
         command.SetAction(RunAsync);
         return command;
     }
@@ -38,12 +48,13 @@ internal sealed class RolloutCommand(Terminal terminal)
         using KubernetesApi? api = KubernetesApi.OfThisPod(terminal.Variable);
         if (api is null) return terminal.Fail(ExitCode.WrongUse, "rollout runs in a pod with the token of a service account; `helm upgrade` starts it there");
         using HttpClient nodes = new(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false }) { Timeout = NodePatience, MaxResponseContentBufferSize = MetricsBytesMax };
+        PodHistory history = new(TimeSpan.FromSeconds(parsed.GetValue(_settle)));
         for (string? said = null; !cancellationToken.IsCancellationRequested;)
         {
             RolloutStep step;
             try
             {
-                step = await StepAsync(api, nodes, parsed.GetValue(_set)!, parsed.GetValue(_state)!, cancellationToken).ConfigureAwait(false);
+                step = await StepAsync(api, nodes, history, parsed.GetValue(_set)!, parsed.GetValue(_state)!, cancellationToken).ConfigureAwait(false);
             }
             catch (HttpRequestException refused) when (refused.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden or HttpStatusCode.NotFound)
             {
@@ -62,7 +73,7 @@ internal sealed class RolloutCommand(Terminal terminal)
         return terminal.Fail(ExitCode.Unreachable, "interrupted; the next `helm upgrade` goes on from here");
     }
 
-    private async Task<RolloutStep> StepAsync(KubernetesApi api, HttpClient nodes, string name, string state, CancellationToken cancellationToken)
+    private async Task<RolloutStep> StepAsync(KubernetesApi api, HttpClient nodes, PodHistory history, string name, string state, CancellationToken cancellationToken)
     {
         JsonNode set = await api.GetStatefulSetAsync(name, cancellationToken).ConfigureAwait(false);
         if ((long?)set["status"]?["observedGeneration"] != (long?)set["metadata"]?["generation"] || (string?)set["status"]?["updateRevision"] is not { } revision)
@@ -77,7 +88,7 @@ internal sealed class RolloutCommand(Terminal terminal)
             terminal.Out.WriteLine($"the cluster has formed, and {state} says so: empty volumes form no other");
         }
 
-        var step = RolloutStep.Choose([.. pods.Select(_history.Observe)]);
+        var step = RolloutStep.Choose([.. pods.Select(pod => history.Observe(pod, Stopwatch.GetElapsedTime(_startedAt)))]);
         if (step.Pod is { } stopped)
             await (step.Action == RolloutAction.Evict ? api.EvictAsync(stopped, cancellationToken) : api.DeleteAsync(stopped, cancellationToken)).ConfigureAwait(false);
         return step;

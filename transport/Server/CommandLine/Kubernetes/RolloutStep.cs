@@ -43,6 +43,10 @@ internal sealed record RolloutStep(RolloutAction Action, string Text, Pod? Pod =
                 return new(RolloutAction.Wait, $"waiting, because the cluster has {voters} voters and {pods.Count} pods, so its majority may need {next.Name}; see `dengine cluster`");
         }
 
+        // A pod is ready once the leader reaches it. A follower may still dial its old address, and then the two could not elect a leader.
+        if (next.Serves && staying.Any(pod => !pod.IsSettled))
+            return new(RolloutAction.Wait, $"waiting until the other pods have been ready long enough to know each other's addresses; {next.Name} is next");
+
         // The disruption budget refuses every eviction while two pods are down.
         return new(absent > 1 ? RolloutAction.Delete : RolloutAction.Evict, $"replacing {next.Name}", next);
     }
