@@ -71,7 +71,9 @@ securityContext:
 image: {{ .Values.image | quote }}
 workingDir: /var/lib/dengine
 envFrom:
-  - configMapRef: { name: {{ .Release.Name }}-state }
+  # The Job makes this ConfigMap, with DENGINE__CLUSTER__BOOTSTRAP=false, when the cluster has formed. From then on empty volumes form no cluster, and are not restored.
+  # It is no part of the release, so no upgrade, rollback or uninstall erases it.
+  - configMapRef: { name: {{ .Release.Name }}-state, optional: true }
   {{- range .Values.envFrom }}
   - {{ toJson . }}
   {{- end }}

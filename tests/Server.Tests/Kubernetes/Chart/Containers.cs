@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json.Nodes;
@@ -103,7 +104,9 @@ internal sealed partial class Containers(ControlPlane plane, string space) : IDi
         if (container.PortOf("node") is { } port) variables["DENGINE__CLUSTER__LISTEN_ADDRESS"] = $"{AddressOf(pod.Name())}:{port}";
         foreach (JsonNode source in container.Each("envFrom"))
         {
-            foreach ((string name, string value) in await DataAsync("configmaps", source["configMapRef"]!["name"])) variables[name] = value;
+            JsonNode map = source["configMapRef"]!;
+            if ((bool?)map["optional"] == true && await Api.StatusOfAsync($"{Namespace}/configmaps/{map["name"]}") == HttpStatusCode.NotFound) continue;
+            foreach ((string name, string value) in await DataAsync("configmaps", map["name"])) variables[name] = value;
         }
 
         foreach (JsonNode variable in container.Each("env"))

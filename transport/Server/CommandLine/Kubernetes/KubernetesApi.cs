@@ -56,8 +56,18 @@ internal sealed class KubernetesApi : IDisposable
     /// <summary>The same whatever the budget says.</summary>
     public Task DeleteAsync(Pod pod, CancellationToken cancellationToken) => SendAsync(HttpMethod.Delete, PathOf("pods", pod.Name), IfUnchanged(pod), cancellationToken);
 
-    public Task SetAsync(string configMap, string key, string value, CancellationToken cancellationToken) =>
-        SendAsync(HttpMethod.Patch, PathOf("configmaps", configMap), new JsonObject { ["data"] = new JsonObject { [key] = value } }, cancellationToken);
+    /// <summary>Makes the ConfigMap if there is none, with the label <c>app</c>. It is a server-side apply, because a role can limit that to one name, unlike a POST.</summary>
+    public Task SetAsync(string configMap, string app, string key, string value, CancellationToken cancellationToken) => SendAsync(
+        HttpMethod.Patch,
+        $"{PathOf("configmaps", configMap)}?fieldManager=dengine-rollout&force=true",
+        new JsonObject
+        {
+            ["apiVersion"] = "v1",
+            ["kind"] = "ConfigMap",
+            ["metadata"] = new JsonObject { ["name"] = configMap, ["labels"] = new JsonObject { ["app"] = app } },
+            ["data"] = new JsonObject { [key] = value },
+        },
+        cancellationToken);
 
     public void Dispose() => _http.Dispose();
 
@@ -71,7 +81,7 @@ internal sealed class KubernetesApi : IDisposable
 
         // The kubelet exchanges the token before it expires.
         request.Headers.Authorization = new("Bearer", (await File.ReadAllTextAsync($"{Account}/token", cancellationToken).ConfigureAwait(false)).Trim());
-        if (body is not null) request.Content = new StringContent(body.ToJsonString(), Encoding.UTF8, method == HttpMethod.Patch ? "application/merge-patch+json" : "application/json");
+        if (body is not null) request.Content = new StringContent(body.ToJsonString(), Encoding.UTF8, method == HttpMethod.Patch ? "application/apply-patch+yaml" : "application/json");
         using HttpResponseMessage response = await _http.SendAsync(request, cancellationToken).ConfigureAwait(false);
         JsonNode? answer = response.Content.Headers.ContentType?.MediaType == "application/json"
             ? JsonNode.Parse(await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false))

@@ -83,7 +83,7 @@ internal sealed class RolloutCommand(Terminal terminal)
         Pod[] pods = await Task.WhenAll(ordinals.Select(ordinal => ReadAsync($"{name}-{ordinal}"))).ConfigureAwait(false);
         if (!_isFormed && pods.Any(pod => pod.Node is not null))
         {
-            await api.SetAsync(state, BootstrapVariable, "false", cancellationToken).ConfigureAwait(false);
+            await api.SetAsync(state, name, BootstrapVariable, "false", cancellationToken).ConfigureAwait(false);
             _isFormed = true;
             terminal.Out.WriteLine($"the cluster has formed, and {state} says so: empty volumes form no other");
         }
