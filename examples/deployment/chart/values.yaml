@@ -14,7 +14,7 @@ storage:
 # Set a memory limit: a node takes its memory budget from it. See docs/operating/sizing.md.
 resources: {}
 
-# Any field of docs/reference/configuration.md that is no list, by section.
+# Any field of docs/reference/configuration.md that is no list, by section. The chart refuses the fields that it sets itself, such as cluster.db_root_dir.
 settings:
   cluster:
     # The leader replaces a member that has come back with an empty volume for this long. 0 is never.

@@ -37,6 +37,20 @@ public sealed partial class TemplateTests : IDisposable
         Assert.NotEqual(0, await misspelled.EndAsync());
     }
 
+    [TheoryWith(Helm.Program)]
+    [InlineData("settings.cluster.db_root_dir=/tmp", "sets cluster.db_root_dir itself")]
+    [InlineData("settings.cluster.bootstrap=true", "sets cluster.bootstrap itself")]
+    [InlineData("settings.Cluster.NodeId=1", "sets cluster.node_id itself")]
+    [InlineData("env[0].name=DENGINE__CLUSTER__BOOTSTRAP,env[0].value=true", "sets cluster.bootstrap itself")]
+    [InlineData("settings.storage.log=Memory", "loses its data")]
+    public async Task The_chart_refuses_values_that_defeat_its_guards(string values, string reason)
+    {
+        using Tool helm = Helm.Start(_directory.Path, "template", "dengine", Helm.Chart, "--set", values);
+
+        Assert.NotEqual(0, await helm.EndAsync());
+        Assert.Contains(reason, helm.Error, StringComparison.Ordinal);
+    }
+
     [FactWith(Helm.Program)]
     public async Task Each_of_five_pods_has_a_configuration_and_a_members_certificate()
     {

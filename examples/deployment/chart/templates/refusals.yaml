@@ -23,3 +23,19 @@
     {{- end }}
   {{- end }}
 {{- end }}
+
+{{- /* Arguments and variables override the chart's own settings. Names are compared without case and "_". */}}
+{{- $given := include "dengine.settings" (list "" .Values.settings) }}
+{{- range .Values.env }}{{ $given = printf "%s \"%s=%v\"" $given (trimPrefix "DENGINE__" (upper .name) | replace "__" ".") .value }}{{ end }}
+{{- $given = lower $given | replace "_" "" }}
+{{- range list
+  "cluster.node_id" "cluster.listen_address" "cluster.initial_cluster" "cluster.bootstrap" "cluster.db_root_dir"
+  "monitoring.prometheus_enabled" "monitoring.prometheus_port" "backup.to" "backup.encryption_key_path"
+  "tls.enable_tls" "tls.enable_mtls" "tls.certificate_authority_root_path" "tls.server_certificate_path" "tls.server_private_key_path" }}
+  {{- if contains (printf "\"%s=" (replace "_" "" .)) $given }}
+    {{- fail (printf "The chart sets %s itself. Take it out of settings and env; values.yaml has values for ports, tls and archive" .) }}
+  {{- end }}
+{{- end }}
+{{- if contains "\"storage.log=memory\"" $given }}
+  {{- fail "With storage.log=memory a pod loses its data when it is replaced. Take it out of settings and env" }}
+{{- end }}
