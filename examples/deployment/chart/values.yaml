@@ -49,6 +49,7 @@ metrics:
   podMonitor: false
   labels: {}
 
+# An upgrade cannot change these.
 ports:
   node: 9081
   # Health, metrics and the live page without keys, in clear text.

@@ -15,6 +15,15 @@
   {{- end }}
 {{- end }}
 
+{{- /* The Services and the nodes' files would change for all pods at once. */}}
+{{- range dig "spec" "template" "spec" "containers" list (lookup "apps/v1" "StatefulSet" $namespace $name) }}
+  {{- range .ports }}
+    {{- if and (hasKey $.Values.ports (toString .name)) (ne (int .containerPort) (int (get $.Values.ports (toString .name)))) }}
+      {{- fail (printf "The ports of a running cluster cannot change. Set ports.%s=%v" .name .containerPort) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+
 {{- /* A removed member is not ready. */}}
 {{- range $number := untilStep (int (add1 .Values.replicas)) 8 1 }}
   {{- range dig "status" "conditions" list (lookup "v1" "Pod" $namespace (printf "%s-%d" $name $number)) }}

@@ -135,6 +135,16 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
     }
 
     [FactWith(ApiServer.Program, ControllerManager.Program, Helm.Program, "unshare")]
+    public async Task An_upgrade_that_would_hit_all_pods_at_once_is_refused()
+    {
+        await using Installation release = await Installation.CreateAsync(plane, "refused");
+        await release.HelmAsync("install");
+
+        await release.AssertRefusedAsync($"ports.node={release.Ports[0]}", "upgrade", "--set", "ports.node=9");
+        await release.AssertRefusedAsync($"ports.monitoring={release.Ports[1]}", "upgrade", "--set", "ports.monitoring=9");
+    }
+
+    [FactWith(ApiServer.Program, ControllerManager.Program, Helm.Program, "unshare")]
     public async Task A_cluster_of_the_earlier_template_moves_to_the_chart_while_it_serves()
     {
         await using Installation release = await Installation.CreateAsync(plane, "earlier");
