@@ -47,6 +47,8 @@ metadata:
   name: {{ $name }}-node
   labels: {{- include "dengine.labels" . | nindent 4 }}
   annotations:
+    # Old pods still mount it after tls.secret has been set.
+    helm.sh/resource-policy: keep
     dengine/terms: {{ quote $terms }}
     dengine/renew-from: {{ quote $renewal }}
 data: {{- toYaml $files | nindent 2 }}
