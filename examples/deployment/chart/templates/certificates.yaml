@@ -2,10 +2,14 @@
 {{- $name := .Release.Name }}
 {{- $namespace := .Release.Namespace }}
 
+{{- $old := lookup "v1" "Secret" $namespace (print $name "-node") }}
 {{- $authority := dict }}
 {{- with (lookup "v1" "Secret" $namespace (print $name "-authority")).data }}
   {{- $authority = buildCustomCert (get . "ca.pem") (get . "ca-key.pem") }}
 {{- else }}
+  {{- if $old }}
+    {{- fail (printf "The Secret %s-authority is gone, and a new authority would lock every client out. Put it back, or set tls.secret=%s-node to go on with the nodes' present certificate" $name $name) }}
+  {{- end }}
   {{- $authority = genCAWithKey (print "DEngine authority " (randAlphaNum 8 | lower)) 7300 (genPrivateKey "ecdsa") }}
 {{- end }}
 
@@ -22,7 +26,6 @@
 
 {{- /* The nodes' certificate stays until its authority or its hosts change, or it is a year old. The nodes take a new one without a restart. */}}
 {{- $terms := list $authority.Cert $names $addresses | toJson | sha256sum }}
-{{- $old := lookup "v1" "Secret" $namespace (print $name "-node") }}
 {{- $files := $old.data }}
 {{- $renewal := dig "metadata" "annotations" "dengine/renew-from" "" $old }}
 {{- if or (ne $terms (dig "metadata" "annotations" "dengine/terms" "" $old)) (ge (now | date "2006-01-02") $renewal) }}

@@ -142,6 +142,12 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
 
         await release.AssertRefusedAsync($"ports.node={release.Ports[0]}", "upgrade", "--set", "ports.node=9");
         await release.AssertRefusedAsync($"ports.monitoring={release.Ports[1]}", "upgrade", "--set", "ports.monitoring=9");
+
+        JsonNode certificates = await CertificatesAsync(release);
+        await Api.DeleteAsync(release.PathOf("secrets/dengine-authority"));
+        await release.AssertRefusedAsync("tls.secret=dengine-node", "upgrade");
+        await release.HelmAsync("upgrade", "--set", "tls.secret=dengine-node");
+        Assert.True(JsonNode.DeepEquals(certificates, await CertificatesAsync(release)));
     }
 
     [FactWith(ApiServer.Program, ControllerManager.Program, Helm.Program, "unshare")]
