@@ -36,7 +36,9 @@ archive:
 
 # The state with which a new cluster begins. It has no effect once the cluster has formed.
 restore:
-  # An archive. Empty: the cluster begins empty.
+  # A file from `dengine snapshot save`, in volumeMounts that all pods share.
+  file: ""
+  # Or an archive. With neither, the cluster begins empty.
   from: ""
   # As the options of `dengine snapshot restore`. Without revision and at, it is the archive's last state.
   revision: 0

@@ -43,6 +43,7 @@ public sealed partial class TemplateTests : IDisposable
     [InlineData("settings.Cluster.NodeId=1", "sets cluster.node_id itself")]
     [InlineData("env[0].name=DENGINE__CLUSTER__BOOTSTRAP,env[0].value=true", "sets cluster.bootstrap itself")]
     [InlineData("settings.storage.log=Memory", "loses its data")]
+    [InlineData("restore.file=/backup/a.snap,restore.from=/archive", "either them or restore.file")]
     public async Task The_chart_refuses_values_that_defeat_its_guards(string values, string reason)
     {
         using Tool helm = Helm.Start(_directory.Path, "template", "dengine", Helm.Chart, "--set", values);

@@ -1,3 +1,4 @@
+{{- $restores := or .Values.restore.from .Values.restore.file -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -36,7 +37,7 @@ spec:
           labelSelector:
             matchLabels: { app: {{ .Release.Name }} }
       {{- include "dengine.fields" (list . "imagePullSecrets" "serviceAccountName" "priorityClassName" "nodeSelector" "tolerations" "affinity") | trim | nindent 6 }}
-      {{- if .Values.restore.from }}
+      {{- if $restores }}
       initContainers:
         - name: restore
           args:
@@ -45,14 +46,14 @@ spec:
             - --if-new
             - --config=$(CONFIG_PATH)
             {{- with .Values.restore }}
-            - {{ print "--from=" .from | quote }}
+            - {{ .file | default (print "--from=" .from) | quote }}
             {{- range $option, $value := dict "revision" (int64 .revision) "at" .at "history" .history "bump-revision" (int64 .bumpRevision) }}
             {{- if $value }}
             - {{ printf "--%s=%v" $option $value | quote }}
             {{- end }}
             {{- end }}
             {{- end }}
-            {{- if .Values.archive.keySecret }}
+            {{- if and .Values.restore.from .Values.archive.keySecret }}
             - --key=/etc/dengine-archive/archive.key
             {{- end }}
           {{- include "dengine.container" . | nindent 10 }}
@@ -62,7 +63,7 @@ spec:
           args:
             - start
             - tls.enable_mtls={{ .Values.tls.mutual }}
-            {{- if .Values.restore.from }}
+            {{- if $restores }}
             # Restored nodes form their cluster all the same.
             - cluster.bootstrap=false
             {{- end }}

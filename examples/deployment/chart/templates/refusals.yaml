@@ -2,16 +2,20 @@
 {{- $name := .Release.Name }}
 {{- $namespace := .Release.Namespace }}
 
+{{- if and .Values.restore.file (or .Values.restore.from .Values.restore.revision .Values.restore.at .Values.restore.history) }}
+  {{- fail "restore.from, revision, at and history are for an archive. Set either them or restore.file" }}
+{{- end }}
+
 {{- if .Release.IsInstall }}
   {{- $hasVolumes := false }}
   {{- range untilStep 1 8 1 }}
     {{- if lookup "v1" "PersistentVolumeClaim" $namespace (printf "data-%s-%d" $name .) }}{{ $hasVolumes = true }}{{ end }}
   {{- end }}
-  {{- if and $hasVolumes .Values.restore.from }}
-    {{- fail (printf "An earlier %s has left volumes, and a restore needs new ones. Install without restore.from to go on with their data, or give the data up: kubectl delete pvc,configmap -n %s -l app=%s" $name $namespace $name) }}
+  {{- if and $hasVolumes (or .Values.restore.from .Values.restore.file) }}
+    {{- fail (printf "An earlier %s has left volumes, and a restore needs new ones. Install without restore.from and restore.file to go on with their data, or give the data up: kubectl delete pvc,configmap -n %s -l app=%s" $name $namespace $name) }}
   {{- end }}
   {{- if and (not $hasVolumes) (lookup "v1" "ConfigMap" $namespace (print $name "-state")).data }}
-    {{- fail (printf "%s has been a cluster here, and its volumes are gone. Put their claims back. To begin anew, empty or with restore.from: kubectl delete configmap -n %s %s-state" $name $namespace $name) }}
+    {{- fail (printf "%s has been a cluster here, and its volumes are gone. Put their claims back. To begin anew, empty or with a restore: kubectl delete configmap -n %s %s-state" $name $namespace $name) }}
   {{- end }}
 {{- end }}
 
