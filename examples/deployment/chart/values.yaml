@@ -1,5 +1,7 @@
-# Build ../Dockerfile, and push it to a registry of yours. The chart needs DEngine 0.5.0 or later.
+# Build ../Dockerfile, and push it to a registry of yours.
 image: dengine:0.5.0
+# For the Job and a restore, which need DEngine 0.5.0 or later. Empty: the same image.
+toolsImage: ""
 imagePullSecrets: []
 
 # 3, 5 or 7. The first three form the cluster, and the others join it.

@@ -68,7 +68,6 @@ securityContext:
 
 {{/* What the container of a node and that of its restore have in common. */}}
 {{- define "dengine.container" -}}
-image: {{ .Values.image | quote }}
 workingDir: /var/lib/dengine
 envFrom:
   # The Job makes this ConfigMap, with DENGINE__CLUSTER__BOOTSTRAP=false, when the cluster has formed. From then on empty volumes form no cluster, and are not restored.

@@ -40,6 +40,7 @@ spec:
       {{- if $restores }}
       initContainers:
         - name: restore
+          image: {{ .Values.toolsImage | default .Values.image | quote }}
           args:
             - snapshot
             - restore
@@ -60,6 +61,7 @@ spec:
       {{- end }}
       containers:
         - name: dengine
+          image: {{ .Values.image | quote }}
           args:
             - start
             - tls.enable_mtls={{ .Values.tls.mutual }}

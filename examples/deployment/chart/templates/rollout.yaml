@@ -26,7 +26,7 @@ spec:
       {{- include "dengine.fields" (list . "imagePullSecrets" "nodeSelector" "tolerations") | trim | nindent 6 }}
       containers:
         - name: rollout
-          image: {{ .Values.image | quote }}
+          image: {{ .Values.toolsImage | default .Values.image | quote }}
           args: [rollout, {{ .Release.Name }}, --state, {{ .Release.Name }}-state, --settle, {{ int .Values.settleSeconds | quote }}]
           resources:
             requests: { cpu: 10m, memory: 64Mi }

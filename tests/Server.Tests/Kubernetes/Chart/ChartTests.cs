@@ -151,6 +151,33 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
     }
 
     [FactWith(ApiServer.Program, ControllerManager.Program, Helm.Program, "unshare")]
+    public async Task A_cluster_goes_back_to_the_earlier_release_pod_by_pod_or_from_a_backup_file()
+    {
+        await using Installation release = await Installation.CreateAsync(plane, "back");
+        string[] earlier = ["--set", "image=dengine:0.4.0,toolsImage=dengine:0.5.0,settings.cluster.replace_empty_after_secs=null"];
+        await release.HelmAsync("install", earlier);
+        using Writer writer = await release.ConnectAsync();
+        await release.HelmAsync("upgrade", "--reset-values");
+        await writer.PutAsync();
+        await release.HelmAsync("upgrade", earlier);
+        await writer.AssertNothingIsLostAsync();
+
+        await release.UninstallAsync();
+        await Api.CreateAsync(release.PathOf("persistentvolumeclaims"), JsonNode.Parse("""
+            { "metadata": { "name": "backup" }, "spec": { "accessModes": ["ReadOnlyMany"], "resources": { "requests": { "storage": "1Gi" } } } }
+            """)!);
+        (string backup, string data) = (await release.VolumeOfAsync("backup"), await release.VolumeOfAsync("data-dengine-1"));
+        Session saved = await Session.Run("snapshot", "save", $"{backup}/backup.snap", "--data-dir", $"{data}/db/1");
+        Assert.True(saved.ExitCode == 0, saved.Error);
+        await release.DeleteAllAsync("persistentvolumeclaims");
+        await release.DeleteAllAsync("configmaps");
+        await release.HelmAsync("install", [
+            .. earlier, "--set", "restore.file=/backup/backup.snap,volumeMounts[0].name=backup,volumeMounts[0].mountPath=/backup",
+            "--set", "volumes[0].name=backup,volumes[0].persistentVolumeClaim.claimName=backup"]);
+        await writer.AssertNothingIsLostAsync();
+    }
+
+    [FactWith(ApiServer.Program, ControllerManager.Program, Helm.Program, "unshare")]
     public async Task A_cluster_of_the_earlier_template_moves_to_the_chart_while_it_serves()
     {
         await using Installation release = await Installation.CreateAsync(plane, "earlier");

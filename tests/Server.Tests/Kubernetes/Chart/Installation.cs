@@ -90,6 +90,9 @@ internal sealed class Installation : IAsyncDisposable
         return new Writer($"https://dengine.{Space}.svc:{Ports[0]}", Kubelet, Directory);
     }
 
+    /// <summary>The directory of a claim.</summary>
+    public Task<string> VolumeOfAsync(string claim) => _containers.VolumeOfAsync(claim);
+
     /// <summary>Their machines fail, and come back with empty volumes.</summary>
     public async Task LoseVolumesAsync(params string[] pods)
     {
