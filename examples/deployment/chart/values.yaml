@@ -48,6 +48,9 @@ restore:
   history: ""
   bumpRevision: 0
 
+# The number of the pod on whose volume ../recover.yaml has run. That pod begins as the only voter, and the others join it. 0 is none.
+recoveredNode: 0
+
 metrics:
   # Make a PodMonitor for the Prometheus Operator, with these labels. The pods have prometheus.io annotations either way.
   podMonitor: false

@@ -14,14 +14,16 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{/* The configuration file of a pod: (list $ NUMBER). What values change is in the pod's arguments, and so reaches one pod at a time. */}}
 {{- define "dengine.file" -}}
 {{- $root := first . -}}
+{{- $voters := list 1 2 3 -}}
+{{- with int $root.Values.recoveredNode }}{{ $voters = list . }}{{ end -}}
 [cluster]
 # IPv6 and IPv4, or IPv4 alone on a machine without IPv6.
 listen_address = "[::]:{{ $root.Values.ports.node }}"
 initial_cluster = [
-{{- range list 1 2 3 }}
+{{- range $voters }}
     { id = {{ . }}, address = "{{ include "dengine.address" (list $root .) }}" },
 {{- end }}
-{{- if gt (last .) 3 }}
+{{- if not (has (last .) $voters) }}
     { id = {{ last . }}, address = "{{ include "dengine.address" . }}", role = "learner", status = "promotable" },
 {{- end }}
 ]

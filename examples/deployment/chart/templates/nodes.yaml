@@ -65,8 +65,8 @@ spec:
           args:
             - start
             - tls.enable_mtls={{ .Values.tls.mutual }}
-            {{- if $restores }}
-            # Restored nodes form their cluster all the same.
+            {{- if or $restores .Values.recoveredNode }}
+            # Restored and recovered nodes form their cluster all the same.
             - cluster.bootstrap=false
             {{- end }}
             {{- with .Values.archive.to }}

@@ -6,13 +6,20 @@
   {{- fail "restore.from, revision, at and history are for an archive. Set either them or restore.file" }}
 {{- end }}
 
+{{- if gt (int .Values.recoveredNode) (int .Values.replicas) }}
+  {{- fail (printf "recoveredNode=%v names no pod, because replicas=%v" .Values.recoveredNode .Values.replicas) }}
+{{- end }}
+
 {{- if .Release.IsInstall }}
   {{- $hasVolumes := false }}
   {{- range untilStep 1 8 1 }}
     {{- if lookup "v1" "PersistentVolumeClaim" $namespace (printf "data-%s-%d" $name .) }}{{ $hasVolumes = true }}{{ end }}
   {{- end }}
   {{- if and $hasVolumes (or .Values.restore.from .Values.restore.file) }}
-    {{- fail (printf "An earlier %s has left volumes, and a restore needs new ones. Install without restore.from and restore.file to go on with their data, or give the data up: kubectl delete pvc,configmap -n %s -l app=%s" $name $namespace $name) }}
+    {{- fail (printf "An earlier %s has left volumes, and a restore needs new ones. Install without restore.from and restore.file to go on with their data, or check your backup (dengine backup verify, dengine snapshot inspect) and then give their data up: kubectl delete pvc,configmap -n %s -l app=%s" $name $namespace $name) }}
+  {{- end }}
+  {{- if and .Values.recoveredNode (not $hasVolumes) }}
+    {{- fail "recoveredNode is set, but there is no volume to go on from. Take it out of the values" }}
   {{- end }}
   {{- if and (not $hasVolumes) (lookup "v1" "ConfigMap" $namespace (print $name "-state")).data }}
     {{- fail (printf "%s has been a cluster here, and its volumes are gone. Put their claims back. To begin anew, empty or with a restore: kubectl delete configmap -n %s %s-state" $name $namespace $name) }}

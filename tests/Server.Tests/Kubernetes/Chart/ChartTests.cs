@@ -178,17 +178,41 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
     }
 
     [FactWith(ApiServer.Program, ControllerManager.Program, Helm.Program, "unshare")]
+    public async Task The_one_volume_that_is_left_brings_the_data_back()
+    {
+        await using Installation release = await Installation.CreateAsync(plane, "recovered");
+        await release.HelmAsync("install");
+        using Writer writer = await release.ConnectAsync();
+
+        // With a third voter down, the write must reach the volume that will be left.
+        await release.Kubelet.FailAsync("dengine-1");
+        await release.UntilAsync(async () => await Record.ExceptionAsync(writer.PutAsync) is null);
+        await release.LoseVolumesAsync("dengine-1", "dengine-3");
+        await release.UntilAsync(() => Task.FromResult(release.Kubelet["dengine-3"].Said.Contains("so it forms no cluster", StringComparison.Ordinal)));
+        await release.UninstallAsync();
+
+        string recover = await File.ReadAllTextAsync(Helm.PathOf("examples", "deployment", "recover.yaml"));
+        await release.ApplyAsync(recover.Replace("NUMBER", "2", StringComparison.Ordinal).Replace("IMAGE", "dengine:0.5.0", StringComparison.Ordinal));
+        await release.UntilAsync(async () => (string?)(await Api.GetAsync(release.PathOf("pods/dengine-recover")))["status"]!["phase"] == "Succeeded");
+        await release.HelmAsync("install", "--set", "recoveredNode=2");
+
+        await release.UntilAllVoteAsync(writer);
+        await writer.AssertNothingIsLostAsync();
+
+        // The recovered pod's file lists no other member, and yet it is replaced like any other.
+        await release.LoseVolumesAsync("dengine-2");
+        await release.UntilAllVoteAsync(writer);
+        await writer.AssertNothingIsLostAsync();
+    }
+
+    [FactWith(ApiServer.Program, ControllerManager.Program, Helm.Program, "unshare")]
     public async Task A_cluster_of_the_earlier_template_moves_to_the_chart_while_it_serves()
     {
         await using Installation release = await Installation.CreateAsync(plane, "earlier");
         Assert.Equal(0, (await Session.Run(["certs", "init", release.Directory, "dengine", .. Pods.Select(pod => $"{pod}.dengine-peers")])).ExitCode);
         await CreateSecretAsync(release, "dengine-tls", "ca.pem", "node.pem", "node-key.pem", "client.pem", "client-key.pem");
         string template = await File.ReadAllTextAsync(Helm.PathOf("tests", "Server.Tests", "Kubernetes", "Chart", "template-0.4.0.yaml"));
-        foreach (string yaml in Regex.Replace(template, "[89]081", port => $"{release.Ports[port.Value == "9081" ? 0 : 1]}").Split("---\n"))
-        {
-            string version = Regex.Match(yaml, "apiVersion: (.+)").Groups[1].Value, kind = Regex.Match(yaml, "kind: (.+)").Groups[1].Value;
-            await Api.ApplyAsync($"/{(version == "v1" ? "api" : "apis")}/{version}/namespaces/earlier/{kind.ToLowerInvariant()}s", yaml);
-        }
+        await release.ApplyAsync(Regex.Replace(template, "[89]081", port => $"{release.Ports[port.Value == "9081" ? 0 : 1]}"));
 
         using Writer writer = new($"https://dengine:{release.Ports[0]}", release.Kubelet, release.Directory);
         await release.UntilAllVoteAsync(writer);

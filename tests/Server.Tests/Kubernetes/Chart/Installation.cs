@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using DEngine.Server.Tests.CommandLine;
 using DEngine.Server.Tests.Etcd.Admin;
 using DEngine.Server.Tests.Etcd.Support;
@@ -71,6 +72,16 @@ internal sealed class Installation : IAsyncDisposable
     {
         await Helm.RunAsync(Directory, "uninstall", "dengine", "--kubeconfig", _kubeconfig, "--namespace", Space);
         await UntilNoneAsync("pods");
+    }
+
+    /// <summary>As <c>kubectl apply</c> does with new objects.</summary>
+    public async Task ApplyAsync(string manifest)
+    {
+        foreach (string yaml in manifest.Split("---\n"))
+        {
+            string version = Regex.Match(yaml, "apiVersion: (.+)").Groups[1].Value, kind = Regex.Match(yaml, "kind: (.+)").Groups[1].Value;
+            await _api.ApplyAsync($"/{(version == "v1" ? "api" : "apis")}/{version}/namespaces/{Space}/{kind.ToLowerInvariant()}s", yaml);
+        }
     }
 
     /// <summary>As <c>kubectl delete COLLECTION -l app=dengine</c> does.</summary>
