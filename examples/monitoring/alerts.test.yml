@@ -55,7 +55,20 @@ tests:
         exp_samples:
           - { labels: '{alertname="DEngineMemberUnwell"}', value: 1 }
 
-  - name: A removed node that still runs alerts no one
+  - name: A removed node is reported after an hour
+    interval: 1m
+    input_series:
+      - { series: 'dengine_is_removed{job="dengine",instance="d"}', values: '1x70' }
+    promql_expr_test:
+      - eval_time: 59m
+        expr: *firing
+        exp_samples: []
+      - eval_time: 61m
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="DEngineNodeRemoved"}', value: 1 }
+
+  - name: What a removed node still reports alerts no one
     interval: 1m
     input_series:
       - { series: 'dengine_is_leader{job="dengine",instance="a"}', values: '1x20' }

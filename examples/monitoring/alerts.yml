@@ -26,6 +26,15 @@ groups:
           summary: "{{ $labels.instance }} serves no requests."
           description: "Its /readyz gives the reason."
 
+      # An hour is time enough to stop a node that was removed on purpose.
+      - alert: DEngineNodeRemoved
+        expr: dengine_is_removed == 1
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} runs, but has been removed from its cluster."
+          description: "Stop it if you have removed it. Otherwise the cluster lacks a member: bring it back with `dengine join`."
+
       - alert: DEngineMemberUnwell
         expr: min by (job, member) (dengine_member_is_well) == 0
         for: 2m
