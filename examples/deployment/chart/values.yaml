@@ -1,5 +1,7 @@
-# Build ../Dockerfile, and push it to a registry of yours. The chart needs DEngine 0.5.0 or later.
+# Build ../Dockerfile, and push it to a registry of yours.
 image: dengine:0.5.0
+# For the Job and a restore, which need DEngine 0.5.0 or later. Empty: the same image.
+toolsImage: ""
 imagePullSecrets: []
 
 # 3, 5 or 7. The first three form the cluster, and the others join it.
@@ -14,7 +16,7 @@ storage:
 # Set a memory limit: a node takes its memory budget from it. See docs/operating/sizing.md.
 resources: {}
 
-# Any field of docs/reference/configuration.md that is no list, by section.
+# Any field of docs/reference/configuration.md that is no list, by section. The chart refuses the fields that it sets itself, such as cluster.db_root_dir.
 settings:
   cluster:
     # The leader replaces a member that has come back with an empty volume for this long. 0 is never.
@@ -36,7 +38,9 @@ archive:
 
 # The state with which a new cluster begins. It has no effect once the cluster has formed.
 restore:
-  # An archive. Empty: the cluster begins empty.
+  # A file from `dengine snapshot save`, in volumeMounts that all pods share.
+  file: ""
+  # Or an archive. With neither, the cluster begins empty.
   from: ""
   # As the options of `dengine snapshot restore`. Without revision and at, it is the archive's last state.
   revision: 0
@@ -44,17 +48,24 @@ restore:
   history: ""
   bumpRevision: 0
 
+# The number of the pod on whose volume ../recover.yaml has run. That pod begins as the only voter, and the others join it. 0 is none.
+recoveredNode: 0
+
 metrics:
   # Make a PodMonitor for the Prometheus Operator, with these labels. The pods have prometheus.io annotations either way.
   podMonitor: false
   labels: {}
 
+# An upgrade cannot change these.
 ports:
   node: 9081
   # Health, metrics and the live page without keys, in clear text.
   monitoring: 8081
 
 clusterDomain: cluster.local
+
+# An update stops a ready pod only when the others have been ready for this long. Keep it above the time for which DNS keeps a pod's old address, which is 30 s as a rule.
+settleSeconds: 35
 
 # Members are named as dengine-1.dengine-peers, which only their own namespace resolves. For a cluster that began with the template of 0.4.0.
 shortNames: false

@@ -2,16 +2,36 @@
 {{- $name := .Release.Name }}
 {{- $namespace := .Release.Namespace }}
 
+{{- if and .Values.restore.file (or .Values.restore.from .Values.restore.revision .Values.restore.at .Values.restore.history) }}
+  {{- fail "restore.from, revision, at and history are for an archive. Set either them or restore.file" }}
+{{- end }}
+
+{{- if gt (int .Values.recoveredNode) (int .Values.replicas) }}
+  {{- fail (printf "recoveredNode=%v names no pod, because replicas=%v" .Values.recoveredNode .Values.replicas) }}
+{{- end }}
+
 {{- if .Release.IsInstall }}
   {{- $hasVolumes := false }}
   {{- range untilStep 1 8 1 }}
     {{- if lookup "v1" "PersistentVolumeClaim" $namespace (printf "data-%s-%d" $name .) }}{{ $hasVolumes = true }}{{ end }}
   {{- end }}
-  {{- if and $hasVolumes .Values.restore.from }}
-    {{- fail (printf "An earlier %s has left volumes, and a restore needs new ones. Install without restore.from to go on with their data, or give the data up: kubectl delete pvc,configmap -n %s -l app=%s" $name $namespace $name) }}
+  {{- if and $hasVolumes (or .Values.restore.from .Values.restore.file) }}
+    {{- fail (printf "An earlier %s has left volumes, and a restore needs new ones. Install without restore.from and restore.file to go on with their data, or check your backup (dengine backup verify, dengine snapshot inspect) and then give their data up: kubectl delete pvc,configmap -n %s -l app=%s" $name $namespace $name) }}
+  {{- end }}
+  {{- if and .Values.recoveredNode (not $hasVolumes) }}
+    {{- fail "recoveredNode is set, but there is no volume to go on from. Take it out of the values" }}
   {{- end }}
   {{- if and (not $hasVolumes) (lookup "v1" "ConfigMap" $namespace (print $name "-state")).data }}
-    {{- fail (printf "%s has been a cluster here, and its volumes are gone. Put their claims back. To begin anew, empty or with restore.from: kubectl delete configmap -n %s %s-state" $name $namespace $name) }}
+    {{- fail (printf "%s has been a cluster here, and its volumes are gone. Put their claims back. To begin anew, empty or with a restore: kubectl delete configmap -n %s %s-state" $name $namespace $name) }}
+  {{- end }}
+{{- end }}
+
+{{- /* The Services and the nodes' files would change for all pods at once. */}}
+{{- range dig "spec" "template" "spec" "containers" list (lookup "apps/v1" "StatefulSet" $namespace $name) }}
+  {{- range .ports }}
+    {{- if and (hasKey $.Values.ports (toString .name)) (ne (int .containerPort) (int (get $.Values.ports (toString .name)))) }}
+      {{- fail (printf "The ports of a running cluster cannot change. Set ports.%s=%v" .name .containerPort) }}
+    {{- end }}
   {{- end }}
 {{- end }}
 
@@ -22,4 +42,20 @@
       {{- fail (printf "replicas=%v would stop %s-%d, which is still a member. Remove it first: kubectl exec -n %s %s-1 -- dengine remove %d" $.Values.replicas $name $number $namespace $name $number) }}
     {{- end }}
   {{- end }}
+{{- end }}
+
+{{- /* Arguments and variables override the chart's own settings. Names are compared without case and "_". */}}
+{{- $given := include "dengine.settings" (list "" .Values.settings) }}
+{{- range .Values.env }}{{ $given = printf "%s \"%s=%v\"" $given (trimPrefix "DENGINE__" (upper .name) | replace "__" ".") .value }}{{ end }}
+{{- $given = lower $given | replace "_" "" }}
+{{- range list
+  "cluster.node_id" "cluster.listen_address" "cluster.initial_cluster" "cluster.bootstrap" "cluster.db_root_dir"
+  "monitoring.prometheus_enabled" "monitoring.prometheus_port" "backup.to" "backup.encryption_key_path"
+  "tls.enable_tls" "tls.enable_mtls" "tls.certificate_authority_root_path" "tls.server_certificate_path" "tls.server_private_key_path" }}
+  {{- if contains (printf "\"%s=" (replace "_" "" .)) $given }}
+    {{- fail (printf "The chart sets %s itself. Take it out of settings and env; values.yaml has values for ports, tls and archive" .) }}
+  {{- end }}
+{{- end }}
+{{- if contains "\"storage.log=memory\"" $given }}
+  {{- fail "With storage.log=memory a pod loses its data when it is replaced. Take it out of settings and env" }}
 {{- end }}

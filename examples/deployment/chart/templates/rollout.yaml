@@ -26,8 +26,8 @@ spec:
       {{- include "dengine.fields" (list . "imagePullSecrets" "nodeSelector" "tolerations") | trim | nindent 6 }}
       containers:
         - name: rollout
-          image: {{ .Values.image | quote }}
-          args: [rollout, {{ .Release.Name }}, --state, {{ .Release.Name }}-state]
+          image: {{ .Values.toolsImage | default .Values.image | quote }}
+          args: [rollout, {{ .Release.Name }}, --state, {{ .Release.Name }}-state, --settle, {{ int .Values.settleSeconds | quote }}]
           resources:
             requests: { cpu: 10m, memory: 64Mi }
             limits: { memory: 256Mi }
@@ -48,7 +48,7 @@ rules:
   - { apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ .Release.Name }}], verbs: [get] }
   - { apiGroups: [""], resources: [pods], resourceNames: {{ toJson $pods }}, verbs: [get, delete] }
   - { apiGroups: [""], resources: [pods/eviction], resourceNames: {{ toJson $pods }}, verbs: [create] }
-  - { apiGroups: [""], resources: [configmaps], resourceNames: [{{ .Release.Name }}-state], verbs: [patch] }
+  - { apiGroups: [""], resources: [configmaps], resourceNames: [{{ .Release.Name }}-state], verbs: [create, patch] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using DEngine.Server.Tests.CommandLine;
 using DEngine.Server.Tests.Etcd.Admin;
 using DEngine.Server.Tests.Etcd.Support;
@@ -41,10 +42,10 @@ internal sealed class Installation : IAsyncDisposable
     /// <summary>The path of a collection or an object of the core API.</summary>
     public string PathOf(string what) => $"/api/v1/namespaces/{Space}/{what}";
 
-    /// <summary>An install or an upgrade. Only the ports and the delay of a replacement differ from the chart's values.</summary>
+    /// <summary>An install or an upgrade. Only the ports and two delays differ from the chart's values.</summary>
     public Tool StartHelm(string verb, params string[] arguments) => Helm.Start(Directory, [
         verb, "dengine", Helm.Chart, "--kubeconfig", _kubeconfig, "--namespace", Space, "--timeout", "150s",
-        "--set", $"ports.node={Ports[0]},ports.monitoring={Ports[1]},settings.cluster.replace_empty_after_secs=2", .. arguments]);
+        "--set", $"ports.node={Ports[0]},ports.monitoring={Ports[1]},settleSeconds=1,settings.cluster.replace_empty_after_secs=2", .. arguments]);
 
     public async Task HelmAsync(string verb, params string[] arguments)
     {
@@ -73,6 +74,16 @@ internal sealed class Installation : IAsyncDisposable
         await UntilNoneAsync("pods");
     }
 
+    /// <summary>As <c>kubectl apply</c> does with new objects.</summary>
+    public async Task ApplyAsync(string manifest)
+    {
+        foreach (string yaml in manifest.Split("---\n"))
+        {
+            string version = Regex.Match(yaml, "apiVersion: (.+)").Groups[1].Value, kind = Regex.Match(yaml, "kind: (.+)").Groups[1].Value;
+            await _api.ApplyAsync($"/{(version == "v1" ? "api" : "apis")}/{version}/namespaces/{Space}/{kind.ToLowerInvariant()}s", yaml);
+        }
+    }
+
     /// <summary>As <c>kubectl delete COLLECTION -l app=dengine</c> does.</summary>
     public async Task DeleteAllAsync(string collection)
     {
@@ -89,6 +100,9 @@ internal sealed class Installation : IAsyncDisposable
         Assert.True(issued.ExitCode == 0, issued.Error);
         return new Writer($"https://dengine.{Space}.svc:{Ports[0]}", Kubelet, Directory);
     }
+
+    /// <summary>The directory of a claim.</summary>
+    public Task<string> VolumeOfAsync(string claim) => _containers.VolumeOfAsync(claim);
 
     /// <summary>Their machines fail, and come back with empty volumes.</summary>
     public async Task LoseVolumesAsync(params string[] pods)
