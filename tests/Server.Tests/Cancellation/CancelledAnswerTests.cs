@@ -44,7 +44,7 @@ public sealed class CancelledAnswerTests
     [InlineData("/watch?prefix=long/&from_revision=1&times=true")]
     public Task A_cancelled_request_of_HTTP_leaves_nothing_behind(string path) => LeaveEverywhereAsync([Leaving.ResetsStream, Leaving.BreaksHttp1], path, []);
 
-    /// <summary>Each range opens its view and is sorted before the first byte is sent.</summary>
+    /// <summary>Each range is sorted in the view of the answer, before the first byte is sent.</summary>
     [Fact]
     public Task A_transaction_that_is_cancelled_while_its_ranges_are_sorted_leaves_nothing_behind() => FaceCluster.RunAsync(1, configure: null, async cluster =>
     {
@@ -53,7 +53,7 @@ public sealed class CancelledAnswerTests
         TxnRequest request = new() { Success = { Enumerable.Repeat(new RequestOp { RequestRange = sorted }, 100) } };
         using RawCall call = await RawCall.ConnectAsync(cluster.Nodes.Endpoints[0]);
         await call.BeginHttp2Async("/etcdserverpb.KV/Txn", request.ToByteArray(), answerBytes: 0, isGrpc: true);
-        await Waiting.UntilAsync(() => cluster.Leader.Parts.Store.Service.Store!.Views.ListRevocable().Count > 2);
+        await Waiting.UntilAsync(() => HasOpenView(cluster));
 
         await call.ResetAsync();
 

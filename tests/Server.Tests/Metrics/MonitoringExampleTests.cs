@@ -33,6 +33,9 @@ public sealed class MonitoringExampleTests
             {
                 Match series = Regex.Match(metrics, $"^{name}[{{ ].*", RegexOptions.Multiline);
                 Assert.True(series.Success, $"the node has no {name}");
+
+                // It only leaves nodes out of a result, and gives it no label.
+                if (name == "dengine_is_removed") continue;
                 foreach (string label in Found(use, @"(?:\{\{|\$labels\.|by \((?:job, )?)(\w+)").Except(["job", "instance"]))
                     Assert.Contains($"{label}=", series.Value, StringComparison.Ordinal);
             }

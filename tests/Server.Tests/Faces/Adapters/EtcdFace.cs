@@ -98,8 +98,15 @@ internal sealed class EtcdFace(IEtcdWire wire, string? user, string? password) :
             WatchResponse answer = answers.Current;
             if (answer.CompactRevision > 0) throw new RevisionCompactedException(answer.CompactRevision);
             if (answer.Canceled) throw new InvalidRequestException(answer.CancelReason, CodeOfCancellation(answer.CancelReason));
-            yield return new WatchBatch(answer.Header.Revision, [.. answer.Events.Select(change => new KeyEvent(
-                Enum.Parse<KeyEventType>(change.Type.ToString()), EntryOf(change.Kv), change.PrevKv is null ? null : EntryOf(change.PrevKv)))]);
+            if (answer.Events.Count == 0) yield return new WatchBatch(answer.Header.Revision, []);
+            else Assert.Equal(answer.Header.Revision, answer.Events[^1].Kv.ModRevision);
+
+            // A response of etcd's API may have several revisions.
+            foreach (var events in answer.Events.GroupBy(change => change.Kv.ModRevision))
+            {
+                yield return new WatchBatch(events.Key, [.. events.Select(change => new KeyEvent(
+                    Enum.Parse<KeyEventType>(change.Type.ToString()), EntryOf(change.Kv), change.PrevKv is null ? null : EntryOf(change.PrevKv)))]);
+            }
         }
 
         throw new InvalidRequestException("the stream has ended", Cases.Unreachable);
