@@ -15,6 +15,9 @@ internal sealed class PrefixGrowth(QuotaTable quotas, StoreEngine present)
     /// <summary>Each prefix under which a key is put, also if that adds nothing.</summary>
     public SortedDictionary<PrefixQuota, (long Keys, long Bytes)> ByPrefix { get; } = new(PrefixQuota.Order);
 
+    /// <summary>A prefix's sum begins at its use at the moment of its first put.</summary>
+    public bool IncludesUse { get; init; }
+
     /// <param name="command">Without its caller's mark.</param>
     public PrefixGrowth Add(ReadOnlySpan<byte> command)
     {
@@ -54,7 +57,7 @@ internal sealed class PrefixGrowth(QuotaTable quotas, StoreEngine present)
 
     private void Add(PrefixQuota prefix, long keys, long bytes)
     {
-        (long Keys, long Bytes) before = ByPrefix.GetValueOrDefault(prefix);
+        (long Keys, long Bytes) before = ByPrefix.GetValueOrDefault(prefix, IncludesUse ? (prefix.Use.Keys, prefix.Use.Bytes) : default);
         ByPrefix[prefix] = (before.Keys + keys, before.Bytes + bytes);
     }
 }

@@ -49,7 +49,7 @@ internal sealed class QuotaKeeper(RaftNode raft, Applier applier, MemoryKeeper m
     /// <summary>At the end of a pass, on every node.</summary>
     public void Tick(StoreEngine engine)
     {
-        _ = engine.Quotas.CountMore();
+        if (engine.Quotas.CountMore() > 0) _inFlight?.OnCounted();
 
         // It must not keep a state alive that a snapshot has replaced.
         if (_inFlight?.IsOf(engine, raft.Term) == false) _inFlight = null;
@@ -59,8 +59,8 @@ internal sealed class QuotaKeeper(RaftNode raft, Applier applier, MemoryKeeper m
 
     private WritesInFlight InFlight(StoreEngine engine)
     {
-        if (_inFlight?.IsOf(engine, raft.Term) != true) _inFlight = new WritesInFlight(applier, engine, raft.Term);
-        _inFlight.Read(raft.Log);
+        if (_inFlight?.IsOf(engine, raft.Term) != true) _inFlight = new WritesInFlight(applier, raft.Log, engine, raft.Term);
+        _inFlight.Update();
         return _inFlight;
     }
 
@@ -72,7 +72,7 @@ internal sealed class QuotaKeeper(RaftNode raft, Applier applier, MemoryKeeper m
         {
             if (keys == 0 && bytes == 0) continue;
             (Quota quota, PrefixUse use) = prefix;
-            (long Keys, long Bytes) coming = InFlight(engine).Puts.ByPrefix.GetValueOrDefault(prefix);
+            (long Keys, long Bytes) coming = InFlight(engine).GrowthOf(prefix);
             Refusal? refusal = Judge(RefusalCause.KeysQuota, quota.Name, quota.Keys, use.Keys, coming.Keys, keys)
                 ?? Judge(RefusalCause.BytesQuota, quota.Name, quota.Bytes, use.Bytes, coming.Bytes, bytes);
             if (refusal is not null) return refusal;

@@ -1,5 +1,6 @@
 using DEngine.Core.Log;
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Access;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Quotas;
 using DEngine.Protocol.Access;
@@ -11,53 +12,100 @@ using DEngine.Protocol.Quotas;
 namespace DEngine.Core.Quotas;
 
 /// <summary>
-/// What the entries of a leader's log that are not applied yet may add to one applied state. It is read from the log, so the entries of earlier leaders count
-/// like this one's own.
+/// What the entries of a leader's log that are not applied yet may add to the applied state. It is read from the log, so the entries of earlier leaders count
+/// like this one's own. The work for an entry does not grow with the backlog.
 /// </summary>
-internal sealed class WritesInFlight(Applier applier, StoreEngine present, long term)
+internal sealed class WritesInFlight(Applier applier, RaftLog log, StoreEngine present, long term)
 {
-    private readonly long _appliedIndex = applier.AppliedIndex;
-    private readonly Dictionary<string, int> _grants = new(StringComparer.Ordinal);
-    private long _lastRead = applier.AppliedIndex;
+    private readonly AccessState _users = applier.Access.State;
+    private readonly Queue<(long Index, string Owner)> _grants = new();
+    private readonly Dictionary<string, int> _grantCounts = new(StringComparer.Ordinal);
+    private readonly Queue<(long Index, Quota Change)> _changes = new();
+    private long _lastRead;
+    private Ceilings? _ceilings;
 
-    public PrefixGrowth Puts { get; } = new(present.Quotas.Table, present);
-
-    public int GrantCount { get; private set; }
+    public int GrantCount => _grants.Count;
 
     /// <summary>The users and prefixes whose quotas are being set or deleted.</summary>
     public QuotaTable Changing { get; private set; } = QuotaTable.Empty;
 
-    public int GrantsOf(string owner) => _grants.GetValueOrDefault(owner);
+    public int GrantsOf(string owner) => _grantCounts.GetValueOrDefault(owner);
 
-    /// <summary>Whether it is still of the applied state, and of the log that a leader has in this term.</summary>
-    public bool IsOf(StoreEngine engine, long leaderTerm) => engine == present && leaderTerm == term && applier.AppliedIndex == _appliedIndex;
+    /// <summary>Whether it is still of this store and these users, and of the log that a leader has in this term.</summary>
+    public bool IsOf(StoreEngine engine, long leaderTerm) => engine == present && leaderTerm == term && ReferenceEquals(applier.Access.State, _users);
 
-    /// <summary>Adds the entries that have come since the last call.</summary>
-    public void Read(RaftLog log)
+    /// <summary>Drops the grants and changes that have been applied since the last call, and adds those that have come.</summary>
+    public void Update()
     {
-        while (_lastRead < log.LastIndex)
+        long applied = applier.AppliedIndex;
+        while (_grants.Count > 0 && _grants.Peek().Index <= applied)
         {
-            ref readonly Entry entry = ref log[++_lastRead];
-            if (entry.Kind == EntryKind.Command && SessionEnvelope.TryRead(entry.Payload.Span, out SessionEnvelope envelope) && !applier.HasApplied(envelope)) Add(envelope.Command);
+            string owner = _grants.Dequeue().Owner;
+            if (--_grantCounts[owner] == 0) _grantCounts.Remove(owner);
         }
+
+        int changes = _changes.Count;
+        while (_changes.Count > 0 && _changes.Peek().Index <= applied) _changes.Dequeue();
+        if (_changes.Count < changes) Changing = _changes.Aggregate(QuotaTable.Empty, static (table, next) => table.With(next.Change));
+        for (_lastRead = Math.Max(_lastRead, applied); _lastRead < log.LastIndex;) Add(++_lastRead);
     }
 
-    private void Add(ReadOnlySpan<byte> marked)
+    /// <summary>The most by which the use of a prefix can still rise.</summary>
+    public (long Keys, long Bytes) GrowthOf(PrefixQuota prefix)
     {
-        ReadOnlySpan<byte> command = marked;
+        QuotaTable quotas = present.Quotas.Table;
+        if (_ceilings is null || !ReferenceEquals(_ceilings.Quotas, quotas) || applier.AppliedIndex >= _ceilings.EndIndex)
+        {
+            long endIndex = Math.Max(log.LastIndex, applier.AppliedIndex + 1);
+            _ceilings = new(quotas, new PrefixGrowth(quotas, present) { IncludesUse = true }, endIndex) { LastRead = applier.AppliedIndex };
+        }
+
+        while (_ceilings.LastRead < log.LastIndex)
+        {
+            ReadOnlySpan<byte> command = CommandAt(++_ceilings.LastRead);
+            _ = CallerMark.Take(ref command);
+            if (!command.IsEmpty) _ceilings.Puts.Add(command);
+        }
+
+        (long keys, long bytes) = _ceilings.Puts.ByPrefix.GetValueOrDefault(prefix);
+        return (Math.Max(0, keys - prefix.Use.Keys), Math.Max(0, bytes - prefix.Use.Bytes));
+    }
+
+    /// <summary>The use of a prefix has risen without a write, because more of its keys were counted.</summary>
+    public void OnCounted() => _ceilings = null;
+
+    /// <summary>With its caller's mark. Empty: the entry is no command, or a repeat.</summary>
+    private ReadOnlySpan<byte> CommandAt(long index)
+    {
+        ref readonly Entry entry = ref log[index];
+        return entry.Kind == EntryKind.Command && SessionEnvelope.TryRead(entry.Payload.Span, out SessionEnvelope envelope) && !applier.HasApplied(envelope)
+            ? envelope.Command
+            : default;
+    }
+
+    private void Add(long index)
+    {
+        ReadOnlySpan<byte> marked = CommandAt(index), command = marked;
         _ = CallerMark.Take(ref command);
         if (StoreCommand.IsGrant(command))
         {
             string owner = applier.Access.UserOf(marked) ?? "";
-            (_grants[owner], GrantCount) = (GrantsOf(owner) + 1, GrantCount + 1);
+            _grants.Enqueue((index, owner));
+            _grantCounts[owner] = GrantsOf(owner) + 1;
         }
         else if (QuotaCommand.TryRead(command) is { } change)
         {
+            _changes.Enqueue((index, change));
             Changing = Changing.With(change);
         }
-        else
-        {
-            Puts.Add(command);
-        }
+    }
+
+    /// <summary>
+    /// The highest use that each prefix can reach. A put's part cannot be dropped when it is applied: behind a deletion of its key, a put that seemed to replace a
+    /// value adds a key. So a ceiling only rises, and all are computed anew once the entries that they began with are applied. That reads an entry twice at most.
+    /// </summary>
+    private sealed record Ceilings(QuotaTable Quotas, PrefixGrowth Puts, long EndIndex)
+    {
+        public long LastRead { get; set; }
     }
 }

@@ -57,6 +57,27 @@ public sealed class QuotaKeeperTests
         Assert.Equal([true, false], new ulong[] { 1, 3 }.Select(sequence => _leader.Node.IsRepeat(PayloadOf("a/1", sequence).Span, "user")));
     }
 
+    [Fact]
+    public void A_key_that_is_deleted_and_put_again_keeps_its_place_in_the_quota()
+    {
+        Limit(keys: 2);
+        _leader.Acknowledge();
+        Put("a/1", sequence: 1);
+        _leader.Acknowledge();
+        Submit(new StoreCommand.Transact(Txn.Do(Txn.Delete("a/1"))).Encode().Fill(_session, 2, 0));
+        long deletion = _leader.Raft.Log.LastIndex;
+        Assert.Null(Put("a/1", sequence: 3));
+        Assert.Null(Put("a/2", sequence: 4));
+
+        _leader.Settle();
+        _leader.Receive(2, new AppendAccepted(_leader.Raft.Term, _leader.Raft.Log[deletion].Position, _leader.Raft.Round));
+        _leader.Pump();
+
+        Assert.Equal(RefusalCause.QuotaUndecided, Put("a/3", sequence: 5));
+        _leader.Acknowledge();
+        Assert.Equal(RefusalCause.KeysQuota, Put("a/3", sequence: 5));
+    }
+
     private void Limit(long keys) => Submit(QuotaCommand.Encode(new Quota(QuotaKind.Prefix, "a/") { Keys = keys }).Fill(0, 0, 0));
 
     private ReadOnlyMemory<byte> PayloadOf(string key, ulong sequence) => new StoreCommand.Transact(Txn.Do(Txn.Put(key, "v"))).Encode().Fill(_session, sequence, 0);
