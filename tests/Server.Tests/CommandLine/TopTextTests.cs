@@ -70,9 +70,14 @@ public sealed class TopTextTests
         _window.Ticks.Add(sample with { Weight = ms * TimeSpan.TicksPerMillisecond });
     }
 
+    [Fact]
+    public void An_owner_of_calls_and_idempotency_keys_is_shown() => Assert.Matches(@"- +- +7 +- +2(\.0)? KiB  user caller", TopText.Of(Answer()));
+
     private TopAnswer Answer(DataSizes? data = null)
     {
-        NodeHoldings held = NodeHoldings.Of(Enumerable.Repeat((new Owner("leaker", null), "10.0.0.9"), 50), connectionsMax: 100, [], watchesMax: 100);
+        NodeHoldings held = NodeHoldings.Of(
+            Enumerable.Repeat((new Owner("leaker", null), "10.0.0.9"), 50), connectionsMax: 100, [], watchesMax: 100,
+            new() { [new Owner("caller", null)] = 7 }, callsMax: 200, new() { [new Owner("caller", null)] = 2048 });
         return TopAnswer.Of(
             [(new EngineMember { Id = 1, Address = "10.0.0.1:9081", Role = NodeRole.Leader, Status = "active" }, NodeLoad.Of(_window) with { Data = data, Held = held }, null)]);
     }

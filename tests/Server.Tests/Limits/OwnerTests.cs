@@ -1,6 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Text.Json;
 using DEngine.Configuration;
+using DEngine.Server.Http;
 using DEngine.Server.Tests.Access;
 using DEngine.Server.Tests.CommandLine;
 using DEngine.Server.Tests.Etcd.Services;
@@ -10,6 +12,7 @@ using DEngine.Server.Tests.Tls;
 using Etcdserverpb;
 using Grpc.Core;
 using Grpc.Net.Client;
+using KeepAlive = Grpc.Core.AsyncDuplexStreamingCall<Etcdserverpb.LeaseKeepAliveRequest, Etcdserverpb.LeaseKeepAliveResponse>;
 
 namespace DEngine.Server.Tests.Limits;
 
@@ -72,7 +75,7 @@ public sealed class OwnerTests : IDisposable
         await LeakAsync(cluster, user: null);
         Assert.Equal(HttpStatusCode.TooManyRequests, await GetAsync(Http(cluster, token: null), new Uri("/scan?prefix=own/", UriKind.Relative)));
         Session top = await Session.Run("top", "--once", "--endpoints", cluster.Nodes.Endpoints[0]);
-        Assert.Matches($@"CROWDED: node 1 has {Places} of {Places} connections[\s\S]* {Places} +- +-  127\.0\.0\.1", top.Out);
+        Assert.Matches($@"CROWDED: node 1 has {Places} of {Places} connections[\s\S]* {Places}( +-){{4}}  127\.0\.0\.1", top.Out);
 
         // Only Linux has further addresses on loopback.
         if (OperatingSystem.IsLinux())
@@ -130,7 +133,7 @@ public sealed class OwnerTests : IDisposable
     [InlineData("noisy", "app")]
     [InlineData("root", "root")]
     public Task Leaked_streams_of_gRPC_shut_out_neither_another_user_nor_root(string leaker, string newcomer) =>
-        RunAsync(options => (options.Limits.MaxConnections, options.Watch.MaxWatcherCount) = (Places, 1), async cluster =>
+        RunAsync(NineCalls, async cluster =>
         {
             Lease.LeaseClient leases = new(Held(GrpcChannel.ForAddress($"http://{cluster.Nodes.Endpoints[0]}", new GrpcChannelOptions { HttpClient = Http(cluster, token: null) })));
             Metadata login = new() { { "token", await TokenOfAsync(cluster, leaker) } };
@@ -147,6 +150,34 @@ public sealed class OwnerTests : IDisposable
 
             await cluster.Connect(Face.Grpc, user: newcomer).PutAsync("own/k", "v");
         });
+
+    [Fact]
+    public Task A_user_that_fills_the_calls_with_puts_is_refused_and_costs_a_quiet_user_nothing() => RunAsync(NineCalls, async cluster =>
+    {
+        (GrpcChannel quiet, GrpcChannel flooding) = (Channel(cluster, await TokenOfAsync(cluster, "app")), Channel(cluster, await TokenOfAsync(cluster, "noisy")));
+        KeepAlive[] streams = [await KeepAliveAsync(quiet), await KeepAliveAsync(quiet), await KeepAliveAsync(quiet)];
+        PutRequest put = new() { Key = GrpcNode.Utf8("own/k") };
+        await new KV.KVClient(flooding).PutAsync(put);
+
+        // These puts stay open, because their requests do not end.
+        Marshaller<byte[]> bytes = Marshallers.Create<byte[]>(static sent => sent, static received => received);
+        Method<byte[], byte[]> slowPut = new(MethodType.DuplexStreaming, "etcdserverpb.KV", "Put", bytes, bytes);
+        await Waiting.UntilAsync(async () => await CallsOfAsync(cluster, "noisy") == 0);
+        for (int i = 0; i < 6; i++) Held(flooding.CreateCallInvoker().AsyncDuplexStreamingCall(slowPut, host: null, default));
+        await Waiting.UntilAsync(async () => await CallsOfAsync(cluster, "noisy") == 6);
+
+        await new KV.KVClient(quiet).PutAsync(put);
+        Assert.Equal(StatusCode.ResourceExhausted, (await Assert.ThrowsAsync<RpcException>(() => new KV.KVClient(flooding).PutAsync(put).ResponseAsync)).StatusCode);
+        foreach (KeepAlive stream in streams) await RenewAsync(stream);
+    });
+
+    private static void NineCalls(DEngineOptions options) => (options.Limits.MaxConnections, options.Watch.MaxWatcherCount) = (Places, 1);
+
+    private static async Task RenewAsync(KeepAlive stream)
+    {
+        await stream.RequestStream.WriteAsync(new() { ID = 1 });
+        Assert.True(await stream.ResponseStream.MoveNext(CancellationToken.None));
+    }
 
     private static void FewConnections(DEngineOptions options) => options.Limits.MaxConnections = Places;
 
@@ -177,6 +208,23 @@ public sealed class OwnerTests : IDisposable
         string? token = user is null ? null : await TokenOfAsync(cluster, user);
         for (int i = 0; i < Places; i++) Assert.Equal(HttpStatusCode.OK, await GetAsync(Http(cluster, token), new Uri("/scan?prefix=own/", UriKind.Relative)));
     }
+
+    private async Task<KeepAlive> KeepAliveAsync(GrpcChannel channel)
+    {
+        KeepAlive stream = Held(new Lease.LeaseClient(channel).LeaseKeepAlive());
+        await RenewAsync(stream);
+        return stream;
+    }
+
+    private async Task<int> CallsOfAsync(FaceCluster cluster, string user)
+    {
+        using HttpClient root = Http(cluster, await TokenOfAsync(cluster, "root"));
+        TopAnswer top = JsonSerializer.Deserialize(await root.GetStringAsync(new Uri("/top", UriKind.Relative)), TopJson.Default.TopAnswer)!;
+        return top.Held!.Owners.Where(owner => owner.User == user).Sum(static owner => owner.Calls);
+    }
+
+    private GrpcChannel Channel(FaceCluster cluster, string token) =>
+        Held(GrpcChannel.ForAddress($"http://{cluster.Nodes.Endpoints[0]}", new GrpcChannelOptions { HttpClient = Http(cluster, token) }));
 
     private HttpClient Http(FaceCluster cluster, string? token, string from = "127.0.0.1")
     {

@@ -46,6 +46,10 @@ internal sealed record RememberedKeys
     /// <summary>The oldest first.</summary>
     public IReadOnlyList<RememberedKey> All => InOrder;
 
+    /// <summary>The largest owner first. The caller is empty for keys without a login, and begins with a zero character for a handler's.</summary>
+    public IEnumerable<(string Caller, long Bytes)> BytesByOwner =>
+        Owners.Reverse().Select(static own => (own.Owner[(own.Owner.IndexOf(':', StringComparison.Ordinal) + 1)..].TrimEnd('\n'), own.Bytes));
+
     private ImmutableSortedDictionary<string, RememberedKey> ByKey { get; init; } = ImmutableSortedDictionary.Create<string, RememberedKey>(StringComparer.Ordinal);
 
     private ImmutableList<RememberedKey> InOrder { get; init; } = [];

@@ -25,6 +25,8 @@ internal sealed class NodeHandle : IDisposable
 
     public ActivityRing Activity { get; } = new();
 
+    public CallOwners Calls { get; } = new();
+
     public PeerRoundTrips RoundTrips { get; } = new();
 
     public StartProgress Progress { get; } = new();

@@ -4,14 +4,14 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace DEngine.Server.Http;
 
-/// <summary>Requests of HTTP or gRPC that stay open for long, by owner. The newest one of the owner that has most is aborted for another's request. Any thread.</summary>
+/// <summary>Requests of HTTP that stay open for long, by owner. The newest one of the owner that has most is aborted for another's request. Any thread.</summary>
 internal sealed class WaitingRequests
 {
     private readonly Lock _gate = new();
     private readonly Shares<Owner, Place> _shares = new();
 
     /// <returns>To be disposed of before the request ends. Null: so many are open, and none gives way.</returns>
-    public IDisposable? TryAdd(HttpContext context, Caller caller, AccessGate access, int countMax = int.MaxValue)
+    public IDisposable? TryAdd(HttpContext context, Caller caller, AccessGate access, int countMax)
     {
         (Place place, Owner owner) = (new(this, context.Features.GetRequiredFeature<IHttpRequestLifetimeFeature>()), access.OwnerOf(caller));
         lock (_gate)
@@ -23,7 +23,7 @@ internal sealed class WaitingRequests
     }
 
     /// <summary>A caller that lacks a required login evicts nothing.</summary>
-    public bool TryEvictFor(Caller caller, AccessGate access)
+    private bool TryEvictFor(Caller caller, AccessGate access)
     {
         Owner owner = access.OwnerOf(caller);
         if (access.IsEnabled && owner.User is null) return false;

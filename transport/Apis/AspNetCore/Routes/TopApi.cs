@@ -26,7 +26,7 @@ internal sealed class TopApi(NodeHandle node)
         await ApiResponse.WriteTextAsync(context, ApiResponse.Json, (byte[])[.. json, (byte)'\n']).ConfigureAwait(false);
     }
 
-    private static async Task<TopAnswer> CollectAsync(HttpContext context, ClusterView view, NodeStore store)
+    private async Task<TopAnswer> CollectAsync(HttpContext context, ClusterView view, NodeStore store)
     {
         EngineStatus status = await view.GetStatusAsync(context.RequestAborted).ConfigureAwait(false);
 
@@ -37,12 +37,14 @@ internal sealed class TopApi(NodeHandle node)
     }
 
     /// <summary>A witness knows no users, so it cannot tell an administrator, and shows nothing of its own.</summary>
-    private static async Task<NodeLoad> OwnLoadAsync(ClusterView view, NodeStore store, bool withData)
+    private async Task<NodeLoad> OwnLoadAsync(ClusterView view, NodeStore store, bool withData)
     {
         EngineMetrics metrics = view.Metrics;
         if (metrics.IsWitness || metrics.Requests.Sampler is not { } sampler) return new NodeLoad(Seconds: 0, IsEstimate: false, [], new PrefixTree());
         DataSizes? data = withData && store.DataSurvey is { } survey ? await survey.GetAsync().ConfigureAwait(false) : null;
-        NodeHoldings held = NodeHoldings.Of(metrics.ClientOwners, metrics.ClientConnectionsMax, store.WatchOwners, view.Options.Watch.MaxWatcherCount);
+        NodeHoldings held = NodeHoldings.Of(
+            metrics.ClientOwners, metrics.ClientConnectionsMax, store.WatchOwners, view.Options.Watch.MaxWatcherCount,
+            node.Calls.Count(), MemoryPlan.CallsOf(view.Options), node.Require().Gateway.IdempotencyBytes);
         return NodeLoad.Of(sampler.Read()) with { Data = data, Held = held };
     }
 

@@ -1,5 +1,6 @@
 using DEngine.Engine;
 using DEngine.Network.Access;
+using DEngine.Network.Limits;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Primitives;
@@ -61,6 +62,8 @@ internal sealed class CallRoom
         private int _unendedCalls;
 
         public bool IsStranger => _login?.IsStranger == true;
+
+        public Owner Owner => _login?.Owner ?? default;
 
         public bool IsOnTrial => _login?.IsOnTrial == true;
 

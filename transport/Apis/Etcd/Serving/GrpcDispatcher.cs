@@ -4,6 +4,7 @@ using DEngine.Engine;
 using DEngine.Network;
 using DEngine.Network.Access;
 using DEngine.Network.Answers;
+using DEngine.Network.Limits;
 using DEngine.Network.Requests;
 using DEngine.Server.Http;
 using DEngine.Tracing;
@@ -30,7 +31,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
     private static readonly RequestMethod UnknownMethod = RequestMethod.Of(RequestFace.Grpc, RequestMethod.Other, grpcType: "unary");
     private static readonly RequestMethod UnroutedHttp = RequestMethod.Of(RequestFace.Http, RequestMethod.Other);
 
-    private readonly WaitingRequests _waiting = new();
+    private readonly CallOwners _owners = node.Handle.Calls;
 
     /// <summary>By their <see cref="CallRoom.WeightOf"/>.</summary>
     private int _calls;
@@ -65,13 +66,13 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         context.Weight = CallRoom.WeightOf(http);
         long excess = Interlocked.Add(ref _calls, context.Weight) - CallsMax;
         context.IsStranger = IsStranger(context, isGrpc: method is not null);
+        context.Holder = _owners.Add(OwnerOf(context, isGrpc: method is not null), context.Weight, context.Holder);
         if (context.IsStranger && !context.Connection.TryBeginAsStranger(context.Weight, CallsMax)) return Task.CompletedTask;
         if (method is not null && context.Connection.IsOnTrial && Callers.IsTurnedAway(http, node.Handle.Parts?.Logins)) return RefuseAsync(context, TooManyRequests);
         if (excess > 0 && !MayExceed(context, isGrpc: method is not null, excess))
             return IsGrpc(http) ? RefuseAsync(context, TooManyRequests) : ApiResponse.WriteErrorAsync(http, ApiError.NoRoom);
         if (method is null) return ServeOtherAsync(context);
-        if (method.Counted.Kind == MethodKind.Waiting && node.Handle.Parts?.Logins is { } logins)
-            context.Place = _waiting.TryAdd(http, Callers.OfEtcd(http, logins), logins.Access);
+        if (method.Counted.Kind == MethodKind.Waiting) context.Stream = _owners.AddStream(context.Holder, http);
         context.Refusal = NoGrpc;
         http.Features.Set<IRequestBodyPipeFeature>(new MeteredBody(http, context.RequestMemory, context.Notes, method.Admit));
         return EngineActivities.HasListeners ? ServeTracedAsync(method.Serve, http) : ServeAsync(method.Serve, http);
@@ -79,8 +80,9 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
 
     public void DisposeContext(Slot context, Exception? exception)
     {
-        context.Place?.Dispose();
-        context.Place = null;
+        if (context.Stream is { } stream) _owners.RemoveStream(stream);
+        context.Stream = null;
+        context.Holder?.Remove(context.Weight);
         Interlocked.Add(ref _calls, -context.Weight);
         context.Connection.End(context.Http, context.Weight, context.IsStranger);
         context.RequestMemory.TryHold(0);
@@ -105,18 +107,25 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         return call.Connection.IsStranger;
     }
 
+    /// <summary>A call belongs to its connection's owner. A certificate names that owner only when a request is looked at.</summary>
+    private Owner OwnerOf(Slot call, bool isGrpc)
+    {
+        if (!call.IsStranger && call.Connection.Owner.User is null && node.Handle.Parts is { Logins.Access.IsEnabled: true }) _ = CallerOf(call, isGrpc);
+        return call.Connection.Owner;
+    }
+
     private Caller CallerOf(Slot call, bool isGrpc) => isGrpc && node.Handle.Parts is { } parts ? Callers.OfEtcd(call.Http, parts.Logins) : Callers.Of(call.Http);
 
-    /// <summary>A stream that gives way takes a moment to end, so its successor begins in the reserve too.</summary>
+    /// <summary>A call that gives way takes a moment to end, so its successor begins in the reserve too.</summary>
     private bool MayExceed(Slot call, bool isGrpc, long excess)
     {
         HttpRequest request = call.Http.Request;
         if (excess > ReserveCalls || node.Handle.Parts?.Logins.Access is not { } access) return false;
         if (PlainHttp.IsHealthCheck(request.Method, request.Path.Value) || request.Path.Value is "/etcdserverpb.Auth/Authenticate" or "/login") return true;
         Caller caller = CallerOf(call, isGrpc);
-        return excess <= ReserveCalls / 2
-            ? _waiting.TryEvictFor(caller, access) || access.IsAdministrator(caller)
-            : call.Method!.Kind != MethodKind.Waiting && access.IsAdministrator(caller);
+        if (excess > ReserveCalls / 2) return call.Method!.Kind != MethodKind.Waiting && access.IsAdministrator(caller);
+        if (access.IsEnabled && access.OwnerOf(caller).User is null) return false;
+        return _owners.TryMakeRoom(call.Holder!, call.Weight) || access.IsAdministrator(caller);
     }
 
     private static async Task ServeTracedAsync(RequestDelegate method, HttpContext context)
@@ -178,8 +187,11 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         /// <summary>How the call has ended if it has not reached its handler.</summary>
         public Status Refusal { get; set; }
 
-        /// <summary>Among the calls that wait; null: it is none of them.</summary>
-        public IDisposable? Place { get; set; }
+        /// <summary>Counts the call for its owner. It is kept for the next call, which is likely to have the same one.</summary>
+        public CallOwners.Holder? Holder { get; set; }
+
+        /// <summary>Among the streams that may give way; null: it is none of them.</summary>
+        public LinkedListNode<IHttpRequestLifetimeFeature>? Stream { get; set; }
 
         /// <summary>The call began on a connection without a login.</summary>
         public bool IsStranger { get; set; }

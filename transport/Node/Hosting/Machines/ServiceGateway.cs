@@ -4,7 +4,9 @@ using DEngine.Core.Service;
 using DEngine.Core.StateMachine.Services;
 using DEngine.Engine;
 using DEngine.Events;
+using DEngine.Load;
 using DEngine.Network.Access;
+using DEngine.Network.Limits;
 using DEngine.Network.Requests;
 using DEngine.Network.Service;
 using DEngine.Protocol.Client;
@@ -27,6 +29,12 @@ internal sealed class ServiceGateway(
     private const int ThrownLengthMax = 1000;
 
     private readonly EventPages _events = new(store, reader);
+
+    /// <summary>The bytes of idempotency keys that the largest owners have, in all services. Those that no user has sent have the default owner.</summary>
+    public Dictionary<Owner, long> IdempotencyBytes => machines.All
+        .SelectMany(static machine => machine.Service?.Published.Keys.BytesByOwner.Take(NodeHoldings.OwnersMax) ?? [])
+        .GroupBy(static own => new Owner(own.Caller is "" or ['\0', ..] ? null : own.Caller, Address: null), static own => own.Bytes)
+        .ToDictionary(static owner => owner.Key, static owner => owner.Sum());
 
     private AccessGate Access => store.Access;
 

@@ -28,8 +28,9 @@ internal static class TopText
         if (top.Held is { Owners.Length: > 0 } held)
         {
             text.Add(
-                ["", $"{"connections",13}{"watches",10}{"leases",10}  owner"],
-                held.Owners.Select(row => $"{Count(row.Connections),13}{Count(row.Watches),10}{Count(row.Leases),10}  {NameOf(row.User, row.Address, row.Addresses)}"));
+                ["", $"{"connections",13}{"watches",9}{"calls",8}{"leases",8}{"idempotency",13}  owner"],
+                held.Owners.Select(row => $"{Count(row.Connections),13}{Count(row.Watches),9}{Count(row.Calls),8}{Count(row.Leases),8}"
+                    + $"{(row.IdempotencyBytes == 0 ? "-" : Size(row.IdempotencyBytes)),13}  {NameOf(row.User, row.Address, row.Addresses)}"));
         }
 
         if (top.Data is { } data)

@@ -1,4 +1,4 @@
-// Who and what loads the cluster, who holds its connections, watches and leases, and which prefixes hold most data.
+// Who and what loads the cluster, who holds its connections, watches, calls, leases and idempotency keys, and which prefixes hold most data.
 
 import { link } from './api.js';
 import { asText, ofText } from './bytes.js';
@@ -44,11 +44,13 @@ const figure = (name, value) => el('div', el('dt', name), el('dd', value));
 
 const heldTable = ({ total, owners, leases }) => [
   heading('Who holds what', `${whole(total.connections)} of ${whole(total.connections_max)} connections, ${whole(total.watches)} of ${whole(total.watches_max)} watches, ${count(leases, 'lease')}`),
-  el('div.card', table(['Owner', 'Connections', 'Watches', 'Leases'], owners.map(row => [
+  el('div.card', table(['Owner', 'Connections', 'Watches', 'HTTP/2 calls', 'Leases', 'Idempotency keys'], owners.map(row => [
     callerOf(row),
     share(whole(row.connections), row.connections, total.connections_max),
     share(whole(row.watches), row.watches, total.watches_max, '.teal'),
+    share(whole(row.calls ?? 0), row.calls, total.calls_max),
     share(whole(row.leases), row.leases, leases, '.violet'),
+    share(size(row.idempotency_bytes ?? 0), row.idempotency_bytes, owners.reduce((sum, owner) => sum + owner.idempotency_bytes, 0), '.teal'),
   ]))),
 ];
 
