@@ -171,6 +171,19 @@ public sealed class OwnerTests : IDisposable
         foreach (KeepAlive stream in streams) await RenewAsync(stream);
     });
 
+    [Fact]
+    public Task A_process_keeps_its_leases_alive_although_its_user_has_leaked_all_calls() => RunAsync(NineCalls, async cluster =>
+    {
+        string token = await TokenOfAsync(cluster, "noisy");
+        GrpcChannel leaking = Channel(cluster, token);
+        for (int i = 0; i < 9; i++) await KeepAliveAsync(leaking);
+
+        KeepAlive healthy = await KeepAliveAsync(Channel(cluster, token));
+        await cluster.Connect(Face.Grpc, user: "app").PutAsync("own/k", "v");
+
+        await RenewAsync(healthy);
+    });
+
     private static void NineCalls(DEngineOptions options) => (options.Limits.MaxConnections, options.Watch.MaxWatcherCount) = (Places, 1);
 
     private static async Task RenewAsync(KeepAlive stream)

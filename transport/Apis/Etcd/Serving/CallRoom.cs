@@ -60,6 +60,7 @@ internal sealed class CallRoom
         private readonly ConnectionLogin? _login = connection.Features.Get<ConnectionLogin>();
         private int _strangerCalls;
         private int _unendedCalls;
+        private bool _hasKeepAlive;
 
         public bool IsStranger => _login?.IsStranger == true;
 
@@ -72,6 +73,11 @@ internal sealed class CallRoom
         /// <param name="nodeCallsMax">The limit of all calls, with or without a login.</param>
         public bool TryBeginAsStranger(int weight, long nodeCallsMax) =>
             room._strangers.Add(ref _strangerCalls, weight) <= Math.Min(StrangerCallsMax, nodeCallsMax / StrangerCallsShare) || Close();
+
+        /// <summary>For a stream that renews leases. False: the connection has one open already.</summary>
+        public bool TryBeginFirstKeepAlive() => !Interlocked.Exchange(ref _hasKeepAlive, true);
+
+        public void EndFirstKeepAlive() => Volatile.Write(ref _hasKeepAlive, false);
 
         /// <summary>A call has been answered.</summary>
         /// <param name="context">The call.</param>

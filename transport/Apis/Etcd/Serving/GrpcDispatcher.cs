@@ -22,6 +22,7 @@ namespace DEngine.Etcd.Serving;
 internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttpApplication<GrpcDispatcher.Slot>
 {
     private const string ContentType = "application/grpc";
+    private const string KeepAlivePath = "/etcdserverpb.Lease/LeaseKeepAlive";
 
     /// <summary>Beyond the limit of calls, so that a full node is not taken for dead and an administrator gets in. Calls that may stay for long get half of it.</summary>
     private const int ReserveCalls = 256;
@@ -67,12 +68,13 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         long excess = Interlocked.Add(ref _calls, context.Weight) - CallsMax;
         context.IsStranger = IsStranger(context, isGrpc: method is not null);
         context.Holder = _owners.Add(OwnerOf(context, isGrpc: method is not null), context.Weight, context.Holder);
+        context.IsFirstKeepAlive = http.Request.Path.Value == KeepAlivePath && context.Connection.TryBeginFirstKeepAlive();
         if (context.IsStranger && !context.Connection.TryBeginAsStranger(context.Weight, CallsMax)) return Task.CompletedTask;
         if (method is not null && context.Connection.IsOnTrial && Callers.IsTurnedAway(http, node.Handle.Parts?.Logins)) return RefuseAsync(context, TooManyRequests);
         if (excess > 0 && !MayExceed(context, isGrpc: method is not null, excess))
             return IsGrpc(http) ? RefuseAsync(context, TooManyRequests) : ApiResponse.WriteErrorAsync(http, ApiError.NoRoom);
         if (method is null) return ServeOtherAsync(context);
-        if (method.Counted.Kind == MethodKind.Waiting) context.Stream = _owners.AddStream(context.Holder, http);
+        if (method.Counted.Kind == MethodKind.Waiting && !context.IsFirstKeepAlive) context.Stream = _owners.AddStream(context.Holder, http);
         context.Refusal = NoGrpc;
         http.Features.Set<IRequestBodyPipeFeature>(new MeteredBody(http, context.RequestMemory, context.Notes, method.Admit));
         return EngineActivities.HasListeners ? ServeTracedAsync(method.Serve, http) : ServeAsync(method.Serve, http);
@@ -82,6 +84,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
     {
         if (context.Stream is { } stream) _owners.RemoveStream(stream);
         context.Stream = null;
+        if (context.IsFirstKeepAlive) context.Connection.EndFirstKeepAlive();
         context.Holder?.Remove(context.Weight);
         Interlocked.Add(ref _calls, -context.Weight);
         context.Connection.End(context.Http, context.Weight, context.IsStranger);
@@ -125,7 +128,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         Caller caller = CallerOf(call, isGrpc);
         if (excess > ReserveCalls / 2) return call.Method!.Kind != MethodKind.Waiting && access.IsAdministrator(caller);
         if (access.IsEnabled && access.OwnerOf(caller).User is null) return false;
-        return _owners.TryMakeRoom(call.Holder!, call.Weight) || access.IsAdministrator(caller);
+        return _owners.TryMakeRoom(call.Holder!, call.Weight, beforeOwnStreams: call.IsFirstKeepAlive) || call.IsFirstKeepAlive || access.IsAdministrator(caller);
     }
 
     private static async Task ServeTracedAsync(RequestDelegate method, HttpContext context)
@@ -192,6 +195,9 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
 
         /// <summary>Among the streams that may give way; null: it is none of them.</summary>
         public LinkedListNode<IHttpRequestLifetimeFeature>? Stream { get; set; }
+
+        /// <summary>A process renews all its leases over this stream. So it never gives way, and may begin in the reserve.</summary>
+        public bool IsFirstKeepAlive { get; set; }
 
         /// <summary>The call began on a connection without a login.</summary>
         public bool IsStranger { get; set; }
