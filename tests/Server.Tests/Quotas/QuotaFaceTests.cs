@@ -1,4 +1,5 @@
 using System.Net.Http.Headers;
+using DEngine.Network.Access;
 using DEngine.Server.CommandLine;
 using DEngine.Server.Tests.Access;
 using DEngine.Server.Tests.CommandLine;
@@ -102,6 +103,23 @@ public sealed class QuotaFaceTests(SecuredNode node) : IClassFixture<SecuredNode
         }
     }
 
+    [Theory]
+    [InlineData("large", 100, 400_000, 2)]
+    [InlineData("many", 2000, 1, 512)]
+    public async Task Only_a_bounded_part_of_the_requests_beyond_a_rate_is_held_back(string user, int calls, int valueBytes, int heldMax)
+    {
+        Caller caller = await LimitedAsync(user);
+        byte[] value = new byte[valueBytes];
+        using CancellationTokenSource leaving = new();
+        Task[] puts = [.. Enumerable.Range(0, calls).Select(_ => ClientFor(caller).PutAsync($"{user}/k", value, leaving.Token).AsTask())];
+
+        await leaving.CancelAsync();
+
+        // A few more are within the rate.
+        Exception?[] errors = await Task.WhenAll(puts.Select(put => Record.ExceptionAsync(() => put)));
+        Assert.InRange(errors.Count(error => error is not OverloadedException), 1, heldMax + 20);
+    }
+
     private static void AssertRefused(int status, string text, (int Status, string Text) answer)
     {
         Assert.Contains(text, answer.Text, StringComparison.Ordinal);
@@ -110,6 +128,16 @@ public sealed class QuotaFaceTests(SecuredNode node) : IClassFixture<SecuredNode
 
     private DEngineClient Connect(string user, TimeSpan timeout) =>
         new(new DEngineClientOptions { Endpoints = [node.Address], User = user, Password = SecuredNode.PasswordOf(user), RequestTimeout = timeout });
+
+    private IKeyValueClient ClientFor(Caller caller) => node.Engine.Parts.Store.ClientFor(caller);
+
+    /// <summary>A new user that may send one request a second.</summary>
+    private async Task<Caller> LimitedAsync(string name)
+    {
+        string token = await AddUserAsync(name);
+        await RunAsync($"quota set --user {name} --requests-per-second 1 {Root}");
+        return Caller.From("test", token);
+    }
 
     /// <returns>Its token.</returns>
     private async Task<string> AddUserAsync(string name)

@@ -98,7 +98,7 @@ internal sealed class ServiceGateway(
         (TimeSpan startedAt, Exception? failure) = (store.Now, null);
         try
         {
-            if (read is ServiceRead.Query) _ = await store.Rates.DemandAsync(context, cancellationToken).ConfigureAwait(false);
+            if (read is ServiceRead.Query query) _ = await store.Rates.DemandAsync(context, query.Json.Length, cancellationToken).ConfigureAwait(false);
             _ = await Access.DemandAsync(context.Caller, RequestOf(read), cancellationToken).ConfigureAwait(false);
 
             // The embedding application cannot go to another node, so its readers wait here also while there is no leader.

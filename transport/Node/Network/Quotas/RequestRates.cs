@@ -22,6 +22,7 @@ internal sealed class RequestRates(StoreService service)
     private const int RefusalPauseMsMin = 250, RefusalPauseMsMax = 750;
 
     private readonly ConcurrentDictionary<string, RateBucket> _buckets = new(StringComparer.Ordinal);
+    private readonly PausedRefusals _paused = new();
 
     /// <summary>The quotas for which buckets were last dropped.</summary>
     private volatile QuotaTable _tidied = QuotaTable.Empty;
@@ -76,19 +77,29 @@ internal sealed class RequestRates(StoreService service)
     public async Call<bool> DemandAsync(RequestContext context, CommandBuffer command, CancellationToken cancellationToken)
     {
         if (Count(context) is not { } refusal) return true;
-        if (!await IsExemptAsync(command.Fill(0, 0, 0), refusal).ConfigureAwait(false)) return await RefuseAsync<bool>(refusal, cancellationToken).ConfigureAwait(false);
+        if (!await IsExemptAsync(command.Fill(0, 0, 0), refusal).ConfigureAwait(false))
+            return await RefuseAsync<bool>(refusal, command.Length, cancellationToken).ConfigureAwait(false);
         context.IsWithinRate?.Value = true;
         return true;
     }
 
-    /// <summary>Counts a read, and throws its refusal.</summary>
-    public Call<bool> DemandAsync(in RequestContext context, CancellationToken cancellationToken) =>
-        Count(context) is { } refusal ? RefuseAsync<bool>(refusal, cancellationToken) : new(true);
+    /// <summary>Counts a read that holds so many bytes, and throws its refusal.</summary>
+    public Call<bool> DemandAsync(in RequestContext context, long bytes, CancellationToken cancellationToken) =>
+        Count(context) is { } refusal ? RefuseAsync<bool>(refusal, bytes, cancellationToken) : new(true);
 
-    /// <summary>Ends with the refusal's exception.</summary>
-    public static async Call<T> RefuseAsync<T>(Refusal refusal, CancellationToken cancellationToken)
+    /// <summary>Ends with the refusal's exception, for a request that holds so many bytes.</summary>
+    public async Call<T> RefuseAsync<T>(Refusal refusal, long bytes, CancellationToken cancellationToken)
     {
-        await Task.Delay(Random.Shared.Next(RefusalPauseMsMin, RefusalPauseMsMax), cancellationToken).ConfigureAwait(false);
+        if (!_paused.TryAdd(refusal.Subject, bytes)) throw refusal.ToException();
+        try
+        {
+            await Task.Delay(Random.Shared.Next(RefusalPauseMsMin, RefusalPauseMsMax), cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            _paused.Remove(refusal.Subject, bytes);
+        }
+
         throw refusal.ToException();
     }
 

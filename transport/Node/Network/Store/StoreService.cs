@@ -116,7 +116,7 @@ internal sealed class StoreService
     /// <summary>The same for a face that sends from the store what its scope does not hold.</summary>
     public Call<T> QueryInAsync<T>(
         in RequestContext context, in StoreRequest request, AnswerScope? scope, ReadConsistency? asked, Func<ReadResult, T> resultOf, CancellationToken cancellationToken) =>
-        Rates.Count(context) is { } refusal ? RequestRates.RefuseAsync<T>(refusal, cancellationToken)
+        Rates.Count(context) is { } refusal ? Rates.RefuseAsync<T>(refusal, PausedRefusals.BytesOf(request), cancellationToken)
         : new PendingQuery<T>(this, context.Caller, request, Counted(Reads.Of(asked, context.InsistsOnConsistency)), resultOf, cancellationToken)
         {
             IsCounted = context.CountedAs is not null,

@@ -25,7 +25,7 @@ internal readonly struct BrowseService(StoreService service)
     {
         IStore store = service.Store ?? throw RequestErrors.NoStore();
         StoreRequest request = key is null ? StoreRequest.OfUser(Operation) : StoreRequest.Showing(KeyRange.Key(key), Operation);
-        _ = await service.Rates.DemandAsync(new RequestContext(caller), cancellationToken).ConfigureAwait(false);
+        _ = await service.Rates.DemandAsync(new RequestContext(caller), bytes: 0, cancellationToken).ConfigureAwait(false);
         _ = await service.Access.DemandAsync(caller, request, cancellationToken).ConfigureAwait(false);
         _ = await service.ConfirmAsync(service.Reads.Of(ReadConsistency.Eventual), cancellationToken).ConfigureAwait(false);
         await Listing.WaitAsync(cancellationToken).ConfigureAwait(false);

@@ -1,0 +1,53 @@
+using DEngine.Core.Service;
+using DEngine.Protocol.KeyValue;
+
+namespace DEngine.Network.Quotas;
+
+/// <summary>Bounds the refused requests that are held back for each user. No budget of memory counts them any more. Any thread.</summary>
+internal sealed class PausedRefusals
+{
+    public const int CountMax = 512, BytesMax = 1 << 20;
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, (int Count, long Bytes)> _byUser = new(StringComparer.Ordinal);
+
+    /// <summary>The keys and values that a read names.</summary>
+    public static long BytesOf(in StoreRequest read) => read.Query switch
+    {
+        StoreQuery.Ranges ranges => ranges.Queries.Sum(static range => BytesOf(range.Keys)),
+        StoreQuery.Evaluate evaluate => BytesOf(evaluate.Transaction),
+        _ => read.Bytes.Length,
+    };
+
+    /// <summary>False: the request is refused at once.</summary>
+    public bool TryAdd(string user, long bytes)
+    {
+        lock (_gate)
+        {
+            (int count, long held) = _byUser.GetValueOrDefault(user);
+            if (count == CountMax || held + bytes > BytesMax) return false;
+            _byUser[user] = (count + 1, held + bytes);
+            return true;
+        }
+    }
+
+    public void Remove(string user, long bytes)
+    {
+        lock (_gate)
+        {
+            (int count, long held) = _byUser[user];
+            if (count == 1) _byUser.Remove(user);
+            else _byUser[user] = (count - 1, held - bytes);
+        }
+    }
+
+    private static long BytesOf(KeyRange keys) => keys.Start.Length + keys.End.Length;
+
+    private static long BytesOf(TxnOperation operation) => operation switch
+    {
+        GetOperation get => BytesOf(get.Keys),
+        Txn transaction => transaction.Conditions.Sum(static condition => BytesOf(condition.Keys) + condition.Value.Length)
+            + transaction.Success.Concat(transaction.Failure).Sum(static step => BytesOf(step)),
+        _ => 0,
+    };
+}
