@@ -120,6 +120,20 @@ public sealed class QuotaFaceTests(SecuredNode node) : IClassFixture<SecuredNode
         Assert.InRange(errors.Count(error => error is not OverloadedException), 1, heldMax + 20);
     }
 
+    [Fact]
+    public async Task A_deletion_takes_reads_of_single_keys_past_a_rate_and_no_range()
+    {
+        Caller caller = await LimitedAsync("sly");
+        TxnOperation delete = Txn.Delete("sly/none");
+
+        Assert.Equal(0, await CountRefusedAsync(Txn.If(Txn.Exists("sly/k")).Then(delete).Else(Txn.Get("sly/k"))));
+        Assert.InRange(await CountRefusedAsync(Txn.Do(delete, Txn.Do(Txn.Get(KeyRange.Prefix("sly/"))))), 1, 20);
+        Assert.InRange(await CountRefusedAsync(Txn.If(Txn.Exists(KeyRange.Prefix("sly/"))).Then(delete)), 1, 20);
+
+        async Task<int> CountRefusedAsync(Txn transaction) =>
+            (await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => Record.ExceptionAsync(() => ClientFor(caller).CommitAsync(transaction).AsTask())))).OfType<OverloadedException>().Count();
+    }
+
     private static void AssertRefused(int status, string text, (int Status, string Text) answer)
     {
         Assert.Contains(text, answer.Text, StringComparison.Ordinal);

@@ -4,6 +4,7 @@ using DEngine.Core.StateMachine.Quotas;
 using DEngine.Network.Access;
 using DEngine.Network.Service;
 using DEngine.Protocol.Client;
+using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -57,12 +58,12 @@ internal sealed class RequestRates(StoreService service)
         return refusal;
     }
 
-    /// <summary>Whether a command passes beyond the rate: it adds no data, as a deletion, a renewal or a change of a quota, or it has been applied before.</summary>
+    /// <summary>Whether a command passes beyond the rate: it adds no data and reads no range, as a deletion or a renewal, or it has been applied before.</summary>
     /// <param name="payload">The command behind its session's header, which is zero if it has no session yet.</param>
     /// <param name="refusal">That it would get.</param>
     public async Call<bool> IsExemptAsync(ReadOnlyMemory<byte> payload, Refusal refusal)
     {
-        if (!DiskGrowth.IsCausedBy(EntryKind.Command, payload.Span)) return true;
+        if (!DiskGrowth.IsCausedBy(EntryKind.Command, payload.Span) && !ReadsRange(payload.Span)) return true;
         try
         {
             return MayBeRepeat(payload.Span) && await service.Loop.CallAsync((node, _) => node.IsRepeat(payload.Span, refusal.Subject)).ConfigureAwait(false);
@@ -102,6 +103,13 @@ internal sealed class RequestRates(StoreService service)
 
         throw refusal.ToException();
     }
+
+    private static bool ReadsRange(ReadOnlySpan<byte> payload) =>
+        payload[SessionEnvelope.HeaderSize..] is var command && StoreCommand.IsTransaction(command)
+        && StoreCommand.TryRead(command) is StoreCommand.Transact transact && ReadsRange(transact.Transaction);
+
+    private static bool ReadsRange(TxnOperation operation) => operation is GetOperation { Keys.IsSingleKey: false } || (operation is Txn transaction
+        && (Array.Exists(transaction.Conditions, static condition => !condition.Keys.IsSingleKey) || transaction.Success.Concat(transaction.Failure).Any(ReadsRange)));
 
     private static bool MayBeRepeat(ReadOnlySpan<byte> payload) =>
         SessionEnvelope.TryRead(payload, out SessionEnvelope envelope) && (envelope.SessionId != 0 || ServiceCommand.TryFind(envelope.Command, out _));
