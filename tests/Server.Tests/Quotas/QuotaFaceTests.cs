@@ -134,6 +134,14 @@ public sealed class QuotaFaceTests(SecuredNode node) : IClassFixture<SecuredNode
             (await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => Record.ExceptionAsync(() => ClientFor(caller).CommitAsync(transaction).AsTask())))).OfType<OverloadedException>().Count();
     }
 
+    [Fact]
+    public async Task A_rate_refuses_no_deletion_in_pieces_over_HTTP()
+    {
+        await LimitedAsync("tidy");
+        string token = await node.TokenOfAsync("tidy");
+        for (int i = 0; i < 10; i++) Assert.Equal(200, (await node.SendAsync("/delete", "{'prefix':'tidy/','limit':1}", token)).Status);
+    }
+
     private static void AssertRefused(int status, string text, (int Status, string Text) answer)
     {
         Assert.Contains(text, answer.Text, StringComparison.Ordinal);

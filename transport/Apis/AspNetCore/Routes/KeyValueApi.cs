@@ -39,7 +39,8 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
         {
             RequestFields.Key => (Counted(await client.DeleteAsync(body.Key, context.RequestAborted).ConfigureAwait(false)), default(KeyRange?)),
             RequestFields.Prefix => (await client.DeleteRangeAsync(KeyRange.Prefix(body.Key), context.RequestAborted).ConfigureAwait(false), default(KeyRange?)),
-            RequestFields.Prefix | RequestFields.Limit => await RangeDeletion.FirstAsync(client, KeyRange.Prefix(body.Key), body.Limit, context.RequestAborted),
+            RequestFields.Prefix | RequestFields.Limit => await RangeDeletion.FirstAsync(
+                node.Require().Store.ClientFor(Callers.Of(context), isWithinRate: true), KeyRange.Prefix(body.Key), body.Limit, context.RequestAborted),
             RequestFields.None or RequestFields.Limit => throw Invalid("""key is missing; expected {"key"} or {"prefix"}"""),
             RequestFields.Key | RequestFields.Limit => throw Invalid("limit goes with prefix"),
             _ => throw Invalid("give key or prefix, not both"),

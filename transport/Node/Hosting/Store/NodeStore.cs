@@ -49,7 +49,7 @@ internal sealed class NodeStore(StoreService service, WatchHub? watches, EngineM
     /// While authentication is off, anonymous callers share one, so that their renewals of leases are batched. A request that may watch names its
     /// <see cref="RequestContext.Connection"/>, and gets a client of its own.
     /// </remarks>
-    public IKeyValueClient ClientFor(Caller caller, bool insistsOnConsistency = false, string? connection = null)
+    public IKeyValueClient ClientFor(Caller caller, bool insistsOnConsistency = false, string? connection = null, bool isWithinRate = false)
     {
         if (!caller.IsAnonymous || service.Access.IsEnabled || connection is not null) return Create(caller);
         return _anonymous[insistsOnConsistency ? 1 : 0] ??= Create(Caller.From(origin: ""));
@@ -59,7 +59,7 @@ internal sealed class NodeStore(StoreService service, WatchHub? watches, EngineM
             IsRemote = true,
             InsistsOnConsistency = insistsOnConsistency,
             Connection = connection,
-            IsWithinRate = service.Rates.MayRefuse ? new() : null,
+            IsWithinRate = service.Rates.MayRefuse ? new(isWithinRate) : null,
         });
     }
 
