@@ -3,6 +3,7 @@ using System.Text;
 using DEngine.Core.Service;
 using DEngine.Network.Access;
 using DEngine.Network.Limits;
+using DEngine.Network.Quotas;
 using DEngine.Network.Requests;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
@@ -31,6 +32,8 @@ internal sealed partial class ClientConnection
 
     /// <summary>One that is refused unread.</summary>
     private static readonly StoreRequest LongRequest = StoreRequest.OfUser("request");
+
+    private readonly SentSequences _sequences = new();
 
     /// <summary>What the reading task waits for before it takes the next request.</summary>
     private Task? _pause;
@@ -111,8 +114,11 @@ internal sealed partial class ClientConnection
         ReadOnlyMemory<byte> payload = command.Payload;
         StoreRequest request = StoreRequest.Command(kind == EntryKind.RegisterSession ? default : payload[SessionEnvelope.HeaderSize..]);
         bool closes = kind != EntryKind.RegisterSession && request.Bytes.IsEmpty;
-        if (!request.Bytes.IsEmpty && _service.Rates.Count(Caller) is { } refusal && !await _service.Rates.IsExemptAsync(payload, refusal).ConfigureAwait(false))
+        if (kind == EntryKind.RegisterSession) _sequences.OnOpenSession();
+        bool mayBeRepeat = !request.Bytes.IsEmpty && _sequences.OnCommand(payload.Span);
+        if (!request.Bytes.IsEmpty && _service.Rates.Count(Caller) is { } refusal && !await _service.Rates.IsExemptAsync(payload, refusal, mayBeRepeat).ConfigureAwait(false))
         {
+            _sequences.OnRefused();
             Refuse(command, refusal);
             return false;
         }

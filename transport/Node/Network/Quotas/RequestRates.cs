@@ -61,12 +61,13 @@ internal sealed class RequestRates(StoreService service)
     /// <summary>Whether a command passes beyond the rate: it adds no data and reads no range, as a deletion or a renewal, or it has been applied before.</summary>
     /// <param name="payload">The command behind its session's header, which is zero if it has no session yet.</param>
     /// <param name="refusal">That it would get.</param>
-    public async Call<bool> IsExemptAsync(ReadOnlyMemory<byte> payload, Refusal refusal)
+    /// <param name="mayBeRepeat">False spares the question to the loop.</param>
+    public async Call<bool> IsExemptAsync(ReadOnlyMemory<byte> payload, Refusal refusal, bool mayBeRepeat)
     {
         if (!DiskGrowth.IsCausedBy(EntryKind.Command, payload.Span) && !ReadsRange(payload.Span)) return true;
         try
         {
-            return MayBeRepeat(payload.Span) && await service.Loop.CallAsync((node, _) => node.IsRepeat(payload.Span, refusal.Subject)).ConfigureAwait(false);
+            return mayBeRepeat && await service.Loop.CallAsync((node, _) => node.IsRepeat(payload.Span, refusal.Subject)).ConfigureAwait(false);
         }
         catch (ObjectDisposedException)
         {
@@ -78,7 +79,7 @@ internal sealed class RequestRates(StoreService service)
     public async Call<bool> DemandAsync(RequestContext context, CommandBuffer command, CancellationToken cancellationToken)
     {
         if (Count(context) is not { } refusal) return true;
-        if (!await IsExemptAsync(command.Fill(0, 0, 0), refusal).ConfigureAwait(false))
+        if (!await IsExemptAsync(command.Fill(0, 0, 0), refusal, mayBeRepeat: ServiceCommand.TryFind(command.Span, out _)).ConfigureAwait(false))
             return await RefuseAsync<bool>(refusal, command.Length, cancellationToken).ConfigureAwait(false);
         context.IsWithinRate?.Value = true;
         return true;
@@ -110,9 +111,6 @@ internal sealed class RequestRates(StoreService service)
 
     private static bool ReadsRange(TxnOperation operation) => operation is GetOperation { Keys.IsSingleKey: false } || (operation is Txn transaction
         && (Array.Exists(transaction.Conditions, static condition => !condition.Keys.IsSingleKey) || transaction.Success.Concat(transaction.Failure).Any(ReadsRange)));
-
-    private static bool MayBeRepeat(ReadOnlySpan<byte> payload) =>
-        SessionEnvelope.TryRead(payload, out SessionEnvelope envelope) && (envelope.SessionId != 0 || ServiceCommand.TryFind(envelope.Command, out _));
 
     private void DropBucketsBeside(QuotaTable quotas)
     {
