@@ -66,7 +66,20 @@ public sealed class ConnectionPlacesTests : IDisposable
     {
         ConnectionPlaces places = new(clientsMax: 1, spare: 2, socket => new Owner(socket == _sockets[1] ? "root" : null, null));
         foreach (Socket socket in _sockets) places.Take(socket);
-        Assert.Equal([2, 3, 4, 5, 6, 7, 8], Closed);
+        Assert.Equal([2, 3, 4, 5, 6, 7, 8, 9], Closed);
+    }
+
+    [Fact]
+    public void A_flood_from_its_own_address_closes_neither_an_administrator_nor_a_login_under_way()
+    {
+        ConnectionPlaces places = new(clientsMax: 1, spare: 2, static _ => new Owner(null, "gateway"), isLoggingIn: socket => socket == _sockets[2]);
+        foreach (Socket socket in _sockets)
+        {
+            places.Take(socket);
+            if (socket == _sockets[1]) places.OnAdministrator(socket);
+        }
+
+        Assert.Equal([3, 4, 5, 6, 7, 8, 9], Closed);
     }
 
     [Fact]

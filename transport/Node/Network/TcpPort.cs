@@ -70,7 +70,9 @@ public sealed partial class TcpPort : IAsyncDisposable
         _services = services;
         _clients = services.Clients?.Served();
         _options = options;
-        _places = new ConnectionPlaces(options.ConnectionsMax, options.SparePlaces, static socket => ConnectionLogin.Of(socket)?.Owner ?? default)
+        _places = new ConnectionPlaces(
+            options.ConnectionsMax, options.SparePlaces, static socket => ConnectionLogin.Of(socket)?.Owner ?? default,
+            static socket => ConnectionLogin.Of(socket) is { IsLoggingIn: true })
         {
             IsStranger = static socket => ConnectionLogin.Of(socket) is { IsStranger: true },
         };

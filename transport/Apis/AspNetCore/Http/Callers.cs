@@ -58,6 +58,23 @@ internal static class Callers
         if (IsTurnedAway(context, etcdLogins)) throw new OverloadedException($"Nothing was done. {ConnectionPlaces.Refusal}");
     }
 
+    /// <summary>Gives a token for a password. That user ends the trial of a connection beyond the node's limit.</summary>
+    public static async Task<string> LoginAsync(HttpContext context, NodeLogins logins, string user, string password, CancellationToken cancellationToken)
+    {
+        (ConnectionLogin? login, string origin) = (context.Features.Get<ConnectionLogin>(), OriginOf(context));
+        login?.BeginLogin();
+        try
+        {
+            string token = await logins.IssueTokenAsync(user, password, origin, cancellationToken).ConfigureAwait(false);
+            if (login is { IsOnTrial: true }) login.OnRequest(Caller.From(origin, token));
+            return token;
+        }
+        finally
+        {
+            login?.EndLogin();
+        }
+    }
+
     public static string OriginOf(HttpContext context) => OriginOf(context.Connection.RemoteIpAddress);
 
     public static string OriginOf(IPAddress? address) => address is null ? "unix" : (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString();

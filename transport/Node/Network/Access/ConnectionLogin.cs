@@ -18,6 +18,7 @@ internal sealed class ConnectionLogin(Socket socket, string origin, AccessGate a
     private volatile bool _isOnTrial;
     private volatile bool _isRefused;
     private volatile string? _user;
+    private int _logins;
 
     /// <summary>It has carried the requests of several users, as a proxy's does.</summary>
     private volatile bool _isShared;
@@ -34,6 +35,9 @@ internal sealed class ConnectionLogin(Socket socket, string origin, AccessGate a
 
     /// <summary>It has named its user, and no connection has given way. The face says so, and closes it.</summary>
     public bool IsRefused => _isRefused;
+
+    /// <summary>A password is being verified, which may take a slow hash.</summary>
+    public bool IsLoggingIn => Volatile.Read(ref _logins) > 0;
 
     /// <summary>Null: the connection has come to another port.</summary>
     public static ConnectionLogin? Of(Socket socket) => OfSocket.TryGetValue(socket, out ConnectionLogin? login) ? login : null;
@@ -53,6 +57,11 @@ internal sealed class ConnectionLogin(Socket socket, string origin, AccessGate a
     /// <summary>Logins are required, and this caller has none. A proxy's connection carries such callers beside users.</summary>
     public bool LacksLogin(Caller caller) => access.State is { IsEnabled: true } rights && caller.UserIn(rights) is null;
 
+    /// <summary>Sets <see cref="IsLoggingIn"/> until <see cref="EndLogin"/>.</summary>
+    public void BeginLogin() => Interlocked.Increment(ref _logins);
+
+    public void EndLogin() => Interlocked.Decrement(ref _logins);
+
     /// <summary>A native client has logged in, and all its requests are this caller's from now on.</summary>
     public void OnLogin(Caller caller)
     {
@@ -69,8 +78,14 @@ internal sealed class ConnectionLogin(Socket socket, string origin, AccessGate a
         if (Interlocked.Exchange(ref _user, user) is { } before && before != user) _isShared = true;
         Prove();
         deletedUsers.Start();
+        if (_isOnTrial) _isOnTrial = _isRefused = !TryFindPlace(caller, rights);
+    }
 
-        // The spare places are the administrators' reserve.
-        if (_isOnTrial) _isOnTrial = _isRefused = !places.TryAdmit(socket) && !caller.IsAdministratorIn(rights);
+    private bool TryFindPlace(Caller caller, AccessState rights)
+    {
+        if (places.TryAdmit(socket)) return true;
+        if (!caller.IsAdministratorIn(rights)) return false;
+        places.OnAdministrator(socket);
+        return true;
     }
 }

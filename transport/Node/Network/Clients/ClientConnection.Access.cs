@@ -68,6 +68,7 @@ internal sealed partial class ClientConnection
     private async Task LoginAsync(PendingCommand login, string user, string password)
     {
         (CommandStatus status, string failure, RequestOutcome outcome) = (CommandStatus.Applied, "", RequestOutcome.Ok);
+        Login?.BeginLogin();
         try
         {
             if (user.Length == 0) _ = await _service.Access.CatchUpAsync(CancellationToken.None).ConfigureAwait(false);
@@ -88,6 +89,10 @@ internal sealed partial class ClientConnection
 
             // A client of 0.2.0 reads only the text.
             if (error is OverloadedException) status = CommandStatus.Overloaded;
+        }
+        finally
+        {
+            Login?.EndLogin();
         }
 
         AnswerHere(login, status, Encoding.UTF8.GetBytes(failure), outcome);

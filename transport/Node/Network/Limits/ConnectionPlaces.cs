@@ -10,9 +10,10 @@ namespace DEngine.Network.Limits;
 /// connection waits in a spare one, and shows that it is a node's, a health check, or of an owner to which another gives way. Any thread.
 /// </summary>
 /// <param name="clientsMax">For clients, HTTP included.</param>
-/// <param name="spare">For health checks, and as many for nodes that are no members; twice as many for connections that have not said what they are.</param>
+/// <param name="spare">For health checks, and as many for nodes that are no members; twice as many for administrators and connections that have not said what they are.</param>
 /// <param name="ownerOf">Changes its answer when a connection shows a login.</param>
-internal sealed class ConnectionPlaces(int clientsMax, int spare, Func<Socket, Owner> ownerOf)
+/// <param name="isLoggingIn">Whether a connection waits while its password is verified.</param>
+internal sealed class ConnectionPlaces(int clientsMax, int spare, Func<Socket, Owner> ownerOf, Func<Socket, bool>? isLoggingIn = null)
 {
     /// <summary>What a client without a place is told.</summary>
     public const string Refusal = "This node has as many connections as it may (raft.limits.max_connections, the memory budget, ulimit -n), and no other caller has "
@@ -22,7 +23,8 @@ internal sealed class ConnectionPlaces(int clientsMax, int spare, Func<Socket, O
     private const int OfMember = 6;
 
     private readonly Places _clients = new(clientsMax, ownerOf);
-    private readonly Places _undecided = new(2 * spare, ownerOf);
+    private readonly Places _undecided = new((2 * spare) - (spare / 2), ownerOf, isLoggingIn);
+    private readonly Places _administrators = new(Math.Max(1, spare / 2), ownerOf);
     private readonly Places _checks = new(spare);
     private readonly Places _guests = new(spare);
     private readonly ConcurrentDictionary<NodeId, Places> _members = new();
@@ -54,13 +56,19 @@ internal sealed class ConnectionPlaces(int clientsMax, int spare, Func<Socket, O
         return true;
     }
 
+    /// <summary>Moves an administrator's connection from a spare place into the reserve, where only another administrator's can close it.</summary>
+    public void OnAdministrator(Socket socket)
+    {
+        if (_undecided.GiveBack(socket)) _administrators.Take(socket);
+    }
+
     /// <inheritdoc cref="Places.HasLargerOwner"/>
     public bool HasLargerOwner(Socket socket) => _clients.HasLargerOwner(socket);
 
     /// <summary>Closes the clients' connections of some owners.</summary>
     public void Close(Func<Owner, bool> isClosed)
     {
-        foreach (Socket socket in _undecided.Sockets.Concat(_clients.Sockets).Where(socket => isClosed(ownerOf(socket)))) PolledStream.Close(socket);
+        foreach (Socket socket in _undecided.Sockets.Concat(_administrators.Sockets).Concat(_clients.Sockets).Where(socket => isClosed(ownerOf(socket)))) PolledStream.Close(socket);
     }
 
     /// <summary>False: it was closed meanwhile.</summary>

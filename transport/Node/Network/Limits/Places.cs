@@ -8,7 +8,8 @@ namespace DEngine.Network.Limits;
 /// <summary>So many connections of one kind. One that is closed, such as by the HTTP server, frees its place by that. Any thread.</summary>
 /// <param name="max">How many.</param>
 /// <param name="ownerOf">May change its answer while a connection is open. Null: all connections have one owner.</param>
-internal sealed class Places(int max, Func<Socket, Owner>? ownerOf = null)
+/// <param name="isSpared">Such a connection is closed last among those of its owner.</param>
+internal sealed class Places(int max, Func<Socket, Owner>? ownerOf = null, Func<Socket, bool>? isSpared = null)
 {
     private const int PausesMax = 100;
 
@@ -148,8 +149,9 @@ internal sealed class Places(int max, Func<Socket, Owner>? ownerOf = null)
     private (Socket? Oldest, bool GivesWay) FindLargest(Socket newcomer)
     {
         Dictionary<Owner, (int Count, long Number, Socket? Oldest)> shares = [];
-        foreach ((Socket socket, (long number, _)) in _arrivals)
+        foreach ((Socket socket, (long arrival, _)) in _arrivals)
         {
+            long number = isSpared?.Invoke(socket) == true ? _arrived + arrival : arrival;
             ref (int Count, long Number, Socket? Oldest) share = ref CollectionsMarshal.GetValueRefOrAddDefault(shares, OwnerOf(socket), out _);
             if (share.Count++ == 0 || number < share.Number) (share.Number, share.Oldest) = (number, socket);
         }
