@@ -190,7 +190,7 @@ public sealed partial class DEngineClient
         {
             lock (client._gate)
             {
-                if (result.Status is CommandStatus.NoLeader or CommandStatus.Unknown) client._leaderlessAt = client._clock.Now;
+                if (result.Id != LoginId && result.Status is CommandStatus.NoLeader or CommandStatus.Unknown) client._leaderlessAt = client._clock.Now;
                 if (result.Id == LoginId) OnLoginResult(result.Status, reply);
                 else client._router.OnResult(Id, result.Id, result.Status, result.Leader, reply, client._clock.Now);
             }

@@ -126,12 +126,13 @@ public sealed partial class DEngineClient
         {
             _pendingLogins = Math.Max(0, _pendingLogins - 1);
             if (failure.IsEmpty && LoginFailure is not null) client._changes?.Tell(ConnectionChangeKind.Connected, address, "the node has accepted the login");
-            (LoginFailure, WasLoginOverloaded) = (failure.IsEmpty ? null : Encoding.UTF8.GetString(failure), status == CommandStatus.Overloaded);
+            (LoginFailure, WasLoginOverloaded) = (failure.IsEmpty ? null : Encoding.UTF8.GetString(failure), status is CommandStatus.Overloaded or CommandStatus.NoLeader);
             if (LoginFailure is not null) client._changes?.Tell(ConnectionChangeKind.LoginFailed, address, LoginFailure);
             if (WasLoginOverloaded && LoginFailure is not null) client._lastWords[address] = LoginFailure;
             if (failure.IsEmpty) client._loginBackoff.OnAccepted();
             else if (WasLoginOverloaded) client._loginBackoff.OnOverloaded(client._clock.Now);
             else client._loginBackoff.OnRefused(client._clock.Now);
+            if (status == CommandStatus.NoLeader) client._router.OnTurnedAway(Id, client._clock.Now);
         }
     }
 }

@@ -175,6 +175,14 @@ public sealed partial class ClientRouter
         else _dialer.OnClosed(connection, now);
     }
 
+    /// <summary>A full node has said that it reads nothing more of the connection, so no unanswered attempt has been done. It is left.</summary>
+    internal void OnTurnedAway(long connection, TimeSpan now)
+    {
+        if (connection != _connection) return;
+        _port.HangUp(connection);
+        OnLost(now, CommandStatus.NoLeader);
+    }
+
     /// <summary>An attempt was answered. Answers over a connection that has been left are ignored: what they answer has been given up as unknown.</summary>
     public void OnResult(long connection, ulong attempt, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply, TimeSpan now)
     {
@@ -277,12 +285,12 @@ public sealed partial class ClientRouter
     }
 
     /// <summary>What was sent over the connection and not answered may have been done (X4).</summary>
-    private void OnLost(TimeSpan now)
+    private void OnLost(TimeSpan now, CommandStatus ofUnanswered = CommandStatus.Unknown)
     {
         (_connection, Node, _leader) = (0, NodeId.None, NodeId.None);
         _dialer.Restart(now);
         ForgetSentReads();
-        while (_unanswered.TryTake(out ulong attempt)) _session.OnResult(attempt, CommandStatus.Unknown, default, now);
+        while (_unanswered.TryTake(out ulong attempt)) _session.OnResult(attempt, ofUnanswered, default, now);
     }
 
     private void Send(ulong attempt, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now)

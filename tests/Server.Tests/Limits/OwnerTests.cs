@@ -184,6 +184,21 @@ public sealed class OwnerTests : IDisposable
         await RenewAsync(healthy);
     });
 
+    [Fact]
+    public Task A_write_behind_a_login_that_a_full_node_turns_away_is_certainly_not_done() => RunAsync(FewConnections, async cluster =>
+    {
+        IKeyValueClient client = cluster.Connect(Face.Native, user: "noisy", timeout: TimeSpan.FromSeconds(3));
+        await TokenOfAsync(cluster, "noisy");
+        await client.PutAsync("own/k", "opens the session");
+        await LeakAsync(cluster, "noisy", Places - 1);
+
+        // The oldest connection gives way, and the client dials again.
+        await cluster.Connect(Face.Http, user: "app").PutAsync("own/other", "v");
+        await Assert.ThrowsAnyAsync<DEngineException>(() => client.GetAsync("own/k").AsTask());
+
+        await Assert.ThrowsAsync<NoLeaderException>(() => client.PutAsync("own/k", "v").AsTask());
+    });
+
     private static void NineCalls(DEngineOptions options) => (options.Limits.MaxConnections, options.Watch.MaxWatcherCount) = (Places, 1);
 
     private static async Task RenewAsync(KeepAlive stream)
@@ -216,10 +231,10 @@ public sealed class OwnerTests : IDisposable
     }
 
     /// <summary>Takes every place with an idle connection.</summary>
-    private async Task LeakAsync(FaceCluster cluster, string? user)
+    private async Task LeakAsync(FaceCluster cluster, string? user, int count = Places)
     {
         string? token = user is null ? null : await TokenOfAsync(cluster, user);
-        for (int i = 0; i < Places; i++) Assert.Equal(HttpStatusCode.OK, await GetAsync(Http(cluster, token), new Uri("/scan?prefix=own/", UriKind.Relative)));
+        for (int i = 0; i < count; i++) Assert.Equal(HttpStatusCode.OK, await GetAsync(Http(cluster, token), new Uri("/scan?prefix=own/", UriKind.Relative)));
     }
 
     private async Task<KeepAlive> KeepAliveAsync(GrpcChannel channel)

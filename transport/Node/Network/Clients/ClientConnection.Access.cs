@@ -33,6 +33,9 @@ internal sealed partial class ClientConnection
     /// <summary>One that is refused unread.</summary>
     private static readonly StoreRequest LongRequest = StoreRequest.OfUser("request");
 
+    /// <summary>Closing a socket with unread requests resets the connection, which could overtake the last answer.</summary>
+    private static readonly TimeSpan TurnAwayLinger = TimeSpan.FromMilliseconds(250);
+
     private readonly SentSequences _sequences = new();
 
     /// <summary>What the reading task waits for before it takes the next request.</summary>
@@ -74,7 +77,6 @@ internal sealed partial class ClientConnection
             if (user.Length == 0) _ = await _service.Access.CatchUpAsync(CancellationToken.None).ConfigureAwait(false);
             else Caller = await _service.Access.LoginAsync(user, password, Origin, CancellationToken.None).ConfigureAwait(false);
             if (user.Length > 0) Login?.OnLogin(Caller);
-            if (Login is { IsRefused: true }) throw new OverloadedException(ConnectionPlaces.Refusal);
         }
         catch (NotReadyException)
         {
@@ -95,11 +97,20 @@ internal sealed partial class ClientConnection
             Login?.EndLogin();
         }
 
-        AnswerHere(login, status, Encoding.UTF8.GetBytes(failure), outcome);
-        if (Login is not { IsRefused: true }) return;
+        if (Login is { IsRefused: true }) await TurnAwayAsync(login).ConfigureAwait(false);
+        else AnswerHere(login, status, Encoding.UTF8.GetBytes(failure), outcome);
+    }
 
-        // The client learns why, and then goes to another node.
+    /// <summary>
+    /// Tells a client that it has no place, as the last answer of its connection. By <see cref="CommandStatus.NoLeader"/> it knows that nothing behind this was
+    /// read. A client before 0.5 knows only that the node is overloaded.
+    /// </summary>
+    private async Task TurnAwayAsync(PendingCommand login)
+    {
+        while (_answers.InFlight > 1 && !_answers.IsClosed) await _answers.WaitForRoomAsync().ConfigureAwait(false);
+        AnswerHere(login, KnowsCauses ? CommandStatus.NoLeader : CommandStatus.Overloaded, Encoding.UTF8.GetBytes(ConnectionPlaces.Refusal), RequestOutcome.Overloaded);
         while (_answers.InFlight > 0 && !_answers.IsClosed) await _answers.WaitForRoomAsync().ConfigureAwait(false);
+        await Task.Delay(TurnAwayLinger).ConfigureAwait(false);
         _answers.Close();
     }
 
