@@ -199,6 +199,32 @@ public sealed class OwnerTests : IDisposable
         await Assert.ThrowsAsync<NoLeaderException>(() => client.PutAsync("own/k", "v").AsTask());
     });
 
+    [Fact]
+    public async Task Root_gets_in_by_its_password_with_the_certificate_of_the_user_that_has_all_connections()
+    {
+        await using TlsCluster cluster = new() { ServesEtcdApi = true, ConfigureNode = FewConnections };
+        await cluster.StartAsync(1);
+        await SecureAsync(cluster.Nodes[1].Client.Auth);
+        cluster.Write("client", TlsCluster.Issue(cluster.Authority, "noisy"));
+        Uri address = new($"https://{cluster.Nodes.Endpoints[0]}");
+        for (int i = 0; i < Places; i++) Assert.Equal(HttpStatusCode.OK, await GetAsync(Https(), new Uri(address, "/scan?prefix=own/")));
+        string password = SecuredNode.PasswordOf("root");
+
+        Session put = await Session.Run(["put", "k", "v", "--user", $"root:{password}", .. cluster.ArgumentsFor(1)]);
+        Assert.True(put.ExitCode == 0, put.Error);
+        GrpcChannel channel = Held(GrpcChannel.ForAddress(address, new GrpcChannelOptions { HttpClient = Https() }));
+        AuthenticateResponse login = await new Auth.AuthClient(channel).AuthenticateAsync(new() { Name = "root", Password = password });
+        await new KV.KVClient(channel).PutAsync(new() { Key = GrpcNode.Utf8("k") }, new Metadata { { "token", login.Token } });
+        await using DEngineClient root = Native($"requestTimeout=60s,user=root,password={password}"), noisy = Native("requestTimeout=1s");
+        await root.PutAsync("k", "v");
+        await Assert.ThrowsAsync<NoLeaderException>(() => noisy.PutAsync("own/k", "v").AsTask());
+
+        HttpClient Https() => Held(TlsPortTests.Https(TlsCluster.InCode(TlsCluster.Issue(cluster.Authority, "noisy"), cluster.Authority)));
+
+        DEngineClient Native(string settings) => DEngineClient.Connect(
+            [.. cluster.Nodes.Endpoints, $"{settings},cacert={cluster.PathOf("ca.pem")},cert={cluster.PathOf("client.pem")},key={cluster.PathOf("client-key.pem")}"]);
+    }
+
     private static void NineCalls(DEngineOptions options) => (options.Limits.MaxConnections, options.Watch.MaxWatcherCount) = (Places, 1);
 
     private static async Task RenewAsync(KeepAlive stream)

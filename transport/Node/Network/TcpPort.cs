@@ -318,7 +318,7 @@ public sealed partial class TcpPort : IAsyncDisposable
         bool readable = status == HelloStatus.Ok && hello is not null;
         ServerHello answer = readable ? HandshakePolicy.Answer(hello!, identity) : HandshakePolicy.AnswerInvalid(identity);
         string? name = tls?.Certificate is { } certificate ? CertificateChecks.CommonNameOf(certificate) : null;
-        if (answer.Status == HandshakeStatus.Ok && !FindsPlace(socket, hello!, isForClient, name))
+        if (answer.Status == HandshakeStatus.Ok && !FindsPlace(socket, hello!, isForClient, name, answer.Version))
             answer = answer with { Status = HandshakeStatus.Full, Version = 0 };
         byte[] answerBytes = new byte[Handshake.HelloBytesMax];
         int answerLength = Handshake.Write(answerBytes, answer);
@@ -340,13 +340,15 @@ public sealed partial class TcpPort : IAsyncDisposable
 
     private static bool TryStay(Socket socket) => ConnectionLogin.Of(socket)?.TryStay() == true;
 
-    private bool FindsPlace(Socket socket, ClientHello hello, bool isForClient, string? certificateName)
+    private bool FindsPlace(Socket socket, ClientHello hello, bool isForClient, string? certificateName, ushort version)
     {
         ConnectionLogin? login = ConnectionLogin.Of(socket);
         if (hello.Role == ConnectionRole.Client)
         {
             if (!isForClient && !TryStay(socket)) return false;
-            if (certificateName is not null) login?.OnLogin(Caller.From(login.Origin, certificateName: certificateName));
+
+            // An older client can be turned away for certain only in the greeting.
+            if (certificateName is not null) login?.OnRequest(Caller.From(login.Origin, certificateName: certificateName), mayLogIn: version >= Handshake.CausesVersion);
             return login is not { IsRefused: true };
         }
 

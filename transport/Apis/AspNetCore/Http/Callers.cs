@@ -75,6 +75,10 @@ internal static class Callers
         }
     }
 
+    /// <summary>Such a request is of the user whose password it has, whichever user its certificate names.</summary>
+    public static bool IsLogin(string? path) =>
+        path is "/login" or "/etcdserverpb.Auth/Authenticate" or "/v3/auth/authenticate" or "/v3beta/auth/authenticate" or "/v3alpha/auth/authenticate";
+
     public static string OriginOf(HttpContext context) => OriginOf(context.Connection.RemoteIpAddress);
 
     public static string OriginOf(IPAddress? address) => address is null ? "unix" : (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString();
@@ -126,7 +130,7 @@ internal static class Callers
     private static Caller From(HttpContext context, TokenUses? uses)
     {
         Caller caller = Caller.From(OriginOf(context), TokenOf(context), CertificateNameOf(context), uses);
-        if (caller.ClaimedName is not null) context.Features.Get<ConnectionLogin>()?.OnRequest(caller);
+        if (caller.ClaimedName is not null && !IsLogin(context.Request.Path.Value)) context.Features.Get<ConnectionLogin>()?.OnRequest(caller);
         return caller;
     }
 

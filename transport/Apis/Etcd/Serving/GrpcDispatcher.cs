@@ -124,7 +124,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
     {
         HttpRequest request = call.Http.Request;
         if (excess > ReserveCalls || node.Handle.Parts?.Logins.Access is not { } access) return false;
-        if (PlainHttp.IsHealthCheck(request.Method, request.Path.Value) || request.Path.Value is "/etcdserverpb.Auth/Authenticate" or "/login") return true;
+        if (PlainHttp.IsHealthCheck(request.Method, request.Path.Value) || Callers.IsLogin(request.Path.Value)) return true;
         Caller caller = CallerOf(call, isGrpc);
         if (excess > ReserveCalls / 2) return call.Method!.Kind != MethodKind.Waiting && access.IsAdministrator(caller);
         if (access.IsEnabled && access.OwnerOf(caller).User is null) return false;

@@ -70,7 +70,9 @@ internal sealed class ConnectionLogin(Socket socket, string origin, AccessGate a
     }
 
     /// <summary>A request has come with a token or a certificate, which may be invalid.</summary>
-    public void OnRequest(Caller caller)
+    /// <param name="caller">Of the request.</param>
+    /// <param name="mayLogIn">A password may follow, so the trial stays open if this caller gets no place.</param>
+    public void OnRequest(Caller caller, bool mayLogIn = false)
     {
         if (!_isOnTrial && (_isShared || caller.ClaimedName == _user)) return;
         AccessState rights = access.State;
@@ -78,7 +80,9 @@ internal sealed class ConnectionLogin(Socket socket, string origin, AccessGate a
         if (Interlocked.Exchange(ref _user, user) is { } before && before != user) _isShared = true;
         Prove();
         deletedUsers.Start();
-        if (_isOnTrial) _isOnTrial = _isRefused = !TryFindPlace(caller, rights);
+        if (!_isOnTrial) return;
+        bool hasPlace = TryFindPlace(caller, rights);
+        (_isRefused, _isOnTrial) = (!hasPlace && !mayLogIn, !hasPlace);
     }
 
     private bool TryFindPlace(Caller caller, AccessState rights)

@@ -27,6 +27,9 @@ internal sealed partial class ClientConnection
     /// </summary>
     private const ulong NoSession = ulong.MaxValue;
 
+    /// <summary>Under which a client expects the answers to its logins.</summary>
+    private const ulong LoginId = 0;
+
     /// <summary>Unanswered requests of a connection without a login.</summary>
     private const int StrangerRequestsMax = 16;
 
@@ -99,6 +102,17 @@ internal sealed partial class ClientConnection
 
         if (Login is { IsRefused: true }) await TurnAwayAsync(login).ConfigureAwait(false);
         else AnswerHere(login, status, Encoding.UTF8.GetBytes(failure), outcome);
+    }
+
+    /// <summary>A client on trial that sends a request without logging in is judged by its certificate. True: it has no place, and has been told so.</summary>
+    private async Call<bool> IsTurnedAwayAsync(MessageKind next)
+    {
+        if (next is MessageKind.ClientLogin or MessageKind.ClientWatchMembers) return false;
+        Login!.OnRequest(Caller);
+        if (!Login.IsRefused) return false;
+        _answers.OnRequest();
+        await TurnAwayAsync(BeginCommand(LoginId, StoreMethods.Native.Login)).ConfigureAwait(false);
+        return true;
     }
 
     /// <summary>

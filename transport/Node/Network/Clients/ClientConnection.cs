@@ -133,6 +133,7 @@ internal sealed partial class ClientConnection : IFlushable
             {
                 while (MustWait) await _answers.WaitForRoomAsync().ConfigureAwait(false);
                 if (_answers.IsClosed) return null;
+                if (Login is { IsOnTrial: true } && await IsTurnedAwayAsync((MessageKind)reader.Buffer[at + FrameFormat.HeaderBytes]).ConfigureAwait(false)) return null;
                 int whole = FrameWalk.LengthAt(reader.Buffer, at);
                 DecodeError refused = Handle(reader.Buffer.AsSpan(at, whole));
                 if (refused != DecodeError.None) return CountUnreadable($"a request could not be read ({refused})");
