@@ -37,8 +37,15 @@ internal static class OwnedLeases
         int revoked = 0;
         foreach (long[] batch in ids.Take(PieceMax).Chunk(BatchMax))
         {
-            bool[] existed = await Task.WhenAll(batch.Select(id => client.RevokeLeaseAsync(id, cancellationToken).AsTask())).ConfigureAwait(false);
-            revoked += existed.Count(static exists => exists);
+            Task<bool>[] revocations = [.. batch.Select(id => client.RevokeLeaseAsync(id, cancellationToken).AsTask())];
+            Task all = Task.WhenAll(revocations);
+            await all.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            revoked += revocations.Count(static one => one is { IsCompletedSuccessfully: true, Result: true });
+            if (all.IsCompletedSuccessfully) continue;
+
+            // An error would say that nothing was written. The next piece meets it again if it lasts.
+            if (revoked > 0) return (revoked, batch[Array.FindIndex(revocations, static one => !one.IsCompletedSuccessfully)]);
+            await (Array.Find(revocations, static one => one.Exception?.InnerException is DEngineException { Code: ErrorCodes.UnknownOutcome }) ?? all).ConfigureAwait(false);
         }
 
         return (revoked, ids.Length > PieceMax ? ids[^1] : null);
