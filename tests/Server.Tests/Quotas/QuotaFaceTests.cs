@@ -39,6 +39,7 @@ public sealed class QuotaFaceTests(SecuredNode node) : IClassFixture<SecuredNode
     [InlineData("quota set --prefix p --user app --keys 1", "one user or of one prefix")]
     [InlineData("quota set --prefix p --bytes 2XB", "a number of bytes")]
     [InlineData("quota set --user nobody --leases 1", "There is no user")]
+    [InlineData("lease revoke --owner app --ownerless", "either the ID")]
     [InlineData("lease revoke", "either the ID")]
     [InlineData("lease revoke 7 --owner app", "either the ID")]
     public async Task A_wrong_use_says_what_is_wrong(string command, string reason)
@@ -140,6 +141,20 @@ public sealed class QuotaFaceTests(SecuredNode node) : IClassFixture<SecuredNode
         await LimitedAsync("tidy");
         string token = await node.TokenOfAsync("tidy");
         for (int i = 0; i < 10; i++) Assert.Equal(200, (await node.SendAsync("/delete", "{'prefix':'tidy/','limit':1}", token)).Status);
+    }
+
+    [Fact]
+    public async Task The_leases_without_an_owner_are_revoked_together_and_keys_with_a_time_to_live_stay()
+    {
+        (IKeyValueClient store, TimeSpan hour) = (node.Engine.Client, TimeSpan.FromHours(1));
+        long owned = (await ClientFor(Caller.From("test", await AddUserAsync("keeper"))).GrantLeaseAsync(hour)).Id;
+        await store.GrantLeaseAsync(hour);
+        await store.PutAsync("expiring", "v", hour);
+
+        Assert.Equal("revoked 1 lease", (await RunAsync($"lease revoke --ownerless {Root}")).Out.Trim());
+
+        Assert.NotNull(await store.GetAsync("expiring"));
+        Assert.True(await store.RevokeLeaseAsync(owned));
     }
 
     private static void AssertRefused(int status, string text, (int Status, string Text) answer)

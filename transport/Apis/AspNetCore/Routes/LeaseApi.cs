@@ -35,8 +35,10 @@ internal sealed class LeaseApi(RequestLimits limits)
 
     public async Task RevokeOwnedAsync(HttpContext context, NodeStore store)
     {
-        (string owner, long fromId) = await SmallBody.ReadAsync(context, limits, ["owner", "from"], static body =>
-            (body.FindText("owner") ?? throw body.Mistake("owner", "is missing"), body.FindLease("from") ?? long.MinValue)).ConfigureAwait(false);
+        (string? owner, long fromId) = await SmallBody.ReadAsync(context, limits, ["owner", "ownerless", "from"], static body =>
+            body.FindText("owner") is var name && body.Flag("ownerless") == name is null
+                ? (name, body.FindLease("from") ?? long.MinValue)
+                : throw body.Mistake("owner", name is null ? "is missing" : "does not go with ownerless")).ConfigureAwait(false);
         (int Revoked, long? NextId) piece = await OwnedLeases.RevokePieceAsync(store, Callers.Of(context), owner, fromId, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, piece, static (json, piece) =>
         {

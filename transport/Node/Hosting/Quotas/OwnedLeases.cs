@@ -17,13 +17,13 @@ internal static class OwnedLeases
 
     /// <param name="store">The node's.</param>
     /// <param name="caller">An administrator.</param>
-    /// <param name="owner">A user's name. The user may have been deleted.</param>
+    /// <param name="owner">A user's name. The user may have been deleted. Null: the granted leases that have no owner.</param>
     /// <param name="fromId">Leases with a lower id stay, so the pieces end although the owner goes on granting.</param>
     /// <param name="cancellationToken">Stops the waiting.</param>
     /// <returns>How many have ended, and the id at which the next piece begins; null: there is none.</returns>
-    public static async Task<(int Revoked, long? NextId)> RevokePieceAsync(NodeStore store, Caller caller, string owner, long fromId, CancellationToken cancellationToken)
+    public static async Task<(int Revoked, long? NextId)> RevokePieceAsync(NodeStore store, Caller caller, string? owner, long fromId, CancellationToken cancellationToken)
     {
-        if (AccessFields.MistakeOfName("user", owner) is { } mistake) throw new InvalidRequestException(mistake);
+        if (owner is not null && AccessFields.MistakeOfName("user", owner) is { } mistake) throw new InvalidRequestException(mistake);
         _ = await store.Service.ConfirmAsync(ReadConsistency.Linearizable, cancellationToken).ConfigureAwait(false);
 
         // The walk may pass a million leases, and this thread delivers the answers of other callers.
@@ -31,7 +31,7 @@ internal static class OwnedLeases
         long[] ids =
         [
             .. (store.Service.Store ?? throw RequestErrors.NoStore()).Newest.Leases.From(fromId)
-                .Where(lease => lease.Owner == owner).Select(static lease => lease.Id).Take(PieceMax + 1),
+                .Where(lease => !lease.IsImplicit && lease.Owner == (owner ?? "")).Select(static lease => lease.Id).Take(PieceMax + 1),
         ];
         IKeyValueClient client = store.ClientFor(caller);
         int revoked = 0;

@@ -10,7 +10,7 @@ internal sealed record LeaseRequest(string? Id = null, double? TtlSecs = null);
 
 internal sealed record LeaseAnswer(string Id, double TtlSecs, double GrantedTtlSecs, int KeyCount, EntryAnswer[]? Keys, string? Owner);
 
-internal sealed record OwnedLeasesRequest(string Owner, string? From);
+internal sealed record OwnedLeasesRequest(string? Owner, bool? Ownerless, string? From);
 
 internal sealed record OwnedLeasesAnswer(long Revoked, string? Next);
 
@@ -104,27 +104,30 @@ internal static class LeaseCommand
     private sealed class Revoke(Terminal terminal) : OfOneLease(terminal)
     {
         private readonly Option<string> _owner = new("--owner") { Description = "End all leases that this user has granted, in place of one", HelpName = "NAME" };
+        private readonly Option<bool> _ownerless = new("--ownerless") { Description = "End all leases that have no owner, in place of one" };
 
         protected override Command Define()
         {
             Id.Arity = ArgumentArity.ZeroOrOne;
-            Command command = new("revoke", "End a lease, and delete its keys; exit code 1 when it had ended") { Id, _owner };
+            Command command = new("revoke", "End a lease, and delete its keys; exit code 1 when it had ended") { Id, _owner, _ownerless };
             command.Validators.Add(given =>
             {
-                if (given.GetResult(Id) is { Tokens.Count: > 0 } == given.GetResult(_owner) is not null)
-                    given.AddError("give either the ID of a lease or --owner NAME");
+                bool[] choices = [given.GetResult(Id) is { Tokens.Count: > 0 }, given.GetResult(_owner) is not null, given.GetValue(_ownerless)];
+                if (choices.Count(static isGiven => isGiven) != 1)
+                    given.AddError("give either the ID of a lease, --owner NAME or --ownerless");
             });
             return command;
         }
 
         protected override async Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
         {
-            if (parsed.GetValue(_owner) is not { } owner)
+            if (!IsOfMany(parsed))
                 return await cluster.PostAsync("/lease/revoke", BodyOf(parsed), cancellationToken).ConfigureAwait(false);
+            string? owner = parsed.GetValue(_owner);
             OwnedLeasesAnswer all = new(Revoked: 0, Next: null);
             do
             {
-                byte[] request = JsonSerializer.SerializeToUtf8Bytes(new OwnedLeasesRequest(owner, all.Next), ApiJson.Default.OwnedLeasesRequest);
+                byte[] request = JsonSerializer.SerializeToUtf8Bytes(new OwnedLeasesRequest(owner, owner is null ? true : null, all.Next), ApiJson.Default.OwnedLeasesRequest);
                 ClusterReply reply = await cluster.PostUntilDoneAsync("/leases/revoke", request, cancellationToken).ConfigureAwait(false);
                 if (reply.Status != HttpStatusCode.OK)
                     return reply;
@@ -137,12 +140,14 @@ internal static class LeaseCommand
 
         protected override int Show(ParseResult parsed, byte[] body)
         {
-            long? count = parsed.GetValue(_owner) is null ? null : ReadOwned(body).Revoked;
+            long? count = IsOfMany(parsed) ? ReadOwned(body).Revoked : null;
             Terminal.Out.WriteLine(count is null ? "revoked" : $"revoked {count} {(count == 1 ? "lease" : "leases")}");
             return ExitCode.Done;
         }
 
         private static OwnedLeasesAnswer ReadOwned(byte[] body) => JsonSerializer.Deserialize(body, ApiJson.Default.OwnedLeasesAnswer)!;
+
+        private bool IsOfMany(ParseResult parsed) => parsed.GetValue(_owner) is not null || parsed.GetValue(_ownerless);
     }
 
     private sealed class ShowOne(Terminal terminal) : OfOneLease(terminal)
