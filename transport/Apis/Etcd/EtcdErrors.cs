@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Text;
 using DEngine.Core.Persistence;
+using DEngine.Network.Requests;
 using DEngine.Protocol.KeyValue;
 using DEngine.Server.Http;
 using Grpc.Core;
@@ -66,6 +67,8 @@ internal static partial class EtcdErrors
             case RpcException known:
                 return known;
             case DEngineException refusal:
+                // The status does not tell a quota from a request that is too large.
+                if (refusal.IsOfQuota) RequestNotes.Of(context)?.Outcome = RequestOutcomes.Of(refusal);
                 return new RpcException(Translate(refusal, node, context).Status, new Metadata { { DetailTrailer, Encoding.UTF8.GetBytes(refusal.Message) } });
             case OperationCanceledException or ObjectDisposedException or IOException when node.Stopping.IsCancellationRequested:
                 return Stopped();

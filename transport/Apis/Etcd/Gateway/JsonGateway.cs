@@ -51,7 +51,7 @@ internal sealed class JsonGateway
             BadHttpRequestException => EtcdErrors.Own(StatusCode.InvalidArgument, error.Message),
             _ => EtcdErrors.From(error, node, context),
         }).Status;
-        RequestNotes.Of(context)?.Outcome = EtcdCounting.OutcomeOf(status);
+        RequestNotes.Of(context)?.Outcome ??= EtcdCounting.OutcomeOf(status);
         return status;
     }
 

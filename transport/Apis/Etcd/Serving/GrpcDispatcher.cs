@@ -99,7 +99,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
 
         // What a handler throws after its client has left is no fault of the node.
         if (status.StatusCode is StatusCode.Unknown or StatusCode.Internal && call.Http.RequestAborted.IsCancellationRequested) status = Status.DefaultCancelled;
-        call.Notes.End(node.Handle, method, EtcdCounting.OutcomeOf(status), method == UnroutedHttp ? ApiError.NoRoom.Status : (int)status.StatusCode);
+        call.Notes.End(node.Handle, method, call.Notes.Outcome ?? EtcdCounting.OutcomeOf(status), method == UnroutedHttp ? ApiError.NoRoom.Status : (int)status.StatusCode);
     }
 
     /// <summary>The token is looked at with the headers. A client may open thousands of streams before it sends a request on the first.</summary>
