@@ -25,6 +25,7 @@ internal sealed record FuzzTarget(string Name, Func<IEnumerable<byte[]>> Samples
         new("etcd-grpc", RequestTargets.GrpcSamples, RequestTargets.ParseGrpc),
         new("store-commands", StateTargets.StoreSamples, StateTargets.ApplyStoreCommand) { HasOwnPropertyTest = true },
         new("access-commands", StateTargets.AccessSamples, StateTargets.ApplyAccessCommand),
+        new("quota-commands", StateTargets.QuotaSamples, StateTargets.ApplyQuotaCommand),
         new("machine-commands", StateTargets.MachineSamples, StateTargets.ParseMachineCommand),
         new("snapshot", SnapshotTargets.PieceSamples, SnapshotTargets.ReadPieces),
         new("snapshot-users", SnapshotTargets.UserSamples, SnapshotTargets.ReadUsers),

@@ -40,13 +40,13 @@ internal static class SampleState
         return applier;
     }
 
-    public static void Send(this Applier applier, CallerMark caller, ReadOnlySpan<byte> command) =>
-        applier.Apply(EntryKind.Command, caller.Into(SessionEnvelope.WithoutSession(command)));
+    public static void Send(this Applier applier, CallerMark caller, ReadOnlySpan<byte> command, FeatureLevel? level = null) =>
+        applier.Apply(EntryKind.Command, caller.Into(SessionEnvelope.WithoutSession(command)), level);
 
-    private static void Apply(this Applier applier, EntryKind kind, ReadOnlyMemory<byte> payload)
+    private static void Apply(this Applier applier, EntryKind kind, ReadOnlyMemory<byte> payload, FeatureLevel? level = null)
     {
         long index = applier.AppliedIndex + 1;
-        _ = applier.Apply(new Entry(new LogPosition(1, index), kind, payload, new EntryStamp(TimeSpan.FromSeconds(index), FeatureLevel.Second)), out _);
+        _ = applier.Apply(new Entry(new LogPosition(1, index), kind, payload, new EntryStamp(TimeSpan.FromSeconds(index), level ?? FeatureLevel.Second)), out _);
         applier.Publish();
     }
 }

@@ -1,8 +1,10 @@
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Protocol.Access;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Quotas;
 using DEngine.Protocol.Services;
 
 namespace DEngine.Server.Tests.Fuzzing;
@@ -45,6 +47,18 @@ internal static class StateTargets
         return AccessCommand.TryRead(input) is not null;
     }
 
+    public static IEnumerable<byte[]> QuotaSamples()
+    {
+        Quota[] changes = [new(QuotaKind.User, SampleState.User) { RequestsPerSecond = 5, Leases = 2 }, new(QuotaKind.Prefix, "a") { Bytes = 100, Keys = 3 }, new(QuotaKind.Prefix, "")];
+        return changes.Select(change => QuotaCommand.Encode(change).Span.ToArray());
+    }
+
+    public static bool ApplyQuotaCommand(byte[] input)
+    {
+        ApplyAndReload(input, FeatureLevel.Fifth);
+        return QuotaCommand.TryRead(input) is not null;
+    }
+
     public static IEnumerable<byte[]> MachineSamples() =>
     [
         new MachineControl.Check("orders", WithState: true).ToBytes(), new MachineControl.Skip("orders", 7).ToBytes(),
@@ -54,11 +68,11 @@ internal static class StateTargets
     public static bool ParseMachineCommand(byte[] input) => MachineControl.TryRead(input) is not null;
 
     /// <summary>As a user, whose rights are looked up by the command's keys, and then unchecked.</summary>
-    private static void ApplyAndReload(byte[] command)
+    private static void ApplyAndReload(byte[] command, FeatureLevel? level = null)
     {
         Applier applier = SampleState.Create();
-        applier.Send(new CallerMark(CallerKind.User, applier.Access.State.FindUser(SampleState.User)!.Login), command);
-        applier.Send(CallerMark.Trusted, command);
+        applier.Send(new CallerMark(CallerKind.User, applier.Access.State.FindUser(SampleState.User)!.Login), command, level);
+        applier.Send(CallerMark.Trusted, command, level);
 
         // A command for a state machine that is not here halts it, and a node takes no snapshot until it has looked for that one's last state.
         if (NamePrefix.IsIn(command) && MachineControl.TryRead(command) is null) return;
