@@ -1,4 +1,5 @@
 using System.Net.Http.Headers;
+using DEngine.Network.Access;
 using DEngine.Server.CommandLine;
 using DEngine.Server.Tests.Access;
 using DEngine.Server.Tests.CommandLine;
@@ -38,6 +39,7 @@ public sealed class QuotaFaceTests(SecuredNode node) : IClassFixture<SecuredNode
     [InlineData("quota set --prefix p --user app --keys 1", "one user or of one prefix")]
     [InlineData("quota set --prefix p --bytes 2XB", "a number of bytes")]
     [InlineData("quota set --user nobody --leases 1", "There is no user")]
+    [InlineData("lease revoke --owner app --ownerless", "either the ID")]
     [InlineData("lease revoke", "either the ID")]
     [InlineData("lease revoke 7 --owner app", "either the ID")]
     public async Task A_wrong_use_says_what_is_wrong(string command, string reason)
@@ -72,6 +74,8 @@ public sealed class QuotaFaceTests(SecuredNode node) : IClassFixture<SecuredNode
         AssertRefused(507, Named, await node.SendAsync("/put", "{'key':'full/k','value':'v'}", token));
         AssertRefused(429, Named, await node.SendAsync("/v3/kv/put", put, token));
         AssertRefused(8, Named, await node.CallAsync("/etcdserverpb.KV/Put", put, token));
+        await Waiting.UntilAsync(async () => (await node.Http.GetStringAsync(new Uri("/metrics", UriKind.Relative))).Split('\n')
+            .Count(line => line.Contains("etcdserverpb.KV/Put", StringComparison.Ordinal) && line.Contains("storage_full", StringComparison.Ordinal)) >= 2);
     }
 
     [Fact]
@@ -102,6 +106,59 @@ public sealed class QuotaFaceTests(SecuredNode node) : IClassFixture<SecuredNode
         }
     }
 
+    [Theory]
+    [InlineData("large", 100, 400_000, 2)]
+    [InlineData("many", 2000, 1, 512)]
+    public async Task Only_a_bounded_part_of_the_requests_beyond_a_rate_is_held_back(string user, int calls, int valueBytes, int heldMax)
+    {
+        Caller caller = await LimitedAsync(user);
+        byte[] value = new byte[valueBytes];
+        using CancellationTokenSource leaving = new();
+        Task[] puts = [.. Enumerable.Range(0, calls).Select(_ => ClientFor(caller).PutAsync($"{user}/k", value, leaving.Token).AsTask())];
+
+        await leaving.CancelAsync();
+
+        // A few more are within the rate.
+        Exception?[] errors = await Task.WhenAll(puts.Select(put => Record.ExceptionAsync(() => put)));
+        Assert.InRange(errors.Count(error => error is not OverloadedException), 1, heldMax + 20);
+    }
+
+    [Fact]
+    public async Task A_deletion_takes_reads_of_single_keys_past_a_rate_and_no_range()
+    {
+        Caller caller = await LimitedAsync("sly");
+        TxnOperation delete = Txn.Delete("sly/none");
+
+        Assert.Equal(0, await CountRefusedAsync(Txn.If(Txn.Exists("sly/k")).Then(delete).Else(Txn.Get("sly/k"))));
+        Assert.InRange(await CountRefusedAsync(Txn.Do(delete, Txn.Do(Txn.Get(KeyRange.Prefix("sly/"))))), 1, 20);
+        Assert.InRange(await CountRefusedAsync(Txn.If(Txn.Exists(KeyRange.Prefix("sly/"))).Then(delete)), 1, 20);
+
+        async Task<int> CountRefusedAsync(Txn transaction) =>
+            (await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => Record.ExceptionAsync(() => ClientFor(caller).CommitAsync(transaction).AsTask())))).OfType<OverloadedException>().Count();
+    }
+
+    [Fact]
+    public async Task A_rate_refuses_no_deletion_in_pieces_over_HTTP()
+    {
+        await LimitedAsync("tidy");
+        string token = await node.TokenOfAsync("tidy");
+        for (int i = 0; i < 10; i++) Assert.Equal(200, (await node.SendAsync("/delete", "{'prefix':'tidy/','limit':1}", token)).Status);
+    }
+
+    [Fact]
+    public async Task The_leases_without_an_owner_are_revoked_together_and_keys_with_a_time_to_live_stay()
+    {
+        (IKeyValueClient store, TimeSpan hour) = (node.Engine.Client, TimeSpan.FromHours(1));
+        long owned = (await ClientFor(Caller.From("test", await AddUserAsync("keeper"))).GrantLeaseAsync(hour)).Id;
+        await store.GrantLeaseAsync(hour);
+        await store.PutAsync("expiring", "v", hour);
+
+        Assert.Equal("revoked 1 lease", (await RunAsync($"lease revoke --ownerless {Root}")).Out.Trim());
+
+        Assert.NotNull(await store.GetAsync("expiring"));
+        Assert.True(await store.RevokeLeaseAsync(owned));
+    }
+
     private static void AssertRefused(int status, string text, (int Status, string Text) answer)
     {
         Assert.Contains(text, answer.Text, StringComparison.Ordinal);
@@ -110,6 +167,16 @@ public sealed class QuotaFaceTests(SecuredNode node) : IClassFixture<SecuredNode
 
     private DEngineClient Connect(string user, TimeSpan timeout) =>
         new(new DEngineClientOptions { Endpoints = [node.Address], User = user, Password = SecuredNode.PasswordOf(user), RequestTimeout = timeout });
+
+    private IKeyValueClient ClientFor(Caller caller) => node.Engine.Parts.Store.ClientFor(caller);
+
+    /// <summary>A new user that may send one request a second.</summary>
+    private async Task<Caller> LimitedAsync(string name)
+    {
+        string token = await AddUserAsync(name);
+        await RunAsync($"quota set --user {name} --requests-per-second 1 {Root}");
+        return Caller.From("test", token);
+    }
 
     /// <returns>Its token.</returns>
     private async Task<string> AddUserAsync(string name)

@@ -58,6 +58,27 @@ internal static class Callers
         if (IsTurnedAway(context, etcdLogins)) throw new OverloadedException($"Nothing was done. {ConnectionPlaces.Refusal}");
     }
 
+    /// <summary>Gives a token for a password. That user ends the trial of a connection beyond the node's limit.</summary>
+    public static async Task<string> LoginAsync(HttpContext context, NodeLogins logins, string user, string password, CancellationToken cancellationToken)
+    {
+        (ConnectionLogin? login, string origin) = (context.Features.Get<ConnectionLogin>(), OriginOf(context));
+        login?.BeginLogin();
+        try
+        {
+            string token = await logins.IssueTokenAsync(user, password, origin, cancellationToken).ConfigureAwait(false);
+            if (login is { IsOnTrial: true }) login.OnRequest(Caller.From(origin, token));
+            return token;
+        }
+        finally
+        {
+            login?.EndLogin();
+        }
+    }
+
+    /// <summary>Such a request is of the user whose password it has, whichever user its certificate names.</summary>
+    public static bool IsLogin(string? path) =>
+        path is "/login" or "/etcdserverpb.Auth/Authenticate" or "/v3/auth/authenticate" or "/v3beta/auth/authenticate" or "/v3alpha/auth/authenticate";
+
     public static string OriginOf(HttpContext context) => OriginOf(context.Connection.RemoteIpAddress);
 
     public static string OriginOf(IPAddress? address) => address is null ? "unix" : (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString();
@@ -109,7 +130,7 @@ internal static class Callers
     private static Caller From(HttpContext context, TokenUses? uses)
     {
         Caller caller = Caller.From(OriginOf(context), TokenOf(context), CertificateNameOf(context), uses);
-        if (caller.ClaimedName is not null) context.Features.Get<ConnectionLogin>()?.OnRequest(caller);
+        if (caller.ClaimedName is not null && !IsLogin(context.Request.Path.Value)) context.Features.Get<ConnectionLogin>()?.OnRequest(caller);
         return caller;
     }
 

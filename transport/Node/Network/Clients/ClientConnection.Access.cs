@@ -3,6 +3,7 @@ using System.Text;
 using DEngine.Core.Service;
 using DEngine.Network.Access;
 using DEngine.Network.Limits;
+using DEngine.Network.Quotas;
 using DEngine.Network.Requests;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
@@ -26,11 +27,19 @@ internal sealed partial class ClientConnection
     /// </summary>
     private const ulong NoSession = ulong.MaxValue;
 
+    /// <summary>Under which a client expects the answers to its logins.</summary>
+    private const ulong LoginId = 0;
+
     /// <summary>Unanswered requests of a connection without a login.</summary>
     private const int StrangerRequestsMax = 16;
 
     /// <summary>One that is refused unread.</summary>
     private static readonly StoreRequest LongRequest = StoreRequest.OfUser("request");
+
+    /// <summary>Closing a socket with unread requests resets the connection, which could overtake the last answer.</summary>
+    private static readonly TimeSpan TurnAwayLinger = TimeSpan.FromMilliseconds(250);
+
+    private readonly SentSequences _sequences = new();
 
     /// <summary>What the reading task waits for before it takes the next request.</summary>
     private Task? _pause;
@@ -65,12 +74,12 @@ internal sealed partial class ClientConnection
     private async Task LoginAsync(PendingCommand login, string user, string password)
     {
         (CommandStatus status, string failure, RequestOutcome outcome) = (CommandStatus.Applied, "", RequestOutcome.Ok);
+        Login?.BeginLogin();
         try
         {
             if (user.Length == 0) _ = await _service.Access.CatchUpAsync(CancellationToken.None).ConfigureAwait(false);
             else Caller = await _service.Access.LoginAsync(user, password, Origin, CancellationToken.None).ConfigureAwait(false);
             if (user.Length > 0) Login?.OnLogin(Caller);
-            if (Login is { IsRefused: true }) throw new OverloadedException(ConnectionPlaces.Refusal);
         }
         catch (NotReadyException)
         {
@@ -86,12 +95,36 @@ internal sealed partial class ClientConnection
             // A client of 0.2.0 reads only the text.
             if (error is OverloadedException) status = CommandStatus.Overloaded;
         }
+        finally
+        {
+            Login?.EndLogin();
+        }
 
-        AnswerHere(login, status, Encoding.UTF8.GetBytes(failure), outcome);
-        if (Login is not { IsRefused: true }) return;
+        if (Login is { IsRefused: true }) await TurnAwayAsync(login).ConfigureAwait(false);
+        else AnswerHere(login, status, Encoding.UTF8.GetBytes(failure), outcome);
+    }
 
-        // The client learns why, and then goes to another node.
+    /// <summary>A client on trial that sends a request without logging in is judged by its certificate. True: it has no place, and has been told so.</summary>
+    private async Call<bool> IsTurnedAwayAsync(MessageKind next)
+    {
+        if (next is MessageKind.ClientLogin or MessageKind.ClientWatchMembers) return false;
+        Login!.OnRequest(Caller);
+        if (!Login.IsRefused) return false;
+        _answers.OnRequest();
+        await TurnAwayAsync(BeginCommand(LoginId, StoreMethods.Native.Login)).ConfigureAwait(false);
+        return true;
+    }
+
+    /// <summary>
+    /// Tells a client that it has no place, as the last answer of its connection. By <see cref="CommandStatus.NoLeader"/> it knows that nothing behind this was
+    /// read. A client before 0.5 knows only that the node is overloaded.
+    /// </summary>
+    private async Task TurnAwayAsync(PendingCommand login)
+    {
+        while (_answers.InFlight > 1 && !_answers.IsClosed) await _answers.WaitForRoomAsync().ConfigureAwait(false);
+        AnswerHere(login, KnowsCauses ? CommandStatus.NoLeader : CommandStatus.Overloaded, Encoding.UTF8.GetBytes(ConnectionPlaces.Refusal), RequestOutcome.Overloaded);
         while (_answers.InFlight > 0 && !_answers.IsClosed) await _answers.WaitForRoomAsync().ConfigureAwait(false);
+        await Task.Delay(TurnAwayLinger).ConfigureAwait(false);
         _answers.Close();
     }
 
@@ -111,8 +144,11 @@ internal sealed partial class ClientConnection
         ReadOnlyMemory<byte> payload = command.Payload;
         StoreRequest request = StoreRequest.Command(kind == EntryKind.RegisterSession ? default : payload[SessionEnvelope.HeaderSize..]);
         bool closes = kind != EntryKind.RegisterSession && request.Bytes.IsEmpty;
-        if (!request.Bytes.IsEmpty && _service.Rates.Count(Caller) is { } refusal && !await _service.Rates.IsExemptAsync(payload, refusal).ConfigureAwait(false))
+        if (kind == EntryKind.RegisterSession) _sequences.OnOpenSession();
+        bool mayBeRepeat = !request.Bytes.IsEmpty && _sequences.OnCommand(payload.Span);
+        if (!request.Bytes.IsEmpty && _service.Rates.Count(Caller) is { } refusal && !await _service.Rates.IsExemptAsync(payload, refusal, mayBeRepeat).ConfigureAwait(false))
         {
+            _sequences.OnRefused();
             Refuse(command, refusal);
             return false;
         }

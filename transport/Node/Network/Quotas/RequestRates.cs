@@ -4,6 +4,7 @@ using DEngine.Core.StateMachine.Quotas;
 using DEngine.Network.Access;
 using DEngine.Network.Service;
 using DEngine.Protocol.Client;
+using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -22,6 +23,7 @@ internal sealed class RequestRates(StoreService service)
     private const int RefusalPauseMsMin = 250, RefusalPauseMsMax = 750;
 
     private readonly ConcurrentDictionary<string, RateBucket> _buckets = new(StringComparer.Ordinal);
+    private readonly PausedRefusals _paused = new();
 
     /// <summary>The quotas for which buckets were last dropped.</summary>
     private volatile QuotaTable _tidied = QuotaTable.Empty;
@@ -56,15 +58,16 @@ internal sealed class RequestRates(StoreService service)
         return refusal;
     }
 
-    /// <summary>Whether a command passes beyond the rate: it adds no data, as a deletion, a renewal or a change of a quota, or it has been applied before.</summary>
+    /// <summary>Whether a command passes beyond the rate: it adds no data and reads no range, as a deletion or a renewal, or it has been applied before.</summary>
     /// <param name="payload">The command behind its session's header, which is zero if it has no session yet.</param>
     /// <param name="refusal">That it would get.</param>
-    public async Call<bool> IsExemptAsync(ReadOnlyMemory<byte> payload, Refusal refusal)
+    /// <param name="mayBeRepeat">False spares the question to the loop.</param>
+    public async Call<bool> IsExemptAsync(ReadOnlyMemory<byte> payload, Refusal refusal, bool mayBeRepeat)
     {
-        if (!DiskGrowth.IsCausedBy(EntryKind.Command, payload.Span)) return true;
+        if (!DiskGrowth.IsCausedBy(EntryKind.Command, payload.Span) && !ReadsRange(payload.Span)) return true;
         try
         {
-            return MayBeRepeat(payload.Span) && await service.Loop.CallAsync((node, _) => node.IsRepeat(payload.Span, refusal.Subject)).ConfigureAwait(false);
+            return mayBeRepeat && await service.Loop.CallAsync((node, _) => node.IsRepeat(payload.Span, refusal.Subject)).ConfigureAwait(false);
         }
         catch (ObjectDisposedException)
         {
@@ -76,24 +79,38 @@ internal sealed class RequestRates(StoreService service)
     public async Call<bool> DemandAsync(RequestContext context, CommandBuffer command, CancellationToken cancellationToken)
     {
         if (Count(context) is not { } refusal) return true;
-        if (!await IsExemptAsync(command.Fill(0, 0, 0), refusal).ConfigureAwait(false)) return await RefuseAsync<bool>(refusal, cancellationToken).ConfigureAwait(false);
+        if (!await IsExemptAsync(command.Fill(0, 0, 0), refusal, mayBeRepeat: ServiceCommand.TryFind(command.Span, out _)).ConfigureAwait(false))
+            return await RefuseAsync<bool>(refusal, command.Length, cancellationToken).ConfigureAwait(false);
         context.IsWithinRate?.Value = true;
         return true;
     }
 
-    /// <summary>Counts a read, and throws its refusal.</summary>
-    public Call<bool> DemandAsync(in RequestContext context, CancellationToken cancellationToken) =>
-        Count(context) is { } refusal ? RefuseAsync<bool>(refusal, cancellationToken) : new(true);
+    /// <summary>Counts a read that holds so many bytes, and throws its refusal.</summary>
+    public Call<bool> DemandAsync(in RequestContext context, long bytes, CancellationToken cancellationToken) =>
+        Count(context) is { } refusal ? RefuseAsync<bool>(refusal, bytes, cancellationToken) : new(true);
 
-    /// <summary>Ends with the refusal's exception.</summary>
-    public static async Call<T> RefuseAsync<T>(Refusal refusal, CancellationToken cancellationToken)
+    /// <summary>Ends with the refusal's exception, for a request that holds so many bytes.</summary>
+    public async Call<T> RefuseAsync<T>(Refusal refusal, long bytes, CancellationToken cancellationToken)
     {
-        await Task.Delay(Random.Shared.Next(RefusalPauseMsMin, RefusalPauseMsMax), cancellationToken).ConfigureAwait(false);
+        if (!_paused.TryAdd(refusal.Subject, bytes)) throw refusal.ToException();
+        try
+        {
+            await Task.Delay(Random.Shared.Next(RefusalPauseMsMin, RefusalPauseMsMax), cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            _paused.Remove(refusal.Subject, bytes);
+        }
+
         throw refusal.ToException();
     }
 
-    private static bool MayBeRepeat(ReadOnlySpan<byte> payload) =>
-        SessionEnvelope.TryRead(payload, out SessionEnvelope envelope) && (envelope.SessionId != 0 || ServiceCommand.TryFind(envelope.Command, out _));
+    private static bool ReadsRange(ReadOnlySpan<byte> payload) =>
+        payload[SessionEnvelope.HeaderSize..] is var command && StoreCommand.IsTransaction(command)
+        && StoreCommand.TryRead(command) is StoreCommand.Transact transact && ReadsRange(transact.Transaction);
+
+    private static bool ReadsRange(TxnOperation operation) => operation is GetOperation { Keys.IsSingleKey: false } || (operation is Txn transaction
+        && (Array.Exists(transaction.Conditions, static condition => !condition.Keys.IsSingleKey) || transaction.Success.Concat(transaction.Failure).Any(ReadsRange)));
 
     private void DropBucketsBeside(QuotaTable quotas)
     {
