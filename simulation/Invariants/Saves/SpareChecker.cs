@@ -60,8 +60,10 @@ internal sealed class SpareChecker(NodeId node, SimulatedDisk disk, long deadByt
         IReadOnlyList<string> names = disk.Shown();
         if (names.Where(CheckpointFile.IsSnapshot).ToArray() is not [var only] || names.Any(CheckpointFile.IsSetAside)) return;
         CheckpointFile newest = CheckpointFile.Read(disk, only);
+
+        // A checkpoint without pages is as whole as any snapshot.
         long freed = _deletedSnapshots.SelectMany(file => CheckpointFile.Read(file).Pages).Except(newest.Pages).Sum(page => page.Bytes)
-            + _deletedSnapshots.Where(file => CheckpointFile.Read(file).FirstRevision == 0).Sum(file => file.Length);
+            + _deletedSnapshots.Where(file => CheckpointFile.Read(file).Pages.Count == 0).Sum(file => file.Length);
         if (freed <= OlderBytesMax(newest, deadBytesMin))
             throw new ViolationException($"SPARE {node} has room, and keeps no checkpoint before {only}; that has freed only {freed} bytes");
     }
