@@ -127,7 +127,7 @@ public sealed partial class Node
         EntryKind kind = command.Kind;
         ReadOnlySpan<byte> payload = command.Payload.Span;
         if (_stopping || IsInDoubt) return Refusal.NoLeader;
-        if (IsFull(payload)) return Refusal.TooManyWrites;
+        if (!command.HasRoom && IsFull(payload)) return Refusal.TooManyWrites;
         if (!_raft.IsLeader) return !_raft.Leader.IsNone && _ports.Network.IsConnected(_raft.Leader) ? null : Refusal.NoLeader;
 
         // The client asks again, and is told the cause as soon as its node has caught up.

@@ -15,6 +15,9 @@ public sealed partial class Node
     /// <summary>Commands that wait for a pass with time for <c>CanApply</c>, for their <see cref="CommandCheck"/> or at the <see cref="ValueGate"/>, and all that came after them.</summary>
     private readonly Queue<UncheckedCommand> _unchecked = new();
 
+    /// <summary>When the line has last gone on after a wait for a <see cref="CommandCheck"/>; null: it waits for one.</summary>
+    private TimeSpan? _checkedAt = TimeSpan.Zero;
+
     private bool HasUnchecked => _unchecked.Count > 0;
 
     private bool HasCommandToCheck => HasUnchecked && AwaitedCheck is null && LoneGate?.IsClosed(IsStoreSettled) != true;
@@ -42,8 +45,9 @@ public sealed partial class Node
         GateVerdict values = isBehind ? default : JudgeValues(command.Kind, command.Payload);
         if (mayWait && (isBehind || check is not null || values.Wait != GateWait.None))
         {
-            _unchecked.Enqueue(command with { Check = check });
+            _unchecked.Enqueue(command with { Check = check, HasRoom = true });
             PendingWriteBytes += command.Payload.Length;
+            if (AwaitedCheck is not null) _checkedAt = null;
         }
         else
         {
@@ -74,10 +78,12 @@ public sealed partial class Node
             _pages?.Gate.Open(now);
             PendingWriteBytes -= command.Payload.Length;
 
-            // A wait at the gate says nothing about the speed of a state machine.
-            TimeSpan waited = now - (_pages?.Gate.OpenedAt > command.ArrivedAt ? _pages.Gate.OpenedAt : command.ArrivedAt);
+            // A wait at the gate or for another thread says nothing about the speed of a state machine.
+            TimeSpan since = (_checkedAt ??= now) > command.ArrivedAt ? _checkedAt.Value : command.ArrivedAt;
+            TimeSpan waited = now - (_pages?.Gate.OpenedAt > since ? _pages.Gate.OpenedAt : since);
             if (command.Target.Route == ReplyRoute.Peer || LeadsIn(command.Term)) Decide(command, waited, values, now);
             else Refuse(command.Target, Refusal.NoLeader);
+            if (AwaitedCheck is not null) _checkedAt = null;
         }
     }
 
@@ -89,5 +95,9 @@ public sealed partial class Node
     }
 
     /// <summary>A command, and the term whose leader it is meant for.</summary>
-    private readonly record struct UncheckedCommand(ReplyTarget Target, EntryKind Kind, ReadOnlyMemory<byte> Payload, long Term, TimeSpan ArrivedAt, CommandCheck? Check = null);
+    private readonly record struct UncheckedCommand(ReplyTarget Target, EntryKind Kind, ReadOnlyMemory<byte> Payload, long Term, TimeSpan ArrivedAt, CommandCheck? Check = null)
+    {
+        /// <summary>It has waited in line, where it counted already. Renewals that have come behind it do not take its room.</summary>
+        public bool HasRoom { get; init; }
+    }
 }
