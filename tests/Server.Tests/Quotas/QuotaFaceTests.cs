@@ -1,5 +1,6 @@
 using System.Net.Http.Headers;
 using DEngine.Network.Access;
+using DEngine.Network.Requests;
 using DEngine.Server.CommandLine;
 using DEngine.Server.Tests.Access;
 using DEngine.Server.Tests.CommandLine;
@@ -104,6 +105,18 @@ public sealed class QuotaFaceTests(SecuredNode node) : IClassFixture<SecuredNode
             using HttpResponseMessage answer = await node.Http.SendAsync(request);
             return (int)answer.StatusCode == 429 && answer.Headers.RetryAfter is not null ? await answer.Content.ReadAsStringAsync() : null;
         }
+    }
+
+    [Fact]
+    public void The_time_for_which_a_refusal_is_held_back_is_no_load()
+    {
+        using RequestMeter meter = new();
+        meter.StartSampling(_ => null);
+
+        meter.Record(StoreMethods.Native.Other, RequestOutcome.Overloaded, TimeSpan.FromSeconds(1), bytes: 0, new KnownSubject(Caller.Trusted));
+        meter.Record(StoreMethods.Native.Other, RequestOutcome.Ok, TimeSpan.FromTicks(7), bytes: 0, new KnownSubject(Caller.Trusted));
+
+        Assert.Equal(7, meter.Sampler!.Read().Ticks.Sum(sample => sample.Weight));
     }
 
     [Theory]

@@ -73,8 +73,11 @@ internal sealed class RequestMeter : IDisposable
         RequestSeries series = Find(method, outcome, status);
         long number = series.Add(method.Kind is MethodKind.Timed or MethodKind.Probe ? elapsed.Ticks : 0);
         if (method.Kind == MethodKind.Probe) return;
-        _sampler?.OnRequest(number, method, outcome, method.Kind == MethodKind.Timed ? elapsed.Ticks : 0, bytes, subject);
-        if (method.Kind == MethodKind.Timed && (elapsed >= SlowFrom || bytes >= LargeFromBytes)) Report(series, elapsed, bytes, subject);
+
+        // A refusal may have been held back on purpose, which is no load.
+        TimeSpan worked = method.Kind == MethodKind.Timed && outcome != RequestOutcome.Overloaded ? elapsed : TimeSpan.Zero;
+        _sampler?.OnRequest(number, method, outcome, worked.Ticks, bytes, subject);
+        if (method.Kind == MethodKind.Timed && (worked >= SlowFrom || bytes >= LargeFromBytes)) Report(series, elapsed, bytes, subject);
     }
 
     /// <summary>
