@@ -6,6 +6,7 @@ using System.Text;
 using System.Text.Json;
 using DEngine.Connection;
 using DEngine.Network.Limits;
+using DEngine.Network.Quotas;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Primitives;
 using DEngine.Server.CommandLine.Cluster;
@@ -148,6 +149,14 @@ internal sealed partial class ClusterClient : IDisposable
                 // A node that knows no leader may be cut off, or no member at all: what the others said counts.
                 if (hint is null && !((isLeaderKnown || refusal.Length > 0) && ReadError(answered).Error == ErrorCodes.NoLeader))
                     refusal = failure;
+
+                // The node holds back what exceeds a rate. A try that ended meanwhile would make this refusal an unknown outcome.
+                TimeSpan answeredAt = Stopwatch.GetElapsedTime(start);
+                if (answered.Status == HttpStatusCode.TooManyRequests && (answeredAt - now).TotalMilliseconds >= RequestRates.RefusalPauseMsMin
+                    && (_timeout - answeredAt - (Pause * 2)).TotalMilliseconds < RequestRates.RefusalPauseMsMax)
+                {
+                    throw await FailureAsync(survey, $"not done within {_timeout.TotalSeconds:0.###} s: {failure}").ConfigureAwait(false);
+                }
             }
 
             switch (tries.After(end, namesAnother: hint is not null))

@@ -20,7 +20,7 @@ internal sealed class RequestRates(StoreService service)
     /// A refusal over HTTP or gRPC is held back. Their clients may ask again at once, and would then cost the node more than they did without a quota. The pause
     /// is random, or callers that were refused together would return together for ever. Native clients back off by themselves.
     /// </summary>
-    private const int RefusalPauseMsMin = 250, RefusalPauseMsMax = 750;
+    public const int RefusalPauseMsMin = 250, RefusalPauseMsMax = 750;
 
     private readonly ConcurrentDictionary<string, RateBucket> _buckets = new(StringComparer.Ordinal);
     private readonly PausedRefusals _paused = new();
