@@ -109,7 +109,7 @@ internal static class RefusalErrors
             RefusalCause.LeaseQuota =>
                 $"No lease was granted: the user {owner} has {refusal.Amount} leases, and its quota is {refusal.Limit} leases. Revoke some. {RaiseQuota}",
             RefusalCause.BytesQuota =>
-                $"{NothingWritten}: the prefix {owner} would exceed its quota of {refusal.Limit} bytes, of which {refusal.Amount} are used. Delete keys there. {RaiseQuota}",
+                $"{NothingWritten}: the prefix {owner} would exceed its quota of {refusal.Limit} bytes, of which {refusal.Amount} are used. Write less, or delete keys there. {RaiseQuota}",
             RefusalCause.KeysQuota =>
                 $"{NothingWritten}: the prefix {owner} would exceed its quota of {refusal.Limit} keys, of which {refusal.Amount} are used. Delete keys there. {RaiseQuota}",
             RefusalCause.QuotaUndecided => $"{NothingWritten}: writes that are under way may use up the quota of {owner}, or are changing it. Try again.",

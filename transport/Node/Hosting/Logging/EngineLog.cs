@@ -87,7 +87,8 @@ internal static partial class EngineLog
     public static partial void MembersChanged(ILogger logger, uint node, string members, long index, string legend);
 
     [LoggerMessage(41, LogLevel.Error, "[Node {Node}] The members know this node by another data directory ({Known}). It does not vote and does not count until "
-        + "it hears of newer members that know the present directory, and logs that. If it does not, its disk was wiped or swapped: put the old directory back; if it is gone, say `dengine replace {Node}`")]
+        + "it hears of newer members that know the present directory, and logs that. If it does not, its disk was wiped or swapped: put the old directory back; if it is gone, say `dengine replace {Node}`"
+        + ", unless cluster.replace_empty_after_secs is set")]
     public static partial void Replaced(ILogger logger, uint node, string known);
 
     [LoggerMessage(47, LogLevel.Error, "[Node {Node}] This node is not a member: it has been removed, or never was one. It stays out, and leaves its data as it is. "
@@ -108,7 +109,7 @@ internal static partial class EngineLog
     public static partial void Recognised(ILogger logger, uint node);
 
     [LoggerMessage(50, LogLevel.Error, "[Node {Node}] Node {Peer} answers on another data directory than the members know ({Known}): it counts for nothing. Put the old directory back there; "
-        + "if it is gone, say `dengine replace {Peer}`")]
+        + "if it is gone, say `dengine replace {Peer}`, unless cluster.replace_empty_after_secs is set")]
     public static partial void PeerReplaced(ILogger logger, uint node, uint peer, string known);
 
     [LoggerMessage(51, LogLevel.Error, "[Node {Node}] A process that says it is node {Peer} runs on an older image of that node's data directory, or on a copy: its messages are ignored. Its own "

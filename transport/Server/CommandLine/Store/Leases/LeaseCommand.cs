@@ -142,6 +142,8 @@ internal static class LeaseCommand
         {
             long? count = IsOfMany(parsed) ? ReadOwned(body).Revoked : null;
             Terminal.Out.WriteLine(count is null ? "revoked" : $"revoked {count} {(count == 1 ? "lease" : "leases")}");
+            if (count == 0)
+                Terminal.Warn("`dengine lease list` shows the owners. A key with a time to live is listed without one, and is not revoked");
             return ExitCode.Done;
         }
 
