@@ -33,7 +33,16 @@ internal sealed class RawCall : IDisposable
     /// <summary>The same with HTTP/2, whose flow control lets the node send no further byte.</summary>
     public async Task BeginHttp2Async(string path, byte[] body, int answerBytes, bool isGrpc = false)
     {
-        await SendAsync(Http2Calls(path, body, answerBytes, isGrpc));
+        (string Name, string Value)[] fields =
+            [(":method", MethodOf(body)), (":scheme", "http"), (":path", path), (":authority", "node"), ("content-type", isGrpc ? "application/grpc" : "application/json")];
+        await SendAsync(
+        [
+            .. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8,
+            .. Frame(Settings, 0, stream: 0, [0, InitialWindowSize, .. Number(answerBytes)]),
+            .. Frame(WindowUpdate, 0, stream: 0, Number(answerBytes + 1)),
+            .. Frame(Headers, EndHeaders, stream: 1, [.. fields.SelectMany(field => (byte[])[0, .. Text(field.Name), .. Text(field.Value)])]),
+            .. Frame(Data, EndStream, stream: 1, isGrpc ? [0, .. Number(body.Length), .. body] : body),
+        ]);
         for (int left = answerBytes; left > 0;)
         {
             byte[] head = await ReadAsync(FrameHeadBytes);
@@ -41,24 +50,6 @@ internal sealed class RawCall : IDisposable
             Assert.False(head[3] == Reset || (head[3] is Data or Headers && (head[4] & EndStream) != 0), $"The answer of {path} has ended {left} bytes early.");
             if (head[3] == Data) left -= payload.Length;
         }
-    }
-
-    /// <summary>The bytes of a connection that makes the same call so many times, and takes only so many bytes of each answer.</summary>
-    public static byte[] Http2Calls(string path, byte[] body, int answerBytes, bool isGrpc, int calls = 1)
-    {
-        (string Name, string Value)[] fields =
-            [(":method", MethodOf(body)), (":scheme", "http"), (":path", path), (":authority", "node"), ("content-type", isGrpc ? "application/grpc" : "application/json")];
-        return
-        [
-            .. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8,
-            .. Frame(Settings, 0, stream: 0, [0, InitialWindowSize, .. Number(answerBytes)]),
-            .. Frame(WindowUpdate, 0, stream: 0, Number(answerBytes + 1)),
-            .. Enumerable.Range(0, calls).SelectMany(call => (byte[])
-            [
-                .. Frame(Headers, EndHeaders, stream: (2 * call) + 1, [.. fields.SelectMany(field => (byte[])[0, .. Text(field.Name), .. Text(field.Value)])]),
-                .. Frame(Data, EndStream, stream: (2 * call) + 1, isGrpc ? [0, .. Number(body.Length), .. body] : body),
-            ]),
-        ];
 
         static byte[] Text(string text) => [(byte)text.Length, .. Encoding.ASCII.GetBytes(text)];
     }

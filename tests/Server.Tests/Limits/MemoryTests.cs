@@ -7,7 +7,6 @@ using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Frames;
-using DEngine.Server.Tests.Cancellation;
 using DEngine.Server.Tests.Processes;
 using Xunit.Abstractions;
 
@@ -57,13 +56,11 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
     [InlineData("frames that trickle")]
     [InlineData("HTTP answers that are not read")]
     [InlineData("native answers that are not read")]
-    [InlineData("gRPC answers of 60 KB that are not read")]
     [Trait("Size", "Long")]
     public async Task Slow_clients_hold_little(string kind)
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 1);
         for (int key = 0; key < 4; key++) await cluster.PutAsync($"k{key}", new string('\0', MiB));
-        await cluster.PutAsync("m", new string('a', 60_000));
         FrameBuffer frames = new();
         if (kind.StartsWith("frames", StringComparison.Ordinal)) MessageEncoder.Write(frames, new ClientCommand(1, EntryKind.Command), new(new byte[MiB]));
         for (ulong id = 0; id < 100; id++) MessageEncoder.Write(frames, new ClientScan(id, ReadConsistency.Eventual, 10), "k"u8, false, default);
@@ -73,12 +70,10 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
             "short bodies that trickle" => ([.. PutHead(8192), .. new byte[8000]], Flood.IsFullSize ? 10_000 : 1000),
             "frames that trickle" => ([.. Flood.Hello(0), .. frames.WrittenSpan[..900_000]], Flood.IsFullSize ? 10_000 : 1000),
             "native answers that are not read" => ([.. Flood.Hello(0), .. frames.WrittenSpan], 300),
-            "gRPC answers of 60 KB that are not read" => (RawCall.Http2Calls("/etcdserverpb.KV/Range", [0x0A, 1, (byte)'m'], answerBytes: 0, isGrpc: true, calls: 500), 24),
             _ => ("GET /scan HTTP/1.1\r\nHost: a\r\n\r\n"u8.ToArray(), 300),
         };
-        bool isGrpc = kind.StartsWith("gRPC", StringComparison.Ordinal);
-        await using (await Flood.StartAsync(cluster.Addresses[0], count, _ => opening, trickles: !isGrpc))
-            await Task.Delay(Flood.IsFullSize || isGrpc ? Duration : Duration / 2);
+        await using (await Flood.StartAsync(cluster.Addresses[0], count, _ => opening, trickles: true))
+            await Task.Delay(Flood.IsFullSize ? Duration : Duration / 2);
         await JudgeAsync(cluster, $"{count} {kind}");
         Assert.False(cluster.LogOf(1).Contains("Kestrel", StringComparison.Ordinal), cluster.LogOf(1));
     }

@@ -110,7 +110,11 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         if (request.Revision < 1) throw EtcdErrors.Compacted();
         if (request.Revision > call.Keys.Revision) await ThrowIfFutureAsync(call, request.Revision, context).ConfigureAwait(false);
         StoreReply reply = await call.Store.ReplyToAsync(new StoreCommand.Compact(request.Revision), context.CancellationToken).ConfigureAwait(false);
-        return reply.Succeeded ? new CompactionResponse { Header = call.WriteHeader(reply.StoreRevision) } : throw EtcdErrors.Compacted();
+        if (!reply.Succeeded) throw EtcdErrors.Compacted();
+
+        // A follower answers before it applies, and no revision shows that it lacks a compaction. Its client's next watch must find it.
+        _ = await call.Store.GetRevisionAsync(call.Linearizable, context.CancellationToken).ConfigureAwait(false);
+        return new CompactionResponse { Header = call.WriteHeader(reply.StoreRevision) };
     }
 
     /// <summary>A node that lags would say so wrongly, so the cluster is asked.</summary>
