@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json.Nodes;
 using DEngine.Etcd.Rpc;
 using DEngine.Server.Tests.Etcd.Services;
 using DEngine.Server.Tests.Faces;
@@ -59,6 +60,23 @@ public sealed class CancelledAnswerTests
 
         await Scrape.UntilAsync(cluster.Nodes.Endpoints[0], 1, "dengine_requests_total", "face=grpc");
         await Waiting.UntilAsync(() => !HasOpenView(cluster));
+    });
+
+    /// <summary>Only an open call counts against the node's limits, and keeps the loan for its answer.</summary>
+    [Fact]
+    public Task A_call_stays_open_while_its_client_does_not_take_an_answer_from_memory() => FaceCluster.RunAsync(1, configure: null, async cluster =>
+    {
+        await cluster.Trusted.PutAsync("key", new byte[60_000]);
+        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false });
+        using RawCall call = await RawCall.ConnectAsync(cluster.Nodes.Endpoints[0]);
+
+        await call.BeginHttp2Async("/etcdserverpb.KV/Range", new RangeRequest { Key = GrpcNode.Utf8("key") }.ToByteArray(), answerBytes: 1, isGrpc: true);
+
+        Assert.Equal(1, await OpenCallsAsync());
+        await call.ResetAsync();
+        await Waiting.UntilAsync(async () => await OpenCallsAsync() == 0);
+
+        async Task<int> OpenCallsAsync() => (int)JsonNode.Parse(await http.GetStringAsync(new Uri($"http://{cluster.Nodes.Endpoints[0]}/top")))!["held"]!["total"]!["calls"]!;
     });
 
     /// <summary>The node has no memory for the long value, so it sends that from a view, behind the short answer that it has gathered before.</summary>

@@ -188,7 +188,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
         await release.Kubelet.FailAsync("dengine-1");
         await release.UntilAsync(async () => await Record.ExceptionAsync(writer.PutAsync) is null);
         await release.LoseVolumesAsync("dengine-1", "dengine-3");
-        await release.UntilAsync(() => Task.FromResult(release.Kubelet["dengine-3"].Said.Contains("data directory is empty", StringComparison.Ordinal)));
+        await release.UntilAsync(() => Task.FromResult(release.Kubelet["dengine-3"].Said.Contains("by another data directory", StringComparison.Ordinal)));
         await release.UninstallAsync();
 
         string recover = await File.ReadAllTextAsync(Helm.PathOf("examples", "deployment", "recover.yaml"));

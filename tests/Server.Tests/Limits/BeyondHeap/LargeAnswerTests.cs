@@ -99,7 +99,9 @@ public sealed class LargeAnswerTests(LargePagedStore store) : IClassFixture<Larg
 
         await AssertOthersAreServedAsync();
 
-        for (long version = 1; version <= Puts; version++) Assert.Equal(version, (await GrpcNode.NextAsync(watchers[^1])).Events[0].Kv.Version);
+        List<long> versions = [];
+        while (versions.Count < Puts) versions.AddRange((await GrpcNode.NextAsync(watchers[^1])).Events.Select(change => change.Kv.Version));
+        Assert.Equal(Enumerable.Range(1, Puts).Select(version => (long)version), versions);
     }
 
     [Theory]
