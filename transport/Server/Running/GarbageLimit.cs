@@ -47,6 +47,9 @@ internal sealed class GarbageLimit : IDisposable
             for (long before = 0; await _timer.WaitForNextTickAsync().ConfigureAwait(false);)
             {
                 long allocated = GC.GetTotalAllocatedBytes();
+
+                // What the start has allocated stays alive, and is no reason to collect.
+                if (before == 0) _collected.AllocatedBytes = allocated;
                 Look(allocated);
                 _timer.Period = allocated - before > RestBytesMax ? BusyInterval : RestInterval;
                 before = allocated;
