@@ -1,5 +1,4 @@
 using DEngine.Network.Quotas;
-using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Network.Tests;
