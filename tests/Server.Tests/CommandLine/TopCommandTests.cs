@@ -47,8 +47,8 @@ public sealed class TopCommandTests
             return shown.Out.Contains("user app", StringComparison.Ordinal);
         }, () => shown.ToString());
         Assert.Contains(@"$'own/\x1b[2J\n\xff/'*", shown.Out, StringComparison.Ordinal);
-        Assert.Matches(@"owner[\s\S]* 1 +- +2  user app at 127\.0\.0\.1", shown.Out);
-        Assert.Matches("3 leases[\\s\\S]* 1  no owner", shown.Out);
+        Assert.Matches(@"owner[\s\S]* 1 +- +- +2 +-  user app at 127\.0\.0\.1", shown.Out);
+        Assert.Matches("3 leases[\\s\\S]* 1 +-  no owner", shown.Out);
         Assert.DoesNotMatch("\e|NOT COUNTED", shown.Out);
 
         foreach (string[] login in (string[][])[[], ["--user", $"app:{SecuredNode.PasswordOf("app")}"]])
