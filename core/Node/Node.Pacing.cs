@@ -15,8 +15,10 @@ public sealed partial class Node
     /// <summary>Commands that wait for a pass with time for <c>CanApply</c>, for their <see cref="CommandCheck"/> or at the <see cref="ValueGate"/>, and all that came after them.</summary>
     private readonly Queue<UncheckedCommand> _unchecked = new();
 
-    /// <summary>When the line has last gone on after a wait for a <see cref="CommandCheck"/>; null: it waits for one.</summary>
-    private TimeSpan? _checkedAt = TimeSpan.Zero;
+    /// <summary>
+    /// When the line has last gone on after a wait for another thread or at the gate; null: it waits so now. Such a wait says nothing about the speed of a state machine.
+    /// </summary>
+    private TimeSpan? _resumedAt = TimeSpan.Zero;
 
     private bool HasUnchecked => _unchecked.Count > 0;
 
@@ -47,7 +49,7 @@ public sealed partial class Node
         {
             _unchecked.Enqueue(command with { Check = check, HasRoom = true });
             PendingWriteBytes += command.Payload.Length;
-            if (AwaitedCheck is not null) _checkedAt = null;
+            if (AwaitedCheck is not null) _resumedAt = null;
         }
         else
         {
@@ -71,19 +73,18 @@ public sealed partial class Node
             if (values.Wait != GateWait.None)
             {
                 LoneGate!.Close(values.Wait, _unchecked.Select(static waiting => new Entry(default, waiting.Kind, waiting.Payload)), now);
+                _resumedAt = null;
                 return;
             }
 
             _unchecked.Dequeue();
-            _pages?.Gate.Open(now);
+            _pages?.Gate.Open();
             PendingWriteBytes -= command.Payload.Length;
-
-            // A wait at the gate or for another thread says nothing about the speed of a state machine.
-            TimeSpan since = (_checkedAt ??= now) > command.ArrivedAt ? _checkedAt.Value : command.ArrivedAt;
-            TimeSpan waited = now - (_pages?.Gate.OpenedAt > since ? _pages.Gate.OpenedAt : since);
+            _resumedAt ??= now;
+            TimeSpan waited = now - (_resumedAt > command.ArrivedAt ? _resumedAt.Value : command.ArrivedAt);
             if (command.Target.Route == ReplyRoute.Peer || LeadsIn(command.Term)) Decide(command, waited, values, now);
             else Refuse(command.Target, Refusal.NoLeader);
-            if (AwaitedCheck is not null) _checkedAt = null;
+            if (AwaitedCheck is not null) _resumedAt = null;
         }
     }
 

@@ -28,9 +28,6 @@ internal sealed class ValueGate(IPagedStore store, RaftNode raft, ISnapshotPort 
     /// <summary>What the first command in line was last found to wait for.</summary>
     public GateWait Wait { get; private set; }
 
-    /// <summary>When a command last stopped waiting here.</summary>
-    public TimeSpan OpenedAt { get; private set; }
-
     private IValueStore State => store.Engine.Keys.Values;
 
     private int HeldBytesMax => store.Engine.Limits.Of(StepLimit.GateBytes, StoreLimits.StoredBytesMax);
@@ -71,9 +68,9 @@ internal sealed class ValueGate(IPagedStore store, RaftNode raft, ISnapshotPort 
     }
 
     /// <summary>The first command has left the line.</summary>
-    public void Open(TimeSpan now)
+    public void Open()
     {
-        if (Wait != GateWait.None) (Wait, OpenedAt, _fetched) = (GateWait.None, now, null);
+        if (Wait != GateWait.None) (Wait, _fetched) = (GateWait.None, null);
     }
 
     /// <summary>Takes what a fetch has read. The store has noted a value that it could not read, so the next verdict refuses the command.</summary>
