@@ -119,7 +119,8 @@ internal static class Catalog
     public static IReadOnlyList<(string Case, string Figure)> Judged { get; } =
     [
         .. Ratios.Select(ratio => (Case: ratio.Ours, ratio.Figure)).Where(line => IsOurs(line.Case) && line.Figure != Figure.MeanMs)
-            .Union([("local-lease", Figure.PerSecond), ("local-hot", Figure.PerSecond), ("memfirst-put-100", Figure.P99Ms), ("native-paced", Figure.P50Ms)]),
+            .Union([("local-lease", Figure.PerSecond), ("local-hot", Figure.PerSecond), ("service-order", Figure.PerSecond)])
+            .Union([("memfirst-put-100", Figure.P99Ms), ("native-paced", Figure.P50Ms)]),
     ];
 
     /// <summary>Puts and reads on every way in, which the filter "quick" selects.</summary>

@@ -16,7 +16,7 @@ public sealed partial class Node
     private readonly Queue<UncheckedCommand> _unchecked = new();
 
     /// <summary>
-    /// When the line has last gone on after a wait for another thread or at the gate; null: it waits so now. Such a wait says nothing about the speed of a state machine.
+    /// When the line last resumed after waiting for a check or at the gate; null while it waits. Such a wait says nothing about the speed of a state machine.
     /// </summary>
     private TimeSpan? _resumedAt = TimeSpan.Zero;
 

@@ -23,6 +23,18 @@ internal abstract class CollectionConverter<TCollection, TItem> : JsonConverter<
 
     public IBatchReader BeginRead(JsonSerializerOptions options) => new BatchReader(this, options);
 
+    public object? Copy(object collection, TryCopy item, int depth)
+    {
+        List<TItem> items = [];
+        foreach (TItem one in ItemsOf((TCollection)collection))
+        {
+            if (!item(one, depth, out object? copy)) return null;
+            items.Add((TItem)copy!);
+        }
+
+        return Append(Empty(null), items);
+    }
+
     public override TCollection Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
     {
         if (Hole.Resolve(ref reader) is { } apart) return (TCollection)apart;

@@ -13,6 +13,9 @@ internal interface ICollectionConverter
     IBatchWriter BeginWrite(object collection, JsonSerializerOptions options);
 
     IBatchReader BeginRead(JsonSerializerOptions options);
+
+    /// <summary>Builds an array or a list from the copies of its items, as reading does; null: one cannot be copied.</summary>
+    object? Copy(object collection, TryCopy item, int depth);
 }
 
 /// <summary>Goes through one collection.</summary>

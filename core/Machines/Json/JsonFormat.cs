@@ -15,6 +15,8 @@ internal sealed record JsonFormat<T>
         Array.ConvertAll(Enum.GetValues<JsonStrictness>(),
             static strictness => new Lazy<(JsonTypeInfo<T>, JsonTypeInfo<T>)>(() => Resolve(null, strictness, isNative: false)));
 
+    private readonly ValueCopier _copier;
+
     /// <param name="options">Null: by reflection.</param>
     /// <param name="rules">For values that may differ between machines.</param>
     /// <param name="strictness">What a document must have.</param>
@@ -22,6 +24,7 @@ internal sealed record JsonFormat<T>
     {
         (First, Exact) = options is null && !rules.ActsNative ? ByReflection[(int)strictness].Value : Resolve(options, strictness, rules.ActsNative);
         Rules = rules with { Members = StoredMembers.For(Exact.Options, rules.ActsNative) };
+        _copier = new ValueCopier(Exact);
     }
 
     /// <summary>As programs of feature level 0.1 write it.</summary>
@@ -63,6 +66,14 @@ internal sealed record JsonFormat<T>
     /// <exception cref="NotSupportedException">It would not come back the same on every node. The message names the member.</exception>
     public byte[] WriteStored(T value, string what, FeatureLevel level, bool isStrict) =>
         Write(value, what, FeatureLevel.Fourth, RulesOf(isStrict, level));
+
+    /// <summary>Throws what <see cref="WriteStored"/> would for a message that is not in the log yet.</summary>
+    public void CheckStored(T value, string what)
+    {
+        JsonRules rules = RulesOf(isStrict: true, FeatureLevel.Newest);
+        using JsonScope.Entered entered = new JsonScope(rules).Enter();
+        if (!_copier.Vouches(value, what, rules)) _ = RoundTrip.Write(value, Exact, what, rules);
+    }
 
     /// <param name="document">A message.</param>
     /// <param name="what">Its name in errors.</param>
@@ -153,7 +164,7 @@ internal sealed record JsonFormat<T>
     {
         var scope = new JsonScope(rules);
         using JsonScope.Entered entered = scope.Enter();
-        byte[] document = RoundTrip.Write(value, Exact, what, rules);
+        byte[] document = _copier.Vouches(value, what, rules) ? JsonSerializer.SerializeToUtf8Bytes(value, Exact) : RoundTrip.Write(value, Exact, what, rules);
         return scope.NeedsSecondLevel && level < FeatureLevel.Second ? throw JsonFormat.RefuseAtFirstLevel(what) : document;
     }
 }

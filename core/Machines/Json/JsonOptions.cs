@@ -119,6 +119,8 @@ internal static class JsonOptions
         return parts;
     }
 
+    public static bool IsOfSerializer(JsonConverter converter) => converter.GetType().Assembly == typeof(JsonSerializer).Assembly;
+
     public static Type Unwrap(Type type) => Nullable.GetUnderlyingType(type) ?? type;
 
     private static bool IsIdentical(object? one, object? other) =>

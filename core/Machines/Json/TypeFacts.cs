@@ -15,6 +15,15 @@ internal sealed class TypeFacts
     private static readonly ConcurrentDictionary<Type, TypeFacts> Known = new();
     private static readonly string[] ComparerNames = ["KeyComparer", "ValueComparer", "Comparer"];
 
+#pragma warning disable RS0030 // The types of the clock are only looked at here, as values of the application.
+    private static readonly Type[] AlwaysSaved =
+    [
+        typeof(bool), typeof(char), typeof(string), typeof(byte), typeof(sbyte), typeof(short), typeof(ushort), typeof(int), typeof(uint),
+        typeof(long), typeof(ulong), typeof(Int128), typeof(UInt128), typeof(decimal), typeof(double), typeof(float), typeof(Half),
+        typeof(Guid), typeof(TimeSpan), typeof(DateTimeOffset), typeof(DateOnly), typeof(TimeOnly),
+    ];
+#pragma warning restore RS0030
+
     [DynamicDependency(DynamicallyAccessedMemberTypes.PublicProperties, typeof(ImmutableSortedDictionary<,>))]
     [DynamicDependency(DynamicallyAccessedMemberTypes.PublicProperties, typeof(ImmutableSortedSet<>))]
     [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Unused)]
@@ -50,6 +59,9 @@ internal sealed class TypeFacts
 
     /// <summary>Null: the type has none, or this program cannot see it.</summary>
     public FieldInfo? FieldNamed(string name) => Array.Find(Fields, field => field.Name == name);
+
+    /// <summary>JSON gives every value of it back, unless the application has a converter for it.</summary>
+    public static bool IsAlwaysSaved(Type type) => AlwaysSaved.Contains(type);
 
     public static bool IsHashTable(Type type) => Is(type, typeof(ImmutableDictionary<,>)) || Is(type, typeof(ImmutableHashSet<>));
 

@@ -25,6 +25,9 @@ internal abstract class MessageFormat
     /// <exception cref="NotSupportedException">It would not come back the same on every node. The message names the member.</exception>
     public abstract byte[] Write(object? message, string what, bool isStrict = true, FeatureLevel? level = null);
 
+    /// <inheritdoc cref="JsonFormat{T}.CheckStored"/>
+    public abstract void Check(object? message, string what);
+
     /// <summary>Like <see cref="Write"/>, for what the engine keeps beside the state: an event, a timer's command, a request or an answer.</summary>
     /// <exception cref="NotSupportedException">It is too long, or would not come back the same on every node.</exception>
     public byte[] WriteKept(object? message, string what, bool isStrict, FeatureLevel? level = null) =>
@@ -64,6 +67,8 @@ internal sealed class MessageFormat<T>(JsonFormat<T> stored, JsonSerializerOptio
 
     public override byte[] Write(object? message, string what, bool isStrict = true, FeatureLevel? level = null) =>
         stored.WriteStored((T)message!, what, level ?? FeatureLevel.Newest, isStrict);
+
+    public override void Check(object? message, string what) => stored.CheckStored((T)message!, what);
 
     public override object? Read(ReadOnlySpan<byte> json) => stored.Read(json, "A message");
 

@@ -117,8 +117,8 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
         MessageType type = Messages.Find(call.Message)!;
         try
         {
-            // Writing it finds values that nodes would read differently, such as a local time.
-            _ = type.Format.Write(type.Format.Read(call.Json.Span) ?? throw new JsonException("It is null."), "command");
+            // This finds values that nodes would read differently, such as a local time.
+            type.Format.Check(type.Format.Read(call.Json.Span) ?? throw new JsonException("It is null."), "command");
 
             // Below level 0.5 a native program sorts some keys by the culture, and two of them may then be equal.
             if (Rules.IsNative) _ = type.Format.Normalize(call.Json.Span, FeatureLevel.Fourth);

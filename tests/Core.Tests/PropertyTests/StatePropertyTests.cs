@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using DEngine.Core.StateMachine.Json;
 using DEngine.Core.Tests.PropertyTests.Log;
 using DEngine.Core.Tests.PropertyTests.Members;
 using DEngine.Core.Tests.PropertyTests.StateMachines;
@@ -25,6 +27,18 @@ public sealed class StatePropertyTests
 
     [Fact]
     public void A_state_that_JSON_would_change_is_refused_with_the_path_to_the_change() => Seeds.Check(100, RoundTripProperty.Run);
+
+    [Fact]
+    public void A_value_that_is_not_read_back_would_have_come_back_the_same() => Seeds.Check(100, ValueCopierProperty.Run);
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_order_with_its_lines_is_not_read_back(bool isNative)
+    {
+        var order = new ValueCopierProperty.Pair<DateTimeOffset?, ImmutableArray<ValueCopierProperty.Line>>(DateTimeOffset.UnixEpoch, [new("tea", 4.50m)]);
+        Assert.All(Enum.GetValues<JsonStrictness>(), strictness => Assert.True(ValueCopierProperty.Judge(order, options: 0, strictness, isNative)));
+    }
 
     [Fact]
     public void A_JSON_state_machine_answers_whole_and_damaged_commands() => Seeds.Check(10, JsonMachineProperty.Run);

@@ -47,6 +47,7 @@ internal sealed class ChangedItems(Type type)
     {
         TrimSameEnds(removed, added);
         if (removed.Count == 0) return added;
+        if (removed is [var was] && added is [var now] && was.Key!.Equals(now.Key)) return [now with { Before = was.Value }];
         Dictionary<object, object?> old = [];
         foreach (ChangedItem item in removed) old.TryAdd(item.Key!, item.Value);
         return added.Select(item => old.Remove(item.Key!, out object? before) ? item with { Before = before } : item);

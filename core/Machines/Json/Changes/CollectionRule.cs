@@ -11,8 +11,13 @@ namespace DEngine.Core.StateMachine.Json;
 /// <param name="rules">Of the state.</param>
 /// <param name="keys">Null: it has no keys, or every key can be saved.</param>
 /// <param name="items">Null: every item can be saved.</param>
-internal sealed class CollectionRule(JsonTypeInfo json, JsonRules rules, ValueRule? keys, ValueRule? items) : ValueRule
+/// <param name="hasSmallItems">They hold no collection.</param>
+internal sealed class CollectionRule(JsonTypeInfo json, JsonRules rules, ValueRule? keys, ValueRule? items, bool hasSmallItems) : ValueRule
 {
+    /// <summary>Up to this many small items, it costs less to look at all than to find the new ones.</summary>
+    private const int FewItems = 8;
+
+    private readonly ValueCopier? _copier = hasSmallItems ? new(json) : null;
     private readonly ChangedItems _changes = new(json.Type);
     private readonly bool _isSorted = TypeFacts.Of(json.Type).Comparers.Length > 0;
 
@@ -28,6 +33,7 @@ internal sealed class CollectionRule(JsonTypeInfo json, JsonRules rules, ValueRu
         if (IsSame(value, _neverSet)) return Faults.Of(" is an ImmutableArray that was never set. Use [] in place of default");
         Faults faults = _isSorted ? Faults.Of(new Comparison("", rules).OfComparers(value, _restored ??= RestoreEmpty())) : default;
         if (keys is null && items is null) return faults;
+        if (_copier is not null && value is ICollection { Count: <= FewItems } && _copier.Vouches(value, "", rules, depth)) return faults;
         foreach (ChangedItem item in _changes.Between(IsSame(before, _neverSet) ? null : before, value))
             faults = faults.With(keys?.Check(item.Key, before: null, depth) ?? default, "[]")
                 .With(items?.Check(item.Value, item.Before, depth + 1) ?? default, "[]");

@@ -16,7 +16,7 @@ internal sealed class MembersRule((JsonPropertyInfo Property, ValueRule? Rule)[]
         for (int i = 0; i < members.Length; i++)
         {
             (JsonPropertyInfo property, ValueRule? rule) = members[i];
-            bool refusesNull = property.Options.RespectNullableAnnotations && !(property.IsGetNullable && property.IsSetNullable);
+            bool refusesNull = StoredMembers.RefusesNull(property);
             if ((rule is null && !refusesNull) || !IsWritten(property, value, out object? member)) continue;
             object? old = before is not null && IsWritten(property, before, out object? written) ? written : null;
             faults = faults.With(member is null && refusesNull ? Faults.Of(" is null, and its type does not allow that")

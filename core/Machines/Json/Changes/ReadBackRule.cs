@@ -6,8 +6,11 @@ namespace DEngine.Core.StateMachine.Json;
 /// <summary>For a value that holds no collection, and so is small: it is written, read back and compared, as a snapshot would do it.</summary>
 internal sealed class ReadBackRule(JsonTypeInfo json, JsonRules rules) : ValueRule
 {
+    private readonly ValueCopier _copier = new(json);
+
     protected override Faults CheckChanged(object value, object? before, int depth)
     {
+        if (_copier.Vouches(value, "", rules, depth)) return default;
         try
         {
             byte[] document = JsonSerializer.SerializeToUtf8Bytes(value, json);

@@ -36,6 +36,7 @@ internal sealed class SharedTree(FieldInfo root, FieldInfo left, FieldInfo right
     public (List<ChangedItem> Before, List<ChangedItem> Now) Differences(object before, object now)
     {
         (object oldTop, object freshTop) = Descend(root.GetValue(before)!, root.GetValue(now)!);
+        if (IsOneReplaced(oldTop, freshTop)) return ([ItemOf(new Part(oldTop, 0))], [ItemOf(new Part(freshTop, 0))]);
         List<Part> old = [], fresh = [], spare = [];
         AddSubtree(old, oldTop);
         AddSubtree(fresh, freshTop);
@@ -75,6 +76,9 @@ internal sealed class SharedTree(FieldInfo root, FieldInfo left, FieldInfo right
 
         static bool HoldSame(FieldInfo field, object one, object other) => ValueRule.IsSame(field.GetValue(one), field.GetValue(other));
     }
+
+    private bool IsOneReplaced(object old, object fresh) =>
+        left.GetValue(old) is { } oldLeft && oldLeft == left.GetValue(fresh) && right.GetValue(old) == right.GetValue(fresh);
 
     /// <summary>Replaces each subtree of one height by its left subtree, its item and its right subtree, or drops it.</summary>
     private void Open(ref List<Part> parts, ref List<Part> spare, int level, Predicate<object> isOwn)

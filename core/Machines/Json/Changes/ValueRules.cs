@@ -7,8 +7,6 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace DEngine.Core.StateMachine.Json;
 
-#pragma warning disable RS0030 // The types of the clock are only looked at here, as values of the application.
-
 /// <summary>
 /// Makes the rules for the types of one state, and lists what no rule can check at the cost of a change. It asks JSON's contracts alone, so the rules are the
 /// same under Native AOT.
@@ -22,13 +20,6 @@ internal sealed class ValueRules(JsonSerializerOptions usual, JsonSerializerOpti
     private const string Computed = "is computed for each snapshot, and must never throw: mark it [JsonIgnore]";
 
     private static readonly Type[] Floats = [typeof(double), typeof(float), typeof(Half)];
-
-    private static readonly Type[] AlwaysSaved =
-    [
-        typeof(bool), typeof(char), typeof(string), typeof(byte), typeof(sbyte), typeof(short), typeof(ushort), typeof(int), typeof(uint),
-        typeof(long), typeof(ulong),
-        typeof(Int128), typeof(UInt128), typeof(decimal), typeof(Guid), typeof(TimeSpan), typeof(DateTimeOffset), typeof(DateOnly), typeof(TimeOnly), .. Floats,
-    ];
 
     private readonly Dictionary<Type, ValueRule?> _known = [];
 
@@ -44,11 +35,9 @@ internal sealed class ValueRules(JsonSerializerOptions usual, JsonSerializerOpti
         return null;
     }
 
-    private static bool IsOfSerializer(JsonConverter converter) => converter.GetType().Assembly == typeof(JsonSerializer).Assembly;
-
     /// <summary>The serializer's converter for a nullable struct may wrap one of the application.</summary>
     private static bool HasOwnConverter(JsonPropertyInfo property) =>
-        property.CustomConverter is { } converter && !(JsonOptions.Unwrap(property.PropertyType).IsEnum && IsOfSerializer(converter));
+        property.CustomConverter is { } converter && !(JsonOptions.Unwrap(property.PropertyType).IsEnum && JsonOptions.IsOfSerializer(converter));
 
     /// <summary>The types that come back as themselves where this one is declared.</summary>
     private static IEnumerable<Type> KindsOf(JsonTypeInfo json) =>
@@ -64,7 +53,7 @@ internal sealed class ValueRules(JsonSerializerOptions usual, JsonSerializerOpti
     /// <summary>What its converter writes is not known, or is held in fields that Native AOT hides.</summary>
     private bool IsOpaque(Type type)
     {
-        if (!IsOfSerializer(usual.GetTypeInfo(type).Converter)) return true;
+        if (!JsonOptions.IsOfSerializer(usual.GetTypeInfo(type).Converter)) return true;
         if (Nullable.GetUnderlyingType(type) is { } inner) return IsOpaque(inner);
         return usual.GetTypeInfo(type).Kind == JsonTypeInfoKind.None && (type == typeof(object) || !(type.IsEnum || TypeFacts.Of(type).IsPlain));
     }
@@ -80,7 +69,7 @@ internal sealed class ValueRules(JsonSerializerOptions usual, JsonSerializerOpti
 
         if (Nullable.GetUnderlyingType(declared) is { } inner) return Of(inner);
         JsonTypeInfo json = usual.GetTypeInfo(declared);
-        if (json.Kind == JsonTypeInfoKind.None) return AlwaysSaved.Contains(declared) ? null : new ReadBackRule(exact.GetTypeInfo(declared), rules);
+        if (json.Kind == JsonTypeInfoKind.None) return TypeFacts.IsAlwaysSaved(declared) ? null : new ReadBackRule(exact.GetTypeInfo(declared), rules);
         if (json.Kind != JsonTypeInfoKind.Object) return _known[declared] = OfCollection(json);
 
         var record = new RecordRule(declared);
@@ -97,7 +86,7 @@ internal sealed class ValueRules(JsonSerializerOptions usual, JsonSerializerOpti
             Unchecked.Add($"{TypeFacts.NameOf(sorted)} is sorted by its CompareTo, which must give one order on every thread: "
                 + "compare strings by string.CompareOrdinal");
         ValueRule? keys = json.KeyType is not { } key ? null : Floats.Contains(key) && !IsOpaque(key) ? new FiniteKeyRule() : Of(key);
-        return new CollectionRule(exact.GetTypeInfo(json.Type), rules, keys, Of(json.ElementType!));
+        return new CollectionRule(exact.GetTypeInfo(json.Type), rules, keys, Of(json.ElementType!), IsSmall(json.ElementType!, []));
     }
 
     private MembersRule OfMembers(JsonTypeInfo json)
