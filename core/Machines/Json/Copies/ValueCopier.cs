@@ -25,9 +25,7 @@ internal sealed class ValueCopier(JsonTypeInfo exact)
     /// <summary>The writer has a limit far above this.</summary>
     private const int TextLengthMax = 1 << 24;
 
-    /// <summary>Is made at its first use. Null: no value of the type can be copied.</summary>
-    private readonly Lazy<TryCopy?> _root =
-        new(() => WritesAllAsItIs(exact.Options) ? new Maker(exact.Options).Of(exact.Type) : null, LazyThreadSafetyMode.PublicationOnly);
+    private TryCopy Root => field ??= (WritesAllAsItIs(exact.Options) ? new Maker(exact.Options).Of(exact.Type) : null) ?? CopyNothing;
 
     /// <summary>True: the value would pass <see cref="RoundTrip"/>. False says nothing.</summary>
     /// <param name="value">To be checked.</param>
@@ -38,13 +36,19 @@ internal sealed class ValueCopier(JsonTypeInfo exact)
     {
         try
         {
-            return _root.Value is { } tryCopy && tryCopy(value, depth, out object? copy) && new Comparison(what, rules).OfValues(value, copy) is null;
+            return Root(value, depth, out object? copy) && new Comparison(what, rules).OfValues(value, copy) is null;
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             // The read-back meets it again, and knows what to say.
             return false;
         }
+    }
+
+    private static bool CopyNothing(object? value, int depth, out object? copy)
+    {
+        copy = null;
+        return false;
     }
 
 #pragma warning disable SYSLIB0020 // An application may still set it.
