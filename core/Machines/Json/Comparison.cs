@@ -13,7 +13,7 @@ namespace DEngine.Core.StateMachine.Json;
 /// <param name="holes">They are told their paths.</param>
 internal sealed class Comparison(string root, JsonRules? rules, List<Hole>? holes = null)
 {
-    private const string Changed = "comes back with another value. It must be a public property with init, or a parameter of the record";
+    private const string Changed = "comes back with another value. It must be a public property with init, or a parameter that the record's constructor keeps as it is";
     private const string Inexact = "comes back equal but not the same: with another scale, sign of zero, offset or kind. Let its JsonConverter keep that";
     private const string LocalTime = "is a DateTime of kind Local, which each node reads in its own time zone. Use UTC (ToUniversalTime) or a DateTimeOffset";
     private const string CultureOrder = "is sorted by the culture of the thread, so nodes may differ in its order and in which keys are equal. Make it an "

@@ -42,7 +42,8 @@ internal static class RoundTrip
         Refuse(json, what, failure is NotSupportedException && FindBaseType(json, failure.Message) is { } family
             ? $"{family} must name each type that derives from it. Put [JsonDerivedType(typeof(TheDerivedType), \"a-name\")] on {family}, once for each. "
                 + failure.Message.TrimEnd('.')
-            : $"{failure.Message} Look for a computed property that throws (mark it [JsonIgnore]), or an ImmutableArray that was never set");
+            : $"{failure.Message} Look for a constructor that refuses the value, a computed property that throws (mark it [JsonIgnore]), "
+                + $"an enum value without a name, an ImmutableArray that was never set, or nesting more than {DepthMax} deep");
 
     /// <summary>The abstract or polymorphic type that an error of the serializer is about.</summary>
     private static string? FindBaseType(JsonTypeInfo json, string error) => JsonOptions.PartsOf(json)
