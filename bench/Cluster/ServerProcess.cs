@@ -51,6 +51,23 @@ internal sealed class ServerProcess : IDisposable
         }
     }
 
+    /// <inheritdoc cref="Linux.ProcessorTime"/>
+    public TimeSpan ExactProcessorTime
+    {
+        get
+        {
+            try
+            {
+                return Linux.ProcessorTime(Id);
+            }
+            catch (IOException)
+            {
+                ThrowIfEnded();
+                throw;
+            }
+        }
+    }
+
     /// <summary>Memory that it holds at the moment (VmRSS), in bytes.</summary>
     public long ResidentBytes => Memory("VmRSS:");
 
@@ -89,7 +106,7 @@ internal sealed class ServerProcess : IDisposable
 
         // Its last lines say why, and may still be in the pipe.
         _process.WaitForExit();
-        lock (_output) throw new IOException($"The process of {Endpoint} ended with code {_process.ExitCode}:\n{string.Join('\n', _output)}");
+        lock (_output) throw new IOException($"The process of {Endpoint} ({_process.StartInfo.FileName}) ended with code {_process.ExitCode}:\n{string.Join('\n', _output)}");
     }
 
     /// <summary>Its data is thrown away, so it need not stop in good order.</summary>

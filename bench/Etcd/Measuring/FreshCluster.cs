@@ -12,7 +12,7 @@ internal static class FreshCluster
     /// <summary>The nodes' CPU from their start on, for each of their first requests by gRPC: transactions and reads, as Kubernetes sends them.</summary>
     public static async Task<Sample> MeasureColdAsync(NodeGroup cluster, CancellationToken cancellationToken)
     {
-        var others = new OthersMeter(() => cluster.Nodes.Aggregate(Linux.ProcessorTime(Environment.ProcessId), (sum, node) => sum + Linux.ProcessorTime(node.Id)));
+        var others = new OthersMeter(() => cluster.Nodes.Aggregate(Linux.ProcessorTime(Environment.ProcessId), (sum, node) => sum + node.ExactProcessorTime));
         await using Callers callers = Callers.Connect(Api.Grpc, cluster.Endpoints[await cluster.FindLeaderAsync(cancellationToken)], Writers);
         await Task.WhenAll(Enumerable.Range(0, Writers).Select(async writer =>
         {
@@ -23,7 +23,7 @@ internal static class FreshCluster
                 await callers.Get(writer)(writer);
             }
         }));
-        double microseconds = cluster.Nodes.Sum(node => Linux.ProcessorTime(node.Id).TotalMicroseconds) / (2 * Transactions);
+        double microseconds = cluster.Nodes.Sum(node => node.ExactProcessorTime.TotalMicroseconds) / (2 * Transactions);
         return new Sample(cluster.Product.Label($"{cluster.Product.Name}-cold"), new Dictionary<string, double> { [Figure.NodesCpuUs] = microseconds }, others.Read());
     }
 

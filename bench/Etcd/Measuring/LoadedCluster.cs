@@ -140,7 +140,7 @@ internal sealed class LoadedCluster : IDisposable
 
     private LoadOrder OrderOf(LoadCase load, int requests) => new(load, _group.Endpoints[0], Product.Tls, requests);
 
-    private TimeSpan ClientsTime() => Clients.Aggregate(TimeSpan.Zero, (sum, client) => sum + Linux.ProcessorTime(client.Id));
+    private TimeSpan ClientsTime() => Clients.Aggregate(TimeSpan.Zero, (sum, client) => sum + client.ExactProcessorTime);
 
     private Task HoldWatchesAsync(CancellationToken cancellationToken) =>
         _watcher?.AskAsync(new Order(IdleWatches: OrderOf(_kind, 0)), cancellationToken) ?? Task.CompletedTask;

@@ -38,7 +38,7 @@ internal sealed class NodeGroup : IDisposable
     public IReadOnlyList<ServerProcess> Nodes => [.. _nodes.OfType<ServerProcess>()];
 
     /// <summary>Of the nodes that run, since their start.</summary>
-    public TimeSpan ProcessorTime => Nodes.Aggregate(TimeSpan.Zero, (sum, node) => sum + Linux.ProcessorTime(node.Id));
+    public TimeSpan ProcessorTime => Nodes.Aggregate(TimeSpan.Zero, (sum, node) => sum + node.ExactProcessorTime);
 
     /// <summary>Starts the nodes that do not run, and does not wait for them.</summary>
     public void Launch()
