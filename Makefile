@@ -146,7 +146,7 @@ bench-etcd: server ## three nodes beside three of etcd, by turns: artifacts/benc
 	@$(call beside_release,etcd,$(RELEASE)) $(ETCD_BENCH)
 
 bench-check: server ## fails if a figure is worse than that of RELEASE=0.4.0 by more than a twentieth beyond its error
-	@$(call beside_release,etcd,$(or $(RELEASE),0.4.0)) --cases check --etcd none --window 0.9 --warm-up 3 $(ETCD_BENCH)
+	@$(call beside_release,etcd,$(or $(RELEASE),0.4.0)) --cases check --etcd none --window 0.9 --warm-up 7 $(ETCD_BENCH)
 
 bench-services: ## a service's commands beside puts, 100,000 timers, and a JsonStateMachine beside RELEASE=0.4.0; four minutes
 	@releases=$$(.ci/build-released.sh $(or $(RELEASE),0.4.0)) && \
