@@ -6,7 +6,7 @@ namespace DEngine.Core.StateMachine.Json;
 
 /// <summary>
 /// JSON drops much without an error: members that are not public, derived types, comparers. So whatever is written is read back, and compared with the
-/// original (U4).
+/// original (U4), unless a <see cref="ValueCopier"/> vouches for it.
 /// </summary>
 internal static class RoundTrip
 {
