@@ -310,7 +310,7 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     public async Task At_a_terminal_the_command_reads_the_keyboard_and_gets_Ctrl_C_once()
     {
         Write("job.sh", "echo asks; read -r line </dev/tty; echo \"read $line.\"; trap 'echo >>interrupts' INT; "
-            + $"trap 'echo got USR1' USR1; {FindHolder}; echo $holder >holder; {UntilTold}; exit 0");
+            + $"trap 'echo got USR1' USR1; trap 'echo got USR2' USR2; {FindHolder}; echo $holder >holder; {UntilTold}; exit 0");
         Process terminal = await TypeAtTerminalAsync($"DENGINE_PASSWORD= {string.Join(' ', Lock())} sh job.sh");
         await UntilSaidAsync("Password of");
         await TypeAsync(terminal, "secret:app\n", until: "asks");
@@ -318,6 +318,10 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
         // The prompt has turned the echo off.
         await TypeAsync(terminal, "echoed\n", until: "began");
         Assert.Matches("echoed\r?\nread echoed.", Said);
+
+        // Until the holder has learnt that the command runs, it passes every signal on. It has learnt that when the first one arrives.
+        await SignalAsync("USR2", IdOf("holder"));
+        await UntilSaidAsync("got USR2");
         await TypeAsync(terminal, "\u0003", until: "^C");
         await SignalAsync("USR1", IdOf("holder"));
         await UntilSaidAsync("got USR1");
