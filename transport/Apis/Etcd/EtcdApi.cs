@@ -13,7 +13,11 @@ internal sealed class EtcdApi : IEtcdApi
 
     private EtcdApi(EtcdNode node)
     {
-        Lazy<EtcdServices> services = new(() => new EtcdServices(node));
+        Lazy<EtcdServices> services = new(() =>
+        {
+            ProtoFiles.Build();
+            return new EtcdServices(node);
+        });
         _gateway = new(() => new JsonGateway(node, services.Value));
         _grpc = new(() => Task.Run(() => GrpcServer.StartAsync(node, services.Value)));
     }

@@ -1,5 +1,3 @@
-using DEngine.Etcd.Rpc;
-using Google.Protobuf.Reflection;
 using Grpc.Core;
 using Grpc.Reflection;
 using V1 = Grpc.Reflection.V1;
@@ -7,15 +5,9 @@ using V1Alpha = Grpc.Reflection.V1Alpha;
 
 namespace DEngine.Etcd.Services;
 
-/// <summary>gRPC's reflection, in both of its versions. Descriptors are slow to build and nothing else needs them, so they wait for the first question.</summary>
+/// <summary>gRPC's reflection, in both of its versions.</summary>
 internal static class ReflectionService
 {
-    private static ServiceDescriptor[] Services =>
-    [
-        KV.Descriptor, Watch.Descriptor, Lease.Descriptor, Cluster.Descriptor, Maintenance.Descriptor, Auth.Descriptor, Rpc.Locks.Lock.Descriptor,
-        Rpc.Elections.Election.Descriptor, Grpc.Health.V1.Health.Descriptor, Rpc.Rust.RaftClientService.Descriptor, Rpc.Rust.ClusterManagementService.Descriptor,
-    ];
-
     public static void Bind(ServiceBinderBase binder)
     {
         V1.ServerReflection.BindService(binder, new Current());
@@ -26,7 +18,7 @@ internal static class ReflectionService
     {
         public override Task ServerReflectionInfo(
             IAsyncStreamReader<V1.ServerReflectionRequest> requestStream, IServerStreamWriter<V1.ServerReflectionResponse> responseStream, ServerCallContext context) =>
-            new ReflectionV1ServiceImpl(Services).ServerReflectionInfo(requestStream, responseStream, context);
+            new ReflectionV1ServiceImpl(ProtoFiles.Services).ServerReflectionInfo(requestStream, responseStream, context);
     }
 
     private sealed class Alpha : V1Alpha.ServerReflection.ServerReflectionBase
@@ -34,6 +26,6 @@ internal static class ReflectionService
         public override Task ServerReflectionInfo(
             IAsyncStreamReader<V1Alpha.ServerReflectionRequest> requestStream,
             IServerStreamWriter<V1Alpha.ServerReflectionResponse> responseStream,
-            ServerCallContext context) => new ReflectionServiceImpl(Services).ServerReflectionInfo(requestStream, responseStream, context);
+            ServerCallContext context) => new ReflectionServiceImpl(ProtoFiles.Services).ServerReflectionInfo(requestStream, responseStream, context);
     }
 }
