@@ -5,6 +5,7 @@ using DEngine.Network.Requests;
 using DEngine.Protocol.KeyValue;
 using DEngine.Server.Http;
 using Grpc.Core;
+using Microsoft.Net.Http.Headers;
 
 namespace DEngine.Etcd;
 
@@ -78,6 +79,8 @@ internal static partial class EtcdErrors
                 return Of(StatusCode.Cancelled, "request canceled");
             case ObjectDisposedException:
                 return Stopped();
+            case InvalidDataException when context.Request.Headers.ContainsKey(HeaderNames.GrpcEncoding):
+                return Own(StatusCode.InvalidArgument, "the request is not compressed as its header grpc-encoding says");
             default:
                 LogUnexpected(node.Log, error);
                 return Own(StatusCode.Internal, "this node made a mistake; its log says more");

@@ -52,6 +52,22 @@ public sealed class RefusalOrderTests(SecuredNode node) : IClassFixture<SecuredN
         Assert.Equal(StatusCode.ResourceExhausted, refusal.StatusCode);
     }
 
+    [Theory]
+    [InlineData("/etcdserverpb.Auth/Authenticate")]
+    [InlineData("/etcdserverpb.Watch/Watch")]
+    public async Task A_request_that_cannot_be_unpacked_is_refused_as_the_mistake_of_its_caller(string path)
+    {
+        using HttpClient http = new() { DefaultRequestVersion = HttpVersion.Version20, DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact };
+        http.DefaultRequestHeaders.Add("grpc-encoding", "gzip");
+        using ByteArrayContent compressed = new([1, 0, 0, 0, 7, .. "no gzip"u8]) { Headers = { ContentType = new("application/grpc") } };
+
+        using HttpResponseMessage answer = await http.PostAsync(new Uri($"http://{node.Address}{path}"), compressed);
+
+        Dictionary<string, string> fields = answer.Headers.Concat(answer.TrailingHeaders).ToDictionary(field => field.Key, field => field.Value.Single());
+        Assert.Equal(StatusCode.InvalidArgument, Enum.Parse<StatusCode>(fields["grpc-status"]));
+        Assert.Contains("grpc-encoding", fields["grpc-message"], StringComparison.Ordinal);
+    }
+
     /// <summary>On the wire every call is a stream in both directions.</summary>
     private async Task<Status> RefusalAsync(string path, byte[] request, string? token, string? encoding = null)
     {

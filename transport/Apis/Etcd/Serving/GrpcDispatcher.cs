@@ -131,7 +131,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         return _owners.TryMakeRoom(call.Holder!, call.Weight, beforeOwnStreams: call.IsFirstKeepAlive) || call.IsFirstKeepAlive || access.IsAdministrator(caller);
     }
 
-    private static async Task ServeTracedAsync(RequestDelegate method, HttpContext context)
+    private async Task ServeTracedAsync(RequestDelegate method, HttpContext context)
     {
         using Activity? span = HttpSpans.Start(context, context.Request.Path.Value![1..])?.SetTag("rpc.system", "grpc");
         await ServeAsync(method, context).ConfigureAwait(false);
@@ -142,9 +142,11 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         EngineActivities.End(span?.SetTag("rpc.grpc.status_code", (int)status), status, hasFailed ? StatusCode.OK : status);
     }
 
-    private static async Task ServeAsync(RequestDelegate method, HttpContext context)
+    private async Task ServeAsync(RequestDelegate method, HttpContext context)
     {
         await method(context).ConfigureAwait(false);
+        if (context.Features.Get<IServerCallContextFeature>()?.ServerCallContext is { Status: { StatusCode: StatusCode.Unknown, DebugException: { } fault } } call)
+            Explain(fault, call, context);
 
         // The library leaves a unary answer unflushed, and its room is given back when the request ends. An error has only headers, which must end the stream.
         if (!context.Response.HasStarted || (context.Features.Get<AnswerMemory>() is null && context.Features.Get<AnswerScope>() is not { IsFree: false })) return;
@@ -157,6 +159,18 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
             // The library has ended the response at the call's deadline.
         }
     }
+
+    /// <summary>The library answers what fails outside a handler, as in the reading of a request, with no more than "Exception was thrown by handler".</summary>
+    private void Explain(Exception fault, ServerCallContext call, HttpContext context)
+    {
+        if (context.RequestAborted.IsCancellationRequested) return;
+        call.Status = EtcdErrors.From(fault, node, context).Status;
+        IHeaderDictionary end = context.Response.HasStarted ? context.Features.GetRequiredFeature<IHttpResponseTrailersFeature>().Trailers : context.Response.Headers;
+        if (!end.IsReadOnly) Write(call.Status, end);
+    }
+
+    private static void Write(Status status, IHeaderDictionary end) =>
+        (end.GrpcStatus, end.GrpcMessage) = (((int)status.StatusCode).ToString(CultureInfo.InvariantCulture), status.Detail);
 
     private static bool IsGrpc(HttpContext context) => context.Request.ContentType?.StartsWith(ContentType, StringComparison.OrdinalIgnoreCase) == true;
 
@@ -172,8 +186,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         HttpContext context = call.Http;
         call.Refusal = status;
         context.Response.ContentType = ContentType;
-        context.Response.Headers.GrpcStatus = ((int)status.StatusCode).ToString(CultureInfo.InvariantCulture);
-        context.Response.Headers.GrpcMessage = status.Detail;
+        Write(status, context.Response.Headers);
         return Task.CompletedTask;
     }
 

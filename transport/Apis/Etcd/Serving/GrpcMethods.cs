@@ -10,6 +10,7 @@ using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace DEngine.Etcd.Serving;
 
@@ -27,7 +28,7 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder, IServiceMethodProvide
         ServiceCollection parts = [];
 
         // The library would log every refusal. EtcdErrors logs what is unexpected.
-        parts.AddSingleton<ILoggerFactory>(new GrpcLibraryLog(node.Log)).AddLogging();
+        parts.AddSingleton<ILoggerFactory>(NullLoggerFactory.Instance).AddLogging();
         parts.AddSingleton<IServiceMethodProvider<EtcdServices>>(this).AddSingleton<IGrpcServiceActivator<EtcdServices>>(this);
         parts.AddGrpc(options =>
         {
