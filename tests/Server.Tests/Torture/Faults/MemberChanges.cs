@@ -10,9 +10,8 @@ internal sealed class MemberChanges(TortureCluster cluster, CancellationToken ab
     {
         await StartEmptyAsync(node);
 
-        // The order is refused once it is done, so after a lost answer the node itself has to tell.
-        await OrderAsync(["replace", $"{node.Id}"], async () =>
-            await node.IsReadyAsync() && (string?)(await node.AskAsync("/cluster?view=own"))?["role"] is "follower" or "leader");
+        // The order is refused once it is done, as after a lost answer. The node itself cannot tell: as a learner it is a ready follower too.
+        await OrderAsync(["replace", $"{node.Id}"], refusalIfDone: "nothing to replace");
     }
 
     /// <summary>The spare machine joins, and votes in place of another one, which is then the spare.</summary>
@@ -58,12 +57,12 @@ internal sealed class MemberChanges(TortureCluster cluster, CancellationToken ab
         node.DiskTurn.Release();
     }
 
-    private async Task OrderAsync(string[] order, Func<Task<bool>>? isDone = null)
+    private async Task OrderAsync(string[] order, string? refusalIfDone = null)
     {
         Session? last = null;
         await Patiently.UntilAsync(
             $"dengine {string.Join(' ', order)} is done",
-            async () => (last = await cluster.OrderAsync(order)).ExitCode == 0 || (isDone is not null && await isDone()),
+            async () => (last = await cluster.OrderAsync(order)).ExitCode == 0 || (refusalIfDone is not null && last.Error.Contains(refusalIfDone, StringComparison.Ordinal)),
             abort,
             () => last?.Error);
     }
