@@ -5,7 +5,6 @@ using DEngine.Network.Requests;
 using DEngine.Protocol.KeyValue;
 using DEngine.Server.Http;
 using Grpc.Core;
-using Microsoft.Net.Http.Headers;
 
 namespace DEngine.Etcd;
 
@@ -79,7 +78,7 @@ internal static partial class EtcdErrors
                 return Of(StatusCode.Cancelled, "request canceled");
             case ObjectDisposedException:
                 return Stopped();
-            case InvalidDataException when context.Request.Headers.ContainsKey(HeaderNames.GrpcEncoding):
+            case InvalidDataException when context.Request.Headers.GrpcEncoding.Count > 0:
                 return Own(StatusCode.InvalidArgument, "the request is not compressed as its header grpc-encoding says");
             default:
                 LogUnexpected(node.Log, error);
