@@ -319,7 +319,7 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
         await TypeAsync(terminal, "echoed\n", until: "began");
         Assert.Matches("echoed\r?\nread echoed.", Said);
 
-        // Until the holder has learnt that the command runs, it passes every signal on. It has learnt that when the first one arrives.
+        // A Ctrl+C in the moment of the command's start may come twice. That moment is over once the holder has passed a signal on.
         await SignalAsync("USR2", IdOf("holder"));
         await UntilSaidAsync("got USR2");
         await TypeAsync(terminal, "\u0003", until: "^C");

@@ -10,7 +10,7 @@ internal sealed class MemberChanges(TortureCluster cluster, CancellationToken ab
     {
         await StartEmptyAsync(node);
 
-        // The order is refused once it is done, as after a lost answer. The node itself cannot tell: as a learner it is a ready follower too.
+        // If the answer is lost, the leader's refusal of the repeat shows that it is done. The node's own role does not: a learner is a ready follower too.
         await OrderAsync(["replace", $"{node.Id}"], refusalIfDone: "nothing to replace");
     }
 

@@ -160,7 +160,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         }
     }
 
-    /// <summary>The library answers what fails outside a handler, as in the reading of a request, with no more than "Exception was thrown by handler".</summary>
+    /// <summary>Gives a fault outside a handler the status that it would get inside one. The library would only say "Exception was thrown by handler".</summary>
     private void Explain(Exception fault, ServerCallContext call, HttpContext context)
     {
         if (context.RequestAborted.IsCancellationRequested) return;
