@@ -62,7 +62,12 @@ public sealed class BrowserTests(SecuredNode node) : IClassFixture<SecuredNode>
         await tab.Page.ClickAsync("#logout");
         await tab.LogInAsync("root", SecuredNode.PasswordOf("root"));
         await tab.FollowAsync("Top");
-        await tab.ShowsAsync("#load", "user root at 127.0.0.1");
+
+        // The Top view's own requests are not counted, so root sends others.
+        string token = await node.TokenOfAsync("root");
+        await Waiting.UntilAsync(async () =>
+            (await node.SendAsync("/get?key=k", null, token)).Status != 401
+            && (await tab.Page.InnerTextAsync("#load")).Contains("user root at 127.0.0.1", StringComparison.Ordinal));
         await tab.ShowsAsync("#load", "large/<img src=x>/*");
         await tab.ShowsAsync("#load", "Busiest callers");
         await Store.GrantLeaseAsync(TimeSpan.FromHours(1));
