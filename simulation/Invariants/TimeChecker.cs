@@ -12,7 +12,7 @@ namespace DEngine.Simulation.Invariants;
 
 /// <summary>
 /// Holds the times of new entries against the simulator's true time. Between any two entries of a log no more time elapses than truly has, and a new leader has
-/// lost none up to the last heartbeat that it or its voters have heard (L4). Every entry of level 0.4 has a date, and one wrong clock among three or more voters
+/// lost none up to the last heartbeat that it or its voters have heard (L4). Every entry of level 0.4 has a date, and one wrong clock among two or more voters
 /// never moves that away from the true date (L5). Both times rest on the monotonic clocks, so they are judged only until one of those jumps or races.
 /// </summary>
 internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
@@ -97,11 +97,16 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
     private void JudgeDate(SimulatedNode leader, in Entry entry, RecordedDate date, RecordedDate? before, TimeSpan at)
     {
         long dateMs = date.DateMsAt(entry.Stamp.Time), trueMs = WallClocks.TrueDateMsAt(at);
-        if (leader.Node!.Raft.MembershipAt(entry.Index - 1).Voters.Length < 3)
+        ReadOnlySpan<NodeId> voters = leader.Node!.Raft.MembershipAt(entry.Index - 1).Voters;
+
+        // Between two clocks only an earlier date can decide.
+        if (voters.Length < (before is null ? 3 : 2))
         {
+            // A leader that is leaving takes the date of the voters that stay.
+            if (!voters.Contains(leader.Id)) return;
             long offMs = Math.Abs(dateMs - world.WallClocks.DateMsAt(leader.Position, at));
             if (offMs > RaftNode.DateToleranceMs + RoundingMs && !world.HasClockFault)
-                throw new ViolationException($"TIME {leader.Id} has fewer than three voters, and records a date in {entry.Position} that is {offMs} ms off its own clock");
+                throw new ViolationException($"TIME {leader.Id} has no clock that could outvote its own, and records a date in {entry.Position} that is {offMs} ms off its own clock");
             return;
         }
 

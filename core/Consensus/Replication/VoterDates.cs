@@ -5,7 +5,7 @@ namespace DEngine.Core.Replication;
 /// <summary>The wall clocks of the other members, as a candidate or a leader has heard them, and the date on which the voters agree (L5).</summary>
 internal sealed class VoterDates
 {
-    /// <summary>With fewer voters no clock can be outvoted.</summary>
+    /// <summary>With fewer voters only a recorded date can outvote a clock.</summary>
     private const int OutvotingVotersMin = 3;
 
     private readonly List<Reading> _readings = [];
@@ -38,7 +38,7 @@ internal sealed class VoterDates
     /// <summary>
     /// The median of the voters' clocks. Wherever the readings leave a choice, the date nearest to the recorded one is taken: within the round trip of a
     /// reading, for a voter that has not been heard, and between the two middle clocks of an even number. So a slow answer does not move the date. Nor does one
-    /// wrong clock while another voter is away: of a wrong clock, a right one and the recorded date, the wrong clock is not in the middle.
+    /// wrong clock while another voter is away or is being replaced: of a wrong clock, a right one and the recorded date, the wrong clock is not in the middle.
     /// </summary>
     /// <param name="voters">Those whose clocks count.</param>
     /// <param name="self">This node.</param>
@@ -48,7 +48,6 @@ internal sealed class VoterDates
     /// <returns>Null: there is neither a clock nor a recorded date.</returns>
     public long? Agree(ReadOnlySpan<NodeId> voters, NodeId self, long? ownMs, long? recordedMs, TimeSpan now)
     {
-        if (voters.Length < OutvotingVotersMin && ownMs is not null) return ownMs;
         long? preferredMs = recordedMs ?? ownMs;
         _dates.Clear();
         foreach (NodeId voter in voters)

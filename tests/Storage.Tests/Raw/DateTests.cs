@@ -35,9 +35,9 @@ public sealed class DateTests
 
     [Theory]
     [InlineData(1, 1)]
-    [InlineData(2, 1)]
+    [InlineData(2, 2)]
     [InlineData(3, 2)]
-    public void The_date_follows_when_most_clocks_or_the_leader_of_fewer_than_three_are_set_and_elapsed_time_does_not(int nodes, int set)
+    public void The_date_follows_when_most_clocks_are_set_and_elapsed_time_does_not(int nodes, int set)
     {
         using var cluster = new ClockedCluster(nodes);
         cluster.Start([.. Enumerable.Range(1, nodes).Select(id => (uint)id)]);
@@ -47,6 +47,21 @@ public sealed class DateTests
         cluster.Run(ClockedCluster.Heartbeat * 3);
         AssertDate(cluster, error: -Year);
         Assert.InRange(cluster.Ask().Elapsed - before, ClockedCluster.Heartbeat * 3, cluster.Now - asked);
+    }
+
+    /// <summary>A cluster of three has two voters while one is being replaced.</summary>
+    [Theory]
+    [InlineData(1u, 1)]
+    [InlineData(1u, -1)]
+    [InlineData(2u, 1)]
+    public void One_clock_of_two_that_goes_wrong_changes_nothing(uint wrong, int years)
+    {
+        using var cluster = new ClockedCluster(2);
+        cluster.Start(1, 2);
+        cluster.Elect(1);
+        cluster.ClockErrors[wrong] = Year * years;
+        cluster.Run(TimeSpan.FromSeconds(10));
+        AssertDate(cluster);
     }
 
     [Fact]
