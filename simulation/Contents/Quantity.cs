@@ -205,6 +205,12 @@ internal enum Quantity : byte
     /// <summary>Outcomes of calls that a node has proposed.</summary>
     ProposedResults,
 
+    /// <summary>Outcomes that a leader has proposed again, because the log had not taken them.</summary>
+    OfferedOutcomes,
+
+    /// <summary>Passes in which a leader with the hold has had a timer that was due.</summary>
+    HeldTimers,
+
     /// <summary>Orders to retry or drop a timer or a result that has thrown.</summary>
     ResolvedFailures,
 

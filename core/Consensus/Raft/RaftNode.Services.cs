@@ -6,6 +6,9 @@ public sealed partial class RaftNode
     private readonly List<object> _services = [];
     private (long Term, TimeSpan Until) _servicesBarred;
 
+    /// <inheritdoc cref="Replication.Commitment.TermStartIndex"/>
+    internal long TermStartIndex => _commitment.TermStartIndex;
+
     /// <summary>Until when a service may run: within the tenure (E5), unless leadership is being handed over. Null: not now.</summary>
     /// <param name="service">If it may run, it holds up orders from now on, until <see cref="OnServiceEnded"/>.</param>
     /// <param name="now">The instant of the question.</param>

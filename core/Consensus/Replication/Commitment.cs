@@ -10,7 +10,6 @@ namespace DEngine.Core.Replication;
 /// <param name="isKnown">See <see cref="IsKnown"/>.</param>
 internal sealed class Commitment(long index, bool isKnown = true)
 {
-    private long _termStartIndex;
     private (long Term, long Index) _told;
     private long _shownFrom;
 
@@ -23,14 +22,17 @@ internal sealed class Commitment(long index, bool isKnown = true)
     /// </summary>
     public bool IsKnown { get; private set; } = isKnown;
 
+    /// <summary>Of the first entry of the newest term in which this node leads, or has led; 0: it has not since its start.</summary>
+    public long TermStartIndex { get; private set; }
+
     /// <summary>Whether the leader has committed an entry of its own term: only then does it know what is committed.</summary>
-    public bool HasCommittedInTerm => Index >= _termStartIndex;
+    public bool HasCommittedInTerm => Index >= TermStartIndex;
 
     /// <summary>Leadership is won: the leader's first entry comes next.</summary>
     public void BeginTerm(long firstIndex)
     {
         Invariant.Holds(firstIndex > Index, "a new leader has everything that is committed (LC)", firstIndex, Index);
-        _termStartIndex = firstIndex;
+        TermStartIndex = firstIndex;
     }
 
     /// <summary>

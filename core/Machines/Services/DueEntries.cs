@@ -15,22 +15,24 @@ internal readonly record struct DueEntries(ServiceCore Service, ServiceTime Now,
         {
             TimeSpan? left = WithTimers ? Service.Applied.Timers.NextAt(Now)?.LeftAt(Now) : null;
             if (Service.Applied.PendingCalls.Count == 0) return left;
-            foreach (PendingCall oldest in Service.Applied.PendingCalls.OldestOfEach())
+            foreach (CallType type in CallTypes)
             {
-                if (LeftOf(oldest) is { } ofCall && !(left < ofCall)) left = ofCall;
+                if (type.ExpiringIn(Service).FirstOrDefault() is { } oldest && type.LeftAt(oldest, Now) is { } ofCall && !(left < ofCall)) left = ofCall;
             }
 
             return left;
         }
     }
 
+    private IEnumerable<CallType> CallTypes => Service.Messages.All.OfType<CallType>();
+
     /// <summary>Those that are due, the most overdue first.</summary>
     public IEnumerable<ServiceCommand> Take(int countMax)
     {
         (DueEntries all, ServiceData data) = (this, Service.Applied);
         IEnumerable<(TimeSpan? Left, ServiceCommand Entry)> due = WithTimers ? Due(data.Timers.InOrderAt(Now).Select(timer => Of(timer.LeftAt(all.Now), new ServiceCommand.Fire()))) : [];
-        foreach (PendingCall oldest in data.PendingCalls.OldestOfEach())
-            due = due.Concat(Due(data.PendingCalls.Of(oldest.Message).Select(call => Of(all.LeftOf(call), call.EndAs(CallOutcome.Unknown)))));
+        foreach (CallType type in CallTypes.OrderBy(static type => type.Name, StringComparer.Ordinal))
+            due = due.Concat(Due(type.ExpiringIn(Service).Select(call => Of(type.LeftAt(call, all.Now), call.EndAs(CallOutcome.Unknown)))));
         return due.OrderBy(static next => next.Left).Take(countMax).Select(static next => next.Entry);
 
         static (TimeSpan? Left, ServiceCommand Entry) Of(TimeSpan? left, ServiceCommand entry) => (left, entry);
@@ -38,6 +40,4 @@ internal readonly record struct DueEntries(ServiceCore Service, ServiceTime Now,
         IEnumerable<(TimeSpan? Left, ServiceCommand Entry)> Due(IEnumerable<(TimeSpan? Left, ServiceCommand Entry)> inOrder) =>
             inOrder.Take(countMax).TakeWhile(static next => next.Left <= TimeSpan.Zero);
     }
-
-    private TimeSpan? LeftOf(PendingCall call) => Service.AreCallsHeld ? null : (Service.Messages.Find(call.Message) as CallType)?.LeftAt(call, Now);
 }

@@ -63,8 +63,11 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
     /// <summary>The same on every node. The simulator makes them small.</summary>
     public IdempotencyBounds KeyBounds { get; set; } = IdempotencyBounds.Usual;
 
-    /// <summary>This node makes no calls, so it gives none up either. The host sets it before the node starts.</summary>
-    public bool AreCallsHeld { get; set; }
+    /// <summary>While this node leads, it fires no timer and gives no call up. The host sets it before the node starts.</summary>
+    public bool IsHeld { get; set; }
+
+    /// <summary>The first index of the newest term in which this node leads, or has led. Earlier calls are inherited. Any thread reads it.</summary>
+    public long TermStartIndex { get; set; }
 
     /// <summary>As of the last entry applied.</summary>
     public abstract ServiceData Applied { get; protected set; }

@@ -35,7 +35,9 @@ internal sealed class ServiceKeeper(MachineKeeper machines, RaftNode raft, Machi
         NextDeadline = null;
         foreach (Replica replica in machines.Set.Replicas)
         {
-            if (replica.Code?.Service is { Applied.PendingCalls.Count: > 0 } calling) calling.IsCongested = !mayPropose || machines.GateOf(replica).Room.HasLongQueue;
+            if (replica.Code?.Service is not { } service) continue;
+            service.TermStartIndex = raft.TermStartIndex;
+            if (service.Applied.PendingCalls.Count > 0) service.IsCongested = !mayPropose || machines.GateOf(replica).Room.HasLongQueue;
         }
 
         if (!mayPropose || !raft.TakesProposals || raft.Membership.Level < FeatureLevel.Fourth) return;
@@ -44,7 +46,7 @@ internal sealed class ServiceKeeper(MachineKeeper machines, RaftNode raft, Machi
         {
             if (replica.Code?.Service is not { } service || !replica.IsRunning) continue;
             bool isSetUp = service.Applied.Events.Has(service.Setup);
-            if (isSetUp && service.Applied is { Timers.Count: 0, PendingCalls.Count: 0 }) continue;
+            if (isSetUp && (service.IsHeld || service.Applied is { Timers.Count: 0, PendingCalls.Count: 0 })) continue;
             MachineGate gate = machines.GateOf(replica);
             if (!gate.IsOpen(now)) continue;
 

@@ -8,7 +8,8 @@ namespace DEngine.Simulation.Machines.Services;
 
 /// <summary>
 /// The swarm's service: callers set and cancel alarms, leave notes and have the outside world called, and the state counts what has happened. Version 2 has a new
-/// command, a new handler, and a hook for the raise. Its bound holds only a few events, so a handler that lags holds callers up, and a reader that lags loses events.
+/// command, a new handler, a new member of its answers, and a hook for the raise. Its bound holds only a few events, so a handler that lags holds callers up, and a
+/// reader that lags loses events.
 /// </summary>
 internal sealed class AlarmService : ReplicatedService<long>
 {
@@ -33,8 +34,9 @@ internal sealed class AlarmService : ReplicatedService<long>
         AddCommand<Note, long>(Leave).Expose();
         AddCommand<Ask, long>((count, ask, context) => (Call(count, ask, ask.Trouble, context), count)).Expose();
         AddTimer<Alarm>(Ring);
-        AddCall<Question, int>(TakeResult).GiveUpAfter(Patience);
-        AddCall<Errand, int>(TakeResult);
+        CallRegistration question = version >= 2 ? AddSecondRelease<Question>() : AddFirstRelease<Question>();
+        question.GiveUpAfter(Patience);
+        _ = version >= 2 ? AddSecondRelease<Errand>() : AddFirstRelease<Errand>();
         ((IServiceHolder)this).Service.FailedTimerBytesMax = FailedTimerBytesMax;
         if (version >= 2) AddCommand<Snooze, long>((count, snooze, context) => Set(count, snooze.Alarm, Trouble.None, context)).Expose();
         HandlerId[] handlers = [new("Bell", nameof(Rang)), new("Clerk", nameof(Noted)), new("Auditor", nameof(Rang))];
@@ -54,7 +56,7 @@ internal sealed class AlarmService : ReplicatedService<long>
         ThrowsAtTimes,
     }
 
-    internal interface IRequest : ICall<int>
+    internal interface IRequest : ICall<Receipt>, ICall<FirstRelease.Receipt>
     {
         Matter Matter { get; }
     }
@@ -118,7 +120,8 @@ internal sealed class AlarmService : ReplicatedService<long>
     }
 
     /// <summary>Each attempt gets another answer, so one that reaches the wrong call is noticed.</summary>
-    private static int Answer(Dice dice) => dice.Next(6) == 0 ? throw new CallFailedException($"refusal {dice.Next(1_000_000)}") : dice.Next(1_000_000);
+    private static Receipt Answer(Dice dice) =>
+        dice.Next(6) == 0 ? throw new CallFailedException($"refusal {dice.Next(1_000_000)}") : new(dice.Next(1_000_000), Fee: dice.Pick(0, 0, 30));
 
     private static void Schedule(Alarm alarm, ApplyContext context)
     {
@@ -128,16 +131,24 @@ internal sealed class AlarmService : ReplicatedService<long>
         else context.Schedule(alarm.Key, TimeSpan.FromMilliseconds(alarm.DelayMs), alarm);
     }
 
+    private CallRegistration AddFirstRelease<TRequest>()
+        where TRequest : IRequest => AddCall<TRequest, FirstRelease.Receipt>((count, request, result, context) =>
+        TakeResult(count, request, result.Outcome == CallOutcome.Answered ? new Receipt(result.Answer.Number) : null, context));
+
+    private CallRegistration AddSecondRelease<TRequest>()
+        where TRequest : IRequest => AddCall<TRequest, Receipt>((count, request, result, context) =>
+        TakeResult(count, request, result.Outcome == CallOutcome.Answered ? result.Answer : null, context));
+
     private long Call(long count, object command, Trouble trouble, ApplyContext context)
     {
-        if (RequestOf(command) is { } request) context.Call(request.Matter.Key, request);
+        if (RequestOf(command) is { } request) context.Call<Receipt>(request.Matter.Key, request);
         Suffer(trouble, count);
         return count + 1;
     }
 
-    private long TakeResult(long count, IRequest request, CallResult<int> result, ApplyContext context)
+    private long TakeResult(long count, IRequest request, Receipt? receipt, ApplyContext context)
     {
-        context.Emit(new Rang(result.Outcome == CallOutcome.Answered ? result.Answer : -1, context.Time));
+        context.Emit(new Rang(receipt is null ? -1 : receipt.Number + receipt.Fee, context.Time));
         return Call(count, request, request.Matter.Trouble, context);
     }
 
@@ -181,6 +192,14 @@ internal sealed class AlarmService : ReplicatedService<long>
 
     /// <summary>A call that is tried for ever.</summary>
     internal sealed record Errand(Matter Matter) : IRequest;
+
+    /// <summary>The log refuses a receipt with a fee until the version is raised.</summary>
+    internal sealed record Receipt(int Number, int Fee = 0);
+
+    internal static class FirstRelease
+    {
+        internal sealed record Receipt(int Number);
+    }
 
     internal sealed record SetAlarm(Alarm Alarm, Trouble Trouble = Trouble.None) : ICommand<long>;
 

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
+using System.Text.Json;
+using DEngine.Core.StateMachine.Json;
 using DEngine.Core.StateMachine.Services;
 using DEngine.Protocol.Services;
 using DEngine.Simulation.Invariants;
@@ -15,17 +17,31 @@ internal sealed class OutsideWorld(OwnMachine own)
     /// <summary>The oldest first.</summary>
     public ImmutableList<CallEffect> Effects { get; private set; } = [];
 
+    private MessageTable NewestMessages => field ??= ((IServiceHolder)own.Create()).Service.Messages;
+
     /// <summary>Each restored cluster is a future of its own, in which the other restored clusters have called nothing.</summary>
     public OutsideWorld Copy() => new(own) { _first = _first, _given = _given, Effects = Effects };
 
     /// <summary>A request arrives.</summary>
-    public ServiceCommand.EndCall Ask(CallType type, PendingCall call, Dice dice)
+    /// <param name="service">Of the node that asks. It may be of the release before, whose types are other classes.</param>
+    /// <param name="type">Of the call in that service.</param>
+    /// <param name="call">With the request.</param>
+    /// <param name="dice">For the answer.</param>
+    public ServiceCommand.EndCall Ask(ServiceCore service, CallType type, PendingCall call, Dice dice)
     {
         Answerer answerer = own.Answerers[type.Name];
+        CallType newest = own.CreateOld is null ? type : (CallType)NewestMessages.Find(type.Name)!;
         if (!_first.TryGetValue((type.Name, call.Id.Key), out ServiceCommand.EndCall? end))
         {
-            end = CarryOut(answerer, type, call, dice);
+            end = CarryOut(answerer, newest, call, dice);
             if (answerer.KnowsKeys) _first = _first.Add((type.Name, call.Id.Key), end);
+        }
+
+        if (end.Outcome == CallOutcome.Answered && type.Answer!.Type != newest.Answer!.Type)
+        {
+            // An older handler reads the same answer, and passes over the members that it does not know.
+            byte[] sent = newest.Answer.WritePlain(newest.Answer.Read(end.Body.Span));
+            end = type.Answered(call, JsonSerializer.Deserialize(sent, JsonOptions.Plain(service.Json).GetTypeInfo(type.Answer.Type)));
         }
 
         _given = _given.Add((call.Id, end.Outcome, Encoding.UTF8.GetString(end.Body.Span)));

@@ -62,11 +62,21 @@ internal static class ServiceJudge
         List<PendingCall> calls = [.. books.Data.PendingCalls.All];
         while (calls.Count > 0)
         {
-            if (!world.RunUntil(world.Queue.Now + patience + HandlerPause, () => calls.RemoveAll(call => books.Data.PendingCalls.Find(call.Id) is null) > 0))
+            bool HasEnded(PendingCall call) => books.Data.PendingCalls.Find(call.Id) is null || AwaitsUpdate(world, call);
+            if (!world.RunUntil(world.Queue.Now + patience + HandlerPause, () => calls.RemoveAll(HasEnded) > 0))
                 return $"LIVE a call does not end (U12): {calls[0].Message} {calls[0].Id.Key} of entry {calls[0].Id.Index}: {Phases.Describe(world)}";
         }
 
         return "";
+    }
+
+    /// <summary>An answer with a new member rightly waits for as long as a member that is out of reach has the release before.</summary>
+    private static bool AwaitsUpdate(SimulatedWorld world, PendingCall call)
+    {
+        if (world.LeaderOr(-1) is not (>= 0 and var position) || world.Nodes[position] is not { Node: { } leader, OwnReplica.Code: { } code }) return false;
+        if ((code.Service?.Messages.Find(call.Message) as CallType)?.Queue?.Find(call.Id) is not { IsRefused: true }) return false;
+        return world.Nodes.ToArray().Any(node => !node.IsWitness && leader.Raft.Membership.IsMember(node.Id)
+            && (leader.Machines!.Set.Registry.CodeOf(node.Id, OwnMachine.Name)?.Version ?? 0) < code.Version);
     }
 
     /// <summary>Timers wait for handlers that are far behind (U14), so a handled event counts as progress. A date that steps back makes a timer wait again.</summary>

@@ -21,12 +21,13 @@ internal sealed class SimulatedCaller
 
     private readonly SimulatedWorld _world;
     private readonly SimulatedNode _node;
+    private readonly ServiceCore _service;
     private readonly OutsideOutage _outage;
     private readonly TimeSpan _timeout;
-    private readonly Func<(CallType Type, CallQueue Queue)[]> _makeQueues;
+    private readonly int _concurrency;
+    private readonly RetryPauses _pauses;
     private readonly List<Attempt> _attempts = [];
-    private (CallType Type, CallQueue Queue)[] _queues = [];
-    private long _term;
+    private AttemptChecker _checker = new(term: 0);
     private DeterministicRandom _random;
 
     /// <summary>An outcome that is in the log, and will be proposed once more.</summary>
@@ -34,14 +35,17 @@ internal sealed class SimulatedCaller
 
     public SimulatedCaller(SimulatedWorld world, RunPlan plan, SimulatedNode node, ServiceCore service, DeterministicRandom random)
     {
-        (_world, _node, _outage, _timeout) = (world, node, OutsideOutage.Draw(plan, OutageChance), plan.Node.Raft.ElectionTimeoutMax);
-        int concurrency = 1 << (int)random.Next(4);
-        var pauses = new RetryPauses(_timeout / 8, _timeout * 2);
-        _makeQueues = () => [.. service.Messages.All.OfType<CallType>().Select(type => (type, new CallQueue(service, type.Name, concurrency, pauses)))];
+        (_world, _node, _service, _outage, _timeout) = (world, node, service, OutsideOutage.Draw(plan, OutageChance), plan.Node.Raft.ElectionTimeoutMax);
+        (_concurrency, _pauses) = (1 << (int)random.Next(4), new RetryPauses(_timeout / 8, _timeout * 2));
         _random = random;
     }
 
     private TimeSpan Now => _world.Queue.Now;
+
+    private IEnumerable<CallType> Types => _service.Messages.All.OfType<CallType>();
+
+    /// <summary>Of the attempts in a term. It is an empty one if this process has made none in that term.</summary>
+    public AttemptChecker CheckerOf(long term) => _checker.Term == term ? _checker : new(term);
 
     /// <summary>Before each pass of the node.</summary>
     public void Run()
@@ -53,74 +57,124 @@ internal sealed class SimulatedCaller
             _node.Submit(_node.OwnReplica!, copy);
         }
 
-        if (!_node.IsLeader || !_world.Machine!.MayWorkUnasked) return;
-        if (_term != _node.Node!.Raft.Term) (_term, _queues) = (_node.Node.Raft.Term, _makeQueues());
-        foreach ((CallType type, CallQueue queue) in _queues)
+        if (!_node.Node!.Raft.HasCommittedInTerm) return;
+        if (_checker.Term != _node.Node.Raft.Term) BeginTenure();
+        foreach (CallType type in Types)
         {
-            while (queue.Next(Now) is { } tried) Begin(type, queue, tried);
+            while (type.Queue!.NextOffer(Now) is { } refused) Offer(type, refused);
+            while (_world.Machine!.MayWorkUnasked && type.Queue.Next(Now) is { } tried) Begin(type, tried);
         }
     }
 
     private bool Befalls(double chance) => !_world.IsSettled && _random.Chance(chance);
 
-    private void Begin(CallType type, CallQueue queue, TriedCall tried)
+    private void BeginTenure()
     {
+        _checker = new AttemptChecker(_node.Node!.Raft.Term);
+        foreach (CallType type in Types) type.Queue = new CallQueue(_service, type, _concurrency, _pauses);
+        foreach (PendingCall call in _service.Published.PendingCalls.All)
+        {
+            if ((_service.Messages.Find(call.Message) as CallType)?.Queue!.Find(call.Id)?.Outcome is null) _checker.OnDue(call, TimeSpan.Zero);
+            else _checker.OnOutcome(call);
+        }
+    }
+
+    private void Begin(CallType type, TriedCall tried)
+    {
+        _checker.OnAttempt(tried.Call, _service.Published.PendingCalls);
         TimeSpan endsAt = Now + _random.Between(TimeSpan.Zero, Befalls(SlowChance) ? _timeout * 8 : _timeout / 4);
-        var attempt = new Attempt(type, queue, tried, endsAt, Arrives: !_outage.IsOn(_world) && !Befalls(LossChance), Returns: !Befalls(LossChance));
+        var attempt = new Attempt(type, type.Queue!, _checker, tried) { EndsAt = endsAt, Arrives = !_outage.IsOn(_world) && !Befalls(LossChance), Returns = !Befalls(LossChance) };
         _attempts.Add(attempt);
         if (attempt.Arrives && _random.Chance(0.7)) Ask(attempt);
     }
 
+    private void Offer(CallType type, TriedCall refused)
+    {
+        var offer = new Attempt(type, type.Queue!, _checker, refused);
+        _attempts.Add(offer);
+        Propose(offer);
+        _world.Contents.Add(Quantity.OfferedOutcomes);
+    }
+
     private void Ask(Attempt attempt)
     {
-        attempt.End = _world.Machine!.Outside.Ask(attempt.Type, attempt.Tried.Call, new Dice(_random.NextUInt64()));
+        attempt.End = _world.Machine!.Outside.Ask(_service, attempt.Type, attempt.Tried.Call, new Dice(_random.NextUInt64()));
         _world.OnMoment(_node, Moment.Call);
     }
 
     /// <returns>Whether the attempt is over.</returns>
-    private bool Advance(Attempt attempt)
+    private bool Advance(Attempt attempt) => attempt.Tried.Stage == CallStage.Asking ? AwaitOutside(attempt) : AwaitLog(attempt);
+
+    private bool AwaitOutside(Attempt attempt)
     {
         (CallQueue queue, TriedCall tried) = (attempt.Queue, attempt.Tried);
-        if (attempt.Proposals == 0)
+        if (Now < attempt.EndsAt && !_world.IsSettled) return false;
+        if (attempt.Arrives && (attempt.End is null || Befalls(RepeatChance))) Ask(attempt);
+        if (attempt.Arrives && attempt.Returns)
         {
-            if (Now < attempt.EndsAt && !_world.IsSettled) return false;
-            if (attempt.Arrives && (attempt.End is null || Befalls(RepeatChance))) Ask(attempt);
-            if (!attempt.Arrives || !attempt.Returns)
-            {
-                if (_node.IsLeader && queue.IsPending(tried)) queue.OnFailed(tried, nameof(TimeoutException), Now);
-                else queue.OnInterrupted(tried);
-                return true;
-            }
-        }
-        else if (!queue.IsPending(tried))
-        {
-            queue.OnEnded(tried);
-            if (Befalls(RepeatChance)) _copy = attempt.End;
-            return true;
-        }
-        else if (Now < attempt.ProposedAt + _timeout || (_node.IsLeader && _node.Node!.AppliedIndex < attempt.ProposedIndex && _node.Node.PendingWrites > 0))
-        {
+            attempt.Checker.OnOutcome(tried.Call);
+            queue.OnOutcome(tried, attempt.End!, Now);
+            Propose(attempt);
             return false;
         }
-        else if (!_node.IsLeader && attempt.Proposals >= FollowerProposalsMax)
+
+        if (_node.IsLeader && queue.IsPending(tried))
         {
-            queue.OnInterrupted(tried);
+            attempt.Checker.OnFailed(tried.Call, Now + _pauses.After(tried.Failures + 1));
+            queue.OnFailed(tried, nameof(TimeoutException), Now);
+        }
+        else
+        {
+            attempt.Checker.OnDue(tried.Call, Now);
+            queue.OnInterrupted(tried, Now);
+        }
+
+        return true;
+    }
+
+    /// <summary>A proposal gets no answer here, so an outcome counts as refused if its call is still pending after a while.</summary>
+    private bool AwaitLog(Attempt attempt)
+    {
+        (CallQueue queue, TriedCall tried) = (attempt.Queue, attempt.Tried);
+        if (!queue.IsPending(tried))
+        {
+            queue.OnEnded(tried);
+            if (Befalls(RepeatChance)) _copy = tried.Outcome;
             return true;
         }
 
-        _node.Submit(_node.OwnReplica!, attempt.End!);
+        if (Now < attempt.ProposedAt + _timeout || (_node.IsLeader && _node.Node!.AppliedIndex < attempt.ProposedIndex && _node.Node.PendingWrites > 0)) return false;
+        if (!_node.IsLeader && attempt.Proposals < FollowerProposalsMax)
+        {
+            Propose(attempt);
+            return false;
+        }
+
+        queue.OnRefused(tried, "It is not in the log.", Now);
+        return true;
+    }
+
+    private void Propose(Attempt attempt)
+    {
+        _node.Submit(_node.OwnReplica!, attempt.Tried.Outcome!);
         (attempt.Proposals, attempt.ProposedAt, attempt.ProposedIndex) = (attempt.Proposals + 1, Now, _node.Node!.Raft.Log.LastIndex);
         _world.Contents.Add(Quantity.ProposedResults);
         _world.OnMoment(_node, Moment.Call);
-        return false;
     }
 
-    private sealed record Attempt(CallType Type, CallQueue Queue, TriedCall Tried, TimeSpan EndsAt, bool Arrives, bool Returns)
+    /// <summary>An attempt, or an offer of a refused outcome. Its queue and its checker are those of the term in which it began.</summary>
+    private sealed record Attempt(CallType Type, CallQueue Queue, AttemptChecker Checker, TriedCall Tried)
     {
+        public TimeSpan EndsAt { get; init; }
+
+        public bool Arrives { get; init; }
+
+        public bool Returns { get; init; }
+
         /// <summary>Null: the request has not reached the outside world.</summary>
         public ServiceCommand.EndCall? End { get; set; }
 
-        /// <summary>Of <see cref="End"/>.</summary>
+        /// <summary>Of the outcome.</summary>
         public int Proposals { get; set; }
 
         public TimeSpan ProposedAt { get; set; }

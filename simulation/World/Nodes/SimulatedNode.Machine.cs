@@ -1,3 +1,4 @@
+using DEngine.Core.Log;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Replicas;
@@ -20,10 +21,13 @@ namespace DEngine.Simulation.World.Nodes;
 /// <summary>The state machine beside the store, and which release of it the node runs.</summary>
 internal sealed partial class SimulatedNode
 {
-    private const double NewCodeChance = 0.8;
+    private const double NewCodeChance = 0.8, HoldChance = 0.1;
 
     /// <summary>The service of the newest life, and what the application runs beside it before each pass.</summary>
-    private (ServiceCore? Service, Action? Run) _host;
+    private (ServiceCore? Service, SimulatedCaller? Caller, Action? Run) _host;
+
+    /// <summary>This life has begun with <c>handlers.hold</c>. The hold ends with the faults.</summary>
+    private bool _beganHeld;
 
     /// <summary>This life runs the application's release before.</summary>
     public bool RunsOldCode { get; private set; }
@@ -34,6 +38,8 @@ internal sealed partial class SimulatedNode
     /// <summary>Releases are safe from feature level 0.2 on, so that of an application does not begin earlier.</summary>
     public bool MayRunNewCode =>
         Home.Machine?.Own is var own && (own == Meter.Releases || own == Meter.Faults || Home.Checker.CommittedMembership?.Level >= FeatureLevel.Second);
+
+    private bool IsHeld => _beganHeld && !_world.IsSettled;
 
     /// <summary>The embedding application sends a command to the service, and waits for no answer.</summary>
     public void Call(ServiceCommand.Call call)
@@ -61,6 +67,7 @@ internal sealed partial class SimulatedNode
         DeterministicRandom random = _draws.Of(Concern.Releases, Position, Life);
         RunsOldCode = books.Own.CreateOld is not null && !(MayRunNewCode && (_world.IsSettled || random.Chance(NewCodeChance)));
         IStateMachine own = books.Create(RunsOldCode);
+        _beganHeld = own is AlarmService && !books.IsRestored && _draws.Of(Concern.Outside, -1 - Position, Life).Chance(HoldChance);
         if (books.Own.MayFail && !_world.IsSettled)
         {
             (own as Meter)?.Arm(ref random, allDiffer: _draws.Of(Concern.Releases, -2).Chance(0.4));
@@ -72,7 +79,8 @@ internal sealed partial class SimulatedNode
 
     private void OperateMachine()
     {
-        RunHost();
+        OwnReplica?.Code?.Service?.IsHeld = IsHeld;
+        if (!IsHeld) RunHost();
         if (!IsLeader || Home != _world || _world.MachineOperator?.Decide(this) is not { } order) return;
         if (order is MachineControl.Adopt) _world.Contents.Add(Quantity.AdoptedStates);
         if (order is MachineControl.Skip) _world.Contents.Add(Quantity.SkippedCommands);
@@ -80,15 +88,35 @@ internal sealed partial class SimulatedNode
         Running.SubmitCommand(OfNobody, EntryKind.Command, CommandBuffer.Copy(order.ToBytes()).Fill(0, 0, 0), Now);
     }
 
+    /// <summary>Judges the entries that time alone has made this leader propose in a pass.</summary>
     /// <param name="logged">The end of the log before the pass.</param>
-    private void NoticeTimers(long logged)
+    private void NoticeDeadlines(long logged)
     {
-        if (_plan.Machine is not { IsService: true } || !IsLeader || Running.Raft.Log.LastIndex <= Math.Max(logged, Running.Raft.Log.Base.Index) || OwnReplica is not { } replica) return;
-        ReadOnlyMemory<byte> fire = new ServiceCommand.Fire().Encode(replica.Prefix).Fill(0, 0, 0);
-        if (!Running.Raft.Log[Running.Raft.Log.LastIndex].Payload.Span.SequenceEqual(fire.Span)) return;
+        if (_plan.Machine is not { IsService: true } || !IsLeader || OwnReplica is not { Code.Service: { } service } replica) return;
+        if (IsHeld && service.Applied.Timers.NextAt(Running.ServiceTimeAt(Now))?.IsDueAt(Running.ServiceTimeAt(Now)) == true) _world.Contents.Add(Quantity.HeldTimers);
+        RaftLog log = Running.Raft.Log;
+        bool hasFired = false;
+        for (long index = Math.Max(logged, log.Base.Index) + 1; index <= log.LastIndex; index++)
+        {
+            ServiceCommand? command = log[index].Term == Running.Raft.Term ? CommandIn(log[index], replica) : null;
+            if (command is not (ServiceCommand.Fire or ServiceCommand.EndCall { Outcome: CallOutcome.Unknown })) continue;
+            if (IsHeld) throw new ViolationException($"OWN {Id} is held, and closes a deadline by entry {index} (U10)");
+            hasFired |= command is ServiceCommand.Fire;
+            if (command is not ServiceCommand.EndCall { Id: var id }) continue;
+            bool isInherited = log.TryTermAt(Math.Max(id.Index, log.Base.Index), out long term) && term < Running.Raft.Term;
+            (_host.Caller?.CheckerOf(Running.Raft.Term) ?? new(term: 0)).OnGivenUp(id, isInherited);
+        }
+
+        if (!hasFired) return;
         _world.Contents.Add(Quantity.ProposedTimers);
         _world.OnMoment(this, Moment.Timer);
     }
+
+    /// <summary>Null: the entry is not for that service.</summary>
+    private static ServiceCommand? CommandIn(in Entry entry, Replica service) =>
+        entry.Kind == EntryKind.Command && SessionEnvelope.TryRead(entry.Payload.Span, out SessionEnvelope envelope)
+        && ServiceCommand.TryFind(envelope.Command, out ReadOnlySpan<byte> named) && named.StartsWith(service.Prefix)
+            ? ServiceCommand.TryRead(named[service.Prefix.Length..].ToArray()) : null;
 
     private void RunHost()
     {
@@ -97,7 +125,8 @@ internal sealed partial class SimulatedNode
         if (_host.Service != service)
         {
             DeterministicRandom random = _draws.Of(Concern.Deployment, 2 + Position, Life);
-            _host = (service, new SimulatedCaller(_world, _plan, this, service, _draws.Of(Concern.Outside, 1 + Position, Life)).Run);
+            var caller = new SimulatedCaller(_world, _plan, this, service, _draws.Of(Concern.Outside, 1 + Position, Life));
+            _host = (service, caller, caller.Run);
             if (code.Machine is AlarmService) _host.Run += new SimulatedHost(_world, this, service, random).Run;
             if (code.Machine is RelayService) _host.Run += new RelayHost(_world, _plan, this, random).Run;
         }

@@ -112,7 +112,7 @@ internal sealed partial class SimulatedNode : IPassPort
         if (_plan.Clocks.IsBounded && HasOwnDirectory && _world.Queue.Now == began) _world.Tenures.Look(this, began);
         _isInPass = false;
         _isDropDue = false;
-        NoticeTimers(logged);
+        NoticeDeadlines(logged);
         if (IsWitness && Running.AppliedIndex > applied) _world.Contents.Add(Quantity.WitnessPasses);
         _world.Passes.OnPass(Position, Running, applied, now);
         _world.Limits.OnPass(Running);

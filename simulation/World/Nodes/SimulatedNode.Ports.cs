@@ -392,7 +392,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         // A lone node refuses a write that needs a value which it has just failed to read.
         bool mayRefuse = status == CommandStatus.NoLeader && ((Faults.HasFailedRead && Pages?.Store.HasFailedReads == true) || Pages?.Store.Damage is not null);
         _conduct!.Requests.OnAnswered(token, isFailed: !mayRefuse && status is CommandStatus.NoLeader or CommandStatus.Unknown, Now);
-        bool areKeysFull = _host.Service is { } service && service.Applied.Keys.Bytes > service.KeyBounds.BytesMax;
+        bool areKeysFull = OwnReplica?.Code?.Service is { } service && service.Applied.Keys.Bytes > service.KeyBounds.BytesMax;
         bool isOfQuota = RefusalCodec.CauseIn(status, reply) == RefusalCause.QuotaUndecided;
         _conduct.Deadlines.OnAnswered(token, isOverloaded: status == CommandStatus.Overloaded && !areKeysFull && !isOfQuota);
         if (status == CommandStatus.Applied && IsLeader) DivergenceChecker.OnServed(this, Running);

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace DEngine.Hosting.Tests.Handlers;
 
-/// <summary>With <c>handlers.hold</c> an application does nothing to the outside world, says so, and loses none of that work.</summary>
+/// <summary>With <c>handlers.hold</c> an application does nothing by itself, says so, and loses none of that work.</summary>
 public sealed class HeldHandlersTests
 {
     private const string Name = "shop";
@@ -24,8 +24,10 @@ public sealed class HeldHandlersTests
             EmbeddedEngine engine = held.Services.GetRequiredService<EmbeddedEngine>();
             await engine.Service(Name).SendAsync(new Order());
 
-            // The timer is due long after the call would have been given up.
-            await EngineCluster.UntilAsync(async () => await engine.Service(Name).QueryAsync(new Notes()) == "timer");
+            // Each command is an occasion for the leader to fire the timer, and to give the call up.
+            await EngineCluster.UntilAsync(async () => (await engine.GetStateMachineAsync(Name)).Timers is [{ TimeLeft.Ticks: < 0 }]);
+            for (int occasion = 0; occasion < 3; occasion++) await engine.Service(Name).SendAsync(new Nothing());
+            Assert.Equal("", await engine.Service(Name).QueryAsync(new Notes()));
             StateMachineDetails details = await engine.GetStateMachineAsync(Name);
             Assert.Equal((true, 1, 1), (details.AreHandlersHeld, details.Calls.Count, Assert.Single(details.Handlers).Pending));
             HealthReport health = await held.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
@@ -40,10 +42,12 @@ public sealed class HeldHandlersTests
         backup.Position = 0;
         await EmbeddedEngine.RestoreSnapshotAsync(backup, restored.OptionsOf(1).Cluster.DbRootDir, 1, new EngineServices { LoggerFactory = restored.Loggers });
         await restored.UntilLoggedAsync(
-            "\"shop\" has 1 pending call, 1 unhandled event. The application does it when it starts. For a drill, or to look first, start it with handlers.hold");
+            "\"shop\" has 1 pending call, 1 timer, 1 unhandled event. The application does it when it starts. For a drill, or to look first, start it with handlers.hold");
 
-        using IHost free = await StartAsync(restored, isHeld: false, Timeout.InfiniteTimeSpan);
+        using IHost free = await StartAsync(restored, isHeld: false, patience: TimeSpan.FromMilliseconds(1));
         await EngineCluster.UntilAsync(() => _world.ToHashSet().SetEquals(["call", "event", "leader"]));
+        IServiceClient shop = free.Services.GetRequiredService<EmbeddedEngine>().Service(Name);
+        await EngineCluster.UntilAsync(async () => await shop.QueryAsync(new Notes()) is "timerAnswered" or "Answeredtimer");
         await free.StopAsync();
     }
 
@@ -62,6 +66,8 @@ public sealed class HeldHandlersTests
     internal sealed record Terms(TimeSpan Patience);
 
     internal sealed record Order : ICommand<bool>;
+
+    internal sealed record Nothing : ICommand<bool>;
 
     internal sealed record Ordered : IEvent;
 
@@ -109,6 +115,7 @@ public sealed class HeldHandlersTests
                 context.Schedule("reminder", TimeSpan.FromMilliseconds(500), new Remind());
                 return (book, true);
             });
+            AddCommand<Nothing, bool>(static (book, _, _) => (book, true));
             AddTimer<Remind>(static (book, _, _) => new Book(book.Notes + "timer"));
             AddCall<Charge, string>(static (book, _, result, _) => new Book(book.Notes + result.Outcome)).GiveUpAfter(terms.Patience);
             AddQuery<Notes, string>(static (book, _) => book.Notes);

@@ -77,8 +77,10 @@ public sealed class ServiceCheckerTests
         var id = new CallId("c", Context.Index, Context.Origin);
         KeptCommand ResultFor(CallId asked)
         {
-            var type = (CallType)((IServiceHolder)Plain.Create()).Service.Messages.Find(nameof(Question))!;
-            ServiceCommand.EndCall end = outside.Ask(type, new PendingCall(asked, default, type.Name, type.Format.Write(question, "request")), new Dice((ulong)asked.Index));
+            ServiceCore service = ((IServiceHolder)Plain.Create()).Service;
+            var type = (CallType)service.Messages.Find(nameof(Question))!;
+            var call = new PendingCall(asked, default, type.Name, type.Format.Write(question, "request"));
+            ServiceCommand.EndCall end = outside.Ask(service, type, call, new Dice((ulong)asked.Index));
             return new("c", type.Name, [], end.Outcome, end.Body);
         }
 

@@ -1,10 +1,12 @@
+using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Services;
 
 /// <summary>
-/// Decides which calls of one type are tried during one tenure of a leader (U12). New calls and repeats take turns, and repeats leave a quarter of the places free,
-/// so calls that keep failing delay no new one. None of this is replicated: the next leader repeats every pending call. One thread at a time.
+/// Decides which calls of one type are tried during one tenure of a leader, and keeps their outcomes until the log takes them (U12). New calls and repeats take
+/// turns, and repeats leave a quarter of the places free. Every other repeat goes to the call that has been due longest, so no call starves. None of this is
+/// replicated: the next leader repeats every pending call. One thread at a time.
 /// </summary>
 internal sealed class CallQueue
 {
@@ -15,31 +17,40 @@ internal sealed class CallQueue
     private static readonly TimeSpan ProbePause = TimeSpan.FromMilliseconds(100);
 
     private readonly ServiceCore _service;
-    private readonly string _message;
+    private readonly CallType _type;
     private readonly int _concurrency;
     private readonly RetryPauses _pauses;
-    private readonly Dictionary<CallId, TriedCall> _tried = [];
-    private readonly PriorityQueue<TriedCall, TimeSpan> _pausing = new();
-
-    /// <summary>The call that is likeliest to succeed comes first: that with the fewest failures, and of those the newest.</summary>
-    private readonly PriorityQueue<TriedCall, (int Failures, long Age)> _due = new();
+    private readonly RefusedOutcomes _refused;
+    private Dictionary<CallId, TriedCall> _tried = [];
+    private RepeatLine _repeats = new();
     private CallId _newest = CallId.First;
     private int _restores;
     private int _running;
     private int _repeating;
     private int _failuresInARow;
     private bool _isTurnOfRepeat;
+    private bool _isTurnOfDueLongest;
     private TimeSpan _repeatedAt;
 
-    /// <param name="service">Its published calls are read. Those that are pending now count as repeats, for an earlier leader may have tried them.</param>
-    /// <param name="message">The name of the request.</param>
+    /// <summary>Begins a tenure. The calls that are pending now count as repeats, for an earlier leader may have tried them.</summary>
+    /// <param name="service">Its published calls are read.</param>
+    /// <param name="type">Of the calls. The outcomes that its last queue has kept are taken over, because a tenure can lapse while the node goes on leading.</param>
     /// <param name="concurrency">So many attempts may be under way.</param>
     /// <param name="pauses">Of each call.</param>
-    public CallQueue(ServiceCore service, string message, int concurrency, RetryPauses pauses)
+    public CallQueue(ServiceCore service, CallType type, int concurrency, RetryPauses pauses)
     {
-        (_service, _message, _concurrency, _pauses, _restores) = (service, message, concurrency, pauses, service.Restores);
+        (_service, _type, _concurrency, _pauses, _restores) = (service, type, concurrency, pauses, service.Restores);
+        (_refused, Expiring) = (new RefusedOutcomes(concurrency), ExpiringCalls.At(service.TermStartIndex));
+        foreach (TriedCall kept in type.Queue?._refused.Waiting.Where(IsPending) ?? [])
+        {
+            _refused.Add(_tried[kept.Call.Id] = kept);
+        }
+
         while (TakeNew() is { } inherited) Repeat(inherited);
     }
+
+    /// <summary>Any thread.</summary>
+    public ExpiringCalls Expiring { get; private set; }
 
     /// <summary>When <see cref="Next"/> may have a repeat; null: not before an attempt has ended, or the service's calls have changed.</summary>
     public TimeSpan? RepeatAt
@@ -47,73 +58,141 @@ internal sealed class CallQueue
         get
         {
             if (!HasPlace || _repeating >= _concurrency - (_concurrency > 1 ? Math.Max(1, _concurrency / 4) : 0)) return null;
-            TimeSpan? at = _due.Count > 0 ? TimeSpan.Zero : _pausing.TryPeek(out _, out TimeSpan first) ? first : null;
+            TimeSpan? at = _repeats.FirstDueAt;
             return IsDown && at < _repeatedAt + ProbePause ? _repeatedAt + ProbePause : at;
         }
     }
 
-    private bool HasPlace => _running < _concurrency && !_service.IsCongested;
+    /// <inheritdoc cref="RefusedOutcomes.OfferAt"/>
+    public TimeSpan? OfferAt => _refused.OfferAt;
+
+    private bool HasPlace => _running < _concurrency && !_service.IsCongested && !_refused.IsFull;
 
     private bool IsDown => _failuresInARow >= DownFailures;
 
     /// <summary>Any thread.</summary>
-    public bool IsPending(TriedCall tried) => _service.Published.PendingCalls.Find(tried.Call.Id) is not null;
+    public bool IsPending(TriedCall tried) => IsPending(tried.Call.Id);
 
     /// <summary>Null: this leader has not come to it.</summary>
     public TriedCall? Find(CallId id) => _tried.GetValueOrDefault(id);
 
-    /// <summary>A pending call that keeps failing, or a call whose attempt is under way and began before an instant; null: there is none.</summary>
-    public TriedCall? FindStuck(TimeSpan begunBefore) =>
-        _tried.Values.FirstOrDefault(tried => tried.BegunAt < begunBefore || (tried.Failures >= (IsDown ? 1 : RetryPauses.StuckFailures) && IsPending(tried)));
+    /// <summary>A pending call whose outcome the log does not take; null: there is none.</summary>
+    public TriedCall? FindRefused() => _tried.Values.FirstOrDefault(tried => tried.IsRefused && IsPending(tried));
 
-    /// <summary>Begins an attempt, which has its place until <see cref="OnEnded"/>, <see cref="OnFailed"/> or <see cref="OnInterrupted"/>. Null: none can begin now.</summary>
+    /// <summary>A call whose attempt is under way, and began before an instant; null: there is none.</summary>
+    public TriedCall? FindHung(TimeSpan begunBefore) => _tried.Values.FirstOrDefault(tried => tried.Stage == CallStage.Asking && tried.Since < begunBefore);
+
+    /// <summary>A pending call that keeps failing; null: there is none.</summary>
+    public TriedCall? FindFailing() => _tried.Values.FirstOrDefault(tried =>
+        tried.Stage <= CallStage.Asking && tried.Failures >= (IsDown ? 1 : RetryPauses.StuckFailures) && IsPending(tried));
+
+    /// <summary>Begins an attempt, which ends by <see cref="OnOutcome"/>, <see cref="OnFailed"/> or <see cref="OnInterrupted"/>. Null: none can begin now.</summary>
     public TriedCall? Next(TimeSpan now)
     {
+        ForgetGivenUp();
         if (!HasPlace) return null;
         TriedCall? next = _isTurnOfRepeat ? TakeRepeat(now) ?? TakeNew() : TakeNew() ?? TakeRepeat(now);
         if (next is null) return null;
-        (next.BegunAt, _isTurnOfRepeat, _running, _repeating) = (now, !next.IsRepeat, _running + 1, _repeating + (next.IsRepeat ? 1 : 0));
+        next.Enter(CallStage.Asking, now);
+        (_isTurnOfRepeat, _running, _repeating) = (!next.IsRepeat, _running + 1, _repeating + (next.IsRepeat ? 1 : 0));
         return next;
     }
 
-    /// <summary>The outcome is in the log.</summary>
-    public void OnEnded(TriedCall tried)
-    {
-        Release(tried);
-        _tried.Remove(tried.Call.Id);
-        _failuresInARow = 0;
-    }
+    /// <summary>A refused outcome that is to be sent to the log again, until <see cref="OnEnded"/> or <see cref="OnRefused"/>. Null: none is due.</summary>
+    public TriedCall? NextOffer(TimeSpan now) => _refused.Next(now);
 
     public void OnFailed(TriedCall tried, string error, TimeSpan now)
     {
-        Release(tried);
+        FreePlace(tried);
         (tried.Failures, tried.Error, _failuresInARow) = (tried.Failures + 1, error, Math.Min(_failuresInARow + 1, DownFailures));
-        _pausing.Enqueue(tried, now + _pauses.After(tried.Failures));
-    }
-
-    /// <summary>The attempt was cancelled from outside, as when its call is given up. That is no failure of the call.</summary>
-    public void OnInterrupted(TriedCall tried)
-    {
-        Release(tried);
+        tried.Enter(CallStage.Waiting, now + _pauses.After(tried.Failures));
+        if (_type.Patience is not null) Expiring = Expiring.With(tried.Call.Id);
         Repeat(tried);
     }
 
-    private void Release(TriedCall tried) => (tried.BegunAt, tried.Refusal, _running, _repeating) = (null, null, _running - 1, _repeating - (tried.IsRepeat ? 1 : 0));
+    /// <summary>The attempt was cancelled from outside, as when its call is given up. That is no failure of the call.</summary>
+    public void OnInterrupted(TriedCall tried, TimeSpan now)
+    {
+        FreePlace(tried);
+        tried.Enter(CallStage.Waiting, now);
+        Repeat(tried);
+    }
+
+    /// <summary>The other system has answered, so the call is neither repeated nor given up by time. <see cref="OnEnded"/> or <see cref="OnRefused"/> follows.</summary>
+    /// <param name="tried">Whose attempt is under way.</param>
+    /// <param name="outcome">Null: the answer cannot be stored.</param>
+    /// <param name="now">The present instant.</param>
+    public void OnOutcome(TriedCall tried, ServiceCommand.EndCall? outcome, TimeSpan now)
+    {
+        tried.Enter(CallStage.Recording, now);
+        (tried.Outcome, _failuresInARow) = (outcome, 0);
+        if (_type.Patience is not null) Expiring = Expiring.Without(tried.Call.Id);
+    }
+
+    /// <summary>The outcome is in the log, or the call has ended without it.</summary>
+    public void OnEnded(TriedCall tried)
+    {
+        Invariant.Holds(tried.Stage is CallStage.Recording or CallStage.Offered, "only an outcome that is on its way ends a call (U12)");
+        if (tried.Stage == CallStage.Offered) _refused.OnTaken(tried);
+        else FreePlace(tried);
+        _tried.Remove(tried.Call.Id);
+    }
+
+    /// <summary>The log has not taken the outcome, or may not have.</summary>
+    public void OnRefused(TriedCall tried, string reason, TimeSpan now)
+    {
+        bool wasOffered = tried.Stage == CallStage.Offered;
+        tried.Enter(CallStage.Refused, now);
+        tried.Error = reason;
+        if (wasOffered)
+        {
+            _refused.OnRefusedAgain(tried, now);
+            return;
+        }
+
+        FreePlace(tried);
+        _refused.Add(tried);
+    }
+
+    /// <summary>The tenure is over, and no attempt is under way. Only the refused outcomes stay, for the next tenure of this node.</summary>
+    public void Close() => (_tried, _repeats, Expiring) = ([], new(), Expiring with { Known = Expiring.Known.Clear() });
+
+    private bool IsPending(CallId id) => _service.Published.PendingCalls.Find(id) is not null;
+
+    private void FreePlace(TriedCall tried)
+    {
+        (_running, _repeating) = (_running - 1, _repeating - (tried.IsRepeat ? 1 : 0));
+        Invariant.Holds(_repeating >= 0 && _repeating <= _running, "an attempt frees its place once (U12)", _repeating, _running);
+    }
 
     private void Repeat(TriedCall tried)
     {
         tried.IsRepeat = true;
-        _due.Enqueue(tried, (tried.Failures, -tried.Call.Id.Index));
+        _repeats.Add(tried);
+    }
+
+    /// <summary>Calls are given up oldest first. Their ids must go at once, or the loop would pass over all of them in each pass.</summary>
+    private void ForgetGivenUp()
+    {
+        while (Expiring.Known is [var oldest, ..] && !IsPending(oldest))
+        {
+            Expiring = Expiring.Without(oldest);
+            if (Find(oldest) is not { Stage: CallStage.Waiting } waiting) continue;
+            _repeats.Remove(waiting);
+            _tried.Remove(oldest);
+        }
     }
 
     private TriedCall? TakeNew()
     {
         // A state that has been replaced may have calls which the old one had not.
         if (_service.Restores is var restores && restores != _restores) (_restores, _newest) = (restores, CallId.First);
-        foreach (PendingCall call in _service.Published.PendingCalls.After(_message, _newest))
+        foreach (PendingCall call in _service.Published.PendingCalls.After(_type.Name, _newest))
         {
             _newest = call.Id;
-            if (!_tried.ContainsKey(call.Id)) return _tried[call.Id] = new TriedCall(call);
+            bool isNew = !_tried.ContainsKey(call.Id);
+            if (_type.Patience is not null) Expiring = isNew ? Expiring.WithNew(call.Id) : Expiring.UpTo(call.Id);
+            if (isNew) return _tried[call.Id] = new TriedCall(call);
         }
 
         return null;
@@ -123,12 +202,11 @@ internal sealed class CallQueue
     private TriedCall? TakeRepeat(TimeSpan now)
     {
         if (!(RepeatAt <= now)) return null;
-        while (_pausing.TryPeek(out _, out TimeSpan at) && at <= now) Repeat(_pausing.Dequeue());
-        while (_due.TryDequeue(out TriedCall? tried, out _))
+        while (_repeats.Take(now, _isTurnOfDueLongest) is { } tried)
         {
             if (IsPending(tried))
             {
-                _repeatedAt = now;
+                (_repeatedAt, _isTurnOfDueLongest) = (now, !_isTurnOfDueLongest);
                 return tried;
             }
 
@@ -137,24 +215,4 @@ internal sealed class CallQueue
 
         return null;
     }
-}
-
-/// <summary>What a leader knows of its own attempts at one call.</summary>
-internal sealed class TriedCall(PendingCall call)
-{
-    public PendingCall Call => call;
-
-    /// <summary>It has been tried before, here or perhaps by an earlier leader.</summary>
-    public bool IsRepeat { get; set; }
-
-    public int Failures { get; set; }
-
-    /// <summary>Why the log does not take the outcome that the attempt under way has; null: it has not refused it.</summary>
-    public string? Refusal { get; set; }
-
-    /// <summary>Of the last attempt that has failed; null: none has.</summary>
-    public string? Error { get; set; }
-
-    /// <summary>Of the attempt that is under way; null: none is.</summary>
-    public TimeSpan? BegunAt { get; set; }
 }

@@ -17,6 +17,9 @@ internal sealed class CallType(string name, MessageFormat request, MessageFormat
     /// <summary>The leader's code decides when a call is given up, so a release may change this. Null: never.</summary>
     public TimeSpan? Patience { get; set; }
 
+    /// <summary>Of this node's newest tenure; null: it has had none, or the program has no handler. The host sets it, and the loop reads it.</summary>
+    public CallQueue? Queue { get; set; }
+
     /// <summary>Stands for its answer among the names of messages, none of which has a colon.</summary>
     public static string AnswerNameOf(string message) => $"{message}:answer";
 
@@ -25,6 +28,14 @@ internal sealed class CallType(string name, MessageFormat request, MessageFormat
 
     /// <exception cref="NotSupportedException">The answer is too long, or would not come back the same on every node.</exception>
     public ServiceCommand.EndCall Answered(PendingCall call, object? given) => call.EndAs(CallOutcome.Answered, Answer!.WriteKept(given, "answer", isStrict: true));
+
+    /// <summary>The pending calls that the leader may give up when their time is over, oldest first.</summary>
+    public IEnumerable<PendingCall> ExpiringIn(ServiceCore service)
+    {
+        if (Patience is null) return [];
+        ExpiringCalls expiring = Queue?.Expiring is { } known && known.TermStartIndex == service.TermStartIndex ? known : ExpiringCalls.At(service.TermStartIndex);
+        return expiring.Among(service.Applied.PendingCalls, Name);
+    }
 
     /// <summary>How long until a call is given up; zero or less: it is due. Null: never.</summary>
     public TimeSpan? LeftAt(PendingCall call, ServiceTime now) => Patience is { } patience ? now.UntilPast(ServiceTime.After(call.MadeAt.Elapsed, patience)) : null;

@@ -27,6 +27,9 @@ internal sealed class PendingCalls
     private PendingCalls(ImmutableSortedDictionary<string, PendingCall> byKey, ImmutableSortedSet<PendingCall> inOrder, long bytes) =>
         (_byKey, _inOrder, Bytes) = (byKey, inOrder, bytes);
 
+    /// <summary>The order of the calls of one type.</summary>
+    public static IComparer<CallId> ByAge { get; } = Comparer<CallId>.Create(CompareAge);
+
     public static PendingCalls Empty { get; } = new(
         ImmutableSortedDictionary.Create<string, PendingCall>(StringComparer.Ordinal), ImmutableSortedSet.Create<PendingCall>(Comparer<PendingCall>.Create(Compare)), 0);
 
@@ -63,8 +66,10 @@ internal sealed class PendingCalls
 
     public PendingCalls Without(string key) => Find(key) is { } call ? new(_byKey.Remove(key), _inOrder.Remove(call), Bytes - call.Bytes) : this;
 
-    private static int Compare(PendingCall one, PendingCall other) => string.CompareOrdinal(one.Message, other.Message) is not 0 and var byType ? byType
-        : one.Id.Index != other.Id.Index ? one.Id.Index.CompareTo(other.Id.Index) : string.CompareOrdinal(one.Id.Key, other.Id.Key);
+    private static int Compare(PendingCall one, PendingCall other) =>
+        string.CompareOrdinal(one.Message, other.Message) is not 0 and var byType ? byType : CompareAge(one.Id, other.Id);
+
+    private static int CompareAge(CallId one, CallId other) => one.Index != other.Index ? one.Index.CompareTo(other.Index) : string.CompareOrdinal(one.Key, other.Key);
 
     private int PlaceAfter(string message, CallId id) => _inOrder.IndexOf(new PendingCall(id, default, message, [])) is var place && place >= 0 ? place + 1 : ~place;
 }

@@ -2,7 +2,7 @@ using DEngine.Core.StateMachine.Services;
 
 namespace DEngine.Core.Tests.Calls;
 
-/// <summary>Calls run side by side, and those that fail delay no other (U12).</summary>
+/// <summary>Calls run side by side, none starves, and an outcome that the log refuses waits (U12).</summary>
 public sealed class CallQueueTests
 {
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
@@ -35,7 +35,7 @@ public sealed class CallQueueTests
         {
             queue.OnFailed(Assert.Single(Drain(queue, now)), "down", now);
             pauses.Add((queue.RepeatAt!.Value - now).TotalSeconds);
-            Assert.Equal(pauses.Count >= 5, queue.FindStuck(TimeSpan.MinValue) is not null);
+            Assert.Equal(pauses.Count >= 5, queue.FindFailing() is not null);
         }
 
         Assert.Equal([0.1, 0.2, 0.4, 0.8], pauses[..4]);
@@ -61,7 +61,7 @@ public sealed class CallQueueTests
         FailAll(queue, calls: 1);
         Place(10);
         TriedCall first = Assert.Single(Drain(queue, Hour));
-        queue.OnEnded(first);
+        Answer(queue, first);
         Assert.Contains("invoice/0", Drain(queue, Hour).Append(first).Select(tried => tried.Call.Id.Key));
     }
 
@@ -71,8 +71,8 @@ public sealed class CallQueueTests
         CallQueue queue = QueueOf(concurrency: 100);
         FailAll(queue, calls: 300);
         TriedCall probe = Assert.Single(Drain(queue, Hour));
-        Assert.NotNull(queue.FindStuck(TimeSpan.MinValue));
-        queue.OnEnded(probe);
+        Assert.NotNull(queue.FindFailing());
+        Answer(queue, probe);
         Assert.Equal(75, Drain(queue, Hour).Length);
     }
 
@@ -104,6 +104,63 @@ public sealed class CallQueueTests
         Assert.Equal("invoice/1", Assert.Single(Drain(queue, Hour)).Call.Id.Key);
     }
 
+    [Fact]
+    public void A_due_call_waits_for_at_most_two_repeats_for_each_call_before_it_however_many_others_fail()
+    {
+        CallQueue queue = QueueOf(concurrency: 1);
+        FailAll(queue, calls: 10);
+        List<string> repeats = [];
+        for (TimeSpan now = Hour; repeats.Count < 20; now += TimeSpan.FromSeconds(1))
+        {
+            Place(1);
+            TriedCall tried = Assert.Single(Drain(queue, now));
+            if (tried.Failures > 0) repeats.Add(tried.Call.Id.Key);
+            queue.OnFailed(tried, "down", now);
+        }
+
+        Assert.Subset(repeats.ToHashSet(), Enumerable.Range(0, 10).Select(order => $"invoice/{order}").ToHashSet());
+    }
+
+    [Fact]
+    public void A_refused_outcome_takes_no_place_and_outlives_its_deadline_and_a_lapse_of_the_tenure()
+    {
+        CallQueue queue = QueueOf(concurrency: 1);
+        Place(2);
+        Refuse(queue, Assert.Single(Drain(queue, TimeSpan.Zero)));
+        queue.OnFailed(Assert.Single(Drain(queue, TimeSpan.Zero)), "down", TimeSpan.Zero);
+        _test.Advance(Shop.Patience * 2);
+        queue.Close();
+        _test.Advance(Shop.Patience);
+        queue = QueueOf(concurrency: 1);
+        _test.Advance(Shop.Patience);
+
+        Assert.Equal(["1 Unknown"], _test.State.Results);
+        Assert.Empty(Drain(queue, Hour));
+        Assert.Equal("invoice/0", queue.NextOffer(Hour)?.Call.Id.Key);
+    }
+
+    [Fact]
+    public void An_outcome_that_is_refused_for_good_keeps_no_other_from_the_log()
+    {
+        CallQueue queue = QueueOf(concurrency: 1);
+        Place(2);
+        while (queue.Next(TimeSpan.Zero) is { } tried) Refuse(queue, tried);
+        queue.OnRefused(queue.NextOffer(Hour)!, "too long", Hour);
+        Assert.Equal("invoice/1", queue.NextOffer(queue.OfferAt!.Value)?.Call.Id.Key);
+    }
+
+    [Fact]
+    public void No_attempt_begins_while_refused_outcomes_take_16_MiB()
+    {
+        CallQueue queue = QueueOf(concurrency: 1);
+        Place(100);
+        int asked = 0;
+        for (; queue.Next(TimeSpan.Zero) is { } tried; asked++) Refuse(queue, tried, bytes: 256 << 10);
+        Assert.Equal(64, asked);
+        queue.OnEnded(queue.NextOffer(Hour)!);
+        Assert.Single(Drain(queue, Hour));
+    }
+
     private static TriedCall[] Drain(CallQueue queue, TimeSpan now)
     {
         List<TriedCall> begun = [];
@@ -111,7 +168,24 @@ public sealed class CallQueueTests
         return [.. begun];
     }
 
-    private CallQueue QueueOf(int concurrency) => new(((IServiceHolder)_shop).Service, nameof(Charge), concurrency, RetryPauses.Default);
+    private static void Answer(CallQueue queue, TriedCall tried)
+    {
+        queue.OnOutcome(tried, tried.Call.EndAs(CallOutcome.Answered), Hour);
+        queue.OnEnded(tried);
+    }
+
+    private static void Refuse(CallQueue queue, TriedCall tried, int bytes = 0)
+    {
+        queue.OnOutcome(tried, tried.Call.EndAs(CallOutcome.Answered, new byte[bytes]), TimeSpan.Zero);
+        queue.OnRefused(tried, "not raised", TimeSpan.Zero);
+    }
+
+    private CallQueue QueueOf(int concurrency)
+    {
+        ServiceCore service = ((IServiceHolder)_shop).Service;
+        var type = (CallType)service.Messages.Find(nameof(Charge))!;
+        return type.Queue = new CallQueue(service, type, concurrency, RetryPauses.Default);
+    }
 
     private void Place(int count)
     {

@@ -4,8 +4,8 @@ namespace DEngine.Configuration;
 public sealed class HandlersOptions
 {
     /// <summary>
-    /// This node runs no event handler, call handler or leader service, and gives no call up. Their work waits; commands, queries and timers go on. For a drill,
-    /// or a look at a restored cluster: give it to every node. Default false.
+    /// This node runs no event handler, call handler or leader service, and while it leads it fires no timer and gives no call up. That work waits;
+    /// commands and queries go on. For a drill, or a look at a restored cluster: give it to every node, and keep callers away. Default false.
     /// </summary>
     public bool Hold { get; set; }
 }

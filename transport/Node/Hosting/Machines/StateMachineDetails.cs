@@ -32,7 +32,7 @@ public sealed record StateMachineDetails
     /// <summary>The event handlers that the log knows.</summary>
     public IReadOnlyList<EventHandlerProgress> Handlers { get; init; } = [];
 
-    /// <summary>This node runs with <c>handlers.hold</c>, so while it leads no event is handled and no call is made.</summary>
+    /// <summary>This node runs with <c>handlers.hold</c>, so while it leads no timer fires, no event is handled and no call is made.</summary>
     public bool AreHandlersHeld { get; init; }
 
     /// <summary>The bytes of its state with its timers, calls and events, when this node last saved or compared it; 0: it has not yet.</summary>

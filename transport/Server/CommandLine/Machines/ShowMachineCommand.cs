@@ -42,7 +42,8 @@ internal sealed class ShowMachineCommand(Terminal terminal) : ClusterCommand(ter
         ShowState(answer, machine);
         if (answer.FindNumber("bytes") is { } bytes) Terminal.Out.WriteLine($"size: {bytes} bytes, when it was last saved or compared");
         if (answer.Is("handlers_are_held"))
-            Terminal.Out.WriteLine($"HELD: node {answer.Number("node_id")} runs no event handler and makes no call. To end that, remove handlers.hold and restart it");
+            Terminal.Out.WriteLine($"HELD: node {answer.Number("node_id")} fires no timer, runs no event handler and makes no call. "
+                + "To end that, remove handlers.hold and restart it");
         if (answer.Object("events") is { } events) new ServiceWorkText(Terminal.Out, answer, machine.Name).Print(events);
         return Judge(body);
     }

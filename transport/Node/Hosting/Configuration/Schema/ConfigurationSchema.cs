@@ -242,7 +242,7 @@ internal static class ConfigurationSchema
         Boolean("backup.merge", o => o.Backup.Merge, (o, v) => o.Backup.Merge = v,
             "Whether the leader [merges](../operating/archive.md#merged-files) small files into larger, compressed ones."),
         Boolean(FieldPaths.HoldHandlers, o => o.Handlers.Hold, (o, v) => o.Handlers.Hold = v,
-            "Runs no event handler, call or leader service, as for [a drill](../operating/archive.md#rehearse-a-restore). Their work waits."),
+            "Runs no timer, event handler, call or leader service, as for [a drill](../operating/archive.md#rehearse-a-restore). Their work waits."),
         Boolean("monitoring.prometheus_enabled", o => o.Monitoring.PrometheusEnabled, (o, v) => o.Monitoring.PrometheusEnabled = v,
             "Whether metrics and health are also served on a separate port."),
         Integer(FieldPaths.PrometheusPort, 1, 65_535, "", o => o.Monitoring.PrometheusPort, (o, v) => o.Monitoring.PrometheusPort = v, "The separate port."),

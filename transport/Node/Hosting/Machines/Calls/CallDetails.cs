@@ -10,7 +10,7 @@ public sealed record StateMachineCall(string Key, string Message, ByteExcerpt Re
     /// <summary>How often it has failed. Handlers run on the leader, and only the leader knows this.</summary>
     public int Failures { get; init; }
 
-    /// <summary>The type and the message of the last of those failures; null: there is none.</summary>
+    /// <summary>The type and the message of the last of those failures, or why the log does not take the call's outcome; null: there is neither.</summary>
     public string? LastFailure { get; init; }
 }
 

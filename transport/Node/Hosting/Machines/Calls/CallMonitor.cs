@@ -1,5 +1,4 @@
 using DEngine.Core.StateMachine.Services;
-using DEngine.Protocol.Services;
 using DEngine.Threads;
 using Microsoft.Extensions.Logging;
 
@@ -14,6 +13,7 @@ internal sealed partial class CallMonitor(string machine, string message, uint n
     private readonly MonotonicClock _clock = new();
     private TimeSpan _warnAt;
     private TimeSpan _alarmAt;
+    private TimeSpan _refusalAt;
     private long _failures;
     private long _late;
 
@@ -29,31 +29,51 @@ internal sealed partial class CallMonitor(string machine, string message, uint n
         $"The call {message} {Show(call.Id.Key)} of \"{machine}\" {how}. Other calls go on, and `dengine machine show {machine}` lists those that wait. "
         + $"Mend the cause, or give that call up: `dengine machine give-up {machine} KEY` (GiveUpCallAsync).";
 
-    public string ProblemOfRefused(PendingCall call, string refusal) =>
-        $"The call {message} {Show(call.Id.Key)} of \"{machine}\" has its outcome, and the log does not take that yet. Do not give it up. {refusal}";
+    /// <param name="tried">Has an outcome that the log does not take.</param>
+    /// <param name="reason">Why not.</param>
+    public string ProblemOfRefused(TriedCall tried, string reason)
+    {
+        string call = $"The call {message} {Show(tried.Call.Id.Key)} of \"{machine}\"";
+        const string Waits = "The call waits, and is neither repeated nor given up by time.";
+        return tried.Outcome is not null ? $"{call} has its outcome, and the log does not take that yet. {Waits} Do not give it up. {reason}"
+            : $"{call} has been answered, and the answer cannot be stored. {Waits} Roll out a handler whose answer can be stored: the next leader asks again, "
+                + $"with the same key. {reason}";
+    }
 
     public void OnFailed(PendingCall call, int attempt, Exception failure)
     {
         Interlocked.Increment(ref _failures);
         bool isStuck = attempt >= RetryPauses.StuckFailures;
-        lock (_gate)
-        {
-            ref TimeSpan quietUntil = ref isStuck ? ref _alarmAt : ref _warnAt;
-            if (_clock.Now < quietUntil) return;
-            quietUntil = _clock.Now + WarningPause;
-        }
-
+        if (!MayLog(ref isStuck ? ref _alarmAt : ref _warnAt)) return;
         (string key, string problem) = (Show(call.Id.Key), ProblemOf(call, $"keeps failing with {failure.GetType().Name}"));
         if (isStuck) Stuck(log, failure, node, problem);
         else Failed(log, failure, node, message, key, machine, attempt);
     }
 
+    /// <inheritdoc cref="ProblemOfRefused"/>
+    public void OnRefused(TriedCall tried, string reason)
+    {
+        if (!MayLog(ref _refusalAt)) return;
+        string problem = ProblemOfRefused(tried, reason);
+        Stuck(log, failure: null, node, problem);
+    }
+
     /// <summary>Each is logged, because it may be the only trace of something that has happened after the service gave it up.</summary>
-    public void OnLate(ServiceCommand.EndCall end)
+    public void OnLate(TriedCall tried)
     {
         Interlocked.Increment(ref _late);
-        string key = Show(end.Id.Key);
-        CameLate(log, node, message, key, machine, end.Outcome);
+        (string key, CallOutcome outcome) = (Show(tried.Call.Id.Key), tried.Outcome?.Outcome ?? CallOutcome.Answered);
+        CameLate(log, node, message, key, machine, outcome);
+    }
+
+    private bool MayLog(ref TimeSpan quietUntil)
+    {
+        lock (_gate)
+        {
+            if (_clock.Now < quietUntil) return false;
+            quietUntil = _clock.Now + WarningPause;
+            return true;
+        }
     }
 
     /// <summary>A key is a caller's text. It is shown whole, because an operator has to look it up in the other system.</summary>
@@ -64,7 +84,7 @@ internal sealed partial class CallMonitor(string machine, string message, uint n
     private static partial void Failed(ILogger logger, Exception failure, uint node, string message, string key, string machine, int attempt);
 
     [LoggerMessage(726, LogLevel.Error, "[Node {Node}] {Problem}")]
-    private static partial void Stuck(ILogger logger, Exception failure, uint node, string problem);
+    private static partial void Stuck(ILogger logger, Exception? failure, uint node, string problem);
 
     [LoggerMessage(727, LogLevel.Warning,
         "[Node {Node}] The call {Message} {Key} of \"{Machine}\" had ended already when its outcome {Outcome} came, so the service does not get that. It was given up, "

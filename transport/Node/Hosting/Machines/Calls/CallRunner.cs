@@ -26,9 +26,8 @@ internal sealed class CallRunner : IHandlerRunner
     private readonly CallBinding _handler;
     private readonly CallType _type;
 
-    /// <summary>Null between tenures, so that a node which no longer leads keeps nothing of the calls that it has tried.</summary>
-    private CallQueue? _queue;
-    private int _attempts;
+    /// <summary>Attempts and offers that are under way.</summary>
+    private int _tasks;
 
     /// <exception cref="InvalidOperationException">The service would never make such a call.</exception>
     public CallRunner(NodeContext context, LeaderServices leaderServices, HostedMachine machine, CallBinding handler)
@@ -52,14 +51,11 @@ internal sealed class CallRunner : IHandlerRunner
         {
             lock (_gate)
             {
-                TimeSpan begunBefore = AttemptTimeout is { } timeout ? _clock.Now - (2 * timeout) - LookPause : TimeSpan.MinValue;
-                return _queue?.FindStuck(begunBefore) switch
-                {
-                    null => null,
-                    { Refusal: { } refusal } held => Monitor.ProblemOfRefused(held.Call, refusal),
-                    var hung when hung.BegunAt < begunBefore => Monitor.ProblemOf(hung.Call, "has an attempt that does not end, although its token is cancelled"),
-                    var failing => Monitor.ProblemOf(failing.Call, $"keeps failing with {failing.Error!.Split(':')[0]}"),
-                };
+                if (_type.Queue is not { } queue) return null;
+                if (queue.FindRefused() is { } refused) return Monitor.ProblemOfRefused(refused, refused.Error!);
+                if (AttemptTimeout is { } timeout && queue.FindHung(_clock.Now - (2 * timeout) - LookPause) is { } hung)
+                    return Monitor.ProblemOf(hung.Call, "has an attempt that does not end, although its token is cancelled");
+                return queue.FindFailing() is { } failing ? Monitor.ProblemOf(failing.Call, $"keeps failing with {failing.Error!.Split(':')[0]}") : null;
             }
         }
     }
@@ -69,83 +65,96 @@ internal sealed class CallRunner : IHandlerRunner
     /// <summary>How often a call has failed on this node, and why the last time.</summary>
     public (int Count, string? Last) FailuresOf(CallId id)
     {
-        lock (_gate) return _queue?.Find(id) is { } tried ? (tried.Failures, tried.Refusal ?? tried.Error) : default;
+        lock (_gate) return _type.Queue?.Find(id) is { } tried ? (tried.Failures, tried.Error) : default;
     }
 
     public async Task RunAsync(HandlerRun run)
     {
         using var giveUp = new CancellationTokenSource();
-        var queue = new CallQueue(_machine.Service!, _type.Name, _handler.Options.Concurrency, _handler.Options.Pauses);
-        lock (_gate) _queue = queue;
+        var queue = new CallQueue(_machine.Service!, _type, _handler.Options.Concurrency, _handler.Options.Pauses);
+        lock (_gate) _type.Queue = queue;
         using (run.Tenure.Register(_changed.Set))
         using (ITimer alarm = TimeProvider.System.CreateTimer(_ => _changed.Set(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan))
         {
             for (; !run.Tenure.IsCancellationRequested; await _changed.WaitAsync().ConfigureAwait(false))
             {
-                TimeSpan? pause = _machine.Now.Outage is null ? BeginAttempts(queue, run, giveUp.Token) : LookPause;
+                TimeSpan? pause = _machine.Now.Outage is null ? BeginWork(queue, run, giveUp.Token) : LookPause;
                 alarm.Change(pause is { } time ? HandlerRun.WholeMilliseconds(time) : Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
             }
         }
 
         // A leader that has lost its majority gets no answer, and must not count as hung for that.
         giveUp.CancelAfter(_leaderServices.StopTimeout / 2);
-        while (Volatile.Read(ref _attempts) > 0) await _changed.WaitAsync().ConfigureAwait(false);
-        lock (_gate) _queue = null;
+        while (Volatile.Read(ref _tasks) > 0) await _changed.WaitAsync().ConfigureAwait(false);
+        lock (_gate) queue.Close();
     }
 
-    /// <returns>The time until the next repeat; null: the runner is woken before that.</returns>
-    private TimeSpan? BeginAttempts(CallQueue queue, HandlerRun run, CancellationToken giveUp)
+    /// <returns>The time until the next repeat or offer; null: the runner is woken before that.</returns>
+    private TimeSpan? BeginWork(CallQueue queue, HandlerRun run, CancellationToken giveUp)
     {
         lock (_gate)
         {
             TimeSpan now = _clock.Now;
-            while (queue.Next(now) is { } tried)
-            {
-                Interlocked.Increment(ref _attempts);
-                _ = VitalTask.RunAsync(() => AttemptAsync(queue, tried, run, giveUp), run.OnFatal);
-            }
-
-            return queue.RepeatAt - now;
+            while (queue.NextOffer(now) is { } refused) Begin(() => RecordAsync(queue, refused, refused.Error, run, giveUp), run);
+            while (queue.Next(now) is { } tried) Begin(() => AttemptAsync(queue, tried, run, giveUp), run);
+            (TimeSpan? repeatAt, TimeSpan? offerAt) = (queue.RepeatAt, queue.OfferAt);
+            return (offerAt < repeatAt ? offerAt : repeatAt ?? offerAt) - now;
         }
     }
 
-    /// <summary>An attempt keeps its place until its outcome is in the log, so a slow log slows the calls down and no answer is lost for it.</summary>
+    private void Begin(Func<Task> work, HandlerRun run)
+    {
+        Interlocked.Increment(ref _tasks);
+        _ = VitalTask.RunAsync(async () =>
+        {
+            try
+            {
+                await work().ConfigureAwait(false);
+            }
+            finally
+            {
+                Interlocked.Decrement(ref _tasks);
+                _changed.Set();
+            }
+        }, run.OnFatal);
+    }
+
     private async Task AttemptAsync(CallQueue queue, TriedCall tried, HandlerRun run, CancellationToken giveUp)
     {
-        try
+        Reply reply = await AskAsync(queue, tried, run).ConfigureAwait(false);
+        string? error = reply.Failure is null ? null : HandlerFailure.TextOf(reply.Failure);
+        if (reply.HasOutcome)
         {
-            (ServiceCommand.EndCall? end, Exception? failure) = await AskAsync(queue, tried, run).ConfigureAwait(false);
-            if (end is not null) failure = await RecordAsync(tried, end, run, giveUp).ConfigureAwait(false);
-            if (failure is not null && !run.Tenure.IsCancellationRequested && queue.IsPending(tried))
-            {
-                Monitor.OnFailed(tried.Call, tried.Failures + 1, failure);
-                string error = HandlerFailure.TextOf(failure);
-                lock (_gate) queue.OnFailed(tried, error, _clock.Now);
-                return;
-            }
-
-            lock (_gate)
-            {
-                if (failure is null) queue.OnEnded(tried);
-                else queue.OnInterrupted(tried);
-            }
+            lock (_gate) queue.OnOutcome(tried, reply.Outcome, _clock.Now);
+            await RecordAsync(queue, tried, error, run, giveUp).ConfigureAwait(false);
         }
-        finally
+        else if (run.Tenure.IsCancellationRequested || !queue.IsPending(tried))
         {
-            Interlocked.Decrement(ref _attempts);
-            _changed.Set();
+            lock (_gate) queue.OnInterrupted(tried, _clock.Now);
+        }
+        else
+        {
+            Monitor.OnFailed(tried.Call, tried.Failures + 1, reply.Failure!);
+            lock (_gate) queue.OnFailed(tried, error!, _clock.Now);
         }
     }
 
-    private async Task<(ServiceCommand.EndCall? End, Exception? Failure)> AskAsync(CallQueue queue, TriedCall tried, HandlerRun run)
+    private async Task<Reply> AskAsync(CallQueue queue, TriedCall tried, HandlerRun run)
     {
         PendingCall call = tried.Call;
         var attempt = new CallAttempt { Key = call.Id.Key, Date = DateTimeOffset.FromUnixTimeMilliseconds(call.MadeAt.DateMs), Number = tried.Failures + 1 };
         using var cancel = CancellationTokenSource.CreateLinkedTokenSource(run.Tenure);
-        (CancellationToken token, TimeSpan? deadline) = (cancel.Token, _clock.Now + AttemptTimeout);
-        ServiceCommand.EndCall? end = null;
+
+        // An inherited call is given up only after an attempt has failed, so that attempt must end even if attempts have no timeout.
+        TimeSpan? timeout = AttemptTimeout ?? (call.Id.Index < queue.Expiring.TermStartIndex ? _type.Patience : null);
+        (CancellationToken token, TimeSpan? deadline) = (cancel.Token, timeout is { } time ? ServiceTime.After(_clock.Now, time) : null);
+        (bool isAnswered, ServiceCommand.EndCall? outcome) = (false, null);
         Task<Exception?> asking = HandlerFlow.RunAsync(_machine.Name, async () =>
-            end = _type.Answered(call, await _handler.Invoke(_type.Format.Read(call.Json)!, attempt, run.Term, token).ConfigureAwait(false)));
+        {
+            object? answer = await _handler.Invoke(_type.Format.Read(call.Json)!, attempt, run.Term, token).ConfigureAwait(false);
+            isAnswered = true;
+            outcome = _type.Answered(call, answer);
+        });
         while (!asking.IsCompleted && !token.IsCancellationRequested)
         {
             TimeSpan? left = deadline - _clock.Now;
@@ -155,31 +164,53 @@ internal sealed class CallRunner : IHandlerRunner
 
         return await asking.ConfigureAwait(false) switch
         {
-            CallFailedException forGood => (CallType.Failed(call, forGood.Message), null),
+            var unstorable when isAnswered => new(HasOutcome: true, outcome, unstorable),
+            CallFailedException forGood => new(HasOutcome: true, CallType.Failed(call, forGood.Message), null),
             OperationCanceledException cancelled when _clock.Now >= deadline =>
-                (null, new TimeoutException($"The attempt has not ended within its {nameof(CallHandlerOptions.AttemptTimeout)} of {AttemptTimeout}.", cancelled)),
-            var failure => (end, failure),
+                new(HasOutcome: false, null, new TimeoutException($"The attempt has not ended within its {nameof(CallHandlerOptions.AttemptTimeout)} of {timeout}.", cancelled)),
+            var failure => new(HasOutcome: false, null, failure),
         };
     }
 
-    /// <summary>The entry is not fenced: it names its call, so the next leader may take it too, and need not make the call again.</summary>
-    /// <returns>Why the outcome is not in the log; null: it is.</returns>
-    private async Task<Exception?> RecordAsync(TriedCall tried, ServiceCommand.EndCall end, HandlerRun run, CancellationToken giveUp)
+    /// <summary>Offers an outcome to the log once. The entry is not fenced: it names its call, so the next leader may take it too, and need not make the call again.</summary>
+    /// <param name="queue">Gets the result.</param>
+    /// <param name="tried">Has an outcome.</param>
+    /// <param name="whyUnstorable">The reason, if the handler's answer cannot be stored.</param>
+    /// <param name="run">Of the tenure.</param>
+    /// <param name="giveUp">Ends the waiting for the log.</param>
+    private async Task RecordAsync(CallQueue queue, TriedCall tried, string? whyUnstorable, HandlerRun run, CancellationToken giveUp)
     {
-        for (bool mayBeApplied = false; ; await Task.Delay(HandlerRun.PauseAfterFailedWrite, giveUp).ConfigureAwait(Quietly))
+        (bool isLate, string? refusal) = !queue.IsPending(tried) ? (true, null)
+            : tried.Outcome is null ? (false, whyUnstorable)
+            : await SendAsync(tried, tried.Outcome, run, giveUp).ConfigureAwait(false);
+        if (refusal is null)
         {
-            try
-            {
-                ServiceReply reply = await HandlerEntries.SendAsync(run.Service, _machine.Name, end, term: 0, giveUp).ConfigureAwait(false);
-                if (!mayBeApplied && reply.IsTooLate) Monitor.OnLate(end);
-                return null;
-            }
-            catch (Exception failure) when (failure is DEngineException or OperationCanceledException)
-            {
-                if (failure is InvalidRequestException || giveUp.IsCancellationRequested) return failure;
-                mayBeApplied |= failure is UnknownOutcomeException;
-                lock (_gate) tried.Refusal = failure.Message;
-            }
+            if (isLate && !tried.MayBeRecorded) Monitor.OnLate(tried);
+            lock (_gate) queue.OnEnded(tried);
+            return;
+        }
+
+        // A first refusal may be a moment of overload, which needs no operator.
+        if (tried.IsRefused && !run.Tenure.IsCancellationRequested) Monitor.OnRefused(tried, refusal);
+        lock (_gate) queue.OnRefused(tried, refusal, _clock.Now);
+    }
+
+    private async Task<(bool IsLate, string? Refusal)> SendAsync(TriedCall tried, ServiceCommand.EndCall outcome, HandlerRun run, CancellationToken giveUp)
+    {
+        try
+        {
+            return ((await HandlerEntries.SendAsync(run.Service, _machine.Name, outcome, term: 0, giveUp).ConfigureAwait(false)).IsTooLate, null);
+        }
+        catch (Exception failure) when (failure is DEngineException or OperationCanceledException)
+        {
+            tried.MayBeRecorded |= failure is UnknownOutcomeException or OperationCanceledException;
+            return (false, failure.Message);
         }
     }
+
+    /// <summary>What has come of an attempt.</summary>
+    /// <param name="HasOutcome">The handler has answered, or has said that the call has failed for good.</param>
+    /// <param name="Outcome">Null: there is none, or the answer cannot be stored.</param>
+    /// <param name="Failure">Why there is no <paramref name="Outcome"/>.</param>
+    private readonly record struct Reply(bool HasOutcome, ServiceCommand.EndCall? Outcome, Exception? Failure);
 }

@@ -15,7 +15,7 @@ internal sealed class MachineHandlers
         (Name, Service) = (machine.Name, machine.Service!);
         Runners = [.. options.Handlers.Select(handler => new HandlerRunner(context, leaderServices, machine, handler, options.StuckAfter))];
         Service.Setup = new ServiceCommand.Configure(options.BytesMax, [.. Runners.Select(runner => runner.Id)]);
-        Service.AreCallsHeld = context.Options.Handlers.Hold;
+        Service.IsHeld = context.Options.Handlers.Hold;
         Calls = new MachineCalls(context, leaderServices, machine, context.Services.Calls.TryGetValue(Name, out CallHandlers? given) ? given : null);
     }
 

@@ -40,7 +40,7 @@ internal sealed partial class NodeHandlers
 
     /// <summary>What it means that this node's handlers are held, and how to end that; null: they are not.</summary>
     public string? Hold => !_context.Options.Handlers.Hold ? null
-        : $"Event handlers, calls and leader services are held on node {_context.NodeId}, and their work waits. "
+        : $"Timers, event handlers, calls and leader services are held on node {_context.NodeId}, and their work waits. "
             + $"To let them run, remove {FieldPaths.HoldHandlers} and restart the node.";
 
     /// <summary>One text for each event handler that is stuck. Only the leader has any.</summary>
