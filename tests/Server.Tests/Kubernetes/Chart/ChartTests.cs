@@ -154,7 +154,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
     public async Task A_cluster_goes_back_to_the_earlier_release_pod_by_pod_or_from_a_backup_file()
     {
         await using Installation release = await Installation.CreateAsync(plane, "back");
-        string[] earlier = ["--set", "image=dengine:0.4.0,toolsImage=dengine:0.5.0,settings.cluster.replace_empty_after_secs=null"];
+        string[] earlier = ["--set", "image=dengine:0.4.0,toolsImage=dengine:0.6.0,settings.cluster.replace_empty_after_secs=null"];
         await release.HelmAsync("install", earlier);
         using Writer writer = await release.ConnectAsync();
         await release.HelmAsync("upgrade", "--reset-values");
@@ -192,7 +192,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
         await release.UninstallAsync();
 
         string recover = await File.ReadAllTextAsync(Helm.PathOf("examples", "deployment", "recover.yaml"));
-        await release.ApplyAsync(recover.Replace("NUMBER", "2", StringComparison.Ordinal).Replace("IMAGE", "dengine:0.5.0", StringComparison.Ordinal));
+        await release.ApplyAsync(recover.Replace("NUMBER", "2", StringComparison.Ordinal).Replace("IMAGE", "dengine:0.6.0", StringComparison.Ordinal));
         await release.UntilAsync(async () => (string?)(await Api.GetAsync(release.PathOf("pods/dengine-recover")))["status"]!["phase"] == "Succeeded");
         await release.HelmAsync("install", "--set", "recoveredNode=2");
 
