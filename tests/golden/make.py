@@ -19,6 +19,9 @@ HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 # For each archive: its log, the state of `cluster` and `store`, and the state of `single`.
 KINDS = {"wal": ("wal", "memory", "faster"), "faster": ("faster", "faster", "memory"), "paged": ("wal", "paged", "paged")}
 
+# For each archive with a service: the files that only this kind has.
+SERVICES = {"service": ("service-calls.txt",), "shop": ("shop-soon.txt", "archive.key")}
+
 
 def long(text):
     """A page stores a value of more than 32 bytes apart from its key, and a shorter one beside it."""
@@ -236,9 +239,9 @@ def write_set(program, root, kind):
     subprocess.run([program, "snapshot", "restore", "backup.snap", "--data-dir", "restored/1"], cwd=root, check=True)
 
 
-def write_service(release, root):
-    """Compiles the program in service/ against the release's libraries, outside the tree, and runs it."""
-    shutil.copytree(Path(__file__).parent / "service", root / "writer")
+def write_service(release, root, kind):
+    """Compiles the program in the folder of that kind against the release's libraries, outside the tree, and runs it."""
+    shutil.copytree(Path(__file__).parent / kind, root / "writer")
     (root / "writer" / "writer.csproj").write_text(f"""<Project Sdk="Microsoft.NET.Sdk.Web">
       <PropertyGroup><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><Nullable>enable</Nullable></PropertyGroup>
       <ItemGroup><Reference Include="{release}/DEngine.*.dll" /></ItemGroup>
@@ -261,9 +264,10 @@ def pack(root, title, *names):
 
 def main(folder, version):
     release = Path(folder).resolve()
-    with tempfile.TemporaryDirectory() as work:
-        write_service(release, Path(work))
-        pack(Path(work), f"{version}-service", "service", "service.snap", "archive", "service.txt", "service-calls.txt")
+    for kind, files in SERVICES.items():
+        with tempfile.TemporaryDirectory() as work:
+            write_service(release, Path(work), kind)
+            pack(Path(work), f"{version}-{kind}", kind, f"{kind}.snap", f"{kind}.txt", "archive", *files)
     for kind in KINDS:
         with tempfile.TemporaryDirectory() as work:
             write_set(release / "dengine", Path(work), kind)

@@ -23,7 +23,7 @@ public sealed class GoldenServiceTests
         using var golden = new GoldenSet(name);
         await using var cluster = new EngineCluster(1);
         golden.MoveTo(cluster, "service", 1);
-        await AssertGoesOnAsync(golden, await StartAsync(cluster));
+        await AssertGoesOnAsync(golden, await GoldenNode.StartAsync(cluster, Services));
     }
 
     [Theory]
@@ -32,8 +32,8 @@ public sealed class GoldenServiceTests
     {
         using var golden = new GoldenSet(name);
         await using var cluster = new EngineCluster(1);
-        using (FileStream backup = File.OpenRead(golden.PathOf("service.snap"))) await RestoreAsync(backup, cluster);
-        await AssertGoesOnAsync(golden, await StartAsync(cluster));
+        using (FileStream backup = File.OpenRead(golden.PathOf("service.snap"))) await GoldenNode.RestoreAsync(backup, cluster);
+        await AssertGoesOnAsync(golden, await GoldenNode.StartAsync(cluster, Services));
     }
 
     /// <summary>The command line lacks the service's code, so the restored node applies the archived commands.</summary>
@@ -44,8 +44,8 @@ public sealed class GoldenServiceTests
         using var golden = new GoldenSet(name);
         await using var cluster = new EngineCluster(1);
         using var archive = new BackupArchive(golden.PathOf("archive"));
-        await RestoreAsync(archive, cluster);
-        await AssertGoesOnAsync(golden, await StartAsync(cluster));
+        await GoldenNode.RestoreAsync(archive, cluster);
+        await AssertGoesOnAsync(golden, await GoldenNode.StartAsync(cluster, Services));
     }
 
     [Theory]
@@ -56,52 +56,21 @@ public sealed class GoldenServiceTests
         await using var cluster = new EngineCluster(1);
         using var archive = new BackupArchive(golden.PathOf("archive"), Services);
         RestorableSpan released = Assert.Single(await archive.ListAsync());
-        await AssertSoundAsync(archive, released);
+        await GoldenNode.AssertSoundAsync(archive, released);
 
         // The files get older with every day, and must not expire.
         golden.MoveTo(cluster, "service", 1);
-        EmbeddedEngine updated = await StartAsync(cluster, new BackupOptions { To = golden.PathOf("archive"), IntervalSecs = 1, KeepDays = 0 });
+        var backup = new BackupOptions { To = golden.PathOf("archive"), IntervalSecs = 1, KeepDays = 0 };
+        EmbeddedEngine updated = await GoldenNode.StartAsync(cluster, Services, backup);
         await AssertGoesOnAsync(golden, updated);
         Shelf shelf = await updated.Service(Library.Name).QueryAsync(new Look());
-        long last = await updated.Client.PutAsync("new", "value");
-        await EngineCluster.UntilAsync(async () => (await archive.ListAsync()).Any(span => span.LastRevision >= last));
-        await cluster.StopNodeAsync(1);
+        await GoldenNode.AssertArchiveGrowsAsync(cluster, archive, released);
 
-        RestorableSpan grown = Assert.Single(await archive.ListAsync());
-        Assert.Equal((released.History, released.FirstRevision), (grown.History, grown.FirstRevision));
-        await AssertSoundAsync(archive, grown);
         await using var next = new EngineCluster(1);
-        await RestoreAsync(archive, next);
-        Shelf restored = await (await StartAsync(next)).Service(Library.Name).QueryAsync(new Look());
+        await GoldenNode.RestoreAsync(archive, next);
+        Shelf restored = await (await GoldenNode.StartAsync(next, Services)).Service(Library.Name).QueryAsync(new Look());
         Assert.Equal(shelf.Loans, restored.Loans);
         Assert.Equal(shelf.Reminded, restored.Reminded);
-    }
-
-    private static async Task AssertSoundAsync(BackupArchive archive, RestorableSpan span)
-    {
-        ArchiveReport report = await archive.VerifyAsync();
-        Assert.Empty(report.Findings);
-        Assert.Equal(span.LastRevision - span.FirstRevision, report.Entries);
-    }
-
-    private static async Task RestoreAsync(BackupArchive archive, EngineCluster cluster)
-    {
-        using var backup = new MemoryStream();
-        await archive.SaveAsync(backup);
-        backup.Position = 0;
-        await RestoreAsync(backup, cluster);
-    }
-
-    private static Task<long> RestoreAsync(Stream backup, EngineCluster cluster) => EmbeddedEngine.RestoreSnapshotAsync(backup, cluster.OptionsOf(1).Cluster.DbRootDir, 1);
-
-    private async Task<EmbeddedEngine> StartAsync(EngineCluster cluster, BackupOptions? backup = null)
-    {
-        DEngineOptions options = cluster.OptionsOf(1);
-        options.Backup = backup ?? options.Backup;
-        EmbeddedEngine engine = cluster.Engines[0] = await EmbeddedEngine.StartAsync(options, Services);
-        await engine.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
-        await EngineCluster.UntilAsync(() => engine.Metrics.HaltedStateMachines == 0);
-        return engine;
     }
 
     private async Task AssertGoesOnAsync(GoldenSet golden, EmbeddedEngine engine)

@@ -26,9 +26,11 @@ internal sealed class GoldenSet : IDisposable
     }
 
     /// <summary>Release and kind of the sets with a store, such as 0.2.0-wal.</summary>
-    public static IEnumerable<string> Names => NamesLike("*").Except(ServiceNames);
+    public static IEnumerable<string> Names => NamesLike("*").Except(ServiceNames).Except(ShopNames);
 
     public static IEnumerable<string> ServiceNames => NamesLike("*-service");
+
+    public static IEnumerable<string> ShopNames => NamesLike("*-shop");
 
     public static bool IsFaster(string name) => name.EndsWith("-faster", StringComparison.Ordinal);
 
