@@ -79,6 +79,22 @@ public sealed class GatewayTests(GatewayNode node) : IClassFixture<GatewayNode>
     }
 
     [Fact]
+    public async Task A_watch_that_keeps_up_gets_one_revision_in_each_line()
+    {
+        using HttpResponseMessage watch = await Gateway.OpenAsync("/v3/watch", "{'create_request':{'key':'bGl2ZQ=='}}");
+        using StreamReader lines = new(await watch.Content.ReadAsStreamAsync());
+        Assert.True((await NextAsync(lines)).GetProperty("created").GetBoolean());
+
+        long[] revisions = await Task.WhenAll(Enumerable.Range(0, 100).Select(_ => node.Engine.Client.PutAsync("live", "1").AsTask()));
+
+        foreach (long revision in revisions.Order())
+        {
+            JsonElement change = Assert.Single((await NextAsync(lines)).GetProperty("events").EnumerateArray());
+            Assert.Equal($"{revision}", change.GetProperty("kv").GetProperty("mod_revision").GetString());
+        }
+    }
+
+    [Fact]
     public async Task A_body_that_stays_open_carries_requests_in_any_pieces_until_one_is_malformed()
     {
         using TcpClient socket = new();

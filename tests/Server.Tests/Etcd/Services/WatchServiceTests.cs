@@ -30,8 +30,52 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
         }
     }
 
+    [Theory]
+    [InlineData(8, 10)]
+    [InlineData(128, 10)]
+    [InlineData(20, 5000)]
+    public async Task A_watch_that_keeps_up_gets_one_revision_in_each_response(int burst, int valueBytes)
+    {
+        string key = $"live/{burst}", value = new('v', valueBytes);
+        using WatchCall stream = node.OpenStream();
+        await CreateAsync(stream, new() { Key = Utf8(key) });
+        for (int written = 0; written < 300; written += burst)
+        {
+            long[] revisions = await Task.WhenAll(Enumerable.Range(0, burst).Select(_ => node.Engine.Client.PutAsync(key, value).AsTask()));
+            foreach (long revision in revisions.Order())
+            {
+                WatchResponse response = await NextAsync(stream.ResponseStream);
+                Assert.Equal((revision, revision), (response.Header.Revision, Assert.Single(response.Events).Kv.ModRevision));
+            }
+        }
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(200)]
+    [InlineData(2000)]
+    public async Task An_event_has_the_entry_that_a_range_gives_and_the_entry_before_it(int valueBytes)
+    {
+        RangeRequest keys = Prefix($"whole{valueBytes}/");
+        string key = $"whole{valueBytes}/key";
+        await node.Leases.LeaseGrantAsync(new LeaseGrantRequest { ID = long.MaxValue - valueBytes, TTL = 600 });
+        await node.PutAsync(key, "old");
+        KeyValue old = (await node.Keys.RangeAsync(keys)).Kvs[0];
+        using WatchCall stream = node.OpenStream();
+        await CreateAsync(stream, new() { Key = keys.Key, RangeEnd = keys.RangeEnd, PrevKv = true, WatchId = -300 });
+
+        await node.PutAsync(key, new string('v', valueBytes), lease: long.MaxValue - valueBytes);
+        RangeResponse put = await node.Keys.RangeAsync(keys);
+        ResponseHeader deleted = (await node.Keys.DeleteRangeAsync(new DeleteRangeRequest { Key = Utf8(key) })).Header;
+
+        Event change = new() { Kv = put.Kvs[0], PrevKv = old };
+        Assert.Equal(new WatchResponse { Header = put.Header, WatchId = -300, Events = { change } }, await NextAsync(stream.ResponseStream));
+        change = new() { Type = Event.Types.EventType.Delete, Kv = new() { Key = Utf8(key), ModRevision = deleted.Revision }, PrevKv = put.Kvs[0] };
+        Assert.Equal(new WatchResponse { Header = deleted, WatchId = -300, Events = { change } }, await NextAsync(stream.ResponseStream));
+    }
+
     [Fact]
-    public async Task A_watch_that_is_behind_gets_whole_revisions_together_under_the_header_of_the_last()
+    public async Task A_watch_that_is_behind_gets_whole_revisions_together_under_the_header_of_the_last_until_it_has_caught_up()
     {
         const int Revisions = 200;
         RangeRequest keys = Prefix("joined/");
@@ -45,9 +89,15 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
         while (seen.Sum(answer => answer.Events.Count) < Revisions * puts.Length) seen.Add(await NextAsync(stream.ResponseStream));
 
         Assert.Equal(revisions.SelectMany(revision => puts.Select(_ => revision)), seen.SelectMany(answer => answer.Events).Select(change => change.Kv.ModRevision));
-        Assert.InRange(seen.Count, 2, Revisions / 2);
+        Assert.Contains(seen, answer => answer.Events.Count > puts.Length);
         Assert.All(seen, answer =>
             Assert.Equal((0, answer.Events[^1].Kv.ModRevision, true), (answer.Events.Count % puts.Length, answer.Header.Revision, answer.CalculateSize() <= 1 << 20)));
+
+        // The first write may still belong to the backlog.
+        await node.PutAsync("joined/a", "caught up");
+        await NextAsync(stream.ResponseStream);
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => node.Engine.Client.PutAsync("joined/a", "live").AsTask()));
+        for (int i = 0; i < 20; i++) Assert.Single((await NextAsync(stream.ResponseStream)).Events);
     }
 
     [Fact]

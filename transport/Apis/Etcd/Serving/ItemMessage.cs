@@ -46,8 +46,8 @@ internal sealed record ItemMessage(Func<KeyEvent, IMessage> Of, Func<ItemOutline
     /// <summary>Of a field with so many bytes of content. An empty one is left out.</summary>
     public static int BytesSize(int length) => length == 0 ? 0 : 1 + CodedOutputStream.ComputeLengthSize(length) + length;
 
-    private static int NumberSize(long number) => number == 0 ? 0 : 1 + CodedOutputStream.ComputeInt64Size(number);
+    public static int NumberSize(long number) => number == 0 ? 0 : 1 + CodedOutputStream.ComputeInt64Size(number);
 
-    private static int KeyValueSize(in KeyValueEntry entry, int valueBytes) => BytesSize(entry.Key.Length) + BytesSize(valueBytes)
+    public static int KeyValueSize(in KeyValueEntry entry, int valueBytes) => BytesSize(entry.Key.Length) + BytesSize(valueBytes)
         + NumberSize(entry.CreateRevision) + NumberSize(entry.Revision) + NumberSize(entry.Version) + NumberSize(entry.Lease);
 }

@@ -65,6 +65,15 @@ internal static class LongProto
         });
     }
 
+    /// <summary>A tag of one byte, and a varint.</summary>
+    public static int WriteHead(Span<byte> head, int number, WireFormat.WireType type, ulong value)
+    {
+        int length = 0;
+        for (head[length++] = (byte)WireFormat.MakeTag(number, type); value >= 0x80; value >>= 7) head[length++] = (byte)(value | 0x80);
+        head[length++] = (byte)value;
+        return length;
+    }
+
     private static byte[] PrefixOf(int length)
     {
         byte[] prefix = new byte[PrefixBytes];
@@ -111,15 +120,6 @@ internal static class LongProto
         int headBytes = WriteHead(head, number, isDelimited ? WireFormat.WireType.LengthDelimited : WireFormat.WireType.Varint, (ulong)content);
         segments.Insert(position, new Segment(head[..headBytes]));
         return headBytes + (isDelimited ? content : 0);
-    }
-
-    /// <summary>A tag of one byte, and a varint.</summary>
-    private static int WriteHead(Span<byte> head, int number, WireFormat.WireType type, ulong value)
-    {
-        int length = 0;
-        for (head[length++] = (byte)WireFormat.MakeTag(number, type); value >= 0x80; value >>= 7) head[length++] = (byte)(value | 0x80);
-        head[length++] = (byte)value;
-        return length;
     }
 
     private readonly record struct Segment(byte[] Bytes, LongAnswer.StoredField? Stored = null);

@@ -6,7 +6,7 @@ using FilterType = DEngine.Etcd.Rpc.WatchCreateRequest.Types.FilterType;
 
 namespace DEngine.Etcd.Services.Watches;
 
-/// <summary>One watch of a stream: it turns the store's batches into etcd's answers. Revisions that were read together leave in one answer, as from etcd.</summary>
+/// <summary>One watch of a stream: it turns the store's batches into etcd's answers. Each revision gets its own answer, unless the watch is behind.</summary>
 internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCall call, WatchOutput output, ProgressBarrier progress, CancellationToken ending)
     : IWatchProbe, IAsyncDisposable
 {
@@ -16,7 +16,9 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
     private readonly CancellationTokenSource _cancelled = CancellationTokenSource.CreateLinkedTokenSource(ending);
 
     /// <summary>Whole revisions of the present read. They are within the watch's loan, so far below the 1 MiB that an answer of several may have.</summary>
-    private readonly Queue<WatchBatch> _joined = new();
+    private readonly Queue<WatchBatch> _unsent = new();
+
+    private readonly WatchBacklog _backlog = new();
 
     private IAsyncEnumerator<WatchBatch>? _batches;
     private WatchBatch? _lastRead;
@@ -45,7 +47,11 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
 
     void IWatchProbe.OnRead(WatchBatch last) => _lastRead = last;
 
-    void IWatchProbe.OnCaughtUp(long revision) => progress.OnDelivered(this, revision);
+    void IWatchProbe.OnCaughtUp(long revision)
+    {
+        _backlog.OnCaughtUp();
+        progress.OnDelivered(this, revision);
+    }
 
     /// <summary>Finds the watch's place in history, and tells the client that it is created.</summary>
     public async Task OpenAsync(KeyRange keys)
@@ -81,12 +87,12 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
             while (await _batches!.MoveNextAsync().ConfigureAwait(false))
             {
                 WatchBatch batch = _batches.Current;
-                if (batch.Events.Count > 0) _joined.Enqueue(batch);
+                if (batch.Events.Count > 0) _unsent.Enqueue(batch);
                 else if (batch.Unread is not null) await SendUnreadAsync(_batches).ConfigureAwait(false);
                 else if (request.ProgressNotify && !batch.More) await SendProgressAsync(batch.Revision).ConfigureAwait(false);
                 if (!ReferenceEquals(batch, _lastRead)) continue;
                 _lastRead = null;
-                while (_joined.Count > 0) await SendJoinedAsync().ConfigureAwait(false);
+                while (_unsent.Count > 0) await SendReadAsync().ConfigureAwait(false);
             }
 
             return null;
@@ -125,39 +131,49 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
     private static long BytesOf(ItemOutline item) => AnswerMemory.EntryBytes + item.Change.Entry.Key.Length + item.ValueBytes
         + (item.Change.Previous is { } previous ? AnswerMemory.EntryBytes + previous.Key.Length + item.PreviousBytes : 0);
 
-    /// <summary>Sends the revisions that a request for progress lets pass.</summary>
-    private async Task SendJoinedAsync()
+    private static void Add(WatchResponse response, IReadOnlyList<KeyEvent> events)
     {
-        await progress.PassAsync(this, _joined.Peek().Revision).ConfigureAwait(false);
+        for (int i = 0; i < events.Count; i++) response.Events.Add(ItemMessage.EventOf(events[i]));
+    }
+
+    /// <summary>Sends the revisions that a request for progress lets pass. They share one turn and one flush.</summary>
+    private async Task SendReadAsync()
+    {
+        await progress.PassAsync(this, _unsent.Peek().Revision).ConfigureAwait(false);
+
+        // A header has the revision of its response's last event, not the store's: some clients resume behind it.
+        ResponseHeader header = call.Header(0);
         await output.TakeTurnAsync().ConfigureAwait(false);
-        long revision;
         try
         {
-            await output.WriteAsync(TakeJoined(out revision)).ConfigureAwait(false);
+            (long revisionMax, long storeRevision) = (progress.RevisionMax, call.Keys.Revision);
+            do
+            {
+                (header.Revision, IReadOnlyList<KeyEvent> events) = _unsent.Dequeue();
+                _backlog.OnSending(header.Revision, storeRevision);
+                if (!_backlog.IsBehind && output.TryWriteShort(header, id, events)) continue;
+                WatchResponse response = new() { Header = header, WatchId = id };
+                Add(response, events);
+                while (_backlog.IsBehind && HasUnsentThrough(revisionMax))
+                {
+                    (header.Revision, events) = _unsent.Dequeue();
+                    Add(response, events);
+                }
+
+                await output.WriteAsync(response).ConfigureAwait(false);
+            }
+            while (HasUnsentThrough(revisionMax));
+            await output.FlushSoonAsync().ConfigureAwait(false);
         }
         finally
         {
             output.EndTurn();
         }
 
-        progress.OnDelivered(this, revision);
+        progress.OnDelivered(this, header.Revision);
     }
 
-    private WatchResponse TakeJoined(out long revision)
-    {
-        WatchResponse response = new() { WatchId = id };
-        long revisionMax = progress.RevisionMax;
-        do
-        {
-            (revision, IReadOnlyList<KeyEvent> events) = _joined.Dequeue();
-            for (int i = 0; i < events.Count; i++) response.Events.Add(ItemMessage.EventOf(events[i]));
-        }
-        while (_joined.TryPeek(out WatchBatch? next) && next.Revision <= revisionMax);
-
-        // The header has the revision of the last event, not the store's: some clients resume behind it.
-        response.Header = call.Header(revision);
-        return response;
-    }
+    private bool HasUnsentThrough(long revision) => _unsent.TryPeek(out WatchBatch? next) && next.Revision <= revision;
 
     /// <summary>Sends the revision that the current batch begins.</summary>
     private async Task SendUnreadAsync(IAsyncEnumerator<WatchBatch> batches)

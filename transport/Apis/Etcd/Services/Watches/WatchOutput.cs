@@ -1,3 +1,4 @@
+using DEngine.Etcd.Gateway;
 using DEngine.Etcd.Rpc;
 using DEngine.Etcd.Serving;
 using DEngine.Network.Limits;
@@ -36,6 +37,7 @@ internal sealed class WatchOutput : IAsyncDisposable
         try
         {
             await WriteAsync(response).ConfigureAwait(false);
+            await FlushSoonAsync().ConfigureAwait(false);
         }
         finally
         {
@@ -46,12 +48,31 @@ internal sealed class WatchOutput : IAsyncDisposable
     /// <summary>Nothing else is sent until <see cref="EndTurn"/>: etcd's clients join only fragments that are neighbours.</summary>
     public Task TakeTurnAsync() => _turn.WaitAsync(_ending);
 
-    /// <summary>Only during a turn.</summary>
+    /// <summary>Only during a turn, which must end with <see cref="FlushSoonAsync"/>.</summary>
     public Task WriteAsync(WatchResponse response)
     {
         _ending.ThrowIfCancellationRequested();
         _unflushedBytes += response.CalculateSize();
-        return FlushBehindAsync(_responses.WriteAsync(response));
+        return _responses.WriteAsync(response);
+    }
+
+    /// <summary>A cheaper <see cref="WriteAsync(WatchResponse)"/> for the most frequent response: one short event over gRPC.</summary>
+    /// <returns>False: the response is of another kind, and nothing was written.</returns>
+    public bool TryWriteShort(ResponseHeader header, long watchId, IReadOnlyList<KeyEvent> events)
+    {
+        if (events.Count != 1 || _responses is ResponseLines<WatchResponse>) return false;
+        _ending.ThrowIfCancellationRequested();
+        int bytes = ShortResponse.TryWrite(_context.Response.BodyWriter, header, watchId, events[0]);
+        _unflushedBytes += bytes;
+        return bytes > 0;
+    }
+
+    /// <summary>Only during a turn.</summary>
+    public Task FlushSoonAsync()
+    {
+        if (_unflushedBytes >= UnflushedBytesMax) return FlushAsync();
+        if (!_isFlushQueued) (_isFlushQueued, _flushing) = (true, FlushLaterAsync());
+        return Task.CompletedTask;
     }
 
     /// <summary>Only during a turn.</summary>
@@ -64,13 +85,6 @@ internal sealed class WatchOutput : IAsyncDisposable
     {
         await _flushing.ConfigureAwait(false);
         _turn.Dispose();
-    }
-
-    private async Task FlushBehindAsync(Task writing)
-    {
-        await writing.ConfigureAwait(false);
-        if (_unflushedBytes >= UnflushedBytesMax) await FlushAsync().ConfigureAwait(false);
-        else if (!_isFlushQueued) (_isFlushQueued, _flushing) = (true, FlushLaterAsync());
     }
 
     private async Task FlushLaterAsync()
