@@ -14,7 +14,14 @@ public sealed class RollingUpdateTests
 
     private static readonly string Newest = $"{FeatureLevel.Newest}", Needed = $"Install DEngine {Newest}";
 
-    private static readonly Dictionary<string, string> Levels = new() { ["0.1.0"] = "0.1", ["0.2.0"] = "0.2", ["0.3.0"] = "0.3", ["0.4.0"] = "0.4" };
+    private static readonly Dictionary<string, string> Levels = new()
+    {
+        ["0.1.0"] = "0.1",
+        ["0.2.0"] = "0.2",
+        ["0.3.0"] = "0.3",
+        ["0.4.0"] = "0.4",
+        ["0.5.0"] = "0.5",
+    };
 
     /// <summary>The last release is among them as soon as today's program has a newer level.</summary>
     public static TheoryData<string> ReleasesOfLowerLevel => [.. Levels.Keys.Where(release => Levels[release] != Newest)];
@@ -49,6 +56,7 @@ public sealed class RollingUpdateTests
     [InlineData("0.2.0")]
     [InlineData("0.3.0")]
     [InlineData("0.4.0")]
+    [InlineData("0.5.0")]
     public async Task A_cluster_is_updated_under_writes_and_keeps_its_logins_leases_locks_watches_and_history(string release)
     {
         using var cluster = new MixedCluster(release, "[auth]\ntoken_ttl_secs = 3600");
@@ -137,6 +145,7 @@ public sealed class RollingUpdateTests
     [ReleasedTheory]
     [InlineData("0.3.0")]
     [InlineData("0.4.0")]
+    [InlineData("0.5.0")]
     public async Task The_released_program_restores_a_backup_of_an_updated_node_until_the_upgrade(string release)
     {
         using RealCluster source = new(nodes: 1), restored = new(nodes: 1);
@@ -170,13 +179,19 @@ public sealed class RollingUpdateTests
     }
 
     /// <summary>Updates node 3 again and upgrades. A release of a lower level then refuses that node's directory, and leaves it as it is.</summary>
+    /// <remarks>A release of today's level still takes the node back.</remarks>
     private static async Task UpgradeForGoodAsync(MixedCluster cluster, string level)
     {
         await cluster.RestartAsync(3, isReleased: false);
         Assert.Equal(level, await cluster.LevelAtAsync(3));
         Assert.Contains($"feature level {Newest}", await cluster.RunAsync("upgrade"), StringComparison.Ordinal);
         await RealCluster.UntilAsync(async () => await cluster.LevelAtAsync(3) == Newest);
-        if (level == Newest) return;
+        if (level == Newest)
+        {
+            await cluster.RestartAsync(3, isReleased: true);
+            await cluster.RestartAsync(3, isReleased: false);
+            return;
+        }
 
         await cluster.StopAsync(3);
         string[] data = DataOf(cluster.Nodes.DataOf(3));
