@@ -25,7 +25,8 @@ builder.Services.AddDEngine(options =>
     options.Backup = new() { To = place, IntervalSecs = 1, EncryptionKeyPath = key, KeepMonthly = 12, Merge = true };
     options.Limits.MaxTxnOps = 256;
 });
-builder.Services.AddDEngineService<Shop>("shop").AddCallHandler<Charge, Cashier>(new CallHandlerOptions { Concurrency = 8, PauseMin = TimeSpan.FromMilliseconds(10) });
+builder.Services.AddDEngineService<Shop>("shop")
+    .AddCallHandler<Charge, Cashier>(new CallHandlerOptions { Concurrency = 8, PauseMin = TimeSpan.FromMilliseconds(10) });
 RestorePoint saved;
 using (IHost host = builder.Build())
 {

@@ -31,7 +31,7 @@ await engine.StopAsync();
 // From here on all stays in the log. The archive begins only now, so that its full backup has the early customer and its runs have the late one.
 BackupArchive.AddKey("archive.key");
 options.Snapshot.MaxLogEntriesBeforeSnapshot = 100_000;
-options.Backup = new BackupOptions { To = Directory.CreateDirectory("archive").FullName, IntervalSecs = 1, EncryptionKeyPath = Path.GetFullPath("archive.key") };
+options.Backup = new() { To = Directory.CreateDirectory("archive").FullName, IntervalSecs = 1, EncryptionKeyPath = Path.GetFullPath("archive.key") };
 using var archive = new BackupArchive(options.Backup.To);
 engine = await StartAsync();
 long saved = (await engine.GetStatusAsync()).SnapshotIndex;
@@ -79,7 +79,8 @@ async Task ServeAsync(string customer, int count)
     await client.PutAsync($"{customer}/leased", "kept", new PutOptions { Lease = lease.Id });
     await client.Service(Shop.Name).SendAsync(new Order(customer, soon), ShopDescription.OrderKey);
     await engine.GiveUpCallAsync(Shop.Name, $"{customer}/{Fate.GivenUp}");
-    await UntilAsync(async () => await engine.GetStateMachineAsync(Shop.Name) is var details && details.Calls.Count == count && details.FailedCount == 2 * count);
+    await UntilAsync(async () =>
+        await engine.GetStateMachineAsync(Shop.Name) is var details && details.Calls.Count == count && details.FailedCount == 2 * count);
 }
 
 Task UntilArchivedAsync(long revision) => UntilAsync(async () => await archive.ListAsync() is [var span] && span.LastRevision >= revision);

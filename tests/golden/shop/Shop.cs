@@ -54,8 +54,9 @@ internal sealed class Shop : ReplicatedService<Ledger>
             string said = result.Outcome switch { CallOutcome.Answered => result.Answer, CallOutcome.Failed => $"{result.Error}", _ => "nothing" };
             return ledger with { Results = ledger.Results.Add($"{result.Key} {result.Outcome}: {said}") };
         });
-        AddTimer<Ring>((ledger, ring, _) =>
-            ring.Throws && !ledger.IsMended ? throw new InvalidOperationException("This timer is not mended yet.") : ledger with { Rung = ledger.Rung.Add(ring.Key) });
+        AddTimer<Ring>((ledger, ring, _) => ring.Throws && !ledger.IsMended
+            ? throw new InvalidOperationException("This timer is not mended yet.")
+            : ledger with { Rung = ledger.Rung.Add(ring.Key) });
         AddQuery<ReadLedger, Ledger>((ledger, _) => ledger);
     }
 

@@ -1,6 +1,6 @@
 namespace DEngine.Golden;
 
-/// <summary>Makes the lines of shop.txt, for the release that writes the file and for the tests that compare with it. A timer that fires changes no line.</summary>
+/// <summary>Makes the lines of shop.txt, for the release that writes the file and for the tests. A timer that fires changes no line.</summary>
 internal static class ShopDescription
 {
     /// <summary>Both customers order under this idempotency key, so only its owner tells their orders apart.</summary>
@@ -23,6 +23,9 @@ internal static class ShopDescription
         foreach (StateMachineTimer timer in details.Timers.Where(timer => timer.Date != soon))
             yield return $"timer {timer.Key} at {timer.Date:O}: {timer.Message} {timer.Command}";
         foreach (StateMachineFailure failed in details.Failed)
-            yield return $"failed {failed.Index} {failed.Key} at {failed.Date:O}: {failed.Message} {failed.Command} {failed.Outcome} {failed.Answer} {failed.Error}";
+        {
+            yield return $"failed {failed.Index} {failed.Key} at {failed.Date:O}: "
+                + $"{failed.Message} {failed.Command} {failed.Outcome} {failed.Answer} {failed.Error}";
+        }
     }
 }
