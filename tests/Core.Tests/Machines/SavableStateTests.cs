@@ -214,6 +214,46 @@ public sealed class SavableStateTests
             tenants[1].ById.Remove(9).SetItem(12_345, new(-tenants[1].ById[12_345].Cents))));
     }
 
+    [Fact]
+    public void A_collection_that_moves_to_another_member_is_not_checked_again()
+    {
+        var service = new ChangingService<Days<Payment>>(new([], [], []));
+        Assert.Null(service.Apply(days => days with { Today = [.. Enumerable.Range(0, 20_000).Select(i => new Payment(i))] }));
+        service.Reload();
+        long before = GC.GetAllocatedBytesForCurrentThread();
+        Assert.Null(service.Apply(days => new([], days.Today, days.Yesterday)));
+        Assert.Null(service.Apply(days => new([], days.Today, days.Yesterday)));
+        Assert.Null(service.Apply(days => new(days.Earlier, days.Yesterday, days.Today)));
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 100_000);
+
+        // A record that keeps its last version pays for the difference alone.
+        Assert.Null(service.Apply(KeepLast));
+        before = GC.GetAllocatedBytesForCurrentThread();
+        Assert.Null(service.Apply(KeepLast));
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 100_000);
+
+        static Days<Payment> KeepLast(Days<Payment> days) => days with { Today = days.Today.Add(new(1)), Yesterday = days.Today };
+    }
+
+    [Fact]
+    public void Moving_or_copying_collections_is_refused_exactly_if_the_state_gains_a_fault()
+    {
+        ImmutableList<DateTime> faulty = [Local];
+        ImmutableList<DateTime>[] lists = [null!, [default], faulty, faulty.Add(Local)];
+        Days<DateTime>[] states = [.. from today in lists from yesterday in lists from earlier in lists select new Days<DateTime>(today, yesterday, earlier)];
+        var service = new ChangingService<Days<DateTime>>(states[0]);
+        foreach ((Days<DateTime> state, Days<DateTime> next) in from state in states from next in states select (state, next))
+        {
+            service.Level = FeatureLevel.Fourth;
+            Assert.Null(service.Apply(_ => state));
+            service.Level = FeatureLevel.Fifth;
+            Assert.Equal(LocalTimes(next) > LocalTimes(state), service.Apply(_ => next) is not null);
+        }
+
+        static int LocalTimes(Days<DateTime> days) =>
+            new[] { days.Today, days.Yesterday, days.Earlier }.Sum(times => times?.Count(time => time.Kind == DateTimeKind.Local) ?? 0);
+    }
+
     private static Entry Chain(int length) => Enumerable.Range(1, length - 1).Aggregate(new Entry("", null), (before, _) => new Entry("", before));
 
     private static void Refused<T>(T value, params string[] words)
@@ -238,6 +278,8 @@ public sealed class SavableStateTests
     }
 
     private sealed record Box<T>(T Value);
+
+    private sealed record Days<T>(ImmutableList<T> Today, ImmutableList<T> Yesterday, ImmutableList<T> Earlier);
 
     private sealed record Entry(string Text, Entry? Before);
 

@@ -8,17 +8,23 @@ namespace DEngine.Core.StateMachine.Json;
 internal sealed class MembersRule((JsonPropertyInfo Property, ValueRule? Rule)[] members, ConstructorRule? constructor) : ValueRule
 {
     private readonly string[] _steps = Array.ConvertAll(members, static member => $".{StoredMembers.NameOf(member.Property)}");
+    private readonly ValueRule?[] _rules = Array.ConvertAll(members, static member => member.Rule);
+
+    /// <summary>Two members have the same rule, so a command can move a value from one to the other.</summary>
+    private readonly bool _allowsMoves = members.Select(static member => member.Rule).OfType<ValueRule>().CountBy(static rule => rule)
+        .Any(static uses => uses.Value > 1);
 
     protected override Faults CheckChanged(object value, object? before, int depth)
     {
         if (depth >= RoundTrip.DepthMax) return Faults.TooDeep;
         Faults faults = default;
+        object?[]? partners = _allowsMoves && before is not null ? MemberPairs.Find(_rules, CheckedMembersOf(before), CheckedMembersOf(value)) : null;
         for (int i = 0; i < members.Length; i++)
         {
             (JsonPropertyInfo property, ValueRule? rule) = members[i];
             bool refusesNull = StoredMembers.RefusesNull(property);
             if ((rule is null && !refusesNull) || !IsWritten(property, value, out object? member)) continue;
-            object? old = before is not null && IsWritten(property, before, out object? written) ? written : null;
+            object? old = partners is not null ? partners[i] : before is not null && IsWritten(property, before, out object? written) ? written : null;
             faults = faults.With(member is null && refusesNull ? Faults.Of(" is null, and its type does not allow that")
                 : rule?.Check(member, old, depth + 1) ?? default, _steps[i]);
         }
@@ -31,4 +37,7 @@ internal sealed class MembersRule((JsonPropertyInfo Property, ValueRule? Rule)[]
         member = property.Get!(owner);
         return property.ShouldSerialize?.Invoke(owner, member) != false;
     }
+
+    private object?[] CheckedMembersOf(object owner) =>
+        Array.ConvertAll(members, member => member.Rule is not null && IsWritten(member.Property, owner, out object? written) ? written : null);
 }
