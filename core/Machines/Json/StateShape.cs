@@ -15,6 +15,9 @@ internal sealed class StateShape
     /// <summary>The types that may have fields which this program cannot see.</summary>
     private readonly List<Type> _unseen = [];
 
+    /// <summary>The properties that JSON writes and never reads, such as "Coupon.IsExpired".</summary>
+    private readonly List<string> _computed = [];
+
     private StateShape(JsonTypeInfo state, StoredMembers members) => (_state, _members) = (state, members);
 
     /// <exception cref="InvalidDataException">It does not fit the type.</exception>
@@ -40,6 +43,13 @@ internal sealed class StateShape
     {
         var shape = new StateShape(state, rules?.Members ?? StoredMembers.OfRuntime);
         shape.Check(state.Type, "state");
+        if (shape._computed.Count > 0)
+        {
+            rules?.Warnings.Add($"Its state has computed properties, which nodes save and compare: {string.Join(", ", shape._computed)}. "
+                + "A property that reads a clock, the culture or anything else outside of its record halts the state machine, even at the restart of a "
+                + "single node. Mark each of them [JsonIgnore].");
+        }
+
         if (shape._unseen.Count == 0) return;
         rules?.Warnings.Add($"Native AOT hides the fields of {string.Join(", ", shape._unseen.Select(TypeFacts.NameOf))}, "
             + "so data that JSON does not write would be missing after a restore, unnoticed. "
@@ -78,6 +88,8 @@ internal sealed class StateShape
             throw Refuse(path, $"is abstract. Name the types that derive from {name} with [JsonDerivedType] on it");
         foreach (JsonDerivedType derived in json.PolymorphismOptions?.DerivedTypes ?? []) Check(derived.DerivedType, path);
         if (type.IsAbstract) return;
+        _computed.AddRange(json.Properties.Where(static property => property.Get is not null && !StoredMembers.IsRestored(property))
+            .Select(property => $"{name}.{StoredMembers.NameOf(property)}"));
         if (_members.MayHideFields(json)) _unseen.Add(type);
         foreach (FieldInfo field in _members.FieldsOf(type)) CheckMember(json, TypeFacts.NameOf(field), field.FieldType, field.IsInitOnly, path);
         foreach (JsonPropertyInfo property in _members.WithoutField(json))

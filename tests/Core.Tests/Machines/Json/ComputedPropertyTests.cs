@@ -1,0 +1,46 @@
+using System.Collections.Immutable;
+using System.Text.Json.Serialization;
+using DEngine.Core.StateMachine.Json;
+using DEngine.Core.StateMachine.Named;
+using static DEngine.Core.Tests.StateMachine.Json.Documents;
+
+namespace DEngine.Core.Tests.StateMachine.Json;
+
+/// <summary>A computed property is saved and compared with the rest of the state.</summary>
+public sealed class ComputedPropertyTests
+{
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void The_start_warns_of_a_computed_property_that_is_still_saved(int version)
+    {
+        JsonFormat<ImmutableList<Coupon>> format = Format(ImmutableList<Coupon>.Empty, version);
+        string warning = Assert.Single(format.Warnings());
+
+        Assert.Contains("Coupon.IsExpired", warning, StringComparison.Ordinal);
+        Assert.Contains("[JsonIgnore]", warning, StringComparison.Ordinal);
+        Assert.Equal("""[{"Year":2000,"IsExpired":true}]""", format.Text([new Coupon(2000)]));
+    }
+
+    [Fact]
+    public void The_cure_ends_the_warning_and_reads_old_snapshots_and_is_not_compared_with_old_hashes()
+    {
+        JsonFormat<ImmutableList<Coupon>> old = Format(ImmutableList<Coupon>.Empty, version: 1);
+        JsonFormat<ImmutableList<MendedCoupon>> mended = Format(ImmutableList<MendedCoupon>.Empty, version: 1);
+
+        Assert.Empty(mended.Warnings());
+        Assert.Equal(new MendedCoupon(2000), Assert.Single(mended.Restore(old.Pieces([new Coupon(2000)]))));
+        Assert.NotEqual(new Vocabulary(old.First).ShapeWith(""), new Vocabulary(mended.First).ShapeWith(""));
+    }
+
+    private sealed record Coupon(int Year)
+    {
+        public bool IsExpired => Year < DateTime.UtcNow.Year;
+    }
+
+    private sealed record MendedCoupon(int Year)
+    {
+        [JsonIgnore]
+        public bool IsExpired => Year < DateTime.UtcNow.Year;
+    }
+}
