@@ -14,11 +14,11 @@ internal sealed class CallGraph(ProjectIndex project, SharedFields fields, Loggi
     /// <summary>Its logging is its own, because that remembers answers which it gives before all reads of fields are known.</summary>
     private readonly TextCalls _texts = new(dispatch, new Logging(project, fields));
 
-    public IEnumerable<(IOperation Operation, CallPath Path)> Visit(IEnumerable<IMethodSymbol> entryPoints)
+    public IEnumerable<(IOperation Operation, CallPath Path)> Visit(IEnumerable<IMethodSymbol> entryPoints, Purpose purpose)
     {
         foreach (IMethodSymbol entryPoint in entryPoints)
         {
-            if (_reached.Add(entryPoint.OriginalDefinition)) _pending.Enqueue((entryPoint, new CallPath(entryPoint)));
+            if (_reached.Add(entryPoint.OriginalDefinition)) _pending.Enqueue((entryPoint, new CallPath(entryPoint, purpose)));
         }
 
         // An override in a subclass replaces an entry point without being one by itself.
@@ -26,7 +26,7 @@ internal sealed class CallGraph(ProjectIndex project, SharedFields fields, Loggi
         {
             foreach (IMethodSymbol replacement in dispatch.Overrides((IMethodSymbol)entryPoint, entryPoint.ContainingType))
             {
-                if (_reached.Add(replacement.OriginalDefinition)) _pending.Enqueue((replacement, new CallPath(replacement)));
+                if (_reached.Add(replacement.OriginalDefinition)) _pending.Enqueue((replacement, new CallPath(replacement, purpose)));
             }
         }
 
@@ -38,6 +38,7 @@ internal sealed class CallGraph(ProjectIndex project, SharedFields fields, Loggi
             {
                 yield return (operation, path);
                 Reach(Callees(operation).Concat(_implicit.In(operation)).Concat(_texts.In(operation)), path);
+                Reach(Equality.Of(operation)?.OwnMethods("Equals") ?? [], path);
             }
         }
     }

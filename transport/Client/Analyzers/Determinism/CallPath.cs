@@ -8,22 +8,29 @@ internal sealed class CallPath
     private const int StepsMax = 8;
 
     private readonly string _entryPoint;
+    private readonly Purpose _purpose;
     private readonly string[] _steps;
 
-    public CallPath(IMethodSymbol entryPoint)
-        : this(entryPoint.ShortName(), [])
+    public CallPath(IMethodSymbol entryPoint, Purpose purpose)
+        : this(entryPoint.ShortName(), purpose, [])
     {
     }
 
-    private CallPath(string entryPoint, string[] steps) => (_entryPoint, _steps) = (entryPoint, steps);
+    private CallPath(string entryPoint, Purpose purpose, string[] steps) => (_entryPoint, _purpose, _steps) = (entryPoint, purpose, steps);
 
     public CallPath Then(ISymbol member)
     {
         const int Kept = StepsMax / 2;
         string[] before = _steps.Length < StepsMax ? _steps : [.. _steps.Take(Kept), "...", .. _steps.Skip(Kept + 2)];
-        return new CallPath(_entryPoint, [.. before, member.ShortName()]);
+        return new CallPath(_entryPoint, _purpose, [.. before, member.ShortName()]);
     }
 
-    public override string ToString() =>
-        _steps.Length == 0 ? $"Every node runs {_entryPoint}" : $"{_entryPoint} reaches it through {string.Join(" > ", _steps)}";
+    public override string ToString() => (_purpose, _steps.Length) switch
+    {
+        (Purpose.Command, 0) => $"Every node runs {_entryPoint}",
+        (Purpose.Query, 0) => $"Any node may run {_entryPoint}",
+        (Purpose.Saving, 0) => $"Nodes save and compare {_entryPoint}",
+        (Purpose.Saving, _) => $"Nodes save and compare {_entryPoint}, which reaches it through {string.Join(" > ", _steps)}",
+        _ => $"{_entryPoint} reaches it through {string.Join(" > ", _steps)}",
+    };
 }

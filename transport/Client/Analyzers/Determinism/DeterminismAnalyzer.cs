@@ -4,12 +4,13 @@ using Microsoft.CodeAnalysis.Diagnostics;
 
 namespace DEngine.Analyzers.Determinism;
 
-/// <summary>Warns of code that a state machine runs for a command, and that can give each node another result. See docs/guides/determinism.md.</summary>
+/// <summary>Warns of code of a state machine that can give each node another result. See docs/guides/determinism.md.</summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
 {
-    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics =>
-        ImmutableArray.Create(Rules.Clock, Rules.Random, Rules.HashOrder, Rules.Culture, Rules.Outside, Rules.ChangingField, Rules.Doubt, Rules.NeverAdded);
+    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics => ImmutableArray.Create(
+        Rules.Clock, Rules.Random, Rules.HashOrder, Rules.Culture, Rules.Outside, Rules.ChangingField, Rules.Doubt, Rules.NeverAdded, Rules.Reference,
+        Rules.ComputedProperty);
 
     public override void Initialize(AnalysisContext context)
     {
@@ -21,9 +22,10 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
     private static void Analyze(CompilationAnalysisContext context)
     {
         var project = new ProjectIndex(context.Compilation, context.CancellationToken);
-        IEnumerable<Diagnostic> diagnostics = EntryPoints.In(project)
-            .GroupBy(static entryPoint => entryPoint.Kind, static entryPoint => entryPoint.Method)
-            .SelectMany(entryPoints => Check(project, entryPoints.Key, entryPoints, HasCultures(context.Options)))
+        var state = SavedTypes.OfStates(project);
+        IEnumerable<Diagnostic> diagnostics = EntryPoints.In(project, state)
+            .GroupBy(static entryPoint => (entryPoint.Kind, entryPoint.Purpose), static entryPoint => entryPoint.Method)
+            .SelectMany(entryPoints => Check(project, state, entryPoints.Key.Kind, entryPoints.Key.Purpose, entryPoints, HasCultures(context.Options)))
             .Concat(ServiceHandlers.NeverAdded(project));
 
         // One mistake often takes several operations, as in TimeProvider.System.GetUtcNow(). A line gets each warning once.
@@ -34,23 +36,27 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
         }
     }
 
-    private static IEnumerable<Diagnostic> Check(ProjectIndex project, MachineKind kind, IEnumerable<IMethodSymbol> entryPoints, bool hasCultures)
+    private static IEnumerable<Diagnostic> Check(
+        ProjectIndex project, SavedTypes state, MachineKind kind, Purpose purpose, IEnumerable<IMethodSymbol> entryPoints, bool hasCultures)
     {
         var fields = new SharedFields(project, kind);
         var logging = new Logging(project, fields);
         var hashes = new HashUse(project, logging, kind);
+        var references = new ReferenceUse(project, state, kind);
         CultureUse? culture = hasCultures ? new CultureUse(project, kind) : null;
 
         // The whole graph comes first, because the checks ask which fields the state machine reads.
-        foreach ((IOperation operation, CallPath path) in new CallGraph(project, fields, logging, new Dispatch(project)).Visit(entryPoints).ToList())
+        foreach ((IOperation operation, CallPath path) in new CallGraph(project, fields, logging, new Dispatch(project)).Visit(entryPoints, purpose).ToList())
         {
             Finding? local = NodeLocalCalls.Check(operation, project.Compilation) ?? ZoneUse.Check(operation) ?? InjectedCalls.Check(operation, project);
-            Finding?[] findings = [local, fields.Check(operation), hashes.Check(operation), culture?.Check(operation)];
+            Finding?[] findings = purpose == Purpose.Query ? [references.Check(operation)]
+                : [local, fields.Check(operation), hashes.Check(operation), culture?.Check(operation), references.Check(operation)];
             foreach (Finding finding in findings.OfType<Finding>().Where(finding => finding.Hazard == Hazard.InputOutput || !logging.IsOnlyObserved(operation)))
             {
-                DiagnosticDescriptor rule = finding.Risk == Risk.Likely ? finding.Hazard.Rule : Rules.Doubt;
-                yield return Diagnostic.Create(
-                    rule, operation.Syntax.GetLocation(), finding.Subject, finding.Hazard.Problem, path.ToString(), finding.Hazard.Advice);
+                (DiagnosticDescriptor rule, string advice) =
+                    purpose == Purpose.Saving ? (Rules.ComputedProperty, Hazard.ComputedPropertyAdvice) : (finding.Hazard.Rule, finding.Hazard.Advice);
+                if (finding.Risk != Risk.Likely) rule = Rules.Doubt;
+                yield return Diagnostic.Create(rule, operation.Syntax.GetLocation(), finding.Subject, finding.Hazard.Problem, path.ToString(), advice);
             }
         }
     }

@@ -16,10 +16,33 @@ internal enum MachineKind
     VersionedJson,
 }
 
-/// <summary>Finds the methods of a project that every replica runs for each command.</summary>
+/// <summary>Why the engine runs an entry point, which decides what is checked.</summary>
+internal enum Purpose
+{
+    /// <summary>Every replica runs it for a command.</summary>
+    Command,
+
+    /// <summary>One node runs it, so it may read a clock. Its answer must still not change at a restore.</summary>
+    Query,
+
+    /// <summary>Every replica runs this getter to write JSON, which the replicas compare.</summary>
+    Saving,
+}
+
+/// <summary>Finds the methods of a project that the engine runs on a replica.</summary>
 internal static class EntryPoints
 {
-    public static IEnumerable<(IMethodSymbol Method, MachineKind Kind)> In(ProjectIndex project)
+    public static IEnumerable<(IMethodSymbol Method, MachineKind Kind, Purpose Purpose)> In(ProjectIndex project, SavedTypes state)
+    {
+        foreach ((IMethodSymbol method, MachineKind kind) in OfCommands(project)) yield return (method, kind, Purpose.Command);
+        foreach (IMethodSymbol query in ServiceHandlers.Queries(project)) yield return (query, MachineKind.VersionedJson, Purpose.Query);
+
+        // A state is always saved under the node's own culture. The results of a command are written while the command runs.
+        foreach (IMethodSymbol getter in state.Getters) yield return (getter, MachineKind.Json, Purpose.Saving);
+        foreach (IMethodSymbol getter in SavedTypes.OfResults(project).Getters) yield return (getter, MachineKind.VersionedJson, Purpose.Saving);
+    }
+
+    private static IEnumerable<(IMethodSymbol Method, MachineKind Kind)> OfCommands(ProjectIndex project)
     {
         ISymbol[] slots = [.. MembersOf(Symbols.StateMachine, "Apply"), .. MembersOf(Symbols.VersionedStateMachine, "OnVersionRaised")];
         if (slots.Length == 0) yield break;

@@ -64,6 +64,19 @@ internal sealed class Hazard
     public static readonly Hazard PublishedState = new(
         Rules.ChangingField, "is what this node has published for readers, and may lack the last commands", "Use the state that is passed as a parameter");
 
+    public static readonly Hazard Reference = new(
+        Rules.Reference,
+        "by reference, so a node that has restored a snapshot can get another answer",
+        "Compare ids, as in RemoveAll(order => order.Id == id). Or compare the contents: by SequenceEqual, an Equals of your own, or an IEqualityComparer");
+
+    public static readonly Hazard TreeShape = new(
+        Rules.Reference,
+        "can find another one of several equal items on a node that has restored a snapshot",
+        "Give the items an order in which no two are equal, or use an ImmutableSortedSet");
+
+    /// <summary>Replaces the advice of any hazard in a getter that JSON runs.</summary>
+    public const string ComputedPropertyAdvice = "Mark the property [JsonIgnore], or store its value when the command runs";
+
     private Hazard(DiagnosticDescriptor rule, string problem, string advice) => (Rule, Problem, Advice) = (rule, problem, advice);
 
     public DiagnosticDescriptor Rule { get; }

@@ -21,6 +21,10 @@ internal static class Operations
 
     public static IEnumerable<IArgumentOperation> PassedArguments(this IOperation operation) => operation.ChildOperations.OfType<IArgumentOperation>();
 
+    /// <summary>The instance of a call, if it has one, and then its arguments.</summary>
+    public static IEnumerable<IOperation> Inputs(this IInvocationOperation call) =>
+        call.Arguments.Select(static argument => argument.Value).Prepend(call.Instance).OfType<IOperation>();
+
     /// <summary>The value of an argument, or those that a params argument gathers.</summary>
     public static IEnumerable<IOperation> Values(this IArgumentOperation argument) => argument.Value.WithoutConversions() switch
     {

@@ -11,6 +11,10 @@ internal static class Rules
     public static readonly DiagnosticDescriptor Culture = Create("DENGINE007", "A state machine depends on the culture");
     public static readonly DiagnosticDescriptor Outside = Create("DENGINE008", "A state machine does I/O or reads its environment");
     public static readonly DiagnosticDescriptor ChangingField = Create("DENGINE009", "A state machine reads a changing field outside of its state");
+    public static readonly DiagnosticDescriptor Reference = Create("DENGINE012", "A state machine compares by reference");
+
+    /// <summary>Takes the place of any other rule in a getter that JSON runs, because all of those have one cure.</summary>
+    public static readonly DiagnosticDescriptor ComputedProperty = Create("DENGINE013", "A saved property differs between nodes");
 
     /// <summary>Takes the place of any other rule where the code is often right. A suggestion fails no build.</summary>
     public static readonly DiagnosticDescriptor Doubt = Create("DENGINE010", "A state machine may not be deterministic", DiagnosticSeverity.Info);

@@ -6,18 +6,13 @@ namespace DEngine.Analyzers.Determinism;
 /// <summary>Finds the handlers that a project's services add, and those that they forget to add.</summary>
 internal static class ServiceHandlers
 {
-    /// <summary>The methods and lambdas that are given to AddCommand, AddTimer and AddCall. A query runs on one node, and may do as it likes.</summary>
-    public static IEnumerable<IMethodSymbol> Replicated(ProjectIndex project)
-    {
-        if (project.Compilation.GetTypeByMetadataName(Symbols.Service + "`1") is not { } service || !project.SubtypesOf(service).Any()) return [];
-        return service.GetMembers().Where(static member => member.Name is "AddCommand" or "AddTimer" or "AddCall")
-            .SelectMany(project.UsesOf)
-            .SelectMany(static call => call.PassedArguments())
-            .SelectMany(static argument => argument.Walk(static inner => inner is IBlockOperation))
-            .Select(static handler => (handler as IAnonymousFunctionOperation)?.Symbol ?? (handler as IMethodReferenceOperation)?.Method)
-            .OfType<IMethodSymbol>()
-            .Where(handler => handler.IsInSource(project.Compilation));
-    }
+    /// <summary>The methods and lambdas that every replica runs.</summary>
+    public static IEnumerable<IMethodSymbol> Replicated(ProjectIndex project) => GivenTo(project, "AddCommand", "AddTimer", "AddCall");
+
+    public static IEnumerable<IMethodSymbol> Queries(ProjectIndex project) => GivenTo(project, "AddQuery");
+
+    public static IEnumerable<ITypeSymbol?> TimerCommands(ProjectIndex project) =>
+        CallsOf(project, "AddTimer").Select(static call => (call.Member() as IMethodSymbol)?.TypeArguments.FirstOrDefault());
 
     /// <summary>Warns of each method that has the signature of a handler, and that nothing in the project uses.</summary>
     public static IEnumerable<Diagnostic> NeverAdded(ProjectIndex project) =>
@@ -31,6 +26,18 @@ internal static class ServiceHandlers
         let call = CallThatAdds(method, state)
         where call is not null && !project.UsesOf(method).Any()
         select Diagnostic.Create(Rules.NeverAdded, method.Locations[0], method.ShortName(), method.Parameters[1].Type.Name, $"{call}({method.Name})");
+
+    private static IEnumerable<IOperation> CallsOf(ProjectIndex project, params string[] names) =>
+        project.Compilation.GetTypeByMetadataName(Symbols.Service + "`1") is { } service && project.SubtypesOf(service).Any()
+            ? service.GetMembers().Where(member => names.Contains(member.Name)).SelectMany(project.UsesOf)
+            : [];
+
+    private static IEnumerable<IMethodSymbol> GivenTo(ProjectIndex project, params string[] names) => CallsOf(project, names)
+        .SelectMany(static call => call.PassedArguments())
+        .SelectMany(static argument => argument.Walk(static inner => inner is IBlockOperation))
+        .Select(static handler => (handler as IAnonymousFunctionOperation)?.Symbol ?? (handler as IMethodReferenceOperation)?.Method)
+        .OfType<IMethodSymbol>()
+        .Where(handler => handler.IsInSource(project.Compilation));
 
     /// <summary>Null: the method is no handler.</summary>
     private static string? CallThatAdds(IMethodSymbol method, ITypeSymbol state)

@@ -32,6 +32,17 @@ internal static class Symbols
     public static bool IsInSource(this ISymbol symbol, Compilation compilation) =>
         SymbolEqualityComparer.Default.Equals(symbol.ContainingAssembly, compilation.Assembly);
 
+    /// <summary>Whether the application has written a method, in this project or another. The compiler writes the equality of a record.</summary>
+    public static bool IsHandwritten(this IMethodSymbol method) => !method.IsImplicitlyDeclared && !method.IsIn("System")
+        && !method.GetAttributes().Any(static attribute => attribute.AttributeClass?.Name == "CompilerGeneratedAttribute");
+
+    public static ITypeSymbol? TypeOfValue(this ISymbol member) => (member as IPropertySymbol)?.Type ?? (member as IFieldSymbol)?.Type;
+
+    /// <summary>Ends a walk through a generic type that holds itself with ever deeper type arguments.</summary>
+    public static bool IsNestedTooDeeply(this ITypeSymbol type, int levelsLeft = 8) =>
+        levelsLeft == 0 || (type is IArrayTypeSymbol array ? array.ElementType.IsNestedTooDeeply(levelsLeft - 1)
+            : type is INamedTypeSymbol named && named.TypeArguments.Any(argument => argument.IsNestedTooDeeply(levelsLeft - 1)));
+
     public static bool IsIn(this ISymbol symbol, string space) => symbol.FullName().StartsWith(space + ".", StringComparison.Ordinal);
 
     public static bool IsNamed(this ITypeSymbol? type, string fullName) =>

@@ -1,0 +1,56 @@
+using Microsoft.CodeAnalysis;
+
+namespace DEngine.Analyzers.Determinism;
+
+/// <summary>Takes the default equality of a type apart. Records, structs and tuples are equal if their members are.</summary>
+internal static class EqualityParts
+{
+    /// <summary>
+    /// The types within this type that have an Equals of the application, or that are compared by reference. Plain values are left out. The member holds
+    /// the part, and is null for the type itself.
+    /// </summary>
+    public static IEnumerable<(ITypeSymbol Type, ISymbol? Member)> Of(ITypeSymbol? type) => Of(type, member: null, new(SymbolEqualityComparer.Default));
+
+    /// <summary>The methods of this name that the application has written for a type, explicit implementations included.</summary>
+    public static IEnumerable<IMethodSymbol> OwnMethods(ITypeSymbol type, string name) => type.IsIn("System") ? [] : type.GetMembers().OfType<IMethodSymbol>()
+        .Where(method => !method.IsStatic && method.Name.Split('.').Last() == name && method.IsHandwritten());
+
+    /// <summary>A collection of .NET, or a struct that only points to its data.</summary>
+    public static bool IsCollection(ITypeSymbol type) => type is IArrayTypeSymbol || (type.IsIn("System") && !type.IsString()
+        && (type.Name is "JsonElement" or "Memory" or "ReadOnlyMemory" || type.AllInterfaces.Any(static face => face.Name == "IEnumerable")));
+
+    private static IEnumerable<(ITypeSymbol, ISymbol?)> Of(ITypeSymbol? declared, ISymbol? member, HashSet<ITypeSymbol> seen)
+    {
+        if (declared.WithoutNullable() is not { } type || type.IsNestedTooDeeply() || !seen.Add(type)) return [];
+        if (type is ITypeParameterSymbol || IsCollection(type)) return [(type, member)];
+        if (type is INamedTypeSymbol named && type.IsIn("System"))
+            return type.Name is "ValueTuple" or "Tuple" or "KeyValuePair" ? named.TypeArguments.SelectMany(part => Of(part, member, seen)) : [];
+        return OfExactly(type, member, seen).Concat(SavedTypes.KindsOf(type).SelectMany(kind => Of(kind, member, seen)));
+    }
+
+    private static IEnumerable<(ITypeSymbol, ISymbol?)> OfExactly(ITypeSymbol type, ISymbol? member, HashSet<ITypeSymbol> seen)
+    {
+        if (type.TypeKind is not (TypeKind.Class or TypeKind.Struct)) return [];
+        INamedTypeSymbol? withEquals = type.AndBases().FirstOrDefault(static owner => OwnMethods(owner, "Equals").Any());
+        if (!type.IsRecord && !type.IsValueType && !type.IsAnonymousType) return withEquals is null && type.IsAbstract ? [] : [(withEquals ?? type, member)];
+
+        // A derived record compares its own members, and leaves the others to its base.
+        IEnumerable<(ITypeSymbol, ISymbol?)> parts = type.AndBases()
+            .TakeWhile(owner => !SymbolEqualityComparer.Default.Equals(owner, withEquals))
+            .SelectMany(DataOf)
+            .SelectMany(data => Of(data.TypeOfValue(), type.IsAnonymousType ? member : data, seen));
+        return withEquals is null ? parts : parts.Append((withEquals, member));
+    }
+
+    /// <summary>The compiler hides the private fields of another assembly, so there the properties with a setter stand for the fields.</summary>
+    private static IEnumerable<ISymbol> DataOf(INamedTypeSymbol type)
+    {
+        bool showsFields = !type.DeclaringSyntaxReferences.IsEmpty && !type.IsAnonymousType;
+        return type.GetMembers().Where(static member => !member.IsStatic).Select(member => member switch
+        {
+            IFieldSymbol field when showsFields || field.CanBeReferencedByName => field.AssociatedSymbol ?? field,
+            IPropertySymbol { IsIndexer: false } property when !showsFields && (type.IsAnonymousType || !property.IsReadOnly) => property,
+            _ => null,
+        }).OfType<ISymbol>();
+    }
+}
