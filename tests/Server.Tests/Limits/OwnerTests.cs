@@ -43,6 +43,49 @@ public sealed class OwnerTests : IDisposable
 
     [Theory]
     [Faces(Except = [Face.Embedded])]
+    public Task A_connection_that_renews_a_lease_outlasts_leaked_ones_although_they_have_watches(Face face) => RunAsync(FewConnections, async cluster =>
+    {
+        IKeyValueClient holder = cluster.Connect(face, user: "noisy");
+        long lease = (await holder.GrantLeaseAsync(TimeSpan.FromHours(1))).Id;
+        await holder.RenewLeaseAsync(lease);
+        List<Watching> leaked = [];
+        while (cluster.Leader.Metrics.ClientConnections < Places) leaked.Add(await Watching.BeginAsync(cluster.Connect(Face.Native, user: "noisy"), "own/k"));
+
+        await cluster.Connect(Face.Http, user: "app").PutAsync("own/k", "v");
+
+        await Waiting.UntilAsync(() => cluster.Leader.Parts.Store.WatchCount == leaked.Count - 1);
+        Assert.NotNull(await holder.RenewLeaseAsync(lease));
+        foreach (Watching watch in leaked) await watch.DisposeAsync();
+    });
+
+    [Theory]
+    [Faces(Except = [Face.Embedded])]
+    public Task A_connection_with_a_watch_outlasts_the_idle_ones_of_its_user(Face face) => RunAsync(FewConnections, async cluster =>
+    {
+        await using Watching watch = await Watching.BeginAsync(cluster.Connect(face, user: "noisy"), "own/k");
+        await LeakAsync(cluster, "noisy", Places - cluster.Leader.Metrics.ClientConnections);
+
+        long written = await cluster.Connect(Face.Http, user: "app").PutAsync("own/k", "v");
+
+        Assert.Equal(written, (await watch.NextAsync()).Revision);
+    });
+
+    [Theory]
+    [Faces(Except = [Face.Embedded])]
+    public Task The_connection_that_has_been_idle_longest_gives_way_and_not_the_oldest(Face face) => RunAsync(FewConnections, async cluster =>
+    {
+        IKeyValueClient oldest = cluster.Connect(face, user: "noisy");
+        await oldest.PutAsync("own/k", "v");
+        await LeakAsync(cluster, "noisy", Places - cluster.Leader.Metrics.ClientConnections);
+        await oldest.PutAsync("own/k", "v");
+
+        await cluster.Connect(Face.Http, user: "app").PutAsync("own/k", "v");
+
+        await oldest.PutAsync("own/k", "v");
+    });
+
+    [Theory]
+    [Faces(Except = [Face.Embedded])]
     public Task An_administrator_gets_in_although_no_connection_gives_way(Face face) => RunAsync(FewConnections, async cluster =>
     {
         await LeakAsync(cluster, "root");
@@ -185,6 +228,20 @@ public sealed class OwnerTests : IDisposable
     });
 
     [Fact]
+    public Task The_connection_that_has_leaked_streams_gives_way_and_not_the_newest_stream_of_its_user() => RunAsync(NineCalls, async cluster =>
+    {
+        string token = await TokenOfAsync(cluster, "noisy");
+        (GrpcChannel leaking, GrpcChannel healthy) = (Channel(cluster, token), Channel(cluster, token));
+        for (int i = 0; i < 7; i++) await KeepAliveAsync(leaking);
+        KeepAlive[] streams = [await KeepAliveAsync(healthy), await KeepAliveAsync(healthy)];
+
+        await cluster.Connect(Face.Grpc, user: "app").PutAsync("own/k", "v");
+
+        await Waiting.UntilAsync(async () => await CallsOfAsync(cluster, "noisy") < 9);
+        foreach (KeepAlive stream in streams) await RenewAsync(stream);
+    });
+
+    [Fact]
     public Task A_write_behind_a_login_that_a_full_node_turns_away_is_certainly_not_done() => RunAsync(FewConnections, async cluster =>
     {
         IKeyValueClient client = cluster.Connect(Face.Native, user: "noisy", timeout: TimeSpan.FromSeconds(3));
@@ -192,7 +249,7 @@ public sealed class OwnerTests : IDisposable
         await client.PutAsync("own/k", "opens the session");
         await LeakAsync(cluster, "noisy", Places - 1);
 
-        // The oldest connection gives way, and the client dials again.
+        // The connection that has been idle longest gives way, and the client dials again.
         await cluster.Connect(Face.Http, user: "app").PutAsync("own/other", "v");
         await Assert.ThrowsAnyAsync<DEngineException>(() => client.GetAsync("own/k").AsTask());
 

@@ -72,7 +72,7 @@ public sealed partial class TcpPort : IAsyncDisposable
         _options = options;
         _places = new ConnectionPlaces(
             options.ConnectionsMax, options.SparePlaces, static socket => ConnectionLogin.Of(socket)?.Owner ?? default,
-            static socket => ConnectionLogin.Of(socket) is { IsLoggingIn: true })
+            static socket => ConnectionLogin.Of(socket) is { IsLoggingIn: true }, static socket => ConnectionLogin.Of(socket)?.Use)
         {
             IsStranger = static socket => ConnectionLogin.Of(socket) is { IsStranger: true },
         };

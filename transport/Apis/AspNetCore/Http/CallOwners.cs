@@ -33,20 +33,22 @@ internal sealed class CallOwners
     }
 
     /// <summary>Lets a counted call give way, until <see cref="RemoveStream"/>.</summary>
-    public LinkedListNode<IHttpRequestLifetimeFeature> AddStream(Holder holder, HttpContext context)
+    public IHttpRequestLifetimeFeature AddStream(Holder holder, object connection, HttpContext context)
     {
-        lock (_gate) return holder.Streams.AddLast(context.Features.GetRequiredFeature<IHttpRequestLifetimeFeature>());
+        IHttpRequestLifetimeFeature stream = context.Features.GetRequiredFeature<IHttpRequestLifetimeFeature>();
+        lock (_gate) holder.Streams.Add(connection, stream);
+        return stream;
     }
 
     /// <summary>Before its request ends, because Kestrel uses the same feature for the next request.</summary>
-    public void RemoveStream(LinkedListNode<IHttpRequestLifetimeFeature> stream)
+    public void RemoveStream(Holder holder, IHttpRequestLifetimeFeature stream)
     {
-        lock (_gate) stream.List?.Remove(stream);
+        lock (_gate) holder.Streams.Remove(stream);
     }
 
     /// <summary>
-    /// Whether the owner with most calls gives way to a new one. It then loses its newest stream. If it has none, its calls end by themselves, and its next ones
-    /// are refused.
+    /// Whether the owner with most calls gives way to a new one. It then loses the newest stream of its connection with most streams, so a leak in one
+    /// process costs the owner's other processes nothing. If the owner has no stream, its calls end by themselves, and its next ones are refused.
     /// </summary>
     /// <param name="newcomer">Has the new call already.</param>
     /// <param name="weight">Of the new call.</param>
@@ -57,9 +59,9 @@ internal sealed class CallOwners
         {
             Holder largest = _holders.Values.MaxBy(static holder => holder.Calls)!;
             if (largest == newcomer ? !beforeOwnStreams : !Owner.GivesWay(largest.Calls, newcomer.Calls - weight)) return false;
-            if (largest.Streams.Last is not { } newest) return true;
-            largest.Streams.RemoveLast();
-            newest.Value.Abort();
+            if (largest.Streams.NewestOfLargest is not { } newest) return true;
+            largest.Streams.Remove(newest);
+            newest.Abort();
             return true;
         }
     }
@@ -84,8 +86,8 @@ internal sealed class CallOwners
 
         public int Calls => Volatile.Read(ref _calls);
 
-        /// <summary>The oldest first. Under the gate.</summary>
-        public LinkedList<IHttpRequestLifetimeFeature> Streams { get; } = [];
+        /// <summary>By connection. Under the gate.</summary>
+        public Shares<object, IHttpRequestLifetimeFeature> Streams { get; } = new();
 
         /// <summary>False: it is retired.</summary>
         public bool TryAdd(int weight) => Interlocked.Add(ref _calls, weight) > 0;

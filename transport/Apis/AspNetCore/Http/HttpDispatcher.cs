@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net.Sockets;
+using DEngine.Network.Access;
 using DEngine.Tracing;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
@@ -23,6 +24,7 @@ internal sealed partial class HttpDispatcher(NodeHandle node, IReadOnlyDictionar
     public DefaultHttpContext CreateContext(IFeatureCollection contextFeatures)
     {
         contextFeatures.GetRequiredFeature<JsonRefusals>().IsHandled = true;
+        contextFeatures.Get<ConnectionLogin>()?.Use.BeginRequest();
         if (contextFeatures is not IHostContextContainer<DefaultHttpContext> connection)
             return new DefaultHttpContext(contextFeatures);
         if (connection.HostContext is { } used)
@@ -36,6 +38,7 @@ internal sealed partial class HttpDispatcher(NodeHandle node, IReadOnlyDictionar
     public void DisposeContext(DefaultHttpContext context, Exception? exception)
     {
         context.Features.GetRequiredFeature<JsonRefusals>().IsHandled = false;
+        context.Features.Get<ConnectionLogin>()?.Use.EndRequest();
         context.Uninitialize();
     }
 

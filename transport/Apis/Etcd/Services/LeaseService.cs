@@ -2,6 +2,7 @@ using System.Threading.Channels;
 using DEngine.Engine;
 using DEngine.Etcd.Rpc;
 using DEngine.Etcd.Serving;
+using DEngine.Network.Access;
 using DEngine.Protocol.KeyValue;
 using Google.Protobuf;
 using Grpc.Core;
@@ -40,12 +41,14 @@ internal sealed class LeaseService(EtcdNode node) : Lease.LeaseBase
         EtcdCall call = node.Enter(context);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, node.Stopping);
         var renewals = Channel.CreateBounded<Renewal>(StoreLimits.RenewalsMax);
+        ConnectionLogin? connection = context.GetHttpContext().Features.Get<ConnectionLogin>();
         Task reading = ReadRenewalsAsync(call, requestStream, renewals.Writer, ending.Token);
         Task guarding = EtcdNode.RequiresLeader(context.GetHttpContext()) ? EndWithoutLeaderAsync(call.View, ending) : Task.CompletedTask;
         try
         {
             await foreach (Renewal renewal in renewals.Reader.ReadAllAsync(CancellationToken.None).ConfigureAwait(false))
             {
+                connection?.Use.OnRenewal();
                 long seconds = await renewal.Lease.ConfigureAwait(false) is { } lease ? SecondsOf(lease.TimeToLive) : 0;
                 await responseStream.WriteAsync(new LeaseKeepAliveResponse { Header = call.Header(), ID = renewal.Id, TTL = seconds }).ConfigureAwait(false);
             }

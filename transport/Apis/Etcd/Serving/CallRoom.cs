@@ -66,6 +66,8 @@ internal sealed class CallRoom
 
         public Owner Owner => _login?.Owner ?? default;
 
+        public ConnectionUse? Use => _login?.Use;
+
         public bool IsOnTrial => _login?.IsOnTrial == true;
 
         /// <summary>Counts a call without a login, whatever the result. False: there is no room, and the connection is closed.</summary>

@@ -58,6 +58,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
 
     public Task ProcessRequestAsync(Slot context)
     {
+        context.Connection.Use?.BeginRequest();
         DefaultHttpContext http = context.Http;
         GrpcMethods.Handler? method = methods.Find(http.Request.Path.Value);
         http.Features.Set(context.Notes);
@@ -74,7 +75,8 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         if (excess > 0 && !MayExceed(context, isGrpc: method is not null, excess))
             return IsGrpc(http) ? RefuseAsync(context, TooManyRequests) : ApiResponse.WriteErrorAsync(http, ApiError.NoRoom);
         if (method is null) return ServeOtherAsync(context);
-        if (method.Counted.Kind == MethodKind.Waiting && !context.IsFirstKeepAlive) context.Stream = _owners.AddStream(context.Holder, http);
+        if (method.Counted.Kind == MethodKind.Waiting && !context.IsFirstKeepAlive)
+            context.Stream = _owners.AddStream(context.Holder, context.Connection, http);
         context.Refusal = NoGrpc;
         http.Features.Set<IRequestBodyPipeFeature>(new MeteredBody(http, context.RequestMemory, context.Notes, method.Admit));
         return EngineActivities.HasListeners ? ServeTracedAsync(method.Serve, http) : ServeAsync(method.Serve, http);
@@ -82,7 +84,8 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
 
     public void DisposeContext(Slot context, Exception? exception)
     {
-        if (context.Stream is { } stream) _owners.RemoveStream(stream);
+        context.Connection.Use?.EndRequest();
+        if (context.Stream is { } stream) _owners.RemoveStream(context.Holder!, stream);
         context.Stream = null;
         if (context.IsFirstKeepAlive) context.Connection.EndFirstKeepAlive();
         context.Holder?.Remove(context.Weight);
@@ -207,7 +210,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         public CallOwners.Holder? Holder { get; set; }
 
         /// <summary>Among the streams that may give way; null: it is none of them.</summary>
-        public LinkedListNode<IHttpRequestLifetimeFeature>? Stream { get; set; }
+        public IHttpRequestLifetimeFeature? Stream { get; set; }
 
         /// <summary>A process renews all its leases over this stream. So it never gives way, and may begin in the reserve.</summary>
         public bool IsFirstKeepAlive { get; set; }

@@ -25,6 +25,8 @@ internal sealed class ConnectionLogin(Socket socket, string origin, AccessGate a
 
     public string Origin => origin;
 
+    public ConnectionUse Use { get; } = new();
+
     public Owner Owner => !_isShared && _user is { } user && access.IsEnabled ? new(user, null) : new(null, origin);
 
     /// <summary>Logins are required, and the connection has shown none.</summary>

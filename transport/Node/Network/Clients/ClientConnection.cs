@@ -99,6 +99,7 @@ internal sealed partial class ClientConnection : IFlushable
     /// <summary>Until the other side closes, or sends what is no request; then the result says what.</summary>
     public async Task<string?> RunAsync(ReadOnlyMemory<byte> received)
     {
+        Login?.Use.HasOpenRequests = () => _answers.InFlight > 0 || _watches is { HasOpen: true };
         Task writing = WriteAsync();
         try
         {
@@ -128,6 +129,7 @@ internal sealed partial class ClientConnection : IFlushable
         {
             if (++turns % TurnsMax == 0 && !Poller.IsOnLoop) await Task.Yield();
             _arrivedAt = _service.Now;
+            Login?.Use.OnUsed();
             FrameError error = reader.Scan(out int verified);
             for (int at = 0; at < verified;)
             {
@@ -207,7 +209,9 @@ internal sealed partial class ClientConnection : IFlushable
     {
         _answers.OnRequest();
         Spans?.StartWrite(id, payload);
-        PendingCommand command = BeginCommand(id, StoreMethods.Native.OfCommand(payload[Math.Min(payload.Length, SessionEnvelope.HeaderSize)..]));
+        ReadOnlySpan<byte> withoutSession = payload[Math.Min(payload.Length, SessionEnvelope.HeaderSize)..];
+        PendingCommand command = BeginCommand(id, StoreMethods.Native.OfCommand(withoutSession));
+        if (StoreCommand.IsRenewal(withoutSession)) Login?.Use.OnRenewal();
         bool mayPropose = _services.MayPropose(kind, payload);
 
         // Of a command that is refused, only the key is of interest.

@@ -41,6 +41,9 @@ internal sealed class ClientWatches(Func<HistoryId> history, int frameBytesMax, 
     /// <summary>Whether <see cref="Gather"/> would add something. The writing task.</summary>
     public bool HasOutput => !_queue.IsEmpty || history() != _toldHistory;
 
+    /// <summary>Whether a watch is open. Any thread.</summary>
+    public bool HasOpen => !_watches.IsEmpty;
+
     /// <summary>Whether the frame of a batch needs memory beyond the connection's own.</summary>
     public static bool IsLong(WatchBatch batch, long weight) => batch.Unread is not null || weight > ByteBudget.FreeBytes;
 

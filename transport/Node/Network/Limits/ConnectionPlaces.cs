@@ -13,7 +13,9 @@ namespace DEngine.Network.Limits;
 /// <param name="spare">For health checks, and as many for nodes that are no members; twice as many for administrators and connections that have not said what they are.</param>
 /// <param name="ownerOf">Changes its answer when a connection shows a login.</param>
 /// <param name="isLoggingIn">Whether a connection waits while its password is verified.</param>
-internal sealed class ConnectionPlaces(int clientsMax, int spare, Func<Socket, Owner> ownerOf, Func<Socket, bool>? isLoggingIn = null)
+/// <param name="useOf">Decides which of an owner's connections gives way.</param>
+internal sealed class ConnectionPlaces(
+    int clientsMax, int spare, Func<Socket, Owner> ownerOf, Func<Socket, bool>? isLoggingIn = null, Func<Socket, ConnectionUse?>? useOf = null)
 {
     /// <summary>What a client without a place is told.</summary>
     public const string Refusal = "This node has as many connections as it may (raft.limits.max_connections, the memory budget, ulimit -n), and no other caller has "
@@ -22,9 +24,11 @@ internal sealed class ConnectionPlaces(int clientsMax, int spare, Func<Socket, O
     /// <summary>Two connections each of a member, of its life before, and of a copy of it.</summary>
     private const int OfMember = 6;
 
-    private readonly Places _clients = new(clientsMax, ownerOf);
-    private readonly Places _undecided = new((2 * spare) - (spare / 2), ownerOf, isLoggingIn);
-    private readonly Places _administrators = new(Math.Max(1, spare / 2), ownerOf);
+    private readonly Places _clients = new(clientsMax, ownerOf, socket => useOf?.Invoke(socket)?.Rank ?? default);
+    private readonly Places _undecided = new(
+        (2 * spare) - (spare / 2), ownerOf, socket => (isLoggingIn?.Invoke(socket) == true ? ConnectionWork.Request : ConnectionWork.None, 0));
+
+    private readonly Places _administrators = new(Math.Max(1, spare / 2), ownerOf, socket => useOf?.Invoke(socket)?.Rank ?? default);
     private readonly Places _checks = new(spare);
     private readonly Places _guests = new(spare);
     private readonly ConcurrentDictionary<NodeId, Places> _members = new();

@@ -8,8 +8,8 @@ namespace DEngine.Network.Limits;
 /// <summary>So many connections of one kind. One that is closed, such as by the HTTP server, frees its place by that. Any thread.</summary>
 /// <param name="max">How many.</param>
 /// <param name="ownerOf">May change its answer while a connection is open. Null: all connections have one owner.</param>
-/// <param name="isSpared">Such a connection is closed last among those of its owner.</param>
-internal sealed class Places(int max, Func<Socket, Owner>? ownerOf = null, Func<Socket, bool>? isSpared = null)
+/// <param name="rankOf">Of an owner's connections, the lowest rank is closed first. Null: the oldest is.</param>
+internal sealed class Places(int max, Func<Socket, Owner>? ownerOf = null, Func<Socket, (ConnectionWork Work, long Order)>? rankOf = null)
 {
     private const int PausesMax = 100;
 
@@ -55,34 +55,34 @@ internal sealed class Places(int max, Func<Socket, Owner>? ownerOf = null, Func<
         }
     }
 
-    /// <summary>If all places are taken, closes the oldest connection of the owner that has most.</summary>
+    /// <summary>If all places are taken, closes the lowest connection of the owner that has most.</summary>
     public void Take(Socket socket)
     {
-        Socket oldest;
+        Socket lowest;
         lock (_gate)
         {
             if (TryTake(socket)) return;
-            oldest = FindLargest(socket).Oldest!;
-            _arrivals.Remove(oldest);
+            lowest = FindLargest(socket).Lowest!;
+            _arrivals.Remove(lowest);
             _arrivals[socket] = (++_arrived, _clock.Now);
         }
 
-        PolledStream.Close(oldest);
+        PolledStream.Close(lowest);
     }
 
     /// <summary>The same, but only if that owner <see cref="Owner.GivesWay"/>. False: the connection has no place.</summary>
     public bool TryTakeFromLargest(Socket socket)
     {
-        Socket oldest;
+        Socket lowest;
         lock (_gate)
         {
             if (TryTake(socket)) return true;
             if (FindLargest(socket) is not (Socket found, GivesWay: true)) return false;
-            _arrivals.Remove(oldest = found);
+            _arrivals.Remove(lowest = found);
             _arrivals[socket] = (++_arrived, _clock.Now);
         }
 
-        PolledStream.Close(oldest);
+        PolledStream.Close(lowest);
         return true;
     }
 
@@ -145,19 +145,19 @@ internal sealed class Places(int max, Func<Socket, Owner>? ownerOf = null, Func<
         lock (_gate) return _arrivals.Remove(socket);
     }
 
-    /// <summary>The oldest connection is the most likely one to have been leaked, and a newcomer's is closed last.</summary>
-    private (Socket? Oldest, bool GivesWay) FindLargest(Socket newcomer)
+    /// <summary>Finds the owner that has most, and its connection of the lowest rank. Among equal ranks that is the oldest connection.</summary>
+    private (Socket? Lowest, bool GivesWay) FindLargest(Socket newcomer)
     {
-        Dictionary<Owner, (int Count, long Number, Socket? Oldest)> shares = [];
+        Dictionary<Owner, Share> shares = [];
         foreach ((Socket socket, (long arrival, _)) in _arrivals)
         {
-            long number = isSpared?.Invoke(socket) == true ? _arrived + arrival : arrival;
-            ref (int Count, long Number, Socket? Oldest) share = ref CollectionsMarshal.GetValueRefOrAddDefault(shares, OwnerOf(socket), out _);
-            if (share.Count++ == 0 || number < share.Number) (share.Number, share.Oldest) = (number, socket);
+            ((ConnectionWork, long), long) rank = (rankOf?.Invoke(socket) ?? default, arrival);
+            ref Share share = ref CollectionsMarshal.GetValueRefOrAddDefault(shares, OwnerOf(socket), out _);
+            share = share.Count == 0 || rank.CompareTo(share.LowestRank) < 0 ? new(share.Count + 1, rank, socket) : share with { Count = share.Count + 1 };
         }
 
-        (int most, _, Socket? oldest) = shares.Values.DefaultIfEmpty().MaxBy(static share => (share.Count, -share.Number));
-        return (oldest, Owner.GivesWay(most, shares.GetValueOrDefault(OwnerOf(newcomer)).Count));
+        Share largest = shares.Values.DefaultIfEmpty().MinBy(static share => (-share.Count, share.LowestRank));
+        return (largest.Lowest, Owner.GivesWay(largest.Count, shares.GetValueOrDefault(OwnerOf(newcomer)).Count));
     }
 
     private Owner OwnerOf(Socket socket) => ownerOf?.Invoke(socket) ?? default;
@@ -172,4 +172,7 @@ internal sealed class Places(int max, Func<Socket, Owner>? ownerOf = null, Func<
         _sweepAt = Math.Min(max, 64 + (2 * _arrivals.Count));
         return _arrivals.Count;
     }
+
+    /// <summary>The connections of one owner.</summary>
+    private readonly record struct Share(int Count, ((ConnectionWork Work, long Order) Use, long Arrival) LowestRank, Socket? Lowest);
 }
