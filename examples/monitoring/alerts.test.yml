@@ -263,6 +263,41 @@ tests:
         exp_samples:
           - { labels: '{alertname="DEngineRequestsFail"}', value: 1 }
 
+  - name: A tenant at its quota pages no one, and its refusals hide no failure of the node
+    interval: 1m
+    input_series:
+      - { series: 'dengine_requests_total{job="dengine",instance="a",face="grpc",outcome="ok"}', values: '0+900x30' }
+      - { series: 'dengine_requests_total{job="dengine",instance="a",face="grpc",outcome="quota"}', values: '0+90000x30' }
+      - { series: 'dengine_requests_total{job="dengine",instance="a",face="grpc",outcome="no_leader"}', values: '0x10 200+200x19' }
+    promql_expr_test:
+      - eval_time: 10m
+        expr: *firing
+        exp_samples: []
+      - eval_time: 20m
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="DEngineRequestsFail"}', value: 1 }
+
+  - name: A tenant near a limit is warned of once for all nodes, and a limit of zero never
+    interval: 1m
+    input_series:
+      - { series: 'dengine_quota_used{job="dengine",instance="a",prefix="shop/",resource="keys"}', values: '50x5 91x10' }
+      - { series: 'dengine_quota_limit{job="dengine",instance="a",prefix="shop/",resource="keys"}', values: '100x16' }
+      - { series: 'dengine_quota_used{job="dengine",instance="b",prefix="shop/",resource="keys"}', values: '50x5 91x10' }
+      - { series: 'dengine_quota_limit{job="dengine",instance="b",prefix="shop/",resource="keys"}', values: '100x16' }
+      - { series: 'dengine_quota_used{job="dengine",instance="b",user="shop",resource="requests_per_second"}', values: '0x5 480x10' }
+      - { series: 'dengine_quota_limit{job="dengine",instance="b",user="shop",resource="requests_per_second"}', values: '500x16' }
+      - { series: 'dengine_quota_used{job="dengine",instance="a",prefix="frozen/",resource="keys"}', values: '7x16' }
+      - { series: 'dengine_quota_limit{job="dengine",instance="a",prefix="frozen/",resource="keys"}', values: '0x16' }
+    promql_expr_test:
+      - eval_time: 5m
+        expr: *firing
+        exp_samples: []
+      - eval_time: 15m
+        expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - { labels: '{alertname="DEngineTenantQuotaNearlyUsed",severity="warning"}', value: 2 }
+
   - name: Slow requests of one method alert, however many quick ones there are of another
     interval: 1m
     input_series:

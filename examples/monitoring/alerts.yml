@@ -50,11 +50,12 @@ groups:
           summary: "{{ $labels.job }} has had more than four elections in 15 minutes."
           description: "Look for slow disks, pauses and lost packets."
 
-      # A caller's own mistakes, such as a missing permission, are no failures of the node.
+      # A caller's own mistakes, such as a missing permission, are no failures of the node. Neither are the refusals by a tenant's quota, and a flood of
+      # those must not dilute the failures.
       - alert: DEngineRequestsFail
         expr: >-
           sum by (job, instance) (rate(dengine_requests_total{outcome=~"overloaded|no_leader|not_ready|unknown_outcome|storage_full|halted|internal"}[2m]))
-          / sum by (job, instance) (rate(dengine_requests_total[2m])) > 0.05
+          / sum by (job, instance) (rate(dengine_requests_total{outcome!="quota"}[2m])) > 0.05
         for: 5m
         labels: { severity: critical }
         annotations:
@@ -114,6 +115,15 @@ groups:
         annotations:
           summary: "{{ $labels.job }} has used over 90% of its quota."
           description: "Delete keys, or raise store.max_bytes."
+
+      # A quota has either a user or a prefix. A rate is that of the busiest node.
+      - alert: DEngineTenantQuotaNearlyUsed
+        expr: max by (job, user, prefix, resource) (dengine_quota_used / (dengine_quota_limit > 0) unless on (job, instance) dengine_is_removed == 1) > 0.9
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The tenant '{{ $labels.user }}{{ $labels.prefix }}' of {{ $labels.job }} uses {{ $value | humanizePercentage }} of its quota of {{ $labels.resource }}."
+          description: "At 100% its requests are refused. Tell the tenant, or raise the limit with `dengine quota set`."
 
       - alert: DEngineMemoryNearlyUsed
         expr: dengine_memory_data_bytes / dengine_memory_data_limit_bytes > 0.9

@@ -32,6 +32,9 @@ internal sealed record Refusal(CommandStatus Status, RefusalCause Cause)
     /// <summary>A quota or an owner's share has refused, and not a limit of the cluster.</summary>
     public bool IsOfQuota => Cause is >= RefusalCause.LeaseShare and <= RefusalCause.QuotaUndecided;
 
+    /// <inheritdoc cref="IsOwnQuota"/>
+    public bool IsOfOwnQuota => IsOwnQuota(Cause);
+
     /// <summary>Where the obstacle is.</summary>
     public NodeId Node { get; init; }
 
@@ -46,6 +49,12 @@ internal sealed record Refusal(CommandStatus Status, RefusalCause Cause)
 
     /// <summary>False: a release before 0.5 has refused, so the cause is missing or coarse.</summary>
     public bool IsStated { get; init; } = true;
+
+    /// <summary>
+    /// A quota that an administrator has set has refused, so the cluster is well. An owner's share is no such quota: a share runs out only when
+    /// the cluster is short of room.
+    /// </summary>
+    public static bool IsOwnQuota(RefusalCause cause) => cause is >= RefusalCause.RateQuota and <= RefusalCause.QuotaUndecided;
 
     public static Refusal SlowMachine(string machine) => new(CommandStatus.Overloaded, RefusalCause.SlowMachine) { Machine = machine };
 

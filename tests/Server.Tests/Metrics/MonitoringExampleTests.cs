@@ -1,5 +1,8 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using DEngine.Network.Access;
+using DEngine.Protocol.Quotas;
+using DEngine.Quotas;
 using DEngine.Server.Tests.CommandLine;
 using DEngine.Server.Tests.Processes;
 using DEngine.Server.Tests.Tls;
@@ -16,7 +19,11 @@ public sealed class MonitoringExampleTests
         await cluster.StartAsync(2);
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false });
         string metrics = "";
-        await (await cluster.Nodes.WaitForLeaderAsync()).Client.PutAsync("key", "value");
+        EmbeddedEngine leader = await cluster.Nodes.WaitForLeaderAsync();
+        await leader.Client.PutAsync("key", "value");
+        await leader.Client.Auth.AddUserAsync("shop", "secret");
+        foreach (Quota quota in (Quota[])[new(QuotaKind.User, "shop") { Leases = 1 }, new(QuotaKind.Prefix, "shop/") { Keys = 1 }])
+            await QuotaOrders.SetAsync(leader.Parts.Store, Caller.Trusted, quota, CancellationToken.None);
         await RealCluster.UntilAsync(async () =>
         {
             // These two appear with their first measurement.
@@ -31,13 +38,13 @@ public sealed class MonitoringExampleTests
             Assert.True(names.Length > 0 || use.Contains("up{", StringComparison.Ordinal), $"no metric in {use}");
             foreach (string name in names)
             {
-                Match series = Regex.Match(metrics, $"^{name}[{{ ].*", RegexOptions.Multiline);
-                Assert.True(series.Success, $"the node has no {name}");
+                string series = string.Concat(Found(metrics, $"(?m)^({name}[{{ ].*)"));
+                Assert.True(series.Length > 0, $"the node has no {name}");
 
                 // It only leaves nodes out of a result, and gives it no label.
                 if (name == "dengine_is_removed") continue;
                 foreach (string label in Found(use, @"(?:\{\{|\$labels\.|by \((?:job, )?)(\w+)").Except(["job", "instance"]))
-                    Assert.Contains($"{label}=", series.Value, StringComparison.Ordinal);
+                    Assert.Contains($"{label}=", series, StringComparison.Ordinal);
             }
 
             foreach (string name in Found(use, @"(?:rate|increase)\((\w+?)(?:_bucket)?\b")) Assert.Matches($"# TYPE {name} (counter|histogram)", metrics);

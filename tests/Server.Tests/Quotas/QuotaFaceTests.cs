@@ -76,7 +76,8 @@ public sealed class QuotaFaceTests(SecuredNode node) : IClassFixture<SecuredNode
         AssertRefused(429, Named, await node.SendAsync("/v3/kv/put", put, token));
         AssertRefused(8, Named, await node.CallAsync("/etcdserverpb.KV/Put", put, token));
         await Waiting.UntilAsync(async () => (await node.Http.GetStringAsync(new Uri("/metrics", UriKind.Relative))).Split('\n')
-            .Count(line => line.Contains("etcdserverpb.KV/Put", StringComparison.Ordinal) && line.Contains("storage_full", StringComparison.Ordinal)) >= 2);
+            .Count(line => line.Contains("etcdserverpb.KV/Put", StringComparison.Ordinal)
+                && line.Contains("outcome=\"quota\"", StringComparison.Ordinal)) >= 2);
     }
 
     [Fact]

@@ -16,6 +16,9 @@ public abstract class DEngineException : Exception
 
     /// <inheritdoc cref="Protocol.Messages.Refusal.IsOfQuota"/>
     internal bool IsOfQuota { get; init; }
+
+    /// <inheritdoc cref="Protocol.Messages.Refusal.IsOwnQuota"/>
+    internal bool IsOfOwnQuota { get; init; }
 }
 
 /// <summary>The request can never succeed as it is: mend it. Nothing has changed.</summary>

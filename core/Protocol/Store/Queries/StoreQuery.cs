@@ -7,8 +7,14 @@ internal sealed record RangeQuery(KeyRange Keys, RangeOptions Options)
 {
     public const int WholeRevision = int.MaxValue;
 
+    /// <summary>Reads the same as <see cref="WholeRevision"/>, and marks the range as <see cref="IsOfAppliedTransaction"/>.</summary>
+    public const int BehindLastStep = WholeRevision - 1;
+
     /// <summary>Of the changes of <see cref="RangeOptions.Revision"/>, only those of earlier steps count: see <see cref="TxnOutcome"/>.</summary>
     public int BeforeStep { get; init; } = WholeRevision;
+
+    /// <summary>The range is part of the result of a transaction that has entered the log. No other read names a step.</summary>
+    public bool IsOfAppliedTransaction => BeforeStep != WholeRevision && Options.Revision > 0;
 }
 
 /// <summary>A question that any node with data answers from one published state, off its loop.</summary>

@@ -16,6 +16,9 @@ internal sealed record ApiError(int Status, string Code, string Message, LeaderI
     /// <inheritdoc cref="EventsLostException.KeptAfter"/>
     public EventPosition? KeptAfter { get; init; }
 
+    /// <inheritdoc cref="DEngineException.IsOfOwnQuota"/>
+    public bool IsOfOwnQuota { get; init; }
+
     /// <summary>Whether the same request may well succeed a moment later.</summary>
     public bool IsWorthRetrying => Status == StatusCodes.Status429TooManyRequests;
 
@@ -43,7 +46,7 @@ internal sealed record ApiError(int Status, string Code, string Message, LeaderI
     public static ApiError From(Exception exception) => exception switch
     {
         ApiException e => e.Error,
-        DEngineException e => From(e),
+        DEngineException e => From(e) with { IsOfOwnQuota = e.IsOfOwnQuota },
         BadHttpRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge } => TooLarge("the body is larger than any request may be"),
         BadHttpRequestException e => new ApiError(e.StatusCode, ErrorCodes.InvalidRequest, e.Message),
         StorageDamagedException e => NotReady($"this node cannot read a value; ask another one: {e.Message}"),

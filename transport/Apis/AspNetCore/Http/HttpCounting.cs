@@ -30,7 +30,8 @@ internal sealed class HttpCounting(NodeHandle node, IEnumerable<string> routes)
         node.Parts?.View.Metrics.Requests.Record(Other, OutcomeOf(status), TimeSpan.Zero, bytes: 0, new KnownSubject(Caller.From(origin)), status);
 
     /// <summary>The other faces answer a read of a missing key without an error.</summary>
-    public static RequestOutcome OutcomeOf(ApiError error) => error == ApiError.KeyNotFound() ? RequestOutcome.Ok : RequestOutcomes.OfCode(error.Code);
+    public static RequestOutcome OutcomeOf(ApiError error) =>
+        error == ApiError.KeyNotFound() ? RequestOutcome.Ok : error.IsOfOwnQuota ? RequestOutcome.Quota : RequestOutcomes.OfCode(error.Code);
 
     private static RequestOutcome OutcomeOf(int status) => status switch
     {

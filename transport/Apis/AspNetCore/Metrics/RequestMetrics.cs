@@ -19,7 +19,9 @@ internal static class RequestMetrics
     public static void WriteTo(PrometheusText page, EngineMetrics node)
     {
         RequestSeries[] all = [.. node.Requests.Series];
-        RequestSeries[] timed = [.. all.Where(series => series.Method.Kind == MethodKind.Timed)];
+
+        // A quota's refusal is held back on purpose, and would set off the alerts on slow requests.
+        RequestSeries[] timed = [.. all.Where(series => series.Method.Kind == MethodKind.Timed && series.Outcome != RequestOutcome.Quota)];
         page.WriteDurations("dengine_request_duration_seconds", "From the arrival of a request to its answer, but for those that are meant to wait", Durations(
             timed, method => PrometheusText.Labels([new("node_id", node.NodeId), new("face", RequestSummary.NameOf(method.Face)), new("method", method.Name)])));
 

@@ -59,11 +59,11 @@ internal sealed partial class ClientConnection
         Begin(RentRead(id, limit, key, after), asked);
     }
 
-    private void Begin(ClientRead read, ReadConsistency asked)
+    private void Begin(ClientRead read, ReadConsistency asked, bool isExempt = false)
     {
         read.Consistency = _service.Counted(_services.ConsistencyOf(asked));
         read.Span?.SetTag(EngineActivities.ConsistencyTag, read.Consistency.ToString());
-        if ((read.Refusal = _service.Rates.Count(Caller)) is null) PauseFor(_service.BeginRead(read));
+        if (isExempt || (read.Refusal = _service.Rates.Count(Caller)) is null) PauseFor(_service.BeginRead(read));
         else DecideHere(read, ReadStatus.Overloaded);
     }
 
@@ -151,7 +151,9 @@ internal sealed partial class ClientConnection
             if (status != ReadStatus.Ready) WriteFailure(frames, read.Form, status);
             answers++;
             long bytes = read.Bytes.Length + (frames.Length - before) + (_longFrame?.PayloadBytes ?? 0);
-            _service.Requests.Record(read.Method, status == ReadStatus.Ready ? read.Outcome : RequestOutcomes.Of(status), _service.Now - read.ArrivedAt, bytes, read);
+            RequestOutcome outcome = status == ReadStatus.Ready ? read.Outcome
+                : read.Refusal is { IsOfOwnQuota: true } ? RequestOutcome.Quota : RequestOutcomes.Of(status);
+            _service.Requests.Record(read.Method, outcome, _service.Now - read.ArrivedAt, bytes, read);
             if (read.Span is { } span) ClientSpans.EndRead(span, status);
             TryHoldReads(-ReadBytes - read.Clear());
             bool wasInVain = status != read.Status;

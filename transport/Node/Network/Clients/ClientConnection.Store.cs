@@ -2,6 +2,7 @@ using System.Buffers;
 using DEngine.Core.Service;
 using DEngine.Network.Answers;
 using DEngine.Network.Limits;
+using DEngine.Network.Quotas;
 using DEngine.Network.Requests;
 using DEngine.Network.Service;
 using DEngine.Protocol.Identity;
@@ -70,7 +71,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
         ClientRead read = RentRead(message.Id, ClientRead.QueryLimit, mistake is null ? query : default, default);
         read.Method = StoreMethods.Native.Of(StoreRequest.Of(asked));
         if (!_services.HasStore || mistake is not null) DecideHere(read, _services.HasStore ? ReadStatus.TooLarge : ReadStatus.NoStore);
-        else Begin(read, message.Consistency);
+        else Begin(read, message.Consistency, isExempt: _service.Rates.MayRefuse && RequestRates.IsExempt(asked));
         return true;
     }
 

@@ -36,6 +36,13 @@ internal sealed class RequestRates(StoreService service)
     /// <inheritdoc cref="RateBucket.RateAt"/>
     public long RateOf(string user) => _buckets.TryGetValue(user, out RateBucket? bucket) ? bucket.RateAt(service.Now) : 0;
 
+    /// <summary>
+    /// Whether a native client's query only fetches the result of a transaction that was applied. Such a query is not counted: the transaction has been judged
+    /// already, and a refusal would withhold the values that it has deleted. The client may ask any node, so the query itself has to tell.
+    /// </summary>
+    public static bool IsExempt(StoreQuery query) =>
+        query is StoreQuery.Ranges { Queries.Count: > 0 } ranges && ranges.Queries.All(static range => range.IsOfAppliedTransaction);
+
     /// <summary>Counts a request. Null: its caller is within its rate, or has none.</summary>
     public Refusal? Count(Caller caller)
     {

@@ -75,7 +75,7 @@ internal sealed class RequestMeter : IDisposable
         if (method.Kind == MethodKind.Probe) return;
 
         // A refusal may have been held back on purpose, which is no load.
-        TimeSpan worked = method.Kind == MethodKind.Timed && outcome != RequestOutcome.Overloaded ? elapsed : TimeSpan.Zero;
+        TimeSpan worked = method.Kind == MethodKind.Timed && outcome is not (RequestOutcome.Overloaded or RequestOutcome.Quota) ? elapsed : TimeSpan.Zero;
         _sampler?.OnRequest(number, method, outcome, worked.Ticks, bytes, subject);
         if (method.Kind == MethodKind.Timed && (worked >= SlowFrom || bytes >= LargeFromBytes)) Report(series, elapsed, bytes, subject);
     }

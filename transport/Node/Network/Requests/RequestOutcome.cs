@@ -19,6 +19,9 @@ internal enum RequestOutcome : byte
 
     /// <summary>The caller has left, or its deadline has passed.</summary>
     Cancelled,
+
+    /// <summary>The quota of the caller's user or prefix has refused. The caller is told "overloaded" or "storage full", but the cluster is neither.</summary>
+    Quota,
     Overloaded,
     NoLeader,
     NotReady,
@@ -33,6 +36,7 @@ internal static class RequestOutcomes
 {
     public static RequestOutcome Of(Exception error) => error switch
     {
+        DEngineException { IsOfOwnQuota: true } => RequestOutcome.Quota,
         DEngineException refusal => OfCode(refusal.Code),
         OperationCanceledException => RequestOutcome.Cancelled,
         IOException or ObjectDisposedException => RequestOutcome.NotReady,
@@ -83,6 +87,7 @@ internal static class RequestOutcomes
     public static RequestOutcome Of(CommandStatus status, ReadOnlySpan<byte> reply) => status switch
     {
         CommandStatus.Applied => OfReply(reply),
+        _ when Refusal.IsOwnQuota(RefusalCodec.CauseIn(status, reply)) => RequestOutcome.Quota,
         CommandStatus.NoLeader => RequestOutcome.NoLeader,
         CommandStatus.Overloaded or CommandStatus.SessionWindowExceeded => RequestOutcome.Overloaded,
         CommandStatus.Unknown => RequestOutcome.UnknownOutcome,
