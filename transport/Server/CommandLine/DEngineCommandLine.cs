@@ -63,6 +63,9 @@ internal static class DEngineCommandLine
             return ExitCode.WrongUse;
         }
 
+        if (PrefixStar.WarningOf(parsed) is { } warning)
+            terminal.Warn(warning);
+
         // A node stops by its own rules (NodeProcess), and a lock has to outlive its program; every other command just ends.
         bool handlesSignals = parsed.CommandResult.Command.Name is "start" or "dev" or "lock";
         InvocationConfiguration configuration = new()

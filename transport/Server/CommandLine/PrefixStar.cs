@@ -1,0 +1,35 @@
+using System.CommandLine;
+using DEngine.Server.CommandLine.Shared;
+
+namespace DEngine.Server.CommandLine;
+
+/// <summary>
+/// Warns of a prefix that is given as <c>dengine top</c> prints it, such as <c>shop/*</c>. The command still runs, because keys may have a star, and
+/// scripts may rely on that.
+/// </summary>
+internal static class PrefixStar
+{
+    /// <returns>Null: the command takes no prefix, or its prefix does not end in a star.</returns>
+    public static string? WarningOf(ParseResult parsed)
+    {
+        Command command = parsed.CommandResult.Command;
+        Option? option = command.Options.FirstOrDefault(static option => option.Name == "--prefix");
+        bool isOfQuota = command.Parents.Any(static parent => parent.Name == "quota");
+
+        // These two commands take the mistake back, and need the star for that.
+        if (command.Name == "revoke-permission" || (isOfQuota && command.Name == "delete")) return null;
+        if (PrefixOf(parsed, option) is not [.., '*'] given) return null;
+        string flag = option is Option<bool> isPrefix && !parsed.GetValue(isPrefix) ? " with --prefix" : "";
+        string undo = isOfQuota ? $", and remove this quota with: dengine quota delete --prefix {ScreenText.Quote(given)}" : "";
+        return $"'*' is no wildcard, so {ScreenText.Quote(given)} covers only keys that have this star. "
+            + $"For the others, give the prefix {ScreenText.Quote(given.TrimEnd('*'))}{flag}{undo}";
+    }
+
+    /// <summary>A prefix is the value of <c>--prefix</c>, the KEY of a command that has <c>--prefix</c> as a flag, or the argument PREFIX.</summary>
+    private static string? PrefixOf(ParseResult parsed, Option? option)
+    {
+        if (option is Option<string>) return parsed.GetResult(option) is { Tokens: [var value] } ? value.Value : null;
+        Argument? argument = parsed.CommandResult.Command.Arguments.FirstOrDefault(argument => argument.Name == (option is null ? "PREFIX" : "KEY"));
+        return argument is not null && parsed.GetResult(argument) is { Tokens: [var key] } ? key.Value : null;
+    }
+}
