@@ -27,6 +27,29 @@ public sealed class ServiceTests
             JsonElement.Parse(await http.GetStringAsync(new Uri($"http://{cluster.Endpoints[0]}/ui/{path}")));
     }
 
+    [Fact]
+    public async Task The_page_of_every_node_learns_of_stuck_handlers_and_of_failed_timers_and_results()
+    {
+        await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(2, new Till().Services.WithHttpApi());
+        IServiceClient till = cluster[1].Service(Name);
+        await till.SendAsync(new Pay("away", Bank.IsAway));
+        await till.SendAsync(new Pay("declined", Bank.Declines));
+        await till.SendAsync(new RemindAt("past", DateTimeOffset.UnixEpoch));
+        await till.SendAsync(new Print("receipt"));
+        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false });
+
+        foreach (string node in cluster.Endpoints)
+        {
+            await Waiting.UntilAsync(async () =>
+            {
+                JsonElement troubles = JsonElement.Parse(await http.GetStringAsync(new Uri($"http://{node}/ui/state"))).GetProperty("troubles");
+                return (CountOf("stuck_handlers"), CountOf("failed_timers"), CountOf("failed_call_results")) == (2, 1, 1);
+
+                int CountOf(string name) => troubles.GetProperty(name).GetInt32();
+            });
+        }
+    }
+
     [BrowserFact]
     public async Task A_follower_shows_what_has_failed_as_text_and_only_with_the_right_to_inspect()
     {
@@ -44,6 +67,7 @@ public sealed class ServiceTests
         await using BrowserTab tab = await BrowserTab.OpenAsync($"http://{cluster.Endpoints[(int)(await cluster.WaitForLeaderAsync()).NodeId % 2]}");
         await tab.LogInAsync("app", SecuredNode.PasswordOf("app"));
         await tab.ShowsAsync("#use", "Services");
+        await tab.ShowsAsync("#verdict", "2 handlers are stuck");
         Assert.DoesNotContain("Services", await tab.Page.InnerTextAsync("#tabs"), StringComparison.Ordinal);
 
         await tab.Page.ClickAsync("#logout");

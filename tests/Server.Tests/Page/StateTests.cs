@@ -63,6 +63,20 @@ public sealed class StateTests(SecuredNode node) : IClassFixture<SecuredNode>
     }
 
     [Fact]
+    public async Task Only_an_administrator_is_shown_the_quotas_and_the_fullest_comes_first()
+    {
+        string root = await node.TokenOfAsync("root");
+        await node.Engine.Client.PutAsync("nearly-full/k", "v");
+        await node.SendAsync("/quota/set", "{'prefix':'empty/','keys':5}", root);
+        await node.SendAsync("/quota/set", "{'prefix':'nearly-full/','keys':1}", root);
+
+        JsonElement quotas = JsonElement.Parse((await node.SendAsync("/ui/state", null, root)).Line).GetProperty("quotas");
+
+        Assert.Equal(["nearly-full/", "empty/"], quotas.EnumerateArray().Select(quota => quota.GetProperty("prefix").GetString()));
+        Assert.DoesNotContain("nearly-full/", (await node.SendAsync("/ui/state", null, await node.TokenOfAsync("app"))).Line, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void The_ring_keeps_the_last_five_minutes()
     {
         using ActivityRing ring = new();

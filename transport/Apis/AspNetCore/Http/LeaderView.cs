@@ -10,7 +10,11 @@ internal static class LeaderView
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
 
     /// <summary>The leader's <c>members</c> as JSON; null: it does not answer in time, or leads no more.</summary>
-    public static async Task<string?> MembersAsync(HttpContext context, ClusterView view, LeaderInfo leader, string path = "/cluster?view=own")
+    public static async Task<string?> MembersAsync(HttpContext context, ClusterView view, LeaderInfo leader) =>
+        (await AskAsync(context, view, leader, "/cluster?view=own").ConfigureAwait(false))?.GetProperty("members").GetRawText();
+
+    /// <summary>The leader's whole answer, which has <c>members</c>; null: it does not answer in time, or leads no more.</summary>
+    public static async Task<JsonElement?> AskAsync(HttpContext context, ClusterView view, LeaderInfo leader, string path)
     {
         if (!NodeAddress.TryParse(leader.Address, out NodeAddress address)) return null;
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
@@ -21,10 +25,9 @@ internal static class LeaderView
             Callers.PassOn(context, request);
             using HttpResponseMessage response = await NodeCalls.Of(view).SendAsync(request, patience.Token).ConfigureAwait(false);
             byte[] body = await response.EnsureSuccessStatusCode().Content.ReadAsByteArrayAsync(patience.Token).ConfigureAwait(false);
-            using JsonDocument answer = JsonDocument.Parse(body);
-            JsonElement root = answer.RootElement;
+            JsonElement root = JsonElement.Parse(body);
             bool leads = root.GetProperty("role").ValueEquals("leader"u8) && root.GetProperty("node_id").GetUInt32() == leader.NodeId;
-            return leads ? root.GetProperty("members").GetRawText() : null;
+            return leads && root.TryGetProperty("members", out _) ? root : null;
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException or JsonException or FormatException or KeyNotFoundException
             or InvalidOperationException)

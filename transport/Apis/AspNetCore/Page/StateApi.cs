@@ -1,15 +1,20 @@
 using System.Text.Json;
 using DEngine.Engine;
+using DEngine.Events;
 using DEngine.Network.Access;
+using DEngine.Quotas;
 using DEngine.Server.Http;
 
 namespace DEngine.Server.Page;
 
-/// <summary>What an open page asks for twice a second: the node, the members, and the samples that it lacks. No key is in it.</summary>
+/// <summary>What an open page asks for twice a second: the node, the members, and the samples that it lacks. Only an administrator is told any names.</summary>
 internal sealed class StateApi(NodeHandle node, bool isMonitoringPort)
 {
     /// <summary>Open like the leader's metrics of its members, because a follower's monitoring port has no login to pass on.</summary>
     public const string MembersPath = "/ui/members";
+
+    /// <summary>A cluster may have thousands of quotas, and the page asks twice a second.</summary>
+    private const int QuotasShownMax = 20;
 
     public async Task StateAsync(HttpContext context)
     {
@@ -17,16 +22,17 @@ internal sealed class StateApi(NodeHandle node, bool isMonitoringPort)
         long from = query.FindNumber("from") is { } asked && query.FindText("run") == node.Activity.Run ? asked : 0;
         NodeParts parts = node.Require();
         EngineStatus status = await parts.View.GetStatusAsync(context.RequestAborted).ConfigureAwait(false);
-        string? leadersMembers = status.Role != NodeRole.Leader && ClusterApi.LeaderOf(status) is { } leader
-            ? await LeaderView.MembersAsync(context, parts.View, leader, MembersPath).ConfigureAwait(false)
+        JsonElement? ofLeader = status.Role != NodeRole.Leader && ClusterApi.LeaderOf(status) is { } leader
+            ? await LeaderView.AskAsync(context, parts.View, leader, MembersPath).ConfigureAwait(false)
             : null;
         context.Response.Headers.CacheControl = "no-store";
         await ApiResponse.WriteAsync(context, node.Activity, (json, activity) =>
         {
-            WriteMembers(json, status, leadersMembers);
+            WriteMembers(json, status, ofLeader?.GetProperty("members").GetRawText());
+            WriteTroubles(json, parts, ofLeader);
             foreach ((string name, long number) in status.NamedNumbers) json.WriteNumber(name, number);
             json.WriteNumber("leader"u8, status.LeaderId ?? 0);
-            json.WriteBoolean("seen_by_leader"u8, leadersMembers is not null || status.Role == NodeRole.Leader);
+            json.WriteBoolean("seen_by_leader"u8, ofLeader is not null || status.Role == NodeRole.Leader);
             json.WriteString("problem"u8, parts.Readiness.KnownProblem);
             json.WriteBoolean("backup_late"u8, parts.Backups.Archive?.Problem is not null);
             json.WriteString("scheme"u8, parts.View.Options.Tls.EnableTls ? "https" : "http");
@@ -42,8 +48,44 @@ internal sealed class StateApi(NodeHandle node, bool isMonitoringPort)
 
     public async Task MembersAsync(HttpContext context)
     {
-        EngineStatus status = await node.Require().View.GetStatusAsync(context.RequestAborted).ConfigureAwait(false);
-        await ApiResponse.WriteAsync(context, status, static (json, status) => WriteMembers(json, status, leadersMembers: null)).ConfigureAwait(false);
+        NodeParts parts = node.Require();
+        EngineStatus status = await parts.View.GetStatusAsync(context.RequestAborted).ConfigureAwait(false);
+        await ApiResponse.WriteAsync(context, (status, parts), static (json, own) =>
+        {
+            WriteMembers(json, own.status, leadersMembers: null);
+            WriteTroubles(json, own.parts, ofLeader: null);
+        }).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// What waits for an operator, without names. Only the leader runs handlers and writes the archive, so a follower passes the leader's answer on. A leader
+    /// of release 0.5 gives none, and the follower then says what it knows itself.
+    /// </summary>
+    private static void WriteTroubles(Utf8JsonWriter json, NodeParts parts, JsonElement? ofLeader)
+    {
+        json.WritePropertyName("troubles"u8);
+        if (ofLeader is { } answer && answer.TryGetProperty("troubles"u8, out JsonElement troubles))
+        {
+            troubles.WriteTo(json);
+            return;
+        }
+
+        ServiceTroubles own = ServiceTroubles.Of(parts.Handlers);
+        json.WriteStartObject();
+        json.WriteNumber("stuck_handlers"u8, own.StuckHandlers);
+        json.WriteNumber("failed_timers"u8, own.FailedTimers);
+        json.WriteNumber("failed_call_results"u8, own.FailedCallResults);
+        json.WriteBoolean("is_held"u8, own.IsHeld);
+        json.WriteBoolean("backup_late"u8, parts.Backups.Archive?.Problem is not null);
+        json.WriteEndObject();
+    }
+
+    /// <summary>The limits that are closest to being used up. A limit of 0 is always used up, and would only push the others out.</summary>
+    private static void WriteQuotas(Utf8JsonWriter json, NodeParts parts)
+    {
+        QuotaUse[] uses = [.. QuotaReport.Of(parts.Store.Service)];
+        json.WriteNumber("quota_count"u8, uses.Length);
+        QuotaApi.Write(json, uses.OrderByDescending(static use => use.Limit == 0 ? 0 : (double)use.Used / use.Limit).Take(QuotasShownMax));
     }
 
     /// <summary>These are in the metrics too, so the monitoring port may show them.</summary>
@@ -64,7 +106,9 @@ internal sealed class StateApi(NodeHandle node, bool isMonitoringPort)
         bool hasKeys = caller is not null && parts.Store.HasKeys;
         json.WriteBoolean("shows_keys"u8, hasKeys);
         json.WriteBoolean("may_read_keys"u8, hasKeys && parts.Store.Browsing.ReadableBy(caller!).Length > 0);
-        json.WriteBoolean("shows_top"u8, hasKeys && (!access.IsEnabled || access.IsAdministrator(caller!)));
+        bool administers = hasKeys && (!access.IsEnabled || access.IsAdministrator(caller!));
+        json.WriteBoolean("shows_top"u8, administers);
+        if (administers) WriteQuotas(json, parts);
         json.WriteBoolean("shows_services"u8, caller is not null && parts.Inspector.ServicesFor(caller).Any());
         json.WriteString("user"u8, caller is null ? null : parts.Logins.UserOf(caller));
     }

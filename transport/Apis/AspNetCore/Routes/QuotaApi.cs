@@ -38,6 +38,22 @@ internal sealed class QuotaApi(NodeHandle node, RequestLimits limits)
         await ApiResponse.WriteAsync(context, existed, static (json, succeeded) => json.WriteBoolean("succeeded"u8, succeeded)).ConfigureAwait(false);
     }
 
+    public static void Write(Utf8JsonWriter json, IEnumerable<QuotaUse> uses)
+    {
+        json.WriteStartArray("quotas"u8);
+        foreach (QuotaUse use in uses)
+        {
+            json.WriteStartObject();
+            json.WriteString(use.Kind == QuotaKind.User ? "user"u8 : "prefix"u8, use.Name);
+            json.WriteString("resource"u8, use.Resource);
+            json.WriteNumber("limit"u8, use.Limit);
+            json.WriteNumber("used"u8, use.Used);
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
+    }
+
     private static Quota Read(JsonFields body)
     {
         if (body.IsBase64("key_encoding") == true) throw body.Mistake("key_encoding", "must be utf8: the prefix of a quota is text");
@@ -54,21 +70,5 @@ internal sealed class QuotaApi(NodeHandle node, RequestLimits limits)
             Bytes = body.FindNumber(QuotaReport.Bytes),
             Keys = body.FindNumber(QuotaReport.Keys),
         };
-    }
-
-    private static void Write(Utf8JsonWriter json, IEnumerable<QuotaUse> uses)
-    {
-        json.WriteStartArray("quotas"u8);
-        foreach (QuotaUse use in uses)
-        {
-            json.WriteStartObject();
-            json.WriteString(use.Kind == QuotaKind.User ? "user"u8 : "prefix"u8, use.Name);
-            json.WriteString("resource"u8, use.Resource);
-            json.WriteNumber("limit"u8, use.Limit);
-            json.WriteNumber("used"u8, use.Used);
-            json.WriteEndObject();
-        }
-
-        json.WriteEndArray();
     }
 }

@@ -1,6 +1,7 @@
-// The members, what this node has in use, and the numbers of the store.
+// The members, what this node has in use, the tenants' quotas, and the numbers of the store.
 
-import { byId, el, prose, show } from './dom.js';
+import { asText, ofText } from './bytes.js';
+import { byId, el, prose, show, table } from './dom.js';
 import { count, duration, size, whole } from './format.js';
 import { recentErrors } from './plots.js';
 import { isCrowded, isOut, pageOf, problemOf } from './verdict.js';
@@ -41,6 +42,27 @@ function useOf(state) {
   };
 }
 
+const RESOURCES = { requests_per_second: 'Requests/s at this node', leases: 'Leases', bytes: 'Size', keys: 'Keys' };
+
+function rowOf({ user, prefix, resource, used, limit }) {
+  const amount = resource === 'bytes' ? size : whole;
+  return [
+    prefix === '' ? 'All keys' : [el('span.muted', user === undefined ? 'prefix ' : 'user '), asText(ofText(user ?? prefix))],
+    RESOURCES[resource],
+    [
+      el('progress', { value: used, max: Math.max(used, limit, 1), 'aria-hidden': true }),
+      el(limit && isCrowded(used, limit) ? 'span.warn' : 'span', `${amount(used)} of ${amount(limit)}`),
+    ],
+  ];
+}
+
+/** Only an administrator is sent the quotas. */
+const quotasOf = ({ quotas = [], quota_count: total }) => quotas.length > 0 && [
+  el('div.heading', el('h2', 'Quotas'),
+    total > quotas.length && el('p', prose(`The fullest ${quotas.length} of ${whole(total)} limits; \`dengine quota list\` shows all`))),
+  el('div.card', table(['Tenant', 'Limit', 'Used'], quotas.map(rowOf))),
+];
+
 function whyNoKeys(state) {
   if (state.shows_keys) return 'Your roles may read no key.';
   if (state.witness) return 'A witness only votes. Open the page of another member to see the keys.';
@@ -54,6 +76,7 @@ export function showCluster(state) {
   show(byId('members'), state.members.map(member => cardOf(member, state)));
   show(byId('use-title'), `In use at node ${state.node_id}`);
   show(byId('use'), facts(useOf(state)));
+  show(byId('quotas'), quotasOf(state));
   show(byId('activity'), `Activity at node ${state.node_id}`);
   show(byId('store'), facts(state.witness ? { Keys: 'none at a witness' } : {
     Keys: whole(state.store_keys),

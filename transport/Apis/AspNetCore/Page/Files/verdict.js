@@ -32,11 +32,24 @@ function marginOf(members) {
   return `${working === voters.length ? 'All' : `Only ${working} of`} ${voters.length} voters are working, and ${outlook}.`;
 }
 
+// Behind a load balancer the state may come from a node of release 0.5, which sends no troubles.
+const isArchiveLate = state => state.backup_late || state.troubles?.backup_late;
+
+function* serviceWarningsOf({ troubles = {} }) {
+  if (troubles.stuck_handlers) yield `${count(troubles.stuck_handlers, 'handler is', 'handlers are')} stuck`;
+  if (troubles.failed_call_results) yield `${count(troubles.failed_call_results, 'result of a call has', 'results of calls have')} failed`;
+  if (troubles.failed_timers) yield `${count(troubles.failed_timers, 'timer has', 'timers have')} failed`;
+}
+
 function* warningsOf(state) {
   for (const member of state.members.filter(member => member.problem)) yield `Node ${member.id} ${problemOf(member)[0]}`;
   if (!state.seen_by_leader) yield 'The leader does not report on its members';
   if (state.halted_state_machines) yield `This node has halted ${count(state.halted_state_machines, 'state machine')}`;
-  if (state.backup_late) yield state.backup_age_seconds > 60 ? `The archive lacks the writes of the last ${duration(state.backup_age_seconds)}` : 'A full backup or a listing of the archive is overdue';
+  yield* serviceWarningsOf(state);
+  if (state.troubles?.is_held) yield 'The leader holds the work of services back (handlers.hold)';
+  if (isArchiveLate(state)) {
+    yield state.backup_age_seconds > 60 ? `The archive lacks the writes of the last ${duration(state.backup_age_seconds)}` : 'The archive needs attention';
+  }
   if (isCrowded(state.connections, state.connections_max)) yield `This node has ${whole(state.connections)} of its ${whole(state.connections_max)} connections in use`;
   if (isCrowded(state.watches, state.watches_max)) yield `This node has ${whole(state.watches)} of its ${whole(state.watches_max)} watches in use`;
   if (state.relies_on_witness) yield 'New writes may have only one full copy';
@@ -49,9 +62,15 @@ function* warningsOf(state) {
 }
 
 function* archiveOf(state) {
-  if (state.backup_late) yield prose('`dengine cluster` at the leader says why the archive is behind.');
+  if (isArchiveLate(state)) yield prose('`dengine cluster` at the leader says what is wrong with the archive.');
   else if (state.backup_age_seconds >= 0 && !state.backup_revision) yield 'The archive has no full backup yet.';
   else if (state.backup_age_seconds >= 0) yield `The archive reaches revision ${whole(state.backup_revision)}, and is ${whole(state.backup_age_seconds)} s behind.`;
+}
+
+function* servicesOf(state) {
+  if (serviceWarningsOf(state).next().done) return;
+  yield state.shows_services ? ['The services need an operator:', el('a', { href: '#services' }, 'See what to do')]
+    : prose('`dengine machine show NAME` says what a service needs.');
 }
 
 export function judge(state) {
@@ -59,7 +78,8 @@ export function judge(state) {
     return { tone: 'bad', title: `Node ${state.node_id} ${state.leader ? 'is not ready' : 'has no leader'}`, lines: [prose(state.problem ?? 'An election is under way.')] };
   }
   const [first, ...others] = warningsOf(state);
-  const lines = [...others.map(warning => `${warning}.`), `Node ${state.leader} leads in term ${whole(state.term)}. ${state.seen_by_leader ? marginOf(state.members) : ''}`, ...archiveOf(state)];
+  const leader = `Node ${state.leader} leads in term ${whole(state.term)}. ${state.seen_by_leader ? marginOf(state.members) : ''}`;
+  const lines = [...others.map(warning => `${warning}.`), ...servicesOf(state), leader, ...archiveOf(state)];
   return first ? { tone: 'warn', title: first, lines } : { tone: 'good', title: 'The cluster is healthy', lines };
 }
 
