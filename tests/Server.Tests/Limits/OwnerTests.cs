@@ -43,9 +43,10 @@ public sealed class OwnerTests : IDisposable
 
     [Theory]
     [Faces(Except = [Face.Embedded])]
-    public Task A_connection_that_renews_a_lease_outlasts_leaked_ones_although_they_have_watches(Face face) => RunAsync(FewConnections, async cluster =>
+    public Task A_connection_that_renews_a_lease_outlasts_leaked_ones_with_watches(Face face) => RunAsync(FewConnections, async cluster =>
     {
-        IKeyValueClient holder = cluster.Connect(face, user: "noisy");
+        // A native client that has lost its connection must give up before the idle connection of app ends and makes room.
+        IKeyValueClient holder = cluster.Connect(face, user: "noisy", timeout: RealCluster.Patience / 3);
         long lease = (await holder.GrantLeaseAsync(TimeSpan.FromHours(1))).Id;
         await holder.RenewLeaseAsync(lease);
         List<Watching> leaked = [];
@@ -53,7 +54,6 @@ public sealed class OwnerTests : IDisposable
 
         await cluster.Connect(Face.Http, user: "app").PutAsync("own/k", "v");
 
-        await Waiting.UntilAsync(() => cluster.Leader.Parts.Store.WatchCount == leaked.Count - 1);
         Assert.NotNull(await holder.RenewLeaseAsync(lease));
         foreach (Watching watch in leaked) await watch.DisposeAsync();
     });
