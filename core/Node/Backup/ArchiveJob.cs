@@ -26,6 +26,9 @@ internal abstract class ArchiveJob
     /// <summary>The leader's term, and the instant, in which it was handed over.</summary>
     public (long Term, TimeSpan At) Begun { get; set; }
 
+    /// <summary>False for a requested backup, or a last run, of a node that does not lead.</summary>
+    public bool IsByLeader { get; set; }
+
     /// <summary>Moves the archive's tip on from <paramref name="previous"/>.</summary>
     internal abstract class Advance(ArchiveHistory history, ArchivePoint previous) : ArchiveJob
     {
@@ -136,4 +139,12 @@ internal readonly record struct ArchiveTip(ArchiveHistory History, ArchivePoint 
 /// <param name="NewestFull">The point of that backup.</param>
 /// <param name="BytesSinceFull">Of the runs behind it, before compression.</param>
 /// <param name="RunsSinceFull">Those runs.</param>
-internal readonly record struct SurveyedHistory(ArchiveTip Tip, long RestorableIndex, ArchivePoint NewestFull, long BytesSinceFull, IReadOnlyList<LoggedRun> RunsSinceFull);
+internal readonly record struct SurveyedHistory(
+    ArchiveTip Tip, long RestorableIndex, ArchivePoint NewestFull, long BytesSinceFull, IReadOnlyList<LoggedRun> RunsSinceFull)
+{
+    /// <summary>The names of a few files that show which keys the last state needs. Empty if the history has only gaps.</summary>
+    public required IReadOnlyList<string> Samples { get; init; }
+
+    /// <summary>The last state needs a key that this node does not have.</summary>
+    public bool LacksKey { get; init; }
+}

@@ -230,7 +230,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
 
     private void Submit(ArchiveJob job, TimeSpan now)
     {
-        job.Begun = (_term, now);
+        (job.Begun, job.IsByLeader) = ((_term, now), IsWriting);
         if (job is ArchiveJob.Advance advance) _short = advance;
         else _long = job;
         port.Submit(job);
@@ -308,6 +308,9 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
         SurveyedHistory? found = FindLongest(
             job, listed => Progress.Tip is { } known ? listed.History == known.History : listed.History.IsOf(History) && IsInLog(listed.Point));
         if (found is { } other && IsForeign(other.Tip.Point)) (found, Progress.Tip) = (null, null);
+
+        // Files that this leader cannot decrypt count as a hole, so a full backup follows, and no merge reads them.
+        if (found is { LacksKey: true } locked) found = locked with { RestorableIndex = 0, RunsSinceFull = [] };
 
         // The listing may lack any run that this leader has written meanwhile, so it is judged only up to the tip before it, unless it shows another node's runs.
         long judgedIndex = Math.Max(_gapEnd, job.Tip?.Point.Index ?? 0);

@@ -151,7 +151,9 @@ internal static class ArchiveSurvey
 
         public SurveyedHistory Summarize(SortedSet<string> marks)
         {
-            if (NewestFull is not { Last: var full }) return new SurveyedHistory(new ArchiveTip(History, _lastLogged), 0, default, 0, []);
+            List<string> samples = [.. WriterSamples.Of(_runsSinceFull.Select(run => ArchiveFile.Of(History, run))).Select(static run => run.Name)];
+            if (NewestFull is not { Last: var full }) return new SurveyedHistory(new ArchiveTip(History, _lastLogged), 0, default, 0, []) { Samples = samples };
+            samples.Add(NewestFull.Name);
             (long reach, long bytes) = (full.Index, 0);
             foreach (LoggedRun run in _runsSinceFull.OrderBy(static run => (run.FirstIndex, -run.Last.Index)))
             {
@@ -160,7 +162,8 @@ internal static class ArchiveSurvey
 
             // A backup may be ahead of the runs, and the entries between are still owed. Only those before the first backup that has its log are not.
             ArchivePoint firstFull = Fulls.Where(file => !marks.Contains(file.Name + ArchiveFile.MonthlyMark)).MinBy(static file => file.Last.Index)?.Last ?? full;
-            return new SurveyedHistory(new ArchiveTip(History, firstFull.Index > _lastLogged.Index ? firstFull : _lastLogged), reach, full, bytes, _runsSinceFull);
+            var tip = new ArchiveTip(History, firstFull.Index > _lastLogged.Index ? firstFull : _lastLogged);
+            return new SurveyedHistory(tip, reach, full, bytes, _runsSinceFull) { Samples = samples };
         }
     }
 }

@@ -13,6 +13,7 @@ namespace DEngine.Archive;
 internal sealed class Archiver : IArchivePort, IDisposable
 {
     private readonly IArchive _archive;
+    private readonly KeyGuard _guard;
     private readonly Action<ArchiveJob, Exception?> _onDone;
     private readonly BlockingCollection<ArchiveJob>[] _queues = [[], []];
     private readonly Lock _captureGate = new();
@@ -21,9 +22,11 @@ internal sealed class Archiver : IArchivePort, IDisposable
     private volatile ArchiveJob.Full? _full;
 
     /// <param name="archive">This disposes of it.</param>
+    /// <param name="guard">Of that archive.</param>
     /// <param name="node">For the names of the threads.</param>
     /// <param name="onDone">Gets each job back on its thread, with the exception that has ended it.</param>
-    public Archiver(IArchive archive, uint node, Action<ArchiveJob, Exception?> onDone) => (_archive, Node, _onDone) = (archive, node, onDone);
+    public Archiver(IArchive archive, KeyGuard guard, uint node, Action<ArchiveJob, Exception?> onDone) =>
+        (_archive, _guard, Node, _onDone) = (archive, guard, node, onDone);
 
     public string Location => _archive.Location;
 
@@ -62,7 +65,7 @@ internal sealed class Archiver : IArchivePort, IDisposable
             try
             {
                 if (job is ArchiveJob.Full full) WriteFull(full);
-                else ArchiveWork.Do(_archive, job);
+                else Do(job);
             }
 #pragma warning disable CA1031 // No failure of the archive may end the node. The receiver picks out those that concern the node's own state.
             catch (Exception error)
@@ -75,11 +78,19 @@ internal sealed class Archiver : IArchivePort, IDisposable
         }
     }
 
+    private void Do(ArchiveJob job)
+    {
+        if (job is not ArchiveJob.Survey) _guard.Admit(job);
+        ArchiveWork.Do(_archive, job);
+        if (job is ArchiveJob.Survey survey) _guard.Review(survey);
+    }
+
     private void WriteFull(ArchiveJob.Full job)
     {
         var writer = new BackupWriter(job.Capture);
         try
         {
+            _guard.Admit(job);
             ArchiveWork.WriteFull(_archive, job, Next);
         }
         finally

@@ -33,11 +33,8 @@ internal sealed partial class NodeArchive : IDisposable
     /// <summary>By the kind of job: its last failure, and when that was logged. The next success of that kind removes it.</summary>
     private readonly ConcurrentDictionary<Type, (string Text, long LoggedAtMs)> _failures = new();
     private readonly bool _merges;
-    private readonly Func<string, string?> _findMissingKey;
+    private readonly KeyGuard _guard;
     private NodeLoop? _loop;
-
-    /// <summary>As of this node's last listing; null: it has the key of the newest file.</summary>
-    private volatile string? _keyProblem;
     private volatile ArchiveHealth? _health;
 
     /// <summary>Set when the node begins to stop.</summary>
@@ -49,13 +46,14 @@ internal sealed partial class NodeArchive : IDisposable
         _lateSeconds = Math.Max(60, LateIntervals * options.Backup.IntervalSecs);
         _levelMin = NodeEncryption.LevelOf(options.Backup);
         EncryptedArchive files = NodeEncryption.Wrap(archive, options, log);
-        (Archiver, _findMissingKey) = (new Archiver(files, _node, OnDone), files.FindMissingKey);
+        _guard = new KeyGuard(files, _node, log);
+        Archiver = new Archiver(files, _guard, _node, OnDone);
     }
 
     public Archiver Archiver { get; }
 
     /// <summary>Why a restore would not work as planned; null: it would.</summary>
-    public string? Problem => _health?.FindProblem(Obstacle) ?? (_loop?.Counters.Role == Role.Leader ? _keyProblem : null);
+    public string? Problem => _health?.FindProblem(Obstacle) ?? (_loop?.Counters.Role == Role.Leader ? _guard.Refusal : null);
 
     /// <summary>Why nothing can be written yet; null: it can.</summary>
     public string? Obstacle => NeedsUpgrade ? $"The archive needs feature level {_levelMin}: run 'dengine upgrade'." : null;
@@ -176,19 +174,6 @@ internal sealed partial class NodeArchive : IDisposable
         if (job is ArchiveJob.Survey { RestorableIndex: > 0 } survey && !survey.Histories.Any(listed => listed.RestorableIndex >= survey.RestorableIndex))
             LacksFiles(_log, _node, Archiver.Location, survey.RestorableIndex);
         if (job is ArchiveJob.Prune prune) Pruned(_log, _node, prune.Deleted, Archiver.Location);
-        if (job is ArchiveJob.Survey listing) CheckKeyOfNewest(listing);
-    }
-
-    /// <summary>Nodes with different key files, or one without any, would write an archive that no one file restores.</summary>
-    private void CheckKeyOfNewest(ArchiveJob.Survey listing)
-    {
-        ArchiveFile? newest = listing.Histories.Where(static listed => listed.RestorableIndex > 0)
-            .SelectMany(static listed => listed.RunsSinceFull.Select(run => ArchiveFile.Of(listed.Tip.History, run)).Append(ArchiveFile.Full(listed.Tip.History, listed.NewestFull)))
-            .MaxBy(static file => file.Last.DateMs);
-        _keyProblem = newest is null || _findMissingKey(newest.Name) is not { } id ? null
-            : $"The newest file of the archive {Archiver.Location} is encrypted with the key {id}, which this node does not have, so it writes with another key or in the clear. "
-                + $"Give every node one file with all keys in {FieldPaths.BackupKey}.";
-        if (_keyProblem is { } problem) LacksKey(_log, _node, problem);
     }
 
     [LoggerMessage(800, LogLevel.Information, "[Node {Node}] A full backup of revision {Revision} ({Bytes} bytes) is in the archive {Location}, history {History}")]
@@ -213,9 +198,6 @@ internal sealed partial class NodeArchive : IDisposable
 
     [LoggerMessage(863, LogLevel.Error, "[Node {Node}] {Damage}. A new full backup follows, from which later points can be restored")]
     private static partial void Damaged(ILogger logger, uint node, string damage);
-
-    [LoggerMessage(864, LogLevel.Error, "[Node {Node}] {Problem}")]
-    private static partial void LacksKey(ILogger logger, uint node, string problem);
 
     [LoggerMessage(861, LogLevel.Information, "[Node {Node}] backup.merge is false, so the archive {Location} keeps a small file for each run")]
     private static partial void MergesNothing(ILogger logger, uint node, string location);

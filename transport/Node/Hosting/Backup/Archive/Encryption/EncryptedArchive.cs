@@ -13,12 +13,15 @@ internal sealed class EncryptedArchive(IArchive archive, KeyFile? keys, string k
 {
     public string Location => archive.Location;
 
+    public bool HasKeys => keys is not null;
+
     /// <summary>Told the name of each file that is read although there are keys and it is not encrypted.</summary>
     public Action<string>? OnClearFile { get; init; }
 
     public IEnumerable<ArchiveItem> List(string prefix) => archive.List(prefix);
 
-    /// <remarks>It and its stream throw <see cref="InvalidDataException"/> for a file that is not as it was written. A missing key is an <see cref="IOException"/>.</remarks>
+    /// <remarks>This method and its stream throw <see cref="InvalidDataException"/> for a file that is not as it was written.</remarks>
+    /// <exception cref="MissingKeyException">The file needs another key.</exception>
     public Stream Open(string name)
     {
         Stream source = archive.Open(name);
@@ -42,20 +45,33 @@ internal sealed class EncryptedArchive(IArchive archive, KeyFile? keys, string k
         }
     }
 
-    /// <summary>The id of the key that a file needs and that is not here; null: it needs no other key, or this user cannot read it.</summary>
-    public string? FindMissingKey(string name)
+    /// <summary>Reads the headers of files. Files that are gone or damaged are left out, because no key would help there.</summary>
+    /// <returns>Each file that needs another key, with that key's id; and why a file could not be read, or null if all could.</returns>
+    /// <exception cref="IOException">The place has an outage, so a later call can tell more.</exception>
+    public (IReadOnlyList<(string Name, string KeyId)> Locked, string? ReadFailure) TryKeysOn(IEnumerable<string> names)
     {
-        try
+        (List<(string, string)> locked, string? readFailure) = ([], null);
+        foreach (string name in names)
         {
-            using Stream source = archive.Open(name);
-            Span<byte> header = stackalloc byte[FileCipher.HeaderBytes];
-            header = header[..source.ReadAtLeast(header, header.Length, throwOnEndOfStream: false)];
-            return header.StartsWith(FileCipher.Magic) && FileCipher.KeyIdIn(header) is { } id && keys?.Keys.Any(key => key.Id == id) != true ? id : null;
+            try
+            {
+                Open(name).Dispose();
+            }
+            catch (MissingKeyException missing)
+            {
+                locked.Add((name, missing.KeyId));
+            }
+            catch (Exception unusable) when (unusable is FileNotFoundException or InvalidDataException)
+            {
+                // A merge or a verification reports these.
+            }
+            catch (IOException failure) when (failure is not IArchiveFailure { IsOutage: true })
+            {
+                readFailure = failure.Message.TrimEnd('.');
+            }
         }
-        catch (IOException)
-        {
-            return null;
-        }
+
+        return (locked, readFailure);
     }
 
     public IArchiveUpload Create(string name) => keys is null ? archive.Create(name) : new EncryptedUpload(archive.Create(name), keys.Newest, name);
@@ -69,7 +85,8 @@ internal sealed class EncryptedArchive(IArchive archive, KeyFile? keys, string k
         string id = FileCipher.KeyIdIn(header) ?? throw ArchiveDamage.Of(this, name, "the header of its encryption is cut or changed");
         string lack = keys is null ? "and no key is given" : $"which {keys.Location} does not have";
         return keys?.Keys.FirstOrDefault(key => key.Id == id)
-            ?? throw new IOException($"{name} in {Location} is encrypted with the key {id}, {lack}. Name a key file that has it with {keySource}.");
+            ?? throw new MissingKeyException(
+                $"{name} in {Location} is encrypted with the key {id}, {lack}. Name a key file that has it with {keySource}.", id);
     }
 
     /// <summary>Gives the bytes again that have shown the file to be clear, and then the rest.</summary>

@@ -1,0 +1,115 @@
+using DEngine.Configuration.Schema;
+using DEngine.Core.Archive;
+using DEngine.Protocol.Archive;
+using DEngine.Storage.Archive;
+using Microsoft.Extensions.Logging;
+
+namespace DEngine.Archive;
+
+/// <summary>
+/// Compares a node's keys with the keys that the last state of its lineage needs, before the node writes there. If a key is missing, only a leader with
+/// another key may write, and that leader takes a full backup. Both threads of the <see cref="Archiver"/> call the guard, and its methods block.
+/// </summary>
+internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILogger log)
+{
+    private volatile string? _refusal;
+
+    /// <summary>The last term in which this node has looked at its lineage as the leader.</summary>
+    private long _lookedTerm;
+    private int _hasWarned;
+
+    /// <summary>Why this node writes nothing; null: it may write. A refusal lasts, because both a key and a new place take a restart.</summary>
+    public string? Refusal => _refusal;
+
+    /// <summary>Call it before each job that changes the archive.</summary>
+    /// <exception cref="IOException">This node must not do the job, or the archive is away.</exception>
+    public void Admit(ArchiveJob job)
+    {
+        // Merges and deletions follow a listing of the same term, which has been reviewed.
+        ArchiveHistory? history = (job as ArchiveJob.Advance)?.History ?? (job as ArchiveJob.Full)?.History;
+        bool hasLooked = job.IsByLeader && job.Begun.Term == Volatile.Read(ref _lookedTerm);
+        if (_refusal is null && history is { } target && !hasLooked) Look(job, target);
+        if (_refusal is { } refusal) throw new IOException(refusal);
+    }
+
+    /// <summary>Marks the lineages of a leader's listing whose last state this node cannot decrypt.</summary>
+    /// <exception cref="IOException">The archive is away.</exception>
+    public void Review(ArchiveJob.Survey survey)
+    {
+        // A leader that was told no tip chooses its lineage after the listing, so every lineage is checked then.
+        ArchiveHistory? present = FindPresent(survey, survey.Tip?.History)?.Tip.History;
+        SurveyedHistory[] histories = [.. survey.Histories];
+        foreach ((int index, SurveyedHistory listed) in survey.Histories.Index())
+        {
+            bool isPresent = listed.Tip.History == present;
+            if ((!isPresent && survey.Tip is not null) || FindMissingKeys(listed) is not { } missing) continue;
+            histories[index] = listed with { LacksKey = true };
+            if (!isPresent) continue;
+
+            // Retention goes by names, and could delete the last backup that this node's keys open (B4).
+            survey.Expired = null;
+            if (archive.HasKeys) NeedsOtherKey(log, node, archive.Location, missing, FieldPaths.BackupKey);
+            else Refuse(missing);
+        }
+
+        survey.Histories = histories;
+    }
+
+    /// <summary>The node's own lineage. If that has no content yet, the cluster's latest lineage counts, so a new lineage is no way around the key.</summary>
+    private static SurveyedHistory? FindPresent(ArchiveJob.Survey survey, ArchiveHistory? own)
+    {
+        SurveyedHistory[] filled = [.. survey.Histories.Where(static listed => listed.Samples.Count > 0)];
+        return filled.Length == 0 ? null : filled.MaxBy(listed => (listed.Tip.History == own, listed.Tip.Point.Position.Term, listed.Tip.Point.DateMs));
+    }
+
+    private void Look(ArchiveJob job, ArchiveHistory history)
+    {
+        var survey = new ArchiveJob.Survey(history.Root, tip: null, now: default, period: default);
+        ArchiveSurvey.Do(archive, survey);
+        if (FindPresent(survey, history) is { } present && FindMissingKeys(present) is { } missing)
+        {
+            if (!archive.HasKeys)
+            {
+                Refuse(missing);
+            }
+            else if (!job.IsByLeader)
+            {
+                // The leader would not notice the file, and would go on calling the last state restorable.
+                throw new IOException($"The archive is encrypted with the key {missing}, which this node does not have. "
+                    + $"Give every node one file with all keys in {FieldPaths.BackupKey}, or ask the leader.");
+            }
+        }
+
+        if (job.IsByLeader) Volatile.Write(ref _lookedTerm, job.Begun.Term);
+    }
+
+    /// <returns>The ids, as a message names them; null: no key is known to be missing.</returns>
+    private string? FindMissingKeys(SurveyedHistory listed)
+    {
+        (IReadOnlyList<(string Name, string KeyId)> locked, string? readFailure) = archive.TryKeysOn(listed.Samples);
+        if (locked.Count > 0) return string.Join(" and the key ", locked.Select(static file => file.KeyId).Distinct());
+        if (readFailure is not null && Interlocked.Exchange(ref _hasWarned, 1) == 0)
+            CannotTell(log, node, archive.Location, readFailure, archive.HasKeys ? "with its own key" : "in the clear");
+        return null;
+    }
+
+    private void Refuse(string missing)
+    {
+        string refusal = $"The archive {archive.Location} is encrypted with the key {missing}, which this node does not have. The node writes nothing there, "
+            + $"because it would write in the clear. Set {FieldPaths.BackupKey} on this node, and restart it. "
+            + $"To stop encrypting, set a new {FieldPaths.BackupTo}.";
+        if (Interlocked.Exchange(ref _refusal, refusal) is null) Refuses(log, node, refusal);
+    }
+
+    [LoggerMessage(864, LogLevel.Error, "[Node {Node}] {Problem}")]
+    private static partial void Refuses(ILogger logger, uint node, string problem);
+
+    [LoggerMessage(865, LogLevel.Error, "[Node {Node}] The newest points of the archive {Location} need the key {KeyIds}, which this node does not have. A "
+        + "full backup follows, from which this node's key restores later points. Unless the missing key is lost, give every node one file with all keys in "
+        + "{Setting}")]
+    private static partial void NeedsOtherKey(ILogger logger, uint node, string location, string keyIds, string setting);
+
+    [LoggerMessage(866, LogLevel.Warning, "[Node {Node}] Cannot tell which keys the archive {Location} needs: {Failure}. This node writes on {Manner}. Let the "
+        + "nodes read there, or check with 'dengine backup verify' after each change of keys")]
+    private static partial void CannotTell(ILogger logger, uint node, string location, string failure, string manner);
+}
