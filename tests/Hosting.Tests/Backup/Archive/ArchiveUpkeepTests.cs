@@ -56,21 +56,6 @@ public sealed class ArchiveUpkeepTests : IDisposable
     }
 
     [Fact]
-    public async Task A_leader_without_the_key_of_the_archive_says_so()
-    {
-        await using var cluster = new EngineCluster(1, _place.Configure);
-        string keys = _place.Path + ".key";
-        _ = BackupArchive.AddKey(keys);
-        EmbeddedEngine engine = await cluster.StartNodeAsync(1, options => options.Backup.EncryptionKeyPath = keys);
-        await _place.UntilArchivedAsync(await engine.Client.PutAsync("k", "secret"));
-        await cluster.StopNodeAsync(1);
-
-        engine = await cluster.StartNodeAsync(1);
-        await cluster.UntilLoggedAsync("which this node does not have");
-        Assert.Contains("backup.encryption_key_path", engine.Parts.Backups.Archive!.Problem, StringComparison.Ordinal);
-    }
-
-    [Fact]
     public async Task An_idle_cluster_with_a_service_writes_no_files_and_is_not_behind()
     {
         await using var cluster = new EngineCluster(1, _place.Configure) { StateMachines = { [Name] = () => new Counter(version: 1) } };

@@ -1,3 +1,4 @@
+using System.Globalization;
 using DEngine.Archive;
 using DEngine.Configuration;
 using DEngine.Protocol.Identity;
@@ -52,7 +53,7 @@ public sealed class EncryptedArchiveTests : IAsyncLifetime
             {
                 Session refused = await RunAsync([.. command, .. wrong]);
                 Assert.NotEqual(0, refused.ExitCode);
-                Assert.Contains($"is encrypted with the key {key.Id}", refused.Error, StringComparison.Ordinal);
+                Assert.Contains($"is encrypted with the key {key.Id}", command[1] == "verify" ? refused.Out : refused.Error, StringComparison.Ordinal);
             }
 
             Session pasted = await RunAsync([.. command, "--key", key.ToLine()]);
@@ -66,6 +67,27 @@ public sealed class EncryptedArchiveTests : IAsyncLifetime
 
         Assert.Equal(Secret, (await _engine!.Client.GetAsync("key"))?.ValueText);
         Assert.Equal(0, (await RunAsync("backup", "list")).ExitCode);
+    }
+
+    [Fact]
+    public async Task After_a_lost_key_list_and_verify_show_what_the_new_key_cannot_restore()
+    {
+        await StartAsync(Keys);
+        long old = await PutAsync(Secret);
+        await StopAsync();
+        string lost = KeyFile.Read(Keys).Newest.Id, keys = PathOf("new.key");
+        BackupArchive.AddKey(keys);
+        await StartAsync(keys);
+        await Waiting.UntilAsync(() => _engine!.Metrics.BackupRevision > old);
+        await StopAsync();
+
+        long newFull = ArchivedFiles.Where(static file => file.EndsWith(".snap", StringComparison.Ordinal))
+            .Max(static file => long.Parse(Path.GetFileName(file).Split('-')[0], CultureInfo.InvariantCulture));
+        Assert.Matches($@" to +{newFull - 1}  CANNOT BE RESTORED\. The key {lost} ", (await RunAsync("backup", "list", "--key", keys)).Out);
+        Assert.DoesNotContain("CANNOT", (await RunAsync("backup", "list")).Out, StringComparison.Ordinal);
+        Session verified = await RunAsync("backup", "verify", "--key", keys);
+        Assert.Equal(1, verified.ExitCode);
+        Assert.Contains("read 1 full backup", verified.Out, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -102,7 +124,8 @@ public sealed class EncryptedArchiveTests : IAsyncLifetime
 
         await File.WriteAllLinesAsync(PathOf("old.key"), [KeyFile.Read(Keys).Keys[0].ToLine()]);
         using BackupArchive archive = new(Archive) { EncryptionKeyPath = PathOf("old.key") };
-        Assert.Contains(KeyFile.Read(Keys).Newest.Id, (await Assert.ThrowsAsync<IOException>(() => archive.SaveAsync(Stream.Null))).Message, StringComparison.Ordinal);
+        IOException refusal = await Assert.ThrowsAnyAsync<IOException>(() => archive.SaveAsync(Stream.Null));
+        Assert.Contains(KeyFile.Read(Keys).Newest.Id, refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

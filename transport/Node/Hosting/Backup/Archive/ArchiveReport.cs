@@ -39,6 +39,9 @@ public enum ArchiveFindingKind
 
     /// <summary>Their entries are there, but no full backup leads to them.</summary>
     NoFullBackup,
+
+    /// <summary>A file is encrypted with a key that the reader was not given.</summary>
+    MissingKey,
 }
 
 /// <summary>A hole in an archive, or a file that cannot be used.</summary>
@@ -49,6 +52,6 @@ public enum ArchiveFindingKind
 /// <param name="Message">For people. It names the file.</param>
 public sealed record ArchiveFinding(ArchiveFindingKind Kind, string History, long FirstRevision, long LastRevision, string Message)
 {
-    /// <summary>A file is missing or damaged, or the newest entries have no full backup. A recorded gap is no failure.</summary>
-    public bool IsFailure { get; init; } = Kind is ArchiveFindingKind.Missing or ArchiveFindingKind.Damaged;
+    /// <summary>A file is missing, damaged or encrypted with another key, or the newest entries have no full backup. A recorded gap is no failure.</summary>
+    public bool IsFailure { get; init; } = Kind is ArchiveFindingKind.Missing or ArchiveFindingKind.Damaged or ArchiveFindingKind.MissingKey;
 }

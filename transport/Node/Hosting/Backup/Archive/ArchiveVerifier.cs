@@ -76,6 +76,10 @@ internal sealed class ArchiveVerifier(BackupArchive archive, IProgress<double>? 
         {
             _deleted.Add(file);
         }
+        catch (MissingKeyException missing)
+        {
+            _damage.Add(new ArchiveFinding(ArchiveFindingKind.MissingKey, file.History.Id, file.FirstIndex, file.Last.Index, missing.Message));
+        }
         catch (InvalidDataException damage)
         {
             // The readers of a backup's content do not know the file.

@@ -31,7 +31,7 @@ public sealed class BackupArchive : IDisposable
 
     /// <summary>
     /// The key file of an encrypted archive, as in <c>backup.encryption_key_path</c>. It is read at the first call. A key file that cannot be used, and a key that
-    /// an archived file needs and it lacks, are an <see cref="IOException"/> that names them.
+    /// an archived file needs and it lacks, are an <see cref="IOException"/> that names them. <see cref="VerifyAsync"/> reports such files as findings.
     /// </summary>
     public string? EncryptionKeyPath { get; init; }
 
@@ -40,7 +40,7 @@ public sealed class BackupArchive : IDisposable
     /// </summary>
     public Action<string>? OnWarning { get; init; }
 
-    internal IArchive Files => _reader.Value.FilesUntil(_cancellation);
+    internal EncryptedArchive Files => _reader.Value.FilesUntil(_cancellation);
 
     internal EngineServices? Services { get; }
 
@@ -83,8 +83,8 @@ public sealed class BackupArchive : IDisposable
     }
 
     /// <summary>
-    /// Reads every file, replays the entries behind each full backup, and compares the state with the digests that the cluster has recorded. After damage it
-    /// goes on from the next full backup. A cluster may write and delete files meanwhile.
+    /// Reads every file, replays the entries behind each full backup, and compares the state with the digests that the cluster has recorded. After damage or a
+    /// missing key it goes on from the next full backup. A cluster may write and delete files meanwhile.
     /// </summary>
     /// <param name="history">Null: all.</param>
     /// <param name="progress">Told the share of the work that is done, from 0 to 1.</param>

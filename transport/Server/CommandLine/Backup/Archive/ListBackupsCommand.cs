@@ -5,7 +5,7 @@ using DEngine.Storage.Archive;
 
 namespace DEngine.Server.CommandLine.Archive;
 
-/// <summary><c>backup list</c>: what an archive can restore, and what it lacks, by the names of its files.</summary>
+/// <summary><c>backup list</c>: what an archive can restore, and what it lacks, by the names of its files and by a given key file.</summary>
 internal sealed class ListBackupsCommand(Terminal terminal) : BackupCommand(terminal, replays: false)
 {
     private static readonly string[] Units = ["KiB", "MiB", "GiB", "TiB"];
@@ -14,10 +14,16 @@ internal sealed class ListBackupsCommand(Terminal terminal) : BackupCommand(term
 
     protected override int Run(BackupArchive archive, ArchiveTask task, ParseResult parsed)
     {
-        ArchiveListing listing = task.Wait(BackupArchive.RunAsync(() => ArchiveListing.Read(archive.Files, HistoryOf(parsed))));
+        ArchiveListing listing = task.Wait(BackupArchive.RunAsync(() => Read(archive.Files, HistoryOf(parsed), task.Warn)));
         if (IsJson(parsed)) Terminal.Out.WriteLine(JsonOf(json => Write(json, listing)));
         else Show(listing);
         return ExitCode.Done;
+    }
+
+    private static ArchiveListing Read(EncryptedArchive files, string? history, Action<string> warn)
+    {
+        var listing = ArchiveListing.Read(files, history);
+        return files.HasKeys ? listing with { Holes = [.. listing.Holes, .. KeyListing.Read(files, history, warn)] } : listing;
     }
 
     private static void Write(Utf8JsonWriter json, ArchiveListing listing)
@@ -52,6 +58,7 @@ internal sealed class ListBackupsCommand(Terminal terminal) : BackupCommand(term
     {
         ArchiveFindingKind.Gap => "gap: never archived, because the archive did not keep up",
         ArchiveFindingKind.NoFullBackup => hole.IsFailure ? "NO FULL BACKUP YET: cannot be restored" : "no full backup leads to these: cannot be restored",
+        ArchiveFindingKind.MissingKey => $"CANNOT BE RESTORED. {hole.Message}",
         _ => $"MISSING: the file {hole.FirstRevision:D12}-*.log is not there",
     };
 

@@ -11,8 +11,8 @@ internal sealed class ArchiveReader(IArchive place, KeyFile? keys, Action<string
     private int _hasMetClearFile;
 
     /// <summary>The files for one piece of work. They need no disposal.</summary>
-    public IArchive FilesUntil(CancellationToken cancellationToken) =>
-        new EncryptedArchive(new PatientArchive(place, warn, cancellationToken), keys, "--key FILE, or in C# with EncryptionKeyPath") { OnClearFile = WarnOnce };
+    public EncryptedArchive FilesUntil(CancellationToken cancellationToken) =>
+        new(new PatientArchive(place, warn, cancellationToken), keys, "--key FILE, or in C# with EncryptionKeyPath") { OnClearFile = WarnOnce };
 
     private void WarnOnce(string name)
     {

@@ -1,0 +1,39 @@
+using DEngine.Storage.Archive;
+
+namespace DEngine.Archive;
+
+/// <summary>Finds the listed revisions that a key file cannot restore. It reads only the headers of a few files, so a range's start may be too late.</summary>
+internal static class KeyListing
+{
+    /// <summary>Blocks.</summary>
+    /// <param name="archive">With the keys to try.</param>
+    /// <param name="history">Null: all.</param>
+    /// <param name="warn">Told if a file cannot be read.</param>
+    public static List<ArchiveFinding> Read(EncryptedArchive archive, string? history, Action<string> warn)
+    {
+        (List<ArchiveFinding> findings, string? firstFailure) = ([], null);
+        var catalog = ArchiveCatalog.ReadHistory(archive, history);
+        foreach (ArchiveSpan span in catalog.Spans.Where(span => history is null || PointFinder.IsNamed(span.History, history)))
+        {
+            // A restore begins at the last full backup before its point, so a missing key costs the revisions up to the next full backup.
+            foreach ((int index, ArchiveFile full) in span.Fulls.Index())
+            {
+                long lastIndex = index + 1 < span.Fulls.Count ? span.Fulls[index + 1].Last.Index - 1 : span.Last.Index;
+                IEnumerable<ArchiveFile> runs = span.Runs.Where(run => run.Last.Index > full.Last.Index && run.FirstIndex <= lastIndex);
+                (IReadOnlyList<(string Name, string KeyId)> locked, string? readFailure) =
+                    archive.TryKeysOn(WriterSamples.Of(runs).Prepend(full).Select(static file => file.Name));
+                firstFailure ??= readFailure;
+                foreach ((string name, string keyId) in locked.DistinctBy(static file => file.KeyId))
+                {
+                    long firstIndex = name == full.Name ? full.Last.Index : Math.Max(full.Last.Index + 1, ArchiveFile.TryParse(name)!.FirstIndex);
+                    string message = $"The key {keyId} is needed, and the key file does not have it.";
+                    if (firstIndex > lastIndex) continue;
+                    findings.Add(new ArchiveFinding(ArchiveFindingKind.MissingKey, span.History.Id, firstIndex, lastIndex, message));
+                }
+            }
+        }
+
+        if (firstFailure is not null) warn($"cannot tell whether the key file opens every revision: {firstFailure}");
+        return findings;
+    }
+}
