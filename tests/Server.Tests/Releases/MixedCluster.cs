@@ -64,6 +64,15 @@ internal sealed class MixedCluster(string release, string settings = "") : IDisp
         return last!.Out;
     }
 
+    /// <summary>Repeats a command until it prints a text, whatever its exit code is.</summary>
+    public async Task<Session> UntilSaysAsync(string text, params string[] arguments)
+    {
+        Session? last = null;
+        await Waiting.UntilAsync(
+            async () => (last = await Nodes.Run([.. arguments, .. _login])).Out.Contains(text, StringComparison.Ordinal), () => last!.Error);
+        return last!;
+    }
+
     /// <summary>A client of all nodes, or of that one alone.</summary>
     public DEngineClient Connect(int? node = null, string? user = null, string? password = null) => new(new()
     {

@@ -70,7 +70,8 @@ public sealed partial class EmbeddedEngine
     /// <exception cref="InvalidRequestException">This node does not lead, or a member is silent.</exception>
     /// <exception cref="NotReadyException">The node has stopped.</exception>
     /// <exception cref="UnknownOutcomeException">It is not committed in time, <see cref="EngineServices.RequestTimeout"/>. Ask again.</exception>
-    public Task<string> UpgradeAsync(CancellationToken cancellationToken = default) => Parts.Members.UpgradeAsync(by: null, cancellationToken);
+    public async Task<string> UpgradeAsync(CancellationToken cancellationToken = default) =>
+        (await Parts.Members.UpgradeAsync(by: null, cancellationToken).ConfigureAwait(false)).Level.ToString();
 
     /// <summary>
     /// An operator's order for when a majority of the voters lacks what it acknowledged and not all of them can be brought back: this node goes on with what

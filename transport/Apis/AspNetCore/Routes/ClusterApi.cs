@@ -69,8 +69,14 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
         _ = await RequestReader.ReadAsync(context, RequestFields.None, RequestFields.None, limits, limits.BodyBytesMax).ConfigureAwait(false);
         if (await LeaderRelay.TryAsync(context, node.Require().View, "{}").ConfigureAwait(false)) return;
         MemberOrders orders = await RequireLeaderAsync(context, "raise the feature level").ConfigureAwait(false);
-        string level = await orders.UpgradeAsync(Callers.AdministratorOf(context), context.RequestAborted).ConfigureAwait(false);
-        await ApiResponse.WriteAsync(context, level, static (json, level) => json.WriteString("feature_level"u8, level)).ConfigureAwait(false);
+        UpgradeOutcome outcome = await orders.UpgradeAsync(Callers.AdministratorOf(context), context.RequestAborted).ConfigureAwait(false);
+        await ApiResponse.WriteAsync(context, outcome, static (json, outcome) =>
+        {
+            json.WriteString("feature_level"u8, outcome.Level.ToString());
+            json.WriteStartArray("held_back_by"u8);
+            foreach (uint member in outcome.HeldBackBy) json.WriteNumberValue(member);
+            json.WriteEndArray();
+        }).ConfigureAwait(false);
     }
 
     /// <summary>An operator's order: this node goes on although acknowledged writes may be lost.</summary>

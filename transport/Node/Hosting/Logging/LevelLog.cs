@@ -15,12 +15,9 @@ internal sealed partial class LevelLog(NodeId self, ILoggerFactory loggers)
     private readonly Throttle<NodeId> _outdated = new(TimeSpan.FromMinutes(1));
 
     /// <summary>After an upgrade: says which members keep the cluster below the newest level that another member knows. Any thread.</summary>
-    public static void NameOlderMembers(ILogger logger, uint self, Membership members)
+    public static void NameOlderMembers(ILogger logger, uint self, UpgradeOutcome outcome)
     {
-        Member[] all = members.Members.ToArray();
-        FeatureLevel newest = all.Max(member => member.Incarnation.Level);
-        foreach (Member older in all.Where(member => member.Incarnation.Level < newest))
-            HoldsBack(logger, self, members.Level, older.Id.Value, newest);
+        foreach (uint older in outcome.HeldBackBy) HoldsBack(logger, self, outcome.Level, older, outcome.Newest);
     }
 
     public void OnOutdated(OutdatedProgram program)

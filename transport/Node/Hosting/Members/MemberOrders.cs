@@ -78,29 +78,36 @@ internal sealed class MemberOrders(
         }
     }
 
-    public async Task<string> UpgradeAsync(Administrator? by, CancellationToken cancellationToken)
+    public async Task<UpgradeOutcome> UpgradeAsync(Administrator? by, CancellationToken cancellationToken)
     {
         TimeSpan deadline = context.Clock.Now + context.Services.RequestTimeout;
         while (true)
         {
-            (MembershipStatus status, Membership members) = await RaiseFeatureLevelAsync(by, cancellationToken).ConfigureAwait(false);
+            (MembershipStatus status, UpgradeOutcome outcome) = await RaiseFeatureLevelAsync(by, cancellationToken).ConfigureAwait(false);
             if (status == MembershipStatus.Unchanged)
             {
-                LevelLog.NameOlderMembers(context.Log, context.NodeId, members);
-                return members.Level.ToString();
+                LevelLog.NameOlderMembers(context.Log, context.NodeId, outcome);
+                return outcome;
             }
 
             if (status == MembershipStatus.NotLeader)
                 throw new InvalidRequestException(string.Create(CultureInfo.InvariantCulture, $"Node {context.NodeId} does not lead the cluster. Ask the leader."));
-            if (status == MembershipStatus.NotCaughtUp)
-                throw new InvalidRequestException("A member is silent, so the version that it will run is not known. Start it with the new version, and ask again.");
+            if (status == MembershipStatus.NotCaughtUp) throw SilentMembers(await view.GetStatusAsync(cancellationToken).ConfigureAwait(false));
             if (context.Clock.Now >= deadline) throw new UnknownOutcomeException("The new feature level is not committed in time. Ask again.");
             await Task.Delay(LoopCalls.Pause, cancellationToken).ConfigureAwait(false);
         }
     }
 
-    private Task<(MembershipStatus Status, Membership Members)> RaiseFeatureLevelAsync(Administrator? by, CancellationToken cancellationToken) =>
-        loop.AskAsync(by, static (node, now) => (node.Raft.RaiseFeatureLevel(now, out _), node.Raft.Membership), cancellationToken);
+    private static InvalidRequestException SilentMembers(EngineStatus status)
+    {
+        uint[] silent = [.. status.Members.Where(member => member.Problem is EngineMember.Unreachable or EngineMember.Replaced).Select(member => member.Id)];
+        string subject = silent.Length == 0 ? "A member" : $"Node {string.Join(", ", silent)}";
+        return new($"{subject} is silent or has another data directory, so the version that it will run is not known. Start it with the new version, "
+            + "or replace or remove it, and ask again.");
+    }
+
+    private Task<(MembershipStatus Status, UpgradeOutcome Outcome)> RaiseFeatureLevelAsync(Administrator? by, CancellationToken cancellationToken) =>
+        loop.AskAsync(by, static (node, now) => (node.Raft.RaiseFeatureLevel(now, out _), UpgradeOutcome.Of(node.Raft)), cancellationToken);
 
     private async Task<OrderResult> SubmitAsync(Administrator? by, MemberOrder order, TimeSpan patience, CancellationToken cancellationToken)
     {

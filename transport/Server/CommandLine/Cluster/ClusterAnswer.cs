@@ -16,6 +16,8 @@ internal sealed record TransferAnswer(LeaderAnswer? Leader);
 
 internal sealed record AcceptLossAnswer(string Message);
 
-internal sealed record UpgradeAnswer(string FeatureLevel);
+/// <param name="FeatureLevel">Of the cluster.</param>
+/// <param name="HeldBackBy">Null: the leader runs release 0.5.0 or an earlier one, which names those members only in its log.</param>
+internal sealed record UpgradeAnswer(string FeatureLevel, IReadOnlyList<uint>? HeldBackBy = null);
 
 internal sealed record ErrorAnswer(string Error, string Message, LeaderAnswer? Leader, long? CompactRevision = null);

@@ -14,10 +14,22 @@ internal sealed class UpgradeCommand(Terminal terminal) : ClusterCommand(termina
 
     protected override int Show(ParseResult parsed, byte[] body)
     {
-        UpgradeAnswer answer = JsonSerializer.Deserialize(body, ApiJson.Default.UpgradeAnswer)!;
+        UpgradeAnswer answer = Read(body);
         Terminal.Out.WriteLine($"the cluster is at feature level {answer.FeatureLevel}, the newest that all its nodes know");
-        if (answer.FeatureLevel != $"{FeatureLevel.Newest}")
-            Terminal.Out.WriteLine($"a node runs an older version than DEngine {FeatureLevel.Newest}: update it, and ask again; the leader's log names it");
-        return ExitCode.Done;
+        return WhyHeldBack(answer) is { } reason ? Terminal.Fail(ExitCode.No, reason) : ExitCode.Done;
+    }
+
+    protected override int Judge(byte[] body) => WhyHeldBack(Read(body)) is null ? ExitCode.Done : ExitCode.No;
+
+    private static UpgradeAnswer Read(byte[] body) => JsonSerializer.Deserialize(body, ApiJson.Default.UpgradeAnswer)!;
+
+    /// <returns>Null: every member knows the level of this program, and no member knows a later level.</returns>
+    private static string? WhyHeldBack(UpgradeAnswer answer)
+    {
+        if (answer.HeldBackBy is [_, ..] older)
+            return $"node {string.Join(", ", older)} runs an older version, and holds the level back: update it, and run 'dengine upgrade' again";
+        if (Version.Parse(answer.FeatureLevel) >= Version.Parse($"{FeatureLevel.Newest}")) return null;
+        return $"a node runs an older version than DEngine {FeatureLevel.Newest}, and holds the level back: update it, and run 'dengine upgrade' again. "
+            + "The leader's log names that node; if the log names none, every node is that old";
     }
 }

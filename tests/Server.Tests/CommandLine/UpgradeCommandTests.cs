@@ -1,0 +1,33 @@
+using DEngine.Protocol.Identity;
+
+namespace DEngine.Server.Tests.CommandLine;
+
+public sealed class UpgradeCommandTests
+{
+    [Fact]
+    public async Task An_upgrade_fails_and_names_the_member_until_that_member_is_updated()
+    {
+        EngineServices updated = new EngineServices().WithHttpApi();
+        await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(2, updated with { KnownLevel = FeatureLevel.Fourth });
+        await cluster.StartNodeAsync(1, updated);
+
+        Session held = await UntilUpgradeSaysAsync(cluster, "feature level 0.4");
+        Assert.Equal(1, held.ExitCode);
+        Assert.Contains("node 2 runs an older version", held.Error, StringComparison.Ordinal);
+        Assert.Equal(1, (await UntilUpgradeSaysAsync(cluster, "\"held_back_by\":[2]", "--json")).ExitCode);
+
+        await cluster.StartNodeAsync(2, updated);
+        Assert.Equal(0, (await UntilUpgradeSaysAsync(cluster, $"feature level {FeatureLevel.Newest}")).ExitCode);
+        Assert.Equal(0, (await UntilUpgradeSaysAsync(cluster, "\"held_back_by\":[]", "--json")).ExitCode);
+    }
+
+    /// <summary>Asks again while the leader has not heard a restarted member yet.</summary>
+    private static async Task<Session> UntilUpgradeSaysAsync(EmbeddedTestCluster cluster, string text, params string[] options)
+    {
+        Session? last = null;
+        await Waiting.UntilAsync(
+            async () => (last = await Session.RunWith(["upgrade", .. options], cluster.Endpoints[0])).Out.Contains(text, StringComparison.Ordinal),
+            () => last!.Out + last.Error);
+        return last!;
+    }
+}
