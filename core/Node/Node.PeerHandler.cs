@@ -16,7 +16,10 @@ public sealed partial class Node
             {
                 // The leader is heard, and sends the entries again as if they had been lost.
                 case AppendRequest { EntryCount: > 0 } m when node.PausesAppends: node._raft.OnHeartbeat(from, new Heartbeat(m.Term, 0, 0), now); break;
-                case AppendRequest m: node._raft.OnAppendRequest(from, m, attachment.Entries, now); break;
+                case AppendRequest m:
+                    node._raft.OnAppendRequest(from, m, attachment.Entries, now);
+                    node.Lag.OnAppendRequest(from, m);
+                    break;
                 case AppendAccepted m: node._raft.OnAppendAccepted(from, m, now); break;
                 case AppendRejected m: node._raft.OnAppendRejected(from, m, now); break;
                 case Heartbeat m: node._raft.OnHeartbeat(from, m, now); break;
@@ -30,7 +33,10 @@ public sealed partial class Node
                 case TimeoutNow m: node._raft.OnTimeoutNow(from, m, now); break;
                 case StaleTerm m: node._raft.OnStaleTerm(from, m, now); break;
                 case RecoveryNotice m: node._raft.OnRecoveryNotice(from, m, now); break;
-                case IdentityNotice m: node._raft.OnIdentityNotice(from, m, now); break;
+                case IdentityNotice m:
+                    node._raft.OnIdentityNotice(from, m, now);
+                    node.Lag.OnIdentityNotice();
+                    break;
                 case DigestNotice m: node.OnDigestNotice(from, m); break;
                 case DigestReport m: node.OnDigestReport(from, m); break;
                 case MemoryNotice { ReportsFullDisk: true } m: node._fullDisks.OnNotice(from, m, now); break;

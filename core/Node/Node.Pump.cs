@@ -68,6 +68,7 @@ public sealed partial class Node
         Invariant.Holds(AppliedIndex <= _raft.CommitIndex, "what is applied is committed", AppliedIndex, _raft.CommitIndex);
         Invariant.Holds(_raft.Log.Base.Index <= AppliedIndex, "what has left the log is applied (K3)", _raft.Log.Base, AppliedIndex);
         SettledIndex = AppliedIndex;
+        Lag.Tick(AppliedIndex, IsFilling, now);
         Membership committed = _raft.MembershipAt(_raft.CommitIndex);
         if (committed != _toldMembers && !committed.IsInitial) _ports.Observer.OnEvent(new MembersCommitted(_toldMembers = committed));
     }

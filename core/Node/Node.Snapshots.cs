@@ -75,6 +75,7 @@ public sealed partial class Node
                 break;
             case SnapshotResult.Stored stored:
                 _freeSpace.OnPartStored(stored);
+                Lag.OnStored(stored);
                 _raft.OnSnapshotStored(stored.Snapshot, stored.NextOffset, now);
                 break;
             case SnapshotResult.NotAgreed refused:

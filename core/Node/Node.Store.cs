@@ -49,11 +49,14 @@ public sealed partial class Node
     internal ViewBudget? ViewBudget => _upkeep?.ViewBudget;
 
     /// <summary>
-    /// New data is refused, by a disk, the memory budget or the quota. The budget counts from 99%: data never takes all of it, because the write that would
+    /// New keys are refused, by a disk, the memory budget or the quota. The budget counts from 99%: data never takes all of it, because the write that would
     /// cross the limit is refused.
     /// </summary>
-    internal bool RefusesGrowth => DiskPressure != DiskPressure.None || Store is { IsAtQuota: true }
+    internal bool RefusesKeys => DiskPressure != DiskPressure.None || Store is { IsAtQuota: true }
         || (Memory.RefusedFromBytes is > 0 and var limit && Memory.DataBytes >= limit - (limit / 100));
+
+    /// <summary>The store or one of the application's state machines refuses new data.</summary>
+    internal bool RefusesGrowth => RefusesKeys || Machines is { RefusesGrowth: true };
 
     /// <summary>Puts wait for the compaction, because its entries need room in the log too. The newest revision is never compacted.</summary>
     private bool IsHistoryInTheWay => Store?.Keys is { HistoryRevisions: > 1 } keys && keys.HistoryBytes / 2 > _freeSpace.HistoryBytesMax;

@@ -101,6 +101,7 @@ public sealed partial class Node
         _orderClient = new OrderClient(_raft, _options.Raft, _addresses, ServeOrder, _sender, firstOrderId);
         _promotion = new LearnerPromotion(_raft, _options.Raft);
         _emptyMembers = new EmptyMembers(_raft, _options.Raft, ports.Network);
+        Lag = new LagTracker(_raft);
         if (_machineHolder is not null) Machines = new MachineKeeper(_machineHolder.Set, _raft, _sender, ports, _options, SubmitControl);
         if (Machines is not null) _services = new ServiceKeeper(Machines, _raft, _timer, _options.Limits);
         Memory = new MemoryKeeper(_raft, () => Store, _options, _sender);
@@ -171,6 +172,8 @@ public sealed partial class Node
 
     /// <summary>Null: the node has no archive.</summary>
     internal ArchiveKeeper? Archive { get; }
+
+    internal LagTracker Lag { get; }
 
     /// <summary>Kept by the loop, which knows when a pass begins and ends.</summary>
     internal CommitTimer Commits { get; } = new();

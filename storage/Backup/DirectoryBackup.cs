@@ -26,10 +26,9 @@ namespace DEngine.Storage.Backups;
 /// <param name="bootId">Names the present run of the machine.</param>
 internal sealed class DirectoryBackup(IDisk copy, long bootId)
 {
-    public const string WaysOut = $"{OtherCopies} Without any of these, {NodeRecovery.SalvageAdvice}";
+    public const string WaysOut = $"{OtherCopies} Without either, {NodeRecovery.WaysOut}";
 
-    private const string OtherCopies =
-        "Save the directory of another node, put a sound copy of the file back, or restore the newest backup with 'dengine snapshot restore'.";
+    private const string OtherCopies = "Save the directory of another node, or put a sound copy of the file back.";
 
     /// <summary>Opens the log if it is no write-ahead log, given the life that it must know of and its <see cref="WriteAheadLogOptions.KeepEntry"/>; null: it is one.</summary>
     public Func<uint, Func<Entry, Entry>, ILogStorage>? OtherLog { get; init; }
@@ -159,6 +158,6 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
         return applier.AppliedIndex > 0 ? applier : throw new IOException(found.Storage.Damage.Length == 0
             ? "There is no entry in the directory, and nothing to save."
             : $"Nothing can be saved, for the first entries cannot be read: {found.Storage.Damage}. Keep the directory. "
-                + (Salvage is null ? WaysOut : OtherCopies));
+                + (Salvage is null ? WaysOut : $"{OtherCopies} Without either, restore from the archive or a backup with 'dengine snapshot restore'."));
     }
 }

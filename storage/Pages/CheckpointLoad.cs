@@ -39,7 +39,7 @@ internal sealed class CheckpointLoad(PageFiles files, PagedStore? store) : IPage
         try
         {
             var piece = new ArrayBufferWriter<byte>();
-            foreach (Row record in Manifest.Pages.SelectMany(volume.Adopt))
+            foreach (Row record in files.PagesToLoad(Manifest).SelectMany(volume.Adopt))
             {
                 StoreItem kind = record.ModifyRevision < Manifest.FirstRevision ? StoreItem.Base : record.IsTombstone ? StoreItem.Delete : StoreItem.Put;
                 piece.ResetWrittenCount();

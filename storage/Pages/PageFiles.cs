@@ -51,6 +51,9 @@ internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions option
     /// <summary>A start is loading a snapshot.</summary>
     public bool IsStarting { get; set; }
 
+    /// <summary>Told how many pages of a checkpoint have been loaded, and how many the checkpoint has.</summary>
+    public Action<long, long>? OnLoading { get; init; }
+
     /// <summary>Any thread.</summary>
     public bool IsSweepDue => _isSweepDue || !_closed.IsEmpty;
 
@@ -134,4 +137,14 @@ internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions option
     }
 
     private sealed record Retired(Page Page, long LastView, Action<Page> OnUnread);
+
+    /// <summary>Gives the pages of a checkpoint one by one, and tells <see cref="OnLoading"/> before each.</summary>
+    public IEnumerable<ListedPage> PagesToLoad(Manifest manifest)
+    {
+        for (int page = 0; page < manifest.Pages.Count; page++)
+        {
+            OnLoading?.Invoke(page, manifest.Pages.Count);
+            yield return manifest.Pages[page];
+        }
+    }
 }

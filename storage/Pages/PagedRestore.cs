@@ -72,7 +72,7 @@ internal sealed class PagedRestore(PageFiles files, PageVolume volume, PagedStor
 
     private void Adopt(Manifest manifest)
     {
-        foreach (ListedPage listed in manifest.Pages)
+        foreach (ListedPage listed in files.PagesToLoad(manifest))
         {
             foreach (Row record in volume.Adopt(listed))
             {

@@ -22,6 +22,7 @@ public sealed class SnapshotRestore : IDisposable
     private readonly ArrayBufferWriter<byte> _times = new();
     private SnapshotDigest? _digest;
     private StateHash _sessionsHash;
+    private long _readBytes;
 
     internal SnapshotRestore(SessionTable sessions, IStateRestore state)
     {
@@ -77,6 +78,9 @@ public sealed class SnapshotRestore : IDisposable
     /// <summary>Reads the pages that a checkpoint names; null: a checkpoint is of no use here, as in a transfer or a backup.</summary>
     internal IPageReading? Pages { get; set; }
 
+    /// <summary>Told before each piece how many bytes have been read, on the thread that reads.</summary>
+    internal Action<long>? OnProgress { get; set; }
+
     /// <summary>It names pages of the node that wrote it.</summary>
     internal bool IsCheckpoint => !Ages.IsEmpty;
 
@@ -93,6 +97,8 @@ public sealed class SnapshotRestore : IDisposable
     /// <exception cref="InvalidDataException">The piece is none of a snapshot's: its checksum was right, so another version wrote it.</exception>
     public void Read(SnapshotSection section, ReadOnlySpan<byte> piece)
     {
+        OnProgress?.Invoke(_readBytes);
+        _readBytes += piece.Length;
         if (IsStateOnly && section != SnapshotSection.State) return;
         switch (section)
         {

@@ -36,6 +36,9 @@ internal sealed partial class Replica
 
     public bool HasStepsToTake => _phase == Phase.CatchingUp && (_next < _journal.Count || IsVerified);
 
+    /// <summary>How many steps of the journal a state that was built anew has taken; null: the replica has no such state.</summary>
+    public (int Taken, int Count)? Steps => _phase == Phase.CatchingUp ? (_next, _journal.Count) : null;
+
     private bool CanRun => code is not null && code.Version >= Record.Code.Version && !_hasChangedDefault;
 
     /// <summary>Halts it if this program gives a member another default than the cluster. Call it when the cluster's defaults may have grown.</summary>

@@ -45,6 +45,12 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
 
     public ServiceFeeds Feeds { get; } = new();
 
+    /// <summary>See <see cref="RepairOf"/>, for the state machine that keeps this node from being ready.</summary>
+    public string? LoneRepair { get; private set; }
+
+    /// <summary>A state machine refuses its callers' new data, because a voter's heap or the queue of its events is full.</summary>
+    public bool RefusesGrowth { get; private set; }
+
     /// <summary>The limit of the heap while that is nearly used up; else 0. The host measures it.</summary>
     public long FullHeapBytes
     {
@@ -190,6 +196,23 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     public bool MayRecover(Replica replica, TimeSpan now) =>
         replica.IsRunning ? replica.Outage is null || CareOf(replica).Gate.MayBeDecided : replica.IsRecovering || CareOf(replica).Transfer.IsPromising(now);
 
+    /// <summary>Says how far a replica that does not run has come on its way back; null: it runs, or nothing is under way.</summary>
+    public string? RepairOf(Replica replica) => replica switch
+    {
+        { IsRunning: true } => null,
+        { Steps: var (taken, count) } => $"Now the node applies the commands that its new state lacks, and has applied {taken} of {count}.",
+        { IsRecovering: true } => "Now the node builds the state anew.",
+        _ => CareOf(replica).Transfer.Progress switch
+        {
+            null => null,
+            (var source, _, 0) => $"Now the node waits for node {source.Value} to prepare its state.",
+            var (source, received, count) => $"Now the node receives the state from node {source.Value}, and has {received} of {count} pieces.",
+        },
+    };
+
+    /// <summary>Why a replica serves no reads, and how far it has come on its way back; null: it serves.</summary>
+    public string? ProblemOf(Replica replica) => RepairOf(replica) is { } repair ? $"{replica.Outage} {repair}" : replica.Outage;
+
     /// <summary>At the end of a pass, when everything applied is published.</summary>
     public void Tick(LogPosition applied, TimeSpan now)
     {
@@ -207,9 +230,11 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         // A node that replays its log would answer what the cluster has long left behind.
         bool maySpeak = !raft.Leader.IsNone && raft.IsMember && applied.Term == raft.Term && raft.CommitIndex - applied.Index < options.ApplyEntriesMax;
         if (maySpeak) Announce(now);
+        RefusesGrowth = false;
         foreach (Replica replica in set.Replicas)
         {
             Care care = CareOf(replica);
+            RefusesGrowth |= care.Gate.Room.RefusalOfGrowth(now) is { Status: CommandStatus.StorageFull };
             care.Transfer.Tick(applied.Index, now);
             BeginJob(replica, care, applied, now);
             if (maySpeak && NextWord(replica, care, now) is { } word && (word != care.Said || now >= care.SayAgainAt))
@@ -285,6 +310,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     {
         _halts.IsAnnounced = _halts.IsAnnounced || set.Registry.Programs.GetValueOrDefault(raft.Id.Value)?.IsSameAs(_program) == true;
         LoneHalt? found = _halts.Judge(raft.Membership, !raft.Leader.IsNone, _isConnected, now);
+        LoneRepair = found is null ? null : RepairOf(set.Find(found.Name)!);
         if (found != _loneHalt) set.Tell(new LoneHaltChanged(_loneHalt = found));
     }
 

@@ -25,6 +25,9 @@ internal sealed class StateTransfer(Replica replica, RaftNode raft, MessageSende
     private LogPosition _offered;
     private TimeSpan _offerEndsAt;
 
+    /// <summary>The pieces that have come and their count, which is 0 while the source writes its state out. Null: no peer is being asked.</summary>
+    public (NodeId Source, int Received, int Count)? Progress => _fetch is { } fetch ? (fetch.Source, fetch.Image?.Pieces.Count ?? 0, fetch.PieceCount) : null;
+
     /// <summary>A peer that runs is giving its state, or can be asked for it soon.</summary>
     public bool IsPromising(TimeSpan now) => replica.WantsPeerState && (_fetch is not null || (_nextFetchAt <= now + _patience && !NextSource().IsNone));
 
@@ -85,6 +88,7 @@ internal sealed class StateTransfer(Replica replica, RaftNode raft, MessageSende
         if (chunk.Last.Index != fetch.Image?.Index)
         {
             fetch.Image = new MachineImage(new ImageHeader(chunk.Last.Index, chunk.Replies, chunk.StateDigest), []);
+            fetch.PieceCount = chunk.Pieces;
             fetch.Piece.ResetWrittenCount();
         }
 
@@ -132,6 +136,8 @@ internal sealed class StateTransfer(Replica replica, RaftNode raft, MessageSende
         public long MinIndex => minIndex;
 
         public MachineImage? Image { get; set; }
+
+        public int PieceCount { get; set; }
 
         public ArrayBufferWriter<byte> Piece { get; } = new();
 

@@ -16,8 +16,11 @@ namespace DEngine.Core.Recovery;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeRecovery
 {
-    /// <summary>The last resort that every refused start names.</summary>
-    internal const string SalvageAdvice = "'dengine snapshot save FILE --data-dir DIR --salvage' saves what can still be read, and lists what is lost.";
+    /// <summary>The ways out for a data directory that no peer can repair, the one that loses least first. It continues a sentence.</summary>
+    internal const string WaysOut =
+        "keep the data directory, and restore into a new one. If the cluster has an archive (backup.to), 'dengine snapshot restore --from ARCHIVE' "
+        + "loses least: usually only the last seconds. Otherwise 'dengine snapshot restore FILE' goes back to a backup. As the last resort, "
+        + "'dengine snapshot save FILE --data-dir DIR --salvage' makes a backup of what can still be read, and lists what is lost.";
 
     private NodeRecovery()
     {
@@ -89,21 +92,28 @@ public sealed record NodeRecovery
     /// </exception>
     /// <exception cref="InvalidDataException">The snapshot is of another version, or of a cluster with other session options.</exception>
     /// <exception cref="IOException">The device failed.</exception>
-    public static NodeRecovery Read(ILogStorage log, ISnapshotStorage snapshots, IStateMachine stateMachine, SessionOptions sessions, bool isOnlyVoter = false)
+    public static NodeRecovery Read(
+        ILogStorage log, ISnapshotStorage snapshots, IStateMachine stateMachine, SessionOptions sessions, bool isOnlyVoter = false) =>
+        Read(new StartReader(log, snapshots, stateMachine, sessions), log, snapshots, isOnlyVoter);
+
+    /// <summary>The same, with a reader that the caller has made for this log and these snapshots.</summary>
+    internal static NodeRecovery Read(StartReader reader, ILogStorage log, ISnapshotStorage snapshots, bool isOnlyVoter)
     {
         try
         {
-            return ReadAll(log, snapshots, stateMachine, sessions, isOnlyVoter);
+            return ReadAll(reader, log, snapshots, isOnlyVoter);
         }
         catch (StorageDamagedException failure) when (failure.IsReadFailure)
         {
-            throw new IOException($"{failure.Message} Nothing has been given up. Check the disk and the file's permissions, and start again. If the disk stays faulty, {SalvageAdvice}", failure);
+            throw new IOException(
+                $"{failure.Message} Nothing has been given up. Check the disk and the file's permissions, and start again. If the disk stays faulty "
+                + $"and the other members have a leader, replace this member (docs/operating/recovery.md). If no other node has the data, {WaysOut}",
+                failure);
         }
     }
 
-    private static NodeRecovery ReadAll(ILogStorage log, ISnapshotStorage snapshots, IStateMachine stateMachine, SessionOptions sessions, bool isOnlyVoter)
+    private static NodeRecovery ReadAll(StartReader reader, ILogStorage log, ISnapshotStorage snapshots, bool isOnlyVoter)
     {
-        var reader = new StartReader(log, snapshots, stateMachine, sessions);
         StartFacts facts = reader.Read();
 
         StartVerdict verdict = StartVerdict.Of(facts);
@@ -120,6 +130,6 @@ public sealed record NodeRecovery
         return new StorageDamagedException(
             $"{damage}. This node is the only voter, and its log is of no use without that snapshot. No entry has been changed: put a sound copy of the file "
             + "snapshot-*.snap back, or of the page that is named, and start again. If its cluster has grown since, list the other voters in cluster.initial_cluster instead: it gets the "
-            + $"data from them. If there is no copy, {SalvageAdvice} See \"If a node refuses to start\" in docs/operating/recovery.md.");
+            + $"data from them. If there is no copy, {WaysOut} See \"If a node refuses to start\" in docs/operating/recovery.md.");
     }
 }

@@ -19,11 +19,15 @@ internal sealed class StartReader(ILogStorage log, ISnapshotStorage snapshots, I
     /// <summary>What the facts' snapshot holds; null without one. The caller owns it.</summary>
     public SnapshotRestore? Restore { get; private set; }
 
+    /// <summary>Told the stage, how much of the stage is done, and its total.</summary>
+    public Action<StartStage, long, long>? OnProgress { get; init; }
+
     public StartFacts Read()
     {
         LoadNewestSound();
         var entries = new List<Entry>();
-        LogRecovery found = log.Open(entries.Add, _snapshot.Last);
+        OnProgress?.Invoke(StartStage.ReadsLog, 0, 0);
+        LogRecovery found = log.Open(Add, _snapshot.Last);
         long restsOn = StartFacts.SnapshotIndexNeededBy(found, entries);
         bool isSetAside = snapshots is ISetAsideSnapshots aside
             && TryLoadSetAside(aside, [.. aside.ListSetAside().Where(other => ReturnedSnapshot.IsWanted(other.Last, _snapshot.Last, restsOn, entries, found))]);
@@ -46,6 +50,12 @@ internal sealed class StartReader(ILogStorage log, ISnapshotStorage snapshots, I
         SnapshotId older = snapshots.OlderThan(_snapshot);
         if (facts.PrefersOlder(older.Last) && TryLoadOlder(older)) facts = facts with { Snapshot = _snapshot, Contradicted = facts.Snapshot };
         return facts with { SnapshotRepairs = snapshots.Repairs };
+
+        void Add(Entry entry)
+        {
+            entries.Add(entry);
+            OnProgress?.Invoke(StartStage.ReadsLog, entries.Count, 0);
+        }
     }
 
     private void LoadNewestSound()
@@ -67,7 +77,7 @@ internal sealed class StartReader(ILogStorage log, ISnapshotStorage snapshots, I
         List<string> problems = [];
         if (wanted.Any(other => TryLoad(other, aside.LoadSetAside, problems))) return true;
         _problems.AddRange(problems);
-        if (!_snapshot.IsNone) _snapshot = snapshots.Load(_snapshot, Restore = BeginRestore());
+        if (!_snapshot.IsNone) _snapshot = snapshots.Load(_snapshot, Restore = BeginRestore(_snapshot));
         return false;
     }
 
@@ -84,7 +94,7 @@ internal sealed class StartReader(ILogStorage log, ISnapshotStorage snapshots, I
     /// <summary>Makes a snapshot the loaded one, unless it is damaged. A read that the system refuses is no damage, and ends the start.</summary>
     private bool TryLoad(SnapshotId snapshot, Func<SnapshotId, SnapshotRestore, SnapshotId> load, List<string>? problems)
     {
-        SnapshotRestore restore = BeginRestore();
+        SnapshotRestore restore = BeginRestore(snapshot);
         try
         {
             (_snapshot, Restore) = (load(snapshot, restore), restore);
@@ -98,5 +108,8 @@ internal sealed class StartReader(ILogStorage log, ISnapshotStorage snapshots, I
         }
     }
 
-    private SnapshotRestore BeginRestore() => new(new SessionTable(sessions), stateMachine.BeginRestore());
+    private SnapshotRestore BeginRestore(SnapshotId snapshot) => new(new SessionTable(sessions), stateMachine.BeginRestore())
+    {
+        OnProgress = bytes => OnProgress?.Invoke(StartStage.ReadsSnapshot, bytes, snapshot.Bytes),
+    };
 }

@@ -255,6 +255,23 @@ public sealed class PagedStoreTests
     }
 
     [Fact]
+    public async Task A_lone_node_that_cannot_apply_its_log_again_names_the_archive_first_and_the_salvage_last()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1, Small);
+        await FillAsync(cluster.Any.Client, round: 0);
+        await cluster.StopNodeAsync(1);
+        IKeyValueClient store = (await cluster.StartNodeAsync(1, options => options.Memory.MaxBytes = 0)).Client;
+        await store.CommitAsync(Txn.If(Txn.Value("k0").Is(ValueOf(0, 0))).Then(Txn.Put("k0", "new")));
+        await cluster.StopNodeAsync(1);
+        Garble(PagesOf(cluster, 1)[0]);
+
+        Exception? refusal = await Record.ExceptionAsync(() => cluster.StartNodeAsync(1));
+
+        await EngineCluster.UntilAsync(() => refusal is not null || cluster.Fatal.TryPeek(out refusal));
+        Assert.Matches("sound copy.*restore --from ARCHIVE.*restore FILE.*--salvage", refusal!.Message);
+    }
+
+    [Fact]
     public async Task A_page_that_is_deleted_while_it_is_open_is_written_again()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, Small);

@@ -52,7 +52,7 @@ internal sealed class EtcdNode(NodeHandle handle, RequestLimits limits, ILoggerF
     /// <exception cref="RpcException">The node is starting, or knows no leader and the client demands one.</exception>
     public EtcdCall Enter(HttpContext context, bool insistsOnConsistency = true, bool mayWatch = false)
     {
-        NodeParts parts = handle.Parts ?? throw EtcdErrors.Own(StatusCode.Unavailable, "this node is still starting; try again in a moment");
+        NodeParts parts = handle.Parts ?? throw EtcdErrors.Own(StatusCode.Unavailable, handle.Progress.Reason);
         if (parts.View.Leader is null && RequiresLeader(context)) throw EtcdErrors.NoLeader();
         return new EtcdCall(parts, parts.Store.ClientFor(Callers.OfEtcd(context, parts.Logins), insistsOnConsistency, mayWatch ? context.Connection.Id : null), this);
     }

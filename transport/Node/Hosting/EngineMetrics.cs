@@ -187,8 +187,8 @@ public sealed partial class EngineMetrics : IDisposable
     /// <summary>Whether this node's disk has no room for new data: while it leads, puts are refused.</summary>
     public bool IsStorageFull => Volatile.Read(ref _isStorageFull);
 
-    /// <inheritdoc cref="Core.Nodes.Node.RefusesGrowth"/>
-    internal bool RefusesGrowth => _loop?.Counters[NodeNumber.RefusesGrowth] == 1;
+    /// <inheritdoc cref="Core.Nodes.Node.RefusesKeys"/>
+    internal bool RefusesKeys => _loop is { Counters.RefusesKeys: true };
 
     /// <summary>Whether this node lacks what it has acknowledged, and does not vote, lead or count.</summary>
     public bool IsRecovering => Volatile.Read(ref _recovery) != 0;

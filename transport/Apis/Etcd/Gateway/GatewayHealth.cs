@@ -44,7 +44,7 @@ internal static class GatewayHealth
     /// <returns>Null: it is healthy.</returns>
     private static async Task<string?> WhyNotAsync(EtcdNode node, bool needsLeader, CancellationToken cancellationToken)
     {
-        if (node.Handle.Parts is not { } parts) return needsLeader ? "This node is still starting." : null;
+        if (node.Handle.Parts is not { } parts) return needsLeader ? node.Handle.Progress.Reason : null;
         if (needsLeader && node.Stopping.IsCancellationRequested) return "This node is stopping.";
 
         // As for /healthz, a node whose state another one contradicts is not alive.

@@ -17,9 +17,7 @@ internal sealed class NodeBackups(NodeContext context, StoreService service, Loo
     /// <summary>Each holds on to every value that is overwritten while it lasts (S3).</summary>
     private const int BackupsMax = 2;
 
-    private const string DamagedBackupAdvice =
-        $"The node's log names the key. If no other node has the data, put a sound copy of the file back; or {Core.Nodes.PageAdvice.ToGiveUpValue}; or restore the "
-        + "newest backup with 'dengine snapshot restore'.";
+    private const string DamagedBackupAdvice = $"The node's log names the key. If no other node has the data, {Core.Nodes.PageAdvice.ToMendOrRestore}";
 
     private static readonly TimeSpan BackupPatience = TimeSpan.FromSeconds(30);
 

@@ -44,7 +44,10 @@ internal sealed class EngineStorage : IDisposable
         _disk = disk;
         var memory = new MemoryPlan(options, services.OwnsProcess);
         IPageReads reads = disk is RealDisk real ? new SharedPageReads(real, PageDescriptors.Of(options)) : new DiskPageReads(disk);
-        _pages = new PageFiles(disk, reads, new PageOptions { CacheBytes = memory.Budget.CacheBytes });
+        _pages = new PageFiles(disk, reads, new PageOptions { CacheBytes = memory.Budget.CacheBytes })
+        {
+            OnLoading = (done, total) => services.Progress?.Report(StartStage.ReadsPages, done, total),
+        };
         IStateMachine? store = MakeStore(options, memory, _pages);
         Life = life;
         Log = log;
@@ -109,8 +112,12 @@ internal sealed class EngineStorage : IDisposable
         try
         {
             storage = options.Storage.Log == LogStorageKind.Memory ? InMemory(options, directory, services, machines) : OnDisk(options, directory, services, machines);
-            NodeRecovery found = NodeRecovery.Read(
-                storage.Log, storage.Snapshots, storage.StateMachine, EngineSettings.ToNode(options).Sessions, IsOnlyVoter(options.Cluster));
+            var reader = new StartReader(storage.Log, storage.Snapshots, storage.StateMachine, EngineSettings.ToNode(options).Sessions)
+            {
+                OnProgress = (stage, done, total) => services.Progress?.Report(stage, done, total),
+            };
+            NodeRecovery found = NodeRecovery.Read(reader, storage.Log, storage.Snapshots, IsOnlyVoter(options.Cluster));
+            services.Progress?.Report(StartStage.InstallsState, 0, 0);
             storage.Recovery = storage.Life.IsRepaired ? found with { Storage = found.Storage with { Repairs = found.Storage.Repairs + 1 } } : found;
             if (services.OwnsProcess && storage._pages is not null) ReturnGarbage();
             return storage;

@@ -201,7 +201,7 @@ internal sealed class NodeBuilder
 
     private StoreService BuildService(NodeCondition condition, WatchHub? watches, EngineObserver observer)
     {
-        var errors = new RequestErrors(Services.RequestTimeout, () => condition.WhyRefused, () => condition.WhyNotReady, () => _board.Current.Leader);
+        var errors = new RequestErrors(Services.RequestTimeout, () => condition.WhyRefused, () => condition.WhyWaiting, () => _board.Current.Leader);
         return new StoreService(_loop.Value, _storage.Reader, _context.Clock, errors, new AuditLog(_context.NodeId))
         {
             Node = _context.NodeId,

@@ -2,6 +2,7 @@ using DEngine.Core.DiskSpace;
 using DEngine.Core.Identity;
 using DEngine.Core.Members;
 using DEngine.Core.Nodes;
+using DEngine.Engine.Texts;
 using DEngine.Network.Service;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -20,6 +21,10 @@ internal sealed class NodeCondition(
     public const string Stopped = RequestErrors.Stopped;
 
     private const string LacksValue = "This node applies nothing, because a committed write needs a value that it cannot read from its pages. Its log names the file.";
+
+    private const string NeedsNoOperator = "It needs no operator while it makes progress.";
+
+    private const string Replacing = "This node is being replaced. It gets its vote back when it has caught up with its leader.";
 
     /// <summary>Why this node leads and commits nothing; it gives null while that is not so.</summary>
     public Func<string?> WhyStalled { get; init; } = static () => null;
@@ -46,10 +51,13 @@ internal sealed class NodeCondition(
         var health => WhatIsWrong(health) ?? (leader() is { } known ? OfWayTo(known) ?? WhyStalled() ?? OfRepair : NoLeader),
     });
 
+    /// <summary>Why a request has waited in vain. A node that catches up may still answer in time, so its stage explains a failure and causes none.</summary>
+    public string? WhyWaiting => WhyNotReady ?? Advised(OfLag is { } lag && counters.Members.Replacing.Value == node ? $"{Replacing} {lag}" : OfLag);
+
     /// <summary>Why a voter would not vote yet, although it may serve; null: it would, or it is meant to be a learner.</summary>
     public string? WhyNoVote => counters.Members switch
     {
-        var members when members.Replacing.Value == node => "This node is being replaced. It gets its vote back when it has caught up with its leader.",
+        var members when members.Replacing.Value == node => Replacing,
         { IsInitial: true } members when members.IsVoter(new NodeId(node)) => "This node has no vote yet, because its log does not name the members.",
         _ => null,
     };
@@ -106,7 +114,16 @@ internal sealed class NodeCondition(
         _ => throw new InvariantViolationException($"unknown advice {health.Advice}"),
     };
 
+    /// <summary>How far this node has come with what its leader sends, and whether an operator has to act; null: nothing is under way.</summary>
+    private string? OfLag => counters.Lag.Stage switch
+    {
+        LagStage.None or LagStage.FillsGap => null,
+        LagStage.RefusesState => StageText.OfLag(LagStage.RefusesState, counters),
+        var stage => $"{StageText.OfLag(stage, counters)} {(counters.Leader.Value == node ? null : WhyBehind) ?? NeedsNoOperator}",
+    };
+
     private string? OfRepair => ValueWaitNow() != ValueWait.ForRepair ? null
+        : counters.Lag.Stage != LagStage.AppliesEntries && OfLag is { } transfer ? $"{LacksValue} {transfer}"
         : $"{LacksValue} It tries again, and asks the other members for the value. If that does not end, check the disk, and see docs/operating/recovery.md.";
 
     private string? OfLostValue => ValueWaitNow() != ValueWait.ForOperator ? null : $"{LacksValue} {PageAdvice.ForWaitingLoneNode}";
@@ -115,7 +132,10 @@ internal sealed class NodeCondition(
 
     private string Recovering =>
         $"This node lacks part of what it has acknowledged ({(counters.Recovery == RecoveryReason.Damaged ? "its log or a snapshot was damaged or lost" : "it was not synced when the power went or the disk failed")}), "
-        + $"and waits for a leader to bring it up to date.{Missing}";
+        + (leader() is null ? $"and waits for a leader to bring it up to date.{Filling}{Missing}"
+            : $"and its leader brings it up to date. {OfLag ?? WhyBehind}".TrimEnd());
+
+    private string Filling => counters.Lag.Stage == LagStage.FillsGap ? $" {StageText.OfLag(LagStage.FillsGap, counters)}" : "";
 
     private string Missing => leader() is null && missing() is { } silent
         ? $" None can be elected without node {silent}, silent for long: start it; if it will not come back, see `dengine accept-loss`."
@@ -170,6 +190,10 @@ internal sealed class NodeCondition(
     private string? OfStanding(DirectoryStanding standing) => standing switch
     {
         DirectoryStanding.Member => null,
+
+        // The node learns that it is a member only from the state or the entry that is on its way.
+        DirectoryStanding.Replaced or DirectoryStanding.Removed when OfLag is { } lag =>
+            $"The leader is making node {node} a member on its present data directory. Ask another node meanwhile. {lag}",
         DirectoryStanding.Replaced when ReplaceEmptyAfterSeconds > 0 && counters.Members.History.IsNone =>
             $"The members know node {node} by another data directory, and this one is empty. The leader replaces the member after {ReplaceEmptyAfterSeconds} s "
             + $"(replace_empty_after_secs); its log says what that waits for. To do it at once, say: dengine replace {node}. Both need a leader: if a majority of "

@@ -17,10 +17,10 @@ internal sealed class NodeReadiness(
     private volatile Task<EngineStatus>? _probedStatus;
 
     /// <summary>Why this node is not ready, as far as it knows without asking another.</summary>
-    public string? KnownProblem => condition.WhyNotReady ?? condition.WhyNoVote ?? WhyHalted;
+    public string? KnownProblem => condition.WhyWaiting ?? condition.WhyNoVote ?? WhyHalted;
 
     /// <summary>Why a state machine keeps this node from being ready, although its store may serve; null: none does.</summary>
-    private string? WhyHalted => observer.LoneHalt is { } halt ? context.Advise(halt.Describe()) : null;
+    private string? WhyHalted => observer.LoneHalt is { } halt ? context.Advise($"{halt.Describe()} {service.Loop.Counters.LoneRepair}".TrimEnd()) : null;
 
     /// <inheritdoc cref="EmbeddedEngine.GetReadinessAsync"/>
     public async Task<Readiness> GetReadinessAsync(CancellationToken cancellationToken)
@@ -65,7 +65,8 @@ internal sealed class NodeReadiness(
         }
         catch (OperationCanceledException cancelled) when (cancellationToken.IsCancellationRequested)
         {
-            throw new OperationCanceledException($"Node {context.NodeId} was not ready in time. {condition.WhyNotReady ?? reason ?? Behind()}", cancelled, cancellationToken);
+            throw new OperationCanceledException(
+                $"Node {context.NodeId} was not ready in time. {condition.WhyWaiting ?? reason ?? Behind()}", cancelled, cancellationToken);
         }
     }
 
@@ -82,11 +83,11 @@ internal sealed class NodeReadiness(
 
             // After catching up, because the entry that takes the vote may have come with that.
             if (condition.WhyNoVote is { } voteless) return new Readiness(null, voteless);
-            return view.Leader is { } leader ? new Readiness(leader, null) : new Readiness(null, condition.WhyNotReady ?? Behind());
+            return view.Leader is { } leader ? new Readiness(leader, null) : new Readiness(null, condition.WhyWaiting ?? Behind());
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return new Readiness(null, condition.WhyNotReady ?? Behind());
+            return new Readiness(null, condition.WhyWaiting ?? Behind());
         }
         catch (DEngineException refused)
         {
@@ -97,5 +98,5 @@ internal sealed class NodeReadiness(
     private string Behind() => view.IsLeader
         ? "This node leads, and no majority has confirmed that in time, or it has not applied what is committed."
         : $"This node has applied the log up to entry {context.Metrics.AppliedIndex}, and has not caught up with what its leader has committed. "
-            + (condition.WhyBehind ?? "That passes by itself, unless it is cut off from the leader.");
+            + (condition.WhyBehind ?? "The leader sends it entries or prepares the whole state for it, unless the node is cut off.");
 }

@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
+using DEngine.Core.Recovery;
+using DEngine.Engine.Texts;
 using Microsoft.Extensions.Logging;
 
 namespace DEngine.Engine;
@@ -10,8 +12,8 @@ internal sealed partial class StartProgress
     private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(5);
 
     private readonly long _begun = Stopwatch.GetTimestamp();
-    private long _applied;
-    private long _entries;
+    private readonly Lock _gate = new();
+    private (StartStage Stage, long Done, long Total) _now;
 
     /// <summary>The reason why the node is not ready.</summary>
     public string Reason => $"this node is still starting: {Stage}";
@@ -21,17 +23,16 @@ internal sealed partial class StartProgress
         get
         {
             double seconds = Stopwatch.GetElapsedTime(_begun).TotalSeconds;
-            return Volatile.Read(ref _entries) is > 0 and var entries
-                ? string.Create(CultureInfo.InvariantCulture, $"it has applied {Volatile.Read(ref _applied):N0} of {entries:N0} entries after {seconds:0} s")
-                : string.Create(CultureInfo.InvariantCulture, $"it is reading its snapshot and log after {seconds:0} s");
+            lock (_gate) return string.Create(CultureInfo.InvariantCulture, $"{StageText.OfStart(_now.Stage, _now.Done, _now.Total)} after {seconds:0} s");
         }
     }
 
-    public void OnApplying(long applied, long entries)
+    public void Report(StartStage stage, long done, long total)
     {
-        Volatile.Write(ref _applied, applied);
-        Volatile.Write(ref _entries, entries);
+        lock (_gate) _now = (stage, done, total);
     }
+
+    public void OnApplying(long applied, long entries) => Report(StartStage.AppliesLog, applied, entries);
 
     /// <summary>Logs the progress every few seconds, until the result is disposed of.</summary>
     public IDisposable LogTo(ILoggerFactory loggers, uint node) =>

@@ -20,6 +20,6 @@ internal static partial class ReadFailureLog
     [LoggerMessage(526, LogLevel.Warning, "[Node {Node}] {Failure} The error stays. No value is lost, and the page is written again from memory. Look after the disk")]
     public static partial void Rewritten(ILogger logger, uint node, string failure);
 
-    [LoggerMessage(527, LogLevel.Error, "[Node {Node}] A committed write needs a value that stays unreadable, so this node serves only eventual reads. {Advice}")]
+    [LoggerMessage(527, LogLevel.Error, "[Node {Node}] A committed write needs a value that stays unreadable, so this node refuses requests. {Advice}")]
     public static partial void LoneNodeWaits(ILogger logger, uint node, string advice);
 }

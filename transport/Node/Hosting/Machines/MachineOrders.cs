@@ -39,7 +39,7 @@ internal sealed class MachineOrders(StoreService service, LoopCalls loop, Hosted
         {
             Name = replica.Name,
             Version = (record.IsUsed ? record.Code : registry.OldestOf(replica.Name)).Version,
-            Problem = replica.Outage,
+            Problem = node.Machines.ProblemOf(replica),
             ComparedIndex = record.Comparison.AgreedIndex,
             Members = new PrintableList<StateMachineMember>(
                 node.Raft.Membership.Members.ToArray().Where(member => !member.IsWitness).Select(member => MemberOf(member.Id))),

@@ -1,4 +1,5 @@
 using DEngine.Core.Nodes;
+using DEngine.Core.StateMachine.Replicas;
 using DEngine.Engine;
 using DEngine.Runtime.EventLoop;
 
@@ -58,10 +59,15 @@ internal sealed class MachineReader(NodeContext context, LoopCalls loop)
     {
         for (TimeSpan began = context.Clock.Now; machine.Now.Outage is { } outage; await Task.Delay(LoopCalls.Pause, cancellationToken).ConfigureAwait(false))
         {
-            bool mayRecover = await loop.AskAsync(
-                (node, now) => node.Machines!.MayRecover(node.Machines.Set.Find(machine.Name)!, now), cancellationToken).ConfigureAwait(false);
+            (bool mayRecover, string? problem) = await loop.AskAsync(Judge, cancellationToken).ConfigureAwait(false);
             bool isLate = context.Services.RequestTimeout != Timeout.InfiniteTimeSpan && context.Clock.Now - began > context.Services.RequestTimeout;
-            if (!mayRecover || isLate) throw new StateMachineHaltedException(outage);
+            if (!mayRecover || isLate) throw new StateMachineHaltedException(problem ?? outage);
+        }
+
+        (bool MayRecover, string? Problem) Judge(Node node, TimeSpan now)
+        {
+            Replica replica = node.Machines!.Set.Find(machine.Name)!;
+            return (node.Machines.MayRecover(replica, now), node.Machines.ProblemOf(replica));
         }
     }
 }

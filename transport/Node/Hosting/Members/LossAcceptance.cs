@@ -32,8 +32,8 @@ public sealed record LossAcceptance
         + "To go on with an empty store all the same, add `--empty-store` to the order (over HTTP \"empty_store\": true; in an application, AcceptEmptyStoreAsync).";
 
     private static string BetterWays =>
-        "The node's log names the damaged or missing files: put sound copies back, and restart it. Or stop it, run `dengine snapshot save FILE --data-dir DIR --salvage`, "
-        + "and restore that file: it saves the keys of sound pages, but no entry behind a gap in the log. Or restore the newest backup.";
+        "The node's log names the damaged or missing files: put sound copies back, and restart it. Or stop the node, "
+        + $"{Core.Recovery.NodeRecovery.WaysOut} A salvage saves the keys of sound pages, but no entry behind a gap in the log.";
 
     private string Preview => $"Nothing was changed. With this order the cluster would go on with the log of node {LongestNodeId}, which ends at entry {LongestIndex}. {Cost}"
         + (ReadableIndex > LongestIndex ? $" The disk of node {NodeId} has entries up to {ReadableIndex} that would be given up." : "")

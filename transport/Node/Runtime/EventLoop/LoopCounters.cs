@@ -23,6 +23,8 @@ public sealed class LoopCounters
     private long _proposals;
     private long _refusedWrites;
     private volatile Membership _members = null!;
+    private volatile string? _loneRepair;
+    private volatile bool _refusesKeys;
 
     /// <summary>A number of the node.</summary>
     public long this[NodeNumber number] => Volatile.Read(ref _numbers[number.Position]);
@@ -51,6 +53,14 @@ public sealed class LoopCounters
     /// <summary>Commands and operations that this node has taken on from clients.</summary>
     public long Proposals => Volatile.Read(ref _proposals);
 
+    internal PublishedLag Lag { get; } = new();
+
+    /// <inheritdoc cref="Core.Nodes.Machines.MachineKeeper.LoneRepair"/>
+    internal string? LoneRepair => _loneRepair;
+
+    /// <inheritdoc cref="Node.RefusesKeys"/>
+    internal bool RefusesKeys => _refusesKeys;
+
     /// <summary>Loop thread.</summary>
     internal void CountProposal() => Volatile.Write(ref _proposals, _proposals + 1);
 
@@ -73,5 +83,8 @@ public sealed class LoopCounters
         Volatile.Write(ref _recovery, (long)raft.Recovery);
         Volatile.Write(ref _refusedWrites, node.RefusedWrites);
         _members = raft.Membership;
+        _loneRepair = node.Machines?.LoneRepair;
+        _refusesKeys = node.RefusesKeys;
+        Lag.Update(node.Lag);
     }
 }

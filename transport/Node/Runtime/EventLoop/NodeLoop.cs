@@ -75,7 +75,7 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
             freeBytes => _body!.PostRoom(freeBytes), options.SyncsInBackground ? $"dengine-sync-{start.Id.Value}" : null);
         ISnapshotStorage snapshots = ports.Snapshots;
         _snapshots = new SnapshotWorker(
-            now => new SnapshotWork(snapshots, options.SnapshotsRetained, () => _node!.BeginRestore(), options.Scrub, now),
+            now => new SnapshotWork(snapshots, options.SnapshotsRetained, () => Counters.Lag.Follow(_node!.BeginRestore()), options.Scrub, now),
             $"dengine-snapshots-{start.Id.Value}", result => _body!.PostSnapshot(result), Fail, ports.OnScrubbed)
         {
             ReadAppliedIndex = () => Counters[NodeNumber.AppliedIndex],

@@ -137,7 +137,8 @@ public sealed class NodeNumber
         "disk_pressure", "For lack of disk space, 1: new data is refused; 2: every write is; 3: the leader's state does not fit; else 0", static node => (long)node.DiskPressure);
 
     internal static readonly NodeNumber RefusesGrowth = new(
-        "refuses_growth", "1 while a disk, the memory budget or the quota has no room for new data", static node => node.RefusesGrowth ? 1 : 0);
+        "refuses_growth", "1 while a disk, the memory budget, the quota, or a service's heap or queue of events has no room for new data",
+        static node => node.RefusesGrowth ? 1 : 0);
 
     internal static readonly NodeNumber PageBytes = new("page_bytes", "Size of the store's pages on disk", static node => node.Pages?.DiskBytes ?? 0, unit: "By");
 

@@ -58,7 +58,7 @@ internal sealed class WatchGuard(NodeLoop loop, NodeCondition condition, Monoton
         ThrowIfRefused();
         if (IsHidden) throw new NotReadyException("This node does not show its state until a leader has confirmed it. Watch at another node, or try again.");
         if (!IsOutdated(watch)) return;
-        string why = condition.WhyNotReady ?? "Its leader does not answer it, or its disk or its loop does not keep up.";
+        string why = condition.WhyWaiting ?? "Its leader does not answer it, or its disk or its loop does not keep up.";
         throw new NotReadyException(
             $"This node has not caught up with a leader for {_lag.Patience.TotalSeconds:0.#} s, and may miss changes. Resume the watch at another node. {why}");
     }

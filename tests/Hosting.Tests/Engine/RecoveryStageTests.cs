@@ -1,0 +1,184 @@
+using System.Text.RegularExpressions;
+using DEngine.Configuration;
+using DEngine.Core.StateMachine;
+using DEngine.Engine;
+
+namespace DEngine.Hosting.Tests.Engine;
+
+/// <summary>A node in a long recovery names its present stage and its progress, and asks for no operator while it needs none.</summary>
+public sealed class RecoveryStageTests
+{
+    private const string Receives = @"receives the state from its leader, and has [\d.]+ of 12\.0 MiB";
+    private const string Builds = @"builds it, and has read (9\.9|10\.0) of 12\.0 MiB";
+
+    [Fact]
+    public async Task An_empty_member_that_is_replaced_tells_probes_and_callers_each_stage_and_asks_for_no_command()
+    {
+        using var mayFinish = new ManualResetEventSlim();
+        await using EngineCluster cluster = await StartAsync(
+            options => (options.Cluster.ReplaceEmptyAfterSeconds, options.Snapshot.MaxBandwidthMbps) = (1, 32));
+        int node = await StopFollowerAsync(cluster);
+        await OutrunLogAsync(cluster);
+        Directory.Delete(cluster.DirectoryOf(node), recursive: true);
+        EmbeddedEngine empty = await StartNodeAsync(cluster, node, new Ballast(mayFinish));
+
+        string[] told =
+        [
+            await UntilReasonAsync(empty, Receives),
+            await UntilReasonAsync(empty, Builds),
+            (await Assert.ThrowsAsync<NotReadyException>(() => empty.Client.PutAsync("a", "1").AsTask())).Message,
+        ];
+
+        Assert.Matches(Builds, told[^1]);
+        Assert.All(told, text => Assert.DoesNotContain("dengine ", text, StringComparison.Ordinal));
+        mayFinish.Set();
+        await empty.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+    }
+
+    [Fact]
+    public async Task A_member_that_gets_a_state_tells_a_reader_so_and_does_not_blame_the_other_voters()
+    {
+        using var mayFinish = new ManualResetEventSlim();
+        await using EngineCluster cluster = await StartAsync();
+        int node = await StopFollowerAsync(cluster);
+        await OutrunLogAsync(cluster);
+        var services = new EngineServices
+        {
+            RequestTimeout = TimeSpan.FromMilliseconds(200),
+            StateMachines = { [Ballast.Name] = () => new Ballast(mayFinish) },
+        };
+        EmbeddedEngine behind = cluster.Engines[node - 1] = await EmbeddedEngine.StartAsync(cluster.OptionsOf(node), services);
+
+        await UntilReasonAsync(behind, Builds);
+        DEngineException refusal = await Assert.ThrowsAnyAsync<DEngineException>(() => behind.Client.GetAsync("a").AsTask());
+
+        Assert.Matches(Builds, refusal.Message);
+        mayFinish.Set();
+        await behind.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+    }
+
+    [Fact]
+    public async Task A_node_that_has_lost_its_log_with_the_power_says_how_far_its_leader_has_brought_it()
+    {
+        using var mayFinish = new ManualResetEventSlim();
+        await using EngineCluster cluster = await StartAsync(options => options.Persistence.Strategy = PersistenceStrategy.MemFirst);
+        int node = (int)cluster.Running.First(engine => !engine.IsLeader).NodeId;
+        Dictionary<string, byte[]> killed = RecoveryTests.FilesOf(cluster, node);
+        await cluster.StopNodeAsync(node);
+        RecoveryTests.PutBack(cluster, node, killed);
+        await OutrunLogAsync(cluster);
+        cluster.MachineRun = 2;
+        EmbeddedEngine back = await StartNodeAsync(cluster, node, new Ballast(mayFinish));
+
+        string reason = await UntilReasonAsync(back, Builds);
+
+        Assert.Contains("lacks part of what it has acknowledged", reason, StringComparison.Ordinal);
+        Assert.DoesNotContain("waits for a leader", reason, StringComparison.Ordinal);
+        mayFinish.Set();
+        await back.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+    }
+
+    [Fact]
+    public async Task A_member_that_is_fed_entries_says_how_far_it_has_to_go()
+    {
+        using var isFast = new ManualResetEventSlim();
+        await using EngineCluster cluster = await StartAsync(options => options.Snapshot = new SnapshotOptions());
+        int node = await StopFollowerAsync(cluster);
+        EmbeddedEngine leader = await cluster.LeaderAsync();
+        await Task.WhenAll(Enumerable.Range(0, 300).Select(_ => ProposeAsync(leader)));
+        long committed = leader.Metrics.CommitIndex;
+        EmbeddedEngine behind = await StartNodeAsync(cluster, node, new Ballast(onApply: () => isFast.Wait(100)));
+
+        const string Fed = @"applied the log up to entry \d+ of (\d+)";
+        string reason = await UntilReasonAsync(behind, Fed);
+
+        isFast.Set();
+        Assert.InRange(long.Parse(Regex.Match(reason, Fed).Groups[1].Value, provider: null), committed, long.MaxValue);
+    }
+
+    [Fact]
+    public async Task A_start_says_how_much_of_its_snapshot_it_has_read()
+    {
+        using var mayFinish = new ManualResetEventSlim();
+        await using var cluster = new EngineCluster(1, SavesEarly);
+        await ProposeAsync(await StartNodeAsync(cluster, 1, new Ballast()));
+        await OutrunLogAsync(cluster);
+        await cluster.StopNodeAsync(1);
+        var progress = new StartProgress();
+        var services = new EngineServices { Progress = progress, StateMachines = { [Ballast.Name] = () => new Ballast(mayFinish) } };
+        Task<EmbeddedEngine> starting = EmbeddedEngine.StartAsync(cluster.OptionsOf(1), services);
+
+        try
+        {
+            await Waiting.UntilAsync(() => Regex.IsMatch(progress.Reason, @"has read (9\.9|10\.0) of 12\.0 MiB of its snapshot"), () => progress.Reason);
+        }
+        finally
+        {
+            mayFinish.Set();
+            cluster.Engines[0] = await starting;
+        }
+    }
+
+    [Fact]
+    public async Task A_halted_state_machine_that_takes_the_state_of_a_peer_says_so()
+    {
+        using var mayFinish = new ManualResetEventSlim();
+        await using EngineCluster cluster = await StartAsync(options => options.Snapshot = new SnapshotOptions());
+        int node = await StopFollowerAsync(cluster);
+        await ProposeAsync(await cluster.LeaderAsync());
+        EmbeddedEngine halted = await StartNodeAsync(cluster, node, new Ballast(mayFinish, static () => throw new InsufficientMemoryException()));
+
+        const string Rebuilds = "Now the node builds the state anew";
+        await UntilReasonAsync(halted, $"has halted on this node.*{Rebuilds}");
+
+        Assert.Contains(Rebuilds, (await halted.GetStateMachinesAsync()).Single().Problem, StringComparison.Ordinal);
+        mayFinish.Set();
+    }
+
+    /// <summary>A store without pages keeps no backlog on disk, so a node that is behind needs the whole state.</summary>
+    private static void SavesEarly(DEngineOptions options) =>
+        (options.Snapshot.MaxLogEntriesBeforeSnapshot, options.Snapshot.RetainedLogEntries, options.Storage.StateMachine) = (50, 0, StateMachineKind.Memory);
+
+    private static async Task<EngineCluster> StartAsync(Action<DEngineOptions>? configure = null)
+    {
+        var cluster = new EngineCluster(3, SavesEarly + configure);
+        for (int node = 1; node <= 3; node++) await StartNodeAsync(cluster, node, new Ballast());
+        await ProposeAsync(await cluster.LeaderAsync());
+        foreach (EmbeddedEngine engine in cluster.Running) await engine.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
+        return cluster;
+    }
+
+    private static Task<EmbeddedEngine> StartNodeAsync(EngineCluster cluster, int node, IStateMachine machine)
+    {
+        cluster.StateMachines[Ballast.Name] = () => machine;
+        return cluster.StartNodeAsync(node);
+    }
+
+    private static async Task ProposeAsync(EmbeddedEngine engine) => await engine.StateMachine<Ballast>().ProposeBytesAsync(new byte[1]);
+
+    private static async Task<int> StopFollowerAsync(EngineCluster cluster)
+    {
+        int node = (int)cluster.Running.First(engine => !engine.IsLeader).NodeId;
+        await cluster.StopNodeAsync(node);
+        return node;
+    }
+
+    /// <summary>Writes until the leader has dropped the entries that a stopped node would need next.</summary>
+    private static async Task OutrunLogAsync(EngineCluster cluster)
+    {
+        EmbeddedEngine leader = await cluster.LeaderAsync();
+        long last = leader.Metrics.LastIndex;
+        await Waiting.UntilAsync(async () =>
+        {
+            await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => ProposeAsync(leader)));
+            return (await leader.GetStatusAsync()).FirstIndex > last + 1;
+        });
+    }
+
+    private static async Task<string> UntilReasonAsync(EmbeddedEngine engine, string pattern)
+    {
+        string reason = "";
+        await Waiting.UntilAsync(async () => Regex.IsMatch(reason = (await engine.GetReadinessAsync()).Reason ?? "ready", pattern), () => reason);
+        return reason;
+    }
+}
