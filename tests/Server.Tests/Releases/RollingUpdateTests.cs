@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using DEngine.Protocol.Identity;
+using DEngine.Server.Tests.CommandLine;
 using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Releases;
@@ -171,10 +172,10 @@ public sealed class RollingUpdateTests
         await cluster.RunAsync("transfer", "3");
         await cluster.RestartAsync(2, isReleased: false);
         await cluster.RunAsync("transfer", "1");
-        string answer = await cluster.RunAsync("upgrade");
-        Assert.Contains($"feature level {level}", answer, StringComparison.Ordinal);
+        Session answer = await cluster.UntilSaysAsync($"feature level {level}", "upgrade");
+        Assert.Equal(level == Newest ? 0 : 1, answer.ExitCode);
         if (level == Newest) return;
-        Assert.Contains("update it", answer, StringComparison.Ordinal);
+        Assert.Contains("node 3 runs an older version", answer.Error, StringComparison.Ordinal);
         await RealCluster.UntilAsync(() => Task.FromResult(cluster.Nodes.HasLogged(1, "node 3 runs a program") || cluster.Nodes.HasLogged(2, "node 3 runs a program")));
     }
 
