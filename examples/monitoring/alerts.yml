@@ -207,8 +207,8 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "A call {{ $labels.call }} of {{ $labels.machine }} in {{ $labels.job }} keeps failing, hangs, or has no handler in the leader's program."
-          description: "`dengine machine show {{ $labels.machine }}` lists the calls that wait, and why. Mend the cause, or use `dengine machine give-up`."
+          summary: "A call {{ $labels.call }} of {{ $labels.machine }} in {{ $labels.job }} keeps failing, hangs, has no handler, or has an answer that the log refuses."
+          description: "`dengine machine show {{ $labels.machine }}` lists the calls that wait, and why. Mend the cause. Give up only a call without an answer."
 
       - alert: DEngineCallOutcomeLate
         expr: sum by (job, machine, call) (increase(dengine_late_call_outcomes_total[1h])) > 0

@@ -59,7 +59,8 @@ function handlersOf(service) {
 }
 
 function handlersPart(service, handlers) {
-  const advice = service.handlers_are_held ? 'This node runs no event handler and makes no call. To end that, remove handlers.hold and restart it.'
+  const advice = service.handlers_are_held
+    ? 'This node fires no timer, runs no event handler and makes no call. To end that, remove handlers.hold and restart it.'
     : !service.handlers_are_from_leader ? 'Only the leader knows the failures of handlers and calls, and it has not answered.'
     : handlers.some(handler => handler.trouble) && `\`dengine machine show ${service.name}\` says how a handler can go on.`;
   return part('Handlers', handlers.length, ['Name', 'Takes', 'Pending', 'State'], handlers.map(handler => [

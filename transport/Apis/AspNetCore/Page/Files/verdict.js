@@ -7,10 +7,11 @@ import { clock, count, duration, size, whole } from './format.js';
 /** For each problem of a member: what is wrong, and what to do. */
 const PROBLEMS = {
   unreachable: () => ['does not answer', 'Check that it runs and can be reached; it then catches up by itself.'],
-  replaced: id => ['has another data directory', `Put its old directory back, or run \`dengine replace ${id}\`.`],
+  replaced: id => ['has another data directory',
+    `Put its old directory back, or run \`dengine replace ${id}\`. With \`replace_empty_after_secs\`, the leader replaces an empty node by itself.`],
   abandoned: id => ['holds entries that were given up', `Keep a copy of its directory, reset it, and run \`dengine replace ${id}\`.`],
   recovering: () => ['is recovering lost data', 'It does not vote until the leader has brought it up to date.'],
-  needs_snapshot: () => ['needs a snapshot', 'It is too far behind for the log, so the leader sends it the whole state.'],
+  needs_snapshot: () => ['needs a snapshot', 'It is too far behind for the log, so the leader sends it the whole state. Its own page shows the progress.'],
   lagging: () => ['is behind', 'If its lag does not fall, check its disk and its network.'],
   storage_full: () => ['has a full disk', 'Free some space in its data directory. It needs no restart.'],
 };
