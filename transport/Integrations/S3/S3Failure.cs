@@ -25,6 +25,8 @@ internal sealed partial class S3Failure(string message, S3FailureKind kind = S3F
 
     public bool IsOutage => kind == S3FailureKind.Busy || (IsAfterSuccess && kind is S3FailureKind.Passing or S3FailureKind.Silent);
 
+    public bool IsDenied => kind == S3FailureKind.Denied;
+
     public static S3Failure OfCall(Exception error, S3CallFacts call)
     {
         if (Find<TimeoutException>(error) is not null)
@@ -65,9 +67,9 @@ internal sealed partial class S3Failure(string message, S3FailureKind kind = S3F
             ("RequestTimeTooSkewed", _) => ("The clocks of this machine and of the server differ too much. Set the clock that is wrong.", S3FailureKind.Skewed),
             ("PermanentRedirect" or "AuthorizationHeaderMalformed" or "IllegalLocationConstraintException" or "InvalidRegion", _) or (_, 301) =>
                 ($"The bucket is not in the region {call.Clients.Region}. Name its region with ?region=NAME behind the prefix, or in AWS_REGION.", S3FailureKind.Lasting),
-            ("InvalidObjectState", _) => ("The file is in a storage class that cannot be read at once. Restore it in S3 first.", S3FailureKind.Lasting),
+            ("InvalidObjectState", _) => ("The file is in a storage class that cannot be read at once. Restore it in S3 first.", S3FailureKind.Denied),
             (_, 401 or 403) =>
-                ($"Access is denied. Allow these credentials {call.Permission} in the bucket \"{call.Bucket}\".{KmsAdvice(call.Permission)}", S3FailureKind.Lasting),
+                ($"Access is denied. Allow these credentials {call.Permission} in the bucket \"{call.Bucket}\".{KmsAdvice(call.Permission)}", S3FailureKind.Denied),
             (_, 412) => ("The file was replaced while it was read. Try again.", S3FailureKind.Lasting),
             ("RequestTimeout", _) or (_, 200 or 408 or 429 or (>= 500 and not 501)) =>
                 ("The server is busy or out of order. If that lasts, see its log.",
@@ -105,6 +107,9 @@ internal enum S3FailureKind
 {
     /// <summary>Somebody has to change something.</summary>
     Lasting,
+
+    /// <summary>The credentials are valid, and the file's rights or its storage class forbid the call.</summary>
+    Denied,
 
     /// <summary>The same call may succeed a moment later.</summary>
     Passing,

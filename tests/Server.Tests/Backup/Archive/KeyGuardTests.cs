@@ -45,7 +45,8 @@ public sealed class KeyGuardTests : IDisposable
     public void A_leader_that_may_not_read_the_archive_goes_on_and_warns_once()
     {
         _ = WriteFull(keys: null, day: 1);
-        using var archive = new EncryptedArchive(new UnreadablePlace(_work.FullName, new IOException("Access is denied.")), keys: null, "");
+        var denied = new IOException("Access is denied.", new UnauthorizedAccessException());
+        using var archive = new EncryptedArchive(new UnreadablePlace(_work.FullName, denied), keys: null, "");
         var guard = new KeyGuard(archive, node: 1, _log);
         guard.Admit(WriteIn(term: 2));
         guard.Admit(WriteIn(term: 3));
@@ -53,12 +54,12 @@ public sealed class KeyGuardTests : IDisposable
     }
 
     [Fact]
-    public void A_leader_without_a_key_does_not_take_an_outage_for_a_clear_archive()
+    public void A_leader_without_a_key_does_not_take_a_failed_read_for_a_clear_archive()
     {
         _ = WriteFull(_otherKey, day: 1);
-        using var archive = new EncryptedArchive(new UnreadablePlace(_work.FullName, new OutageException()), keys: null, "");
+        using var archive = new EncryptedArchive(new UnreadablePlace(_work.FullName, new IOException("Stale file handle")), keys: null, "");
         var guard = new KeyGuard(archive, node: 1, _log);
-        for (int attempt = 0; attempt < 2; attempt++) Assert.Throws<OutageException>(() => guard.Admit(WriteIn(term: 2)));
+        for (int attempt = 0; attempt < 2; attempt++) Assert.Throws<IOException>(() => guard.Admit(WriteIn(term: 2)));
     }
 
     private static ArchivePoint At(int day) => new(new LogPosition(1, day), TimeSpan.FromDays(day), day * 86_400_000L, 7);
@@ -88,11 +89,6 @@ public sealed class KeyGuardTests : IDisposable
 
         public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
             Lines.Add(formatter(state, exception));
-    }
-
-    private sealed class OutageException() : IOException("The server is busy."), IArchiveFailure
-    {
-        public bool IsOutage => true;
     }
 
     /// <summary>Lists, writes and deletes files, and fails to open any.</summary>

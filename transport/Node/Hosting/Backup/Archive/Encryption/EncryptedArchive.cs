@@ -46,8 +46,8 @@ internal sealed class EncryptedArchive(IArchive archive, KeyFile? keys, string k
     }
 
     /// <summary>Reads the headers of files. Files that are gone or damaged are left out, because no key would help there.</summary>
-    /// <returns>Each file that needs another key, with that key's id; and why a file could not be read, or null if all could.</returns>
-    /// <exception cref="IOException">The place has an outage, so a later call can tell more.</exception>
+    /// <returns>Each file that needs another key, with that key's id; and why a read was denied, or null if none was.</returns>
+    /// <exception cref="IOException">A read has failed for another reason than a missing right, so a later call can tell more.</exception>
     public (IReadOnlyList<(string Name, string KeyId)> Locked, string? ReadFailure) TryKeysOn(IEnumerable<string> names)
     {
         (List<(string, string)> locked, string? readFailure) = ([], null);
@@ -65,7 +65,7 @@ internal sealed class EncryptedArchive(IArchive archive, KeyFile? keys, string k
             {
                 // A merge or a verification reports these.
             }
-            catch (IOException failure) when (failure is not IArchiveFailure { IsOutage: true })
+            catch (IOException failure) when (failure is IArchiveFailure { IsDenied: true } or { InnerException: UnauthorizedAccessException })
             {
                 readFailure = failure.Message.TrimEnd('.');
             }

@@ -16,6 +16,9 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
 
     /// <summary>The last term in which this node has looked at its lineage as the leader.</summary>
     private long _lookedTerm;
+
+    /// <summary>A node that does not lead writes runs only while it stops, and has no time to list the archive before each run.</summary>
+    private volatile bool _hasLookedForLastRuns;
     private int _hasWarned;
 
     /// <summary>Why this node writes nothing; null: it may write. A refusal lasts, because both a key and a new place take a restart.</summary>
@@ -27,7 +30,7 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
     {
         // Merges and deletions follow a listing of the same term, which has been reviewed.
         ArchiveHistory? history = (job as ArchiveJob.Advance)?.History ?? (job as ArchiveJob.Full)?.History;
-        bool hasLooked = job.IsByLeader && job.Begun.Term == Volatile.Read(ref _lookedTerm);
+        bool hasLooked = job.IsByLeader ? job.Begun.Term == Volatile.Read(ref _lookedTerm) : job is ArchiveJob.Advance && _hasLookedForLastRuns;
         if (_refusal is null && history is { } target && !hasLooked) Look(job, target);
         if (_refusal is { } refusal) throw new IOException(refusal);
     }
@@ -81,6 +84,7 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
         }
 
         if (job.IsByLeader) Volatile.Write(ref _lookedTerm, job.Begun.Term);
+        else if (job is ArchiveJob.Advance) _hasLookedForLastRuns = true;
     }
 
     /// <returns>The ids, as a message names them; null: no key is known to be missing.</returns>

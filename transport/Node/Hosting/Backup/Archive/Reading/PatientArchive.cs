@@ -8,6 +8,9 @@ internal interface IArchiveFailure
 {
     /// <summary>The place is the right one, and is away or busy. A download that has failed in this way goes on with its next read.</summary>
     bool IsOutage { get; }
+
+    /// <summary>The place knows this user, and forbids the call.</summary>
+    bool IsDenied => false;
 }
 
 /// <summary>
