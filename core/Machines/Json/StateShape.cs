@@ -47,7 +47,8 @@ internal sealed class StateShape
         {
             rules?.Warnings.Add($"Its state has computed properties, which nodes save and compare: {string.Join(", ", shape._computed)}. "
                 + "A property that reads a clock, the culture or anything else outside of its record halts the state machine, even at the restart of a "
-                + "single node. Mark each of them [JsonIgnore].");
+                + "single node: mark it [JsonIgnore]. A property that reads only its record is safe. Read \"Computed properties\" in "
+                + "docs/guides/determinism.md first, because the attribute also changes the replies, events and calls that hold its type.");
         }
 
         if (shape._unseen.Count == 0) return;
