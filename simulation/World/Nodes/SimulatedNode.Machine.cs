@@ -67,6 +67,7 @@ internal sealed partial class SimulatedNode
         DeterministicRandom random = _draws.Of(Concern.Releases, Position, Life);
         RunsOldCode = books.Own.CreateOld is not null && !(MayRunNewCode && (_world.IsSettled || random.Chance(NewCodeChance)));
         IStateMachine own = books.Create(RunsOldCode);
+        foreach (CallType type in (own as IServiceHolder)?.Service.Messages.All.OfType<CallType>() ?? []) type.HasHandler = true;
         _beganHeld = own is AlarmService && !books.IsRestored && _draws.Of(Concern.Outside, -1 - Position, Life).Chance(HoldChance);
         if (books.Own.MayFail && !_world.IsSettled)
         {

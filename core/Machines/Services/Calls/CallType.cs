@@ -17,7 +17,10 @@ internal sealed class CallType(string name, MessageFormat request, MessageFormat
     /// <summary>The leader's code decides when a call is given up, so a release may change this. Null: never.</summary>
     public TimeSpan? Patience { get; set; }
 
-    /// <summary>Of this node's newest tenure; null: it has had none, or the program has no handler. The host sets it, and the loop reads it.</summary>
+    /// <summary>Without a handler no attempt could find an earlier leader's outcome, so every call expires. The host sets it before the node starts.</summary>
+    public bool HasHandler { get; set; }
+
+    /// <summary>Of this node's newest tenure; null: it has had none. The host sets it, and the loop reads it.</summary>
     public CallQueue? Queue { get; set; }
 
     /// <summary>Stands for its answer among the names of messages, none of which has a colon.</summary>
@@ -33,6 +36,7 @@ internal sealed class CallType(string name, MessageFormat request, MessageFormat
     public IEnumerable<PendingCall> ExpiringIn(ServiceCore service)
     {
         if (Patience is null) return [];
+        if (!HasHandler) return service.Applied.PendingCalls.Of(Name);
         ExpiringCalls expiring = Queue?.Expiring is { } known && known.TermStartIndex == service.TermStartIndex ? known : ExpiringCalls.At(service.TermStartIndex);
         return expiring.Among(service.Applied.PendingCalls, Name);
     }

@@ -184,6 +184,7 @@ public sealed class CallQueueTests
     {
         ServiceCore service = ((IServiceHolder)_shop).Service;
         var type = (CallType)service.Messages.Find(nameof(Charge))!;
+        type.HasHandler = true;
         return type.Queue = new CallQueue(service, type, concurrency, RetryPauses.Default);
     }
 

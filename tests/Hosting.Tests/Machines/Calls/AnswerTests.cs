@@ -75,6 +75,15 @@ public sealed class AnswerTests
         Assert.Contains(1, _charged);
     }
 
+    [Fact]
+    public async Task A_release_without_the_handler_lets_pending_calls_run_out()
+    {
+        await using var cluster = new EngineCluster(1);
+        await using (EmbeddedEngine first = await StartAsync(cluster, new Shop(Never), Cashier(_ => TooLong))) await OrderAsync(first, Unanswered);
+        await using EmbeddedEngine engine = await StartAsync(cluster, new Shop(AtOnce), calls: null);
+        await UntilEndedAsync(engine, "9 Unknown");
+    }
+
     private static async Task<EmbeddedEngine> StartAsync(EngineCluster cluster, AnyShop shop, CallHandlers? calls)
     {
         var services = new EngineServices { StateMachines = { [Name] = () => shop }, LoggerFactory = cluster.Loggers, RequestTimeout = Waiting.Limit };
@@ -99,7 +108,7 @@ public sealed class AnswerTests
     /// <summary>Makes the pending calls overdue once the log has refused their answers. A later call that is given up shows that the leader has passed the others over.</summary>
     private static async Task PassDeadlinesAsync(EmbeddedEngine engine, Shop shop, string ended)
     {
-        await Waiting.UntilAsync(async () => (await engine.GetStateMachineAsync(Name)).Calls.All(call => call.LastFailure is not null));
+        await Waiting.UntilAsync(async () => (await engine.GetStateMachineAsync(Name)).Calls.All(call => call.HasOutcome));
         shop.Charges.GiveUpAfter(AtOnce);
         await OrderAsync(engine, Unanswered);
         await UntilEndedAsync(engine, ended, $"{Unanswered} Unknown");

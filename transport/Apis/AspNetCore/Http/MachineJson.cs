@@ -141,6 +141,7 @@ internal static class MachineJson
         json.WriteNumber("age_ms"u8, (long)call.Age.TotalMilliseconds);
         json.WriteNumber("failures"u8, call.Failures);
         WriteIfAny(json, "last_failure"u8, call.LastFailure);
+        if (call.HasOutcome) json.WriteBoolean("has_outcome"u8, true);
     }
 
     private static string NameOf<T>(T value)

@@ -129,8 +129,8 @@ internal sealed class MachineView
 
     private StateMachineCall Describe(PendingCall call, CallRunner? runner)
     {
-        (int failures, string? last) = runner?.FailuresOf(call.Id) ?? default;
-        return new StateMachineCall(call.Id.Key, call.Message, Cut(call.Json), _time.Elapsed - call.MadeAt.Elapsed) { Failures = failures, LastFailure = last };
+        var replicated = new StateMachineCall(call.Id.Key, call.Message, Cut(call.Json), _time.Elapsed - call.MadeAt.Elapsed);
+        return runner?.Describe(call.Id, replicated) ?? replicated;
     }
 
     /// <summary>Tells a state that cannot be written from a destination that cannot, which throws the same type.</summary>

@@ -48,7 +48,7 @@ internal sealed class ServiceWorkText(TextWriter output, AnswerFields answer, st
         }
 
         if (timers.Any(timer => timer.Is("is_overdue")))
-            output.WriteLine("  timers are overdue. They wait while there is no leader, the service has halted, a disk is full, or handlers are far behind");
+            output.WriteLine("  timers are overdue. They wait while there is no leader, the service has halted, the leader is held, a disk is full, or handlers are far behind");
     }
 
     private void PrintCalls()
@@ -60,10 +60,12 @@ internal sealed class ServiceWorkText(TextWriter output, AnswerFields answer, st
         foreach (AnswerFields call in calls)
         {
             output.WriteLine($"  {call.Text("key")}  for {Span(call.Number("age_ms"))}  {MessageOf(call, "request")}");
-            if (call.Text("last_failure") is { } failure) output.WriteLine($"    attempt {call.Number("failures")} has failed: {failure}");
+            if (call.Text("last_failure") is not { } failure) continue;
+            output.WriteLine(call.Is("has_outcome") ? $"    has its outcome, which waits for the log. Do not give it up: {failure}"
+                : $"    attempt {call.Number("failures")} has failed: {failure}");
         }
 
-        if (calls.Where(call => call.Number("failures") > 0).Select(call => call.RawText("key")).FirstOrDefault() is { } failing)
+        if (calls.Where(call => call.Number("failures") > 0 && !call.Is("has_outcome")).Select(call => call.RawText("key")).FirstOrDefault() is { } failing)
         {
             output.WriteLine("  a call is tried until it has an outcome, or its GiveUpAfter is over. Mend the cause, or end one as unknown, although it may have happened:");
             output.WriteLine($"    dengine machine give-up {machine} {(failing.StartsWith('-') ? "-- " : "")}{ScreenText.Quote(failing)}");

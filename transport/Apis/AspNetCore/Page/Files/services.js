@@ -23,7 +23,8 @@ function jsonOf(row, field) {
 
 const messageOf = (row, field) => [row.message && [row.message, ' '], el('span.muted', text(jsonOf(row, field)))];
 
-const failureOf = row => row.last_failure ? [el('p.warn', count(row.failures, 'failure')), text(row.last_failure, 200)] : none();
+const failureOf = row => row.last_failure
+  ? [el('p.warn', row.has_outcome ? 'answered: do not give it up' : count(row.failures, 'failure')), text(row.last_failure, 200)] : none();
 
 /** A table with a title, and below it what to do. */
 const part = (title, total, columns, rows, advice) => rows.length > 0 && el('div.part',
@@ -40,7 +41,8 @@ const failedPart = service => part('Failed', service.failed_count, ['Key', 'Comm
 
 const callsPart = (service, pending) => part('Pending calls', pending, ['Key', 'Request', 'Waiting for', 'Last failure'],
   service.calls.map(call => [text(call.key), messageOf(call, 'request'), span(call.age_ms), failureOf(call)]),
-  service.calls.some(call => call.failures) && `A call is tried until it has an outcome, or its GiveUpAfter is over. \`dengine machine give-up ${service.name} KEY\` ends one as unknown.`);
+  service.calls.some(call => call.failures && !call.has_outcome)
+    && `A call is tried until it has an outcome, or its GiveUpAfter is over. \`dengine machine give-up ${service.name} KEY\` ends one as unknown.`);
 
 const dueOf = timer => timer.is_overdue ? el('span.warn', `${span(-timer.left_ms)} ago`)
   : timer.left_ms > NEVER_MS ? 'never' : timer.left_ms > 0 ? `in ${span(timer.left_ms)}` : 'now';

@@ -12,6 +12,9 @@ public sealed record StateMachineCall(string Key, string Message, ByteExcerpt Re
 
     /// <summary>The type and the message of the last of those failures, or why the log does not take the call's outcome; null: there is neither.</summary>
     public string? LastFailure { get; init; }
+
+    /// <summary>The leader has the call's outcome, and the log does not take it yet. Such a call should not be given up.</summary>
+    public bool HasOutcome { get; init; }
 }
 
 /// <summary>How one type of call stands.</summary>

@@ -36,6 +36,7 @@ internal sealed class CallRunner : IHandlerRunner
         (_leaderServices, _machine, _handler) = (leaderServices, machine, handler);
         _type = service.Messages.Find(handler.Request) as CallType ?? throw new InvalidOperationException(
             $"There is a handler for the call {handler.Request.Name}, but \"{machine.Name}\" has no such call. Add it with AddCall in the service's constructor.");
+        _type.HasHandler = true;
         Monitor = new CallMonitor(machine.Name, _type.Name, context.NodeId, context.Log);
         service.OnCallsPublished += _changed.Set;
     }
@@ -62,10 +63,10 @@ internal sealed class CallRunner : IHandlerRunner
 
     private TimeSpan? AttemptTimeout => _handler.Options.AttemptTimeout is { Ticks: > 0 } timeout ? timeout : null;
 
-    /// <summary>How often a call has failed on this node, and why the last time.</summary>
-    public (int Count, string? Last) FailuresOf(CallId id)
+    /// <summary>Adds what this node knows of its own attempts at a call.</summary>
+    public StateMachineCall Describe(CallId id, StateMachineCall call)
     {
-        lock (_gate) return _type.Queue?.Find(id) is { } tried ? (tried.Failures, tried.Error) : default;
+        lock (_gate) return _type.Queue?.Find(id) is { } tried ? call with { Failures = tried.Failures, LastFailure = tried.Error, HasOutcome = tried.IsRefused } : call;
     }
 
     public async Task RunAsync(HandlerRun run)
