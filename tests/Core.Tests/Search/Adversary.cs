@@ -1,0 +1,54 @@
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.Tests.Search;
+
+/// <summary>Draws the steps of one run. It looks at the cluster only to aim at steps that can happen.</summary>
+internal sealed class Adversary(BareCluster cluster)
+{
+    private DeterministicRandom _random = DeterministicRandom.For(cluster.Plan.Seed, 0);
+
+    /// <summary>The nodes that mostly hear each other for the time being. It makes the partitions that last, and an election takes several steps.</summary>
+    private int _side = -1;
+
+    public Step Next()
+    {
+        if (_random.Chance(0.05)) _side = DrawGroup();
+        StepKind kind = cluster.Plan.DrawKind(ref _random);
+        int node = kind switch
+        {
+            StepKind.Propose or StepKind.Read or StepKind.ChangeMembers or StepKind.Transfer => DrawNode(static (node, _) => node.Raft.IsLeader),
+            StepKind.FinishWrite => DrawNode(static (node, _) => node.IsWriting),
+            StepKind.FinishSnapshotJob => DrawNode(static (node, _) => node.NextJob is not null),
+            StepKind.TimeOut when _random.Chance(0.5) => DrawNode((node, index) => node.Raft.IsLeader && IsOnSide(index)),
+            StepKind.Campaign => DrawNode((node, index) => !node.Raft.IsLeader && IsOnSide(index) && node.Raft.Membership.IsVoter(node.Raft.Id)),
+            _ => DrawNode((_, index) => IsOnSide(index) || kind != StepKind.TimeOut),
+        };
+        var step = new Step(kind, node, Draw(cluster.Nodes.Count), _random.Chance(0.8) ? _side : DrawGroup(), Draw(16), EndsPass: _random.Chance(0.85));
+        if (kind == StepKind.Exchange) return step with { Choice = Draw(_random.Chance(0.5) ? 2 : 6) };
+        if (kind == StepKind.Campaign) return step with { Choice = 1 + Draw(7) };
+        if (kind == StepKind.ChangeMembers) return step with { Group = Draw(1 << cluster.Nodes.Count) };
+        if (kind is not (StepKind.Deliver or StepKind.Repeat or StepKind.Drop) || cluster.Mail.Count == 0) return step;
+        Parcel parcel = cluster.Mail[Draw(cluster.Mail.Count)];
+        return step with { Node = parcel.To, Peer = parcel.From, Choice = _random.Chance(0.6) ? 0 : step.Choice };
+    }
+
+    private bool IsOnSide(int node) => ((_side >> node) & 1) == 1;
+
+    private int Draw(int count) => (int)_random.Next(count);
+
+    /// <summary>All nodes but none, one or two.</summary>
+    private int DrawGroup() => _random.Chance(0.2) ? -1 : ~(1 << Draw(cluster.Nodes.Count)) & ~(cluster.Nodes.Count > 3 ? 1 << Draw(cluster.Nodes.Count) : 0);
+
+    /// <summary>Any node, if none fits.</summary>
+    private int DrawNode(Func<BareNode, int, bool> fits)
+    {
+        int first = Draw(cluster.Nodes.Count);
+        for (int offset = 0; offset < cluster.Nodes.Count; offset++)
+        {
+            int node = (first + offset) % cluster.Nodes.Count;
+            if (fits(cluster.Nodes[node], node)) return node;
+        }
+
+        return first;
+    }
+}

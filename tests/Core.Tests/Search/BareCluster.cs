@@ -1,0 +1,267 @@
+using DEngine.Core.Members;
+using DEngine.Core.Raft;
+using DEngine.Core.Reads;
+using DEngine.Core.Tests.Raft.Decisions;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Wire;
+
+namespace DEngine.Core.Tests.Search;
+
+/// <summary>A message that is under way, with what its sender has said of its directory.</summary>
+internal sealed record Parcel(int From, int To, MessageKind Kind, object Message, Entry[] Entries, int Bytes, DirectoryStamp Sender);
+
+/// <summary>Bare nodes that do nothing by themselves. It carries out the adversary's steps, and checks the properties after every input of a node.</summary>
+internal sealed class BareCluster
+{
+    /// <summary>The oldest message is lost beyond so many.</summary>
+    private const int MailMax = 60;
+
+    private readonly BareNode[] _nodes;
+    private readonly List<Parcel> _mail = [];
+    private readonly MessageDecoder _decoder = new();
+    private readonly LossBudget _losses;
+    private readonly List<string>? _story;
+    private ulong _directories;
+    private int _proposals;
+    private int _inputs;
+
+    /// <summary>The commit with which the disks were last compared; null: a disk has changed since.</summary>
+    private LogPosition? _disksCheckedAt;
+
+    /// <param name="plan">Of the run.</param>
+    /// <param name="story">Gets a line for each input; null: none is kept.</param>
+    public BareCluster(SearchPlan plan, List<string>? story)
+    {
+        (Plan, _losses) = (plan, new LossBudget(SetOf(plan.Founders.Voters)));
+        _nodes = [.. Enumerable.Range(0, plan.Nodes).Select(node => new BareNode(this, IdOf(node), NewDisk(), TimeSpan.Zero))];
+        if (plan.IsFormed)
+        {
+            var all = new Step(StepKind.TimeOut, Node: 0, Peer: 0, Group: -1, Choice: 0, EndsPass: true);
+            Do(all);
+            Do(all with { Kind = StepKind.Exchange, Choice = 15 });
+        }
+
+        _story = story;
+    }
+
+    public SearchPlan Plan { get; }
+
+    public RaftProperties Properties { get; } = new();
+
+    /// <summary>The content of every snapshot, so that its chunks need carry none.</summary>
+    public Dictionary<SnapshotId, Image> Images { get; } = [];
+
+    public int Starts { get; set; }
+
+    public IReadOnlyList<BareNode> Nodes => _nodes;
+
+    public IReadOnlyList<Parcel> Mail => _mail;
+
+    private int Recovering => Enumerable.Range(0, _nodes.Length).Sum(node => _nodes[node].Disk.Recovery == RecoveryReason.None ? 0 : 1 << node);
+
+    public void Post(BareNode from, NodeId to, ReadOnlySpan<byte> frame)
+    {
+        if (_mail.Count == MailMax) _mail.RemoveAt(0);
+        var office = new PostOffice(this, from, to);
+        Assert.Equal(DecodeError.None, _decoder.DecodePeerMessage(frame.ToArray(), ref office));
+    }
+
+    /// <returns>Whether anything has happened.</returns>
+    public bool Do(Step step)
+    {
+        (int inputs, int mail) = (_inputs, _mail.Count);
+        if (step.Kind == StepKind.Campaign) Campaign(step);
+        else if (step.Kind == StepKind.Exchange) Exchange(step);
+        else if (Input(step, _nodes[step.Node])) AfterInput(step.Node, step.EndsPass);
+        return _inputs != inputs || _mail.Count != mail;
+    }
+
+    private static NodeId IdOf(int node) => new((uint)node + 1);
+
+    private static int SetOf(ReadOnlySpan<NodeId> nodes) => nodes.ToArray().Sum(id => 1 << ((int)id.Value - 1));
+
+    private BareDisk NewDisk() => new(new NodeIdentity(++_directories));
+
+    /// <returns>Whether the node has had an input.</returns>
+    private bool Input(Step step, BareNode node)
+    {
+        RaftNode raft = node.Raft;
+        switch (step.Kind)
+        {
+            case StepKind.Deliver or StepKind.Repeat:
+                List<Parcel> link = _mail.FindAll(parcel => parcel.From == step.Peer && parcel.To == step.Node);
+                if (link.Count == 0) return false;
+                Parcel chosen = link[step.Choice % link.Count];
+                if (step.Kind == StepKind.Deliver) _mail.Remove(chosen);
+                Deliver(chosen);
+                return true;
+            case StepKind.Drop:
+                int passed = 0;
+                if (_mail.RemoveAll(parcel => parcel.From == step.Peer && parcel.To == step.Node && passed++ >= step.Choice % 3) is > 0 and var lost)
+                    _story?.Add($"{raft.Id} loses the last {lost} messages from {IdOf(step.Peer)}");
+                return false;
+            case StepKind.TimeOut:
+                TimeOut(step, node);
+                return true;
+            case StepKind.Propose when raft.Propose(EntryKind.Command, BitConverter.GetBytes(++_proposals), node.Now, out LogPosition position):
+                _story?.Add($"{raft.Id} proposes {position}");
+                return true;
+            case StepKind.Read when raft.IsLeader:
+                _story?.Add($"{raft.Id} is asked for a read");
+                if (Plan.HasOneClock && raft.TryLeaseRead(node.Now, out long index)) RaftProperties.OnRead(raft, index, Properties.Committed.Index);
+                return raft.RequestRead(new ReadBatch(null, raft.Id, (ulong)Properties.Committed.Index), TimeSpan.MaxValue, node.Now);
+            case StepKind.FinishWrite when node.IsWriting:
+                FinishWrite(node);
+                return true;
+            case StepKind.BeginSnapshot when node.BeginSnapshot():
+                _story?.Add($"{raft.Id} begins a snapshot");
+                return true;
+            case StepKind.FinishSnapshotJob when node.NextJob is not null:
+                FinishSnapshotJob(node);
+                return true;
+            case StepKind.Crash:
+            case StepKind.LoseTail or StepKind.Wipe when _losses.MayHit(step.Node, Recovering):
+                Restart(step, node);
+                return true;
+            case StepKind.ChangeMembers when raft.IsLeader:
+                return ChangeMembers(step, node);
+            case StepKind.Transfer when raft.TransferLeadership(IdOf(step.Peer), node.Now):
+                _story?.Add($"{raft.Id} hands over to {IdOf(step.Peer)}");
+                return true;
+            default:
+                return false;
+        }
+    }
+
+    private void AfterInput(int node, bool endsPass)
+    {
+        _inputs++;
+        Properties.CheckLog(_nodes[node].Raft);
+        if (endsPass) _nodes[node].EndPass();
+        foreach (BareNode any in _nodes) Properties.CheckLeader(any.Raft);
+        if (_disksCheckedAt == Properties.Committed) return;
+        _disksCheckedAt = Properties.Committed;
+        if (endsPass) DiskProperties.CheckMembers(_nodes[node]);
+        DiskProperties.CheckElectable(_nodes, Properties.Committed);
+    }
+
+    private void Deliver(Parcel parcel)
+    {
+        (BareNode node, NodeId from) = (_nodes[parcel.To], IdOf(parcel.From));
+        _story?.Add($"{node.Raft.Id} gets from {from}: {$"{parcel.Message}".Split(", SentIn")[0]} }}");
+        if (node.Raft.Admits(from, parcel.Sender, _nodes[parcel.From].Raft.Incarnation, parcel.Kind, node.Now))
+            RaftInput.Dispatch(node.Raft, from, parcel.Message, parcel.Entries, new byte[parcel.Bytes], node.Now);
+    }
+
+    private void FinishWrite(BareNode node)
+    {
+        _story?.Add($"{node.Raft.Id} finishes a write");
+        _disksCheckedAt = null;
+        node.FinishWrite();
+    }
+
+    private void FinishSnapshotJob(BareNode node)
+    {
+        _story?.Add($"{node.Raft.Id} {node.NextJob}");
+        _disksCheckedAt = null;
+        node.FinishSnapshotJob();
+    }
+
+    /// <summary>In a round each disk of the group finishes its work, and then the messages arrive that are under way within the group.</summary>
+    private void Exchange(Step step)
+    {
+        for (int round = 0; round <= step.Choice; round++)
+        {
+            for (int node = 0; node < _nodes.Length; node++)
+            {
+                for (BareNode member = _nodes[node]; step.Has(node) && (member.IsWriting || member.NextJob is not null); AfterInput(node, endsPass: true))
+                {
+                    if (member.IsWriting) FinishWrite(member);
+                    else FinishSnapshotJob(member);
+                }
+            }
+
+            List<Parcel> inside = _mail.FindAll(parcel => step.Has(parcel.From) && step.Has(parcel.To));
+            _mail.RemoveAll(parcel => step.Has(parcel.From) && step.Has(parcel.To));
+            foreach (Parcel parcel in inside)
+            {
+                Deliver(parcel);
+                AfterInput(parcel.To, endsPass: true);
+            }
+        }
+    }
+
+    private void Campaign(Step step)
+    {
+        for (int node = 0; node < _nodes.Length; node++)
+        {
+            if (step.Has(node) || Plan.HasOneClock) _nodes[node].Now += Plan.Options.ElectionTimeoutMax;
+        }
+
+        for (int node = 0; node < _nodes.Length; node++)
+        {
+            if (step.Has(node) && _nodes[node].Raft.IsLeader) Do(new Step(StepKind.TimeOut, node, Peer: 0, Group: 0, Choice: 0, EndsPass: true));
+        }
+
+        Do(step with { Kind = StepKind.TimeOut, Group = 0, EndsPass = true });
+        Exchange(step);
+    }
+
+    private void TimeOut(Step step, BareNode node)
+    {
+        TimeSpan wait = node.Raft.NextDeadline > node.Now ? node.Raft.NextDeadline - node.Now : TimeSpan.Zero;
+        for (int other = 0; other < _nodes.Length; other++)
+        {
+            if (other == step.Node || Plan.HasOneClock) _nodes[other].Now += wait;
+            else if (step.Has(other) && !node.Raft.IsLeader && !_nodes[other].Raft.IsLeader) _nodes[other].Now += Plan.Options.ElectionTimeoutMin;
+        }
+
+        _story?.Add($"{node.Raft.Id} times out as {node.Raft.Role}");
+        node.Raft.Tick(node.Now);
+    }
+
+    private void Restart(Step step, BareNode node)
+    {
+        _story?.Add($"{node.Raft.Id} restarts after: {step.Kind} {step.Choice % 4}");
+        _disksCheckedAt = null;
+        if (step.Kind == StepKind.Crash) node.CutPower(entries: step.Choice % 4);
+        if (step.Kind == StepKind.LoseTail) node.Disk.LoseTail(entries: 1 + (step.Choice % 4));
+        if (step.Kind == StepKind.Wipe) _losses.OnWiped(step.Node);
+        _nodes[step.Node] = new BareNode(this, node.Raft.Id, step.Kind == StepKind.Wipe ? NewDisk() : node.Disk, node.Now);
+    }
+
+    /// <summary>A voter leaves or becomes a learner, a learner mostly becomes a voter, and any other node joins.</summary>
+    private bool ChangeMembers(Step step, BareNode node)
+    {
+        Membership members = node.Raft.Membership;
+        (int voters, List<MembershipChange> changes) = (SetOf(members.Voters), []);
+        for (int other = 0; other < _nodes.Length; other++)
+        {
+            if (other != step.Peer && !(step.Choice >= 8 && step.Has(other))) continue;
+            MembershipTarget target = !members.IsMember(IdOf(other)) ? MembershipTarget.Learner
+                : step.Choice % 4 == 3 ? MembershipTarget.Removed
+                : members.IsVoter(IdOf(other)) ? MembershipTarget.Learner : MembershipTarget.Voter;
+            changes.Add(new MembershipChange(IdOf(other), target));
+            voters = target == MembershipTarget.Voter ? voters | (1 << other) : voters & ~(1 << other);
+        }
+
+        if (!_losses.Bears(voters, Recovering) || node.Raft.ChangeMembership([.. changes], node.Now) != MembershipStatus.Proposed) return false;
+        _losses.OnVoters(voters);
+        _story?.Add($"{node.Raft.Id} changes the members to {node.Raft.Membership}");
+        return true;
+    }
+
+    private readonly struct PostOffice(BareCluster cluster, BareNode from, NodeId to) : IPeerMessageHandler
+    {
+        public void OnMessage<TMessage>(in TMessage message, in Attachment attachment)
+            where TMessage : struct, IPeerMessage<TMessage>
+        {
+            cluster._mail.Add(new Parcel(
+                (int)from.Raft.Id.Value - 1, (int)to.Value - 1, TMessage.Kind, message, attachment.Entries.ToArray(), attachment.Bytes.Length, from.Raft.Stamp));
+            DiskProperties.OnSent(from, to, cluster._mail[^1].Message);
+        }
+    }
+}

@@ -1,0 +1,80 @@
+using DEngine.Core.Log;
+using DEngine.Core.Members;
+using DEngine.Core.Persistence;
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.Tests.Search;
+
+/// <summary>What a snapshot holds. The digest stands for the state: it covers every entry that has been applied.</summary>
+internal sealed record Image(SnapshotId Id, ulong Digest, TimeSpan Time, Membership Members);
+
+/// <summary>What is durable in one data directory.</summary>
+internal sealed class BareDisk(NodeIdentity identity)
+{
+    private Incarnation _life;
+    private PastLives _past;
+    private (LogPosition Position, Membership? Members) _parsed;
+
+    public NodeIdentity Identity => identity;
+
+    public HardState HardState { get; set; }
+
+    public List<Entry> Entries { get; } = [];
+
+    public List<Image> Snapshots { get; } = [];
+
+    public RecoveryReason Recovery { get; private set; }
+
+    public long Committed { get; private set; }
+
+    public Image? Snapshot => Snapshots.Count == 1 ? Snapshots[0] : Snapshots.MaxBy(image => image.Id.Last.Index);
+
+    /// <summary>Where the log would end after a restart.</summary>
+    public LogPosition Last => LogGoesOn ? Entries[^1].Position : Snapshot?.Id.Last ?? LogPosition.Origin;
+
+    /// <summary>The entries follow on the snapshot. Otherwise a restart discards them.</summary>
+    private bool LogGoesOn => Entries.Count > 0 && (Snapshot is not { Id.Last: var last } || Entries[0].Index == last.Index + 1 || HasEntry(last));
+
+    public bool Holds(LogPosition position) => position.Index <= (Snapshot?.Id.Last.Index ?? 0) || (LogGoesOn && HasEntry(position));
+
+    /// <summary>The configuration that a restart would find; null: the directory belongs to no cluster yet.</summary>
+    public Membership? FindMembers()
+    {
+        long covered = Snapshot?.Id.Last.Index ?? 0;
+        int last = LogGoesOn ? Entries.FindLastIndex(entry => entry.Kind == EntryKind.Membership && entry.Index > covered) : -1;
+        if (last < 0) return Snapshot?.Members;
+        if (_parsed.Position != Entries[last].Position) _parsed = (Entries[last].Position, MembershipFormat.TryRead(Entries[last].Payload.Span));
+        return _parsed.Members;
+    }
+
+    public DirectoryStamp BeginLife()
+    {
+        _past = _past.After(_life);
+        _life = new Incarnation(_life.Starts + 1, _life.Starts + 1);
+        return new DirectoryStamp(identity, _life, HistoryId.None, _past);
+    }
+
+    /// <param name="batch">The oldest write under way.</param>
+    /// <param name="entries">So many of its entries reach the disk.</param>
+    public void Write(PersistBatch batch, int entries)
+    {
+        HardState = batch.HardState ?? HardState;
+        if (batch.DropBefore is { } dropped) Entries.RemoveAll(entry => entry.Index < dropped);
+        if (batch.TruncateFrom is { } cut) Entries.RemoveAll(entry => entry.Index >= cut);
+        Entries.AddRange(batch.Entries[..entries]);
+        if (entries == batch.EntryCount) (Recovery, Committed) = (batch.Recovery ?? Recovery, Math.Max(Committed, batch.Committed));
+    }
+
+    /// <summary>A memory-first log syncs votes and configurations at once, so only the entries behind the last configuration can be lost.</summary>
+    public void LoseTail(int entries)
+    {
+        for (; entries > 0 && Entries is [.., { Kind: not EntryKind.Membership }]; entries--) Entries.RemoveAt(Entries.Count - 1);
+        (Recovery, Committed) = (RecoveryReason.UnsyncedLost, Math.Min(Committed, Entries is [.., var last] ? last.Index : 0));
+    }
+
+    private bool HasEntry(LogPosition position) =>
+        position.Index >= Entries[0].Index && position.Index <= Entries[^1].Index && Entries[(int)(position.Index - Entries[0].Index)].Position == position;
+}

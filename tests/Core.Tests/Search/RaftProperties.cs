@@ -1,0 +1,80 @@
+using DEngine.Core.Log;
+using DEngine.Core.Raft;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.Tests.Search;
+
+internal sealed class PropertyException(string message) : Exception(message);
+
+/// <summary>The five properties of the paper's figure 3, and that no read is stale. It looks only at the roles, logs and commit indexes of the nodes.</summary>
+internal sealed class RaftProperties
+{
+    private readonly Dictionary<long, (RaftNode Node, LogPosition Last)> _leaders = [];
+    private readonly Dictionary<LogPosition, (long PreviousTerm, ulong Content)> _entries = [];
+
+    /// <summary>By index, from 1: the entry, the digest of the state after it, and the term in which a node first applied it.</summary>
+    private readonly List<(LogPosition Position, ulong Digest, long Term)> _applied = [];
+
+    /// <summary>A client may have been told of every entry up to here.</summary>
+    public LogPosition Committed => _applied.Count == 0 ? LogPosition.Origin : _applied[^1].Position;
+
+    public static ulong Digest(ulong before, in Entry entry)
+    {
+        ulong digest = (before * 31) + (ulong)(entry.Term * 7) + (ulong)entry.Kind;
+        foreach (byte part in entry.Payload.Span) digest = (digest * 1_000_003) + part;
+        return digest;
+    }
+
+    /// <summary>A leader lets a read be served from an index on.</summary>
+    public static void OnRead(RaftNode node, long index, long committedBefore)
+    {
+        if (index < committedBefore) throw new PropertyException($"stale read: {node} serves it at {index}, and {committedBefore} was applied before it arrived");
+    }
+
+    public void OnApplied(RaftNode node, LogPosition position, ulong digest)
+    {
+        if (position.Index > _applied.Count) _applied.Add((position, digest, node.Term));
+        (LogPosition first, ulong firstDigest, _) = _applied[(int)position.Index - 1];
+        if (digest != firstDigest) throw new PropertyException($"state machine safety: {node} applies {position}, and another node has applied {first}");
+    }
+
+    public void OnRestored(RaftNode node, LogPosition before, LogPosition restored)
+    {
+        if (restored.Index < before.Index || _applied[(int)restored.Index - 1].Position != restored)
+            throw new PropertyException($"state machine safety: {node} has applied {before}, and goes to {restored}");
+    }
+
+    /// <summary>After an input of a node.</summary>
+    public void CheckLog(RaftNode node)
+    {
+        RaftLog log = node.Log;
+        long previousTerm = log.Base.Term;
+        for (long index = log.FirstIndex; index <= log.LastIndex; previousTerm = log[index++].Term)
+        {
+            (long, ulong) entry = (previousTerm, Digest(0, log[index]));
+            if (!_entries.TryAdd(log[index].Position, entry) && _entries[log[index].Position] != entry)
+                throw new PropertyException($"log matching: {node} has {log[index].Position}, and another log with that entry differs");
+        }
+    }
+
+    /// <summary>After an input of any node.</summary>
+    public void CheckLeader(RaftNode node)
+    {
+        if (!node.IsLeader) return;
+        if (_leaders.TryGetValue(node.Term, out (RaftNode Node, LogPosition Last) before))
+        {
+            if (before.Node != node) throw new PropertyException($"election safety: {node}, and {before.Node.Id} has led that term before");
+            if (!Holds(node, before.Last)) throw new PropertyException($"leader append-only: {node} has lost {before.Last}");
+        }
+
+        _leaders[node.Term] = (node, node.Log.Last);
+
+        // By log matching, a log with the last such entry has the earlier ones too.
+        int last = _applied.FindLastIndex(applied => applied.Term < node.Term);
+        if (last >= 0 && !Holds(node, _applied[last].Position)) throw new PropertyException($"leader completeness: {node} lacks {_applied[last].Position}");
+    }
+
+    private static bool Holds(RaftNode node, LogPosition position) =>
+        position.Index < node.Log.Base.Index || (node.Log.TryTermAt(position.Index, out long term) && term == position.Term);
+}

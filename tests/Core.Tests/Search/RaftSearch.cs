@@ -1,0 +1,66 @@
+namespace DEngine.Core.Tests.Search;
+
+/// <summary>Runs one seed of the search, and shrinks its failure.</summary>
+internal static class RaftSearch
+{
+    public const int Steps = 200;
+
+    /// <returns>The failure, with the inputs that are left after shrinking; null: all properties hold.</returns>
+    public static string? Run(ulong seed)
+    {
+        (var plan, List<Step> steps) = (new SearchPlan(seed), new(Steps));
+        if (Record.Exception(() => Draw(new BareCluster(plan, story: null), steps)) is not { } first) return null;
+        steps = Shrink(plan, steps, KindOf(first));
+        List<string> story = [];
+        Exception failure = Replay(plan, steps, story)!;
+        string detail = failure is PropertyException ? failure.Message : failure.ToString();
+        return $"Seed {seed} fails after {steps.Count} steps: {detail}\n{plan}\n  {string.Join("\n  ", story)}\nRepeat it: make search SEED={seed} RUNS=1";
+    }
+
+    /// <summary>Only the steps in which something happens count. A step is noted before it is taken, because it may fail.</summary>
+    private static void Draw(BareCluster cluster, List<Step> steps)
+    {
+        var adversary = new Adversary(cluster);
+        while (steps.Count < Steps)
+        {
+            steps.Add(adversary.Next());
+            if (!cluster.Do(steps[^1])) steps.RemoveAt(steps.Count - 1);
+        }
+    }
+
+    /// <summary>A broken invariant of the node counts too, and so does any other exception.</summary>
+    private static Exception? Replay(SearchPlan plan, List<Step> steps, List<string>? story = null) => Record.Exception(() =>
+    {
+        var cluster = new BareCluster(plan, story);
+        foreach (Step step in steps) cluster.Do(step);
+    });
+
+    private static string KindOf(Exception failure) => failure is PropertyException ? failure.Message.Split(':')[0] : $"{failure.GetType()} {failure.TargetSite}";
+
+    /// <summary>Leaves out ever shorter stretches of steps, and makes the others plainer, for as long as the run fails in the same way.</summary>
+    private static List<Step> Shrink(SearchPlan plan, List<Step> steps, string kind)
+    {
+        bool Takes(List<Step> tried)
+        {
+            if (Replay(plan, tried) is not { } failure || KindOf(failure) != kind) return false;
+            steps = tried;
+            return true;
+        }
+
+        for (int before = int.MaxValue; steps.Count < before;)
+        {
+            before = steps.Count;
+            for (int length = 32; length > 0; length /= 2)
+            {
+                for (int first = steps.Count - length; first >= 0; first = Math.Min(first - 1, steps.Count - length)) Takes([.. steps[..first], .. steps[(first + length)..]]);
+            }
+
+            for (int i = 0; i < steps.Count; i++)
+            {
+                while (steps[i].Choice > 0 && Takes([.. steps[..i], steps[i] with { Choice = steps[i].Choice - 1 }, .. steps[(i + 1)..]])) continue;
+            }
+        }
+
+        return steps;
+    }
+}
