@@ -38,7 +38,7 @@ export PATH := $(PATH):$(CURDIR)/artifacts/tools/usr/bin:$(CURDIR)/artifacts/too
 .DEFAULT_GOAL := build
 # Two targets would compile the same libraries at once.
 .NOTPARALLEL:
-.PHONY: build server simulator dist packages test test-unit release-check test-long test-store test-etcd test-kubernetes test-update test-platforms coverage tidy api format bench bench-etcd bench-check bench-services bench-calls bench-archive bench-large bench-flat bench-snapshot bench-join bench-restart bench-tenants sweep bit-flips search corpus mutants torture rounds limits soak fuzz clean help
+.PHONY: build server simulator dist packages test test-unit release-check test-long test-store test-etcd test-kubernetes test-update test-platforms coverage tidy api format bench bench-etcd bench-check bench-services bench-calls bench-archive bench-large bench-flat bench-snapshot bench-join bench-restart bench-tenants sweep bit-flips search mutants torture rounds limits soak fuzz clean help
 .PHONY: start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean-log-db perf-cluster console-cluster tokio-console-cluster
 
 build: ## the server and the simulator: dist/dengine, dist/dengine-sim; NATIVE=no is quicker, and needs the runtime
@@ -111,9 +111,6 @@ bit-flips: simulator ## single bits of a data directory turn over, one in each s
 search: ## random orders of events on bare Raft nodes, against the paper's properties; RUNS=200000 SEED=1
 	@DENGINE_SEARCH_RUNS=$(or $(RUNS),200000) DENGINE_SEARCH_SEED=$(SEED) dotnet test tests/Core.Tests -c $(CONFIGURATION) --nologo -p:RunAnalyzers=false \
 		--filter RaftSearchTests --logger "console;verbosity=detailed"
-
-corpus: simulator ## the seeds that the tests replay, chosen anew: tests/corpus/seeds.txt; ten minutes
-	dist/dengine-sim sweep --seeds 1-3000 --corpus tests/corpus/seeds.txt
 
 mutants: ## puts known bugs in, one at a time; tests/mutants/README.md says which a sweep finds; MUTANTS="--only C1 --seeds 500"
 	@dotnet run --project tests/MutantRunner -c $(CONFIGURATION) -p:RunAnalyzers=false -- $(MUTANTS)

@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Diagnostics;
 using DEngine.Server.CommandLine.Shared;
 using DEngine.Simulation.Contents;
-using DEngine.Simulation.Coverage;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Reporting;
 using DEngine.Simulation.Runs;
@@ -23,37 +22,29 @@ internal static class SweepCommand
         Option<string> seeds = SeedOptions.Seeds();
         Option<int> jobs = SeedOptions.Jobs();
         var stopAtFirst = new Option<bool>("--stop-at-first") { Description = "End with the first seed that fails." };
-        var coverage = new Option<bool>("--coverage") { Description = "Print which fault met a node at what, and whether more seeds would show more." };
+        var coverage = new Option<bool>("--coverage") { Description = "The same as --contents." };
         var corpus = new Option<string?>("--corpus")
         {
-            Description = "Write the fewest seeds that meet everything which the sweep has met; with --coverage.",
+            Description = "Write the first seed that has had each thing which --contents counts.",
             HelpName = "FILE",
         };
-        var joining = new Option<bool>("--joining") { Description = "Run only those of the seeds in which nodes join and operators give orders; not with --coverage." };
-        var witnesses = new Option<bool>("--witnesses") { Description = "Run only those of the seeds that have a witness; not with --coverage." };
-        var hardships = new Option<bool>("--hardships") { Description = "Run only those of the seeds in which an operator must find a way out; not with --coverage." };
-        var services = new Option<bool>("--services") { Description = "Run only those of the seeds that have a service with timers and events; not with --coverage." };
-        var archives = new Option<bool>("--archives") { Description = "Run only those of the seeds in which the cluster writes an archive; not with --coverage." };
-        var lostVolumes = new Option<bool>("--lost-volumes") { Description = "Run only those of the seeds in which leaders replace empty members; not with --coverage." };
+        var joining = new Option<bool>("--joining") { Description = "Run only those of the seeds in which nodes join and operators give orders." };
+        var witnesses = new Option<bool>("--witnesses") { Description = "Run only those of the seeds that have a witness." };
+        var hardships = new Option<bool>("--hardships") { Description = "Run only those of the seeds in which an operator must find a way out." };
+        var services = new Option<bool>("--services") { Description = "Run only those of the seeds that have a service with timers and events." };
+        var archives = new Option<bool>("--archives") { Description = "Run only those of the seeds in which the cluster writes an archive." };
+        var lostVolumes = new Option<bool>("--lost-volumes") { Description = "Run only those of the seeds in which leaders replace empty members." };
         var contents = new Option<bool>("--contents") { Description = "Print how much of everything the runs have had, and what they have had together." };
         Option<int> shrink = FailureShrinker.Seconds();
         var command = new Command("sweep", "Run many seeds. Exit code 1: at least one violation or stuck run.")
         {
             seeds, jobs, stopAtFirst, coverage, corpus, joining, witnesses, hardships, services, archives, lostVolumes, contents, shrink,
         };
-        command.Validators.Add(result =>
-        {
-            bool isSelection = result.GetValue(joining) || result.GetValue(witnesses) || result.GetValue(hardships) || result.GetValue(services) || result.GetValue(archives)
-                || result.GetValue(lostVolumes);
-            if (isSelection && (result.GetValue(coverage) || result.GetValue(corpus) is not null))
-                result.AddError("coverage is of all seeds: leave --joining, --witnesses, --hardships, --services, --archives and --lost-volumes out");
-        });
         command.SetAction(parsed =>
         {
             SeedRange range = SeedOptions.RangeOf(parsed, seeds);
             string? corpusPath = parsed.GetValue(corpus);
-            SweepCoverage? met = parsed.GetValue(coverage) || corpusPath is not null ? new SweepCoverage(range.First) : null;
-            var totals = new SweepTotals(met)
+            var totals = new SweepTotals
             {
                 OnlyJoining = parsed.GetValue(joining),
                 OnlyWitnesses = parsed.GetValue(witnesses),
@@ -61,7 +52,7 @@ internal static class SweepCommand
                 OnlyServices = parsed.GetValue(services),
                 OnlyArchives = parsed.GetValue(archives),
                 OnlyLostVolumes = parsed.GetValue(lostVolumes),
-                Contents = parsed.GetValue(contents) ? new SweepContents() : null,
+                Contents = parsed.GetValue(contents) || parsed.GetValue(coverage) || corpusPath is not null ? new SweepContents() : null,
             };
             int code = Run(range, parsed.GetValue(jobs), parsed.GetValue(stopAtFirst), parsed.GetValue(shrink), totals, parsed.InvocationConfiguration.Output);
             if (totals.Runs == 0)
@@ -71,23 +62,17 @@ internal static class SweepCommand
                 return ExitCodes.WrongUse;
             }
 
-            if (met is null) return code;
-            return Report(met, corpusPath, parsed.InvocationConfiguration) ? code : ExitCodes.WrongUse;
+            return corpusPath is null || TryWriteCorpus(totals.Contents!, corpusPath, parsed.InvocationConfiguration) ? code : ExitCodes.WrongUse;
         });
         return command;
     }
 
-    /// <summary>What was met, and the corpus; false: the file cannot be written.</summary>
-    private static bool Report(SweepCoverage met, string? corpusPath, InvocationConfiguration console)
+    private static bool TryWriteCorpus(SweepContents contents, string corpusPath, InvocationConfiguration console)
     {
-        met.Finish();
-        console.Output.WriteLine();
-        CoverageText.Write(console.Output, met);
-        if (corpusPath is null) return true;
         try
         {
             using var writer = new StreamWriter(corpusPath);
-            Corpus.Write(writer, met);
+            contents.WriteFirstSeeds(writer);
             console.Output.WriteLine($"corpus: {corpusPath}");
             return true;
         }

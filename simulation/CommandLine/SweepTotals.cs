@@ -1,6 +1,5 @@
 using System.Globalization;
 using DEngine.Simulation.Contents;
-using DEngine.Simulation.Coverage;
 using DEngine.Simulation.Excuses;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Runs;
@@ -8,8 +7,7 @@ using DEngine.Simulation.Runs;
 namespace DEngine.Simulation.CommandLine;
 
 /// <summary>What a sweep has done so far. Filled by several threads.</summary>
-/// <param name="coverage">Where what the runs meet is gathered; null: it is not counted.</param>
-internal sealed class SweepTotals(SweepCoverage? coverage)
+internal sealed class SweepTotals
 {
     private readonly Lock _lock = new();
     private readonly List<RunResult> _failures = [];
@@ -70,21 +68,9 @@ internal sealed class SweepTotals(SweepCoverage? coverage)
             return;
         }
 
-        if (coverage is null)
-        {
-            Add(Simulator.Run(seed), null);
-            return;
-        }
-
-        (RunResult result, SeedCoverage met) = RunCoverage.Run(seed);
-        Add(result, met);
-    }
-
-    private void Add(RunResult result, SeedCoverage? met)
-    {
+        RunResult result = Simulator.Run(seed);
         lock (_lock)
         {
-            if (met is not null) coverage?.Add(met);
             Runs++;
             Contents?.Add(result);
             foreach (Excuse excuse in result.Excuses) _excuses[excuse] = _excuses.GetValueOrDefault(excuse) + 1;

@@ -10,6 +10,9 @@ internal sealed class SweepContents
 
     private readonly List<RunContents> _runs = [];
 
+    /// <summary>The lowest seed that has had each quantity.</summary>
+    private readonly SortedDictionary<Quantity, ulong> _firstSeeds = [];
+
     private readonly PairTable _troubles = new(
         "passed, with both",
         [
@@ -35,6 +38,8 @@ internal sealed class SweepContents
     public void Add(RunResult run)
     {
         _runs.Add(run.Contents);
+        foreach (Quantity quantity in Enum.GetValues<Quantity>().Where(quantity => run.Contents[quantity] > 0))
+            _firstSeeds[quantity] = Math.Min(run.Seed, _firstSeeds.GetValueOrDefault(quantity, ulong.MaxValue));
         if (run.Verdict != RunVerdict.Passed) return;
         _troubles.Add(run.Contents);
         _features.Add(run.Contents);
@@ -50,6 +55,16 @@ internal sealed class SweepContents
         _troubles.Write(output);
         _features.Write(output);
         output.WriteLine($"never together: {string.Join(", ", MissingPairs.DefaultIfEmpty("none"))}");
+    }
+
+    /// <summary>A few seeds that together have had all that the sweep has had. Each is followed by the quantities that it adds.</summary>
+    public void WriteFirstSeeds(TextWriter output)
+    {
+        foreach (IGrouping<ulong, Quantity> seed in _firstSeeds.GroupBy(first => first.Value, first => first.Key).OrderBy(seed => seed.Key))
+        {
+            output.WriteLine(seed.Key);
+            foreach (Quantity quantity in seed) output.WriteLine($"  {quantity}");
+        }
     }
 
     /// <summary>What shows that a feature has been at work under faults. That a plan has it shows nothing.</summary>

@@ -18,9 +18,6 @@ internal sealed record RunOptions
     /// <summary>Told what happens.</summary>
     public IWorldWatcher? Watcher { get; init; }
 
-    /// <summary>Told what comes true of what lay in wait.</summary>
-    public IFaultWatcher? FaultWatcher { get; init; }
-
     /// <summary>Given the world when the run is over, however it has ended.</summary>
     public Action<SimulatedWorld>? OnEnd { get; init; }
 }

@@ -23,7 +23,7 @@ public static class Simulator
 
     internal static RunResult Run(RunPlan plan, RunOptions options)
     {
-        var world = new SimulatedWorld(plan, options.Script) { Recording = options.Recording, Watcher = options.Watcher, FaultWatcher = options.FaultWatcher };
+        var world = new SimulatedWorld(plan, options.Script) { Recording = options.Recording, Watcher = options.Watcher };
         RunResult result = Judge(world, plan, () => RunPhases(world, plan, options));
         options.OnEnd?.Invoke(world);
         return result;

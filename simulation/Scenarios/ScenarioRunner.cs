@@ -36,9 +36,9 @@ public static class ScenarioRunner
         }
     }
 
-    internal static ScenarioResult Run(Scenario scenario, IWorldWatcher? watcher, IFaultWatcher? faultWatcher = null)
+    internal static ScenarioResult Run(Scenario scenario, IWorldWatcher? watcher)
     {
-        var run = new ScenarioRun(scenario, watcher, faultWatcher);
+        var run = new ScenarioRun(scenario, watcher);
         Ending ending = Ending.Passed;
         int line = 0;
         string problem = "";
@@ -103,11 +103,11 @@ internal sealed class ScenarioRun
     private readonly List<NeverStatement> _never = [];
     private TimeSpan _checkedAt;
 
-    public ScenarioRun(Scenario scenario, IWorldWatcher? watcher, IFaultWatcher? faultWatcher)
+    public ScenarioRun(Scenario scenario, IWorldWatcher? watcher)
     {
         _scenario = scenario;
         var tally = new Tally(watcher);
-        World = new SimulatedWorld(scenario.Plan, scenario.Script) { Watcher = tally, FaultWatcher = faultWatcher };
+        World = new SimulatedWorld(scenario.Plan, scenario.Script) { Watcher = tally };
         _scene = new Scene(World, tally);
         Effects = new EffectChecker(scenario, World, tally);
     }

@@ -3,7 +3,7 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.World;
 
-/// <summary>Is told everything that happens in a world, in order; changes nothing. For reports and coverage; each implements what it wants to hear.</summary>
+/// <summary>Is told everything that happens in a world, in order; changes nothing. For reports and the shrinker; each implements what it wants to hear.</summary>
 internal interface IWorldWatcher
 {
     /// <summary>Something was done from outside.</summary>

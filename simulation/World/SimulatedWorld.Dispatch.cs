@@ -42,11 +42,7 @@ internal sealed partial class SimulatedWorld
             return;
         }
 
-        if (isFrame && Network.Holds(happened))
-        {
-            FaultWatcher?.OnHeld(Queue.Now, happened.Number);
-            return;
-        }
+        if (isFrame && Network.Holds(happened)) return;
 
         if (IsPutOff(node, happened))
         {
@@ -117,7 +113,6 @@ internal sealed partial class SimulatedWorld
         {
             until = hangsUntil;
             if (until > Queue.Now) Contents.Add(Quantity.DiskWaits);
-            if (until > Queue.Now) FaultWatcher?.OnDiskHangs(Queue.Now, node);
         }
 
         if (until <= Queue.Now) return false;

@@ -353,8 +353,6 @@ internal sealed partial class SimulatedWorld
         }
         catch (DiskFullException)
         {
-            FaultWatcher?.OnDiskFault(Queue.Now, node, DiskFaultKind.Full, DiskOperationKind.Write);
-
             // A disk that is too small does not heal: without a pause the node would start again and again at one instant.
             EndProcess(node, Unsynced.Stays, _plan.Node.Raft.ElectionTimeoutMin, staysDownWhenSettled: true);
         }
@@ -380,7 +378,6 @@ internal sealed partial class SimulatedWorld
     private void OnDiverged(SimulatedNode node, StateDivergedException reason)
     {
         Divergence.OnStopped(node, reason.Message);
-        FaultWatcher?.OnDiverged(Queue.Now, node);
         node.Aftermath = Aftermath.Down;
         EndProcess(node, Unsynced.Stays, TimeSpan.Zero);
     }

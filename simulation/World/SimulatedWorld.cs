@@ -175,9 +175,6 @@ internal sealed partial class SimulatedWorld
         }
     }
 
-    /// <summary>Told when a fault that was set up earlier takes effect; null: there is no listener.</summary>
-    public IFaultWatcher? FaultWatcher { get; set; }
-
     /// <summary>Where everything that is done to the world is noted, if anywhere.</summary>
     public RunScript? Recording
     {
@@ -233,7 +230,6 @@ internal sealed partial class SimulatedWorld
     /// <param name="but">Nodes that do not start by themselves, by position.</param>
     public void Begin(IReadOnlySet<int>? but = null)
     {
-        FaultWatcher?.OnBegin(this);
         foreach (SimulatedNode node in _nodes)
         {
             if (but is not null && but.Contains(node.Position)) continue;
@@ -326,7 +322,6 @@ internal sealed partial class SimulatedWorld
         long number = Register(request);
         if (Network.Carry(_plan.NodeCount + request.Client, node) is { } delay)
             Queue.After(delay, new SimulationEvent(EventKind.RequestArrives, node, Number: number));
-        else FaultWatcher?.OnClientMessageLost(Queue.Now, isAnswer: false);
         return number;
     }
 
@@ -347,24 +342,15 @@ internal sealed partial class SimulatedWorld
 
         if (Network.Carry(node.Position, _plan.NodeCount + request.Client) is { } delay)
             Queue.After(delay, new SimulationEvent(EventKind.AnswerArrives, Number: number));
-        else FaultWatcher?.OnClientMessageLost(Queue.Now, isAnswer: true);
     }
 
     /// <summary>An answer gets lost on its way.</summary>
-    public void LoseAnswer(long number)
-    {
-        _unanswered.Remove(number);
-        FaultWatcher?.OnClientMessageLost(Queue.Now, isAnswer: true);
-    }
+    public void LoseAnswer(long number) => _unanswered.Remove(number);
 
     public void OnMoment(SimulatedNode node, Moment moment) => _nemesis.OnMoment(moment, node.Position);
 
     /// <summary>A client gives up or restarts, without a word to the node that it has asked last.</summary>
-    public void OnClientMoment(int node, Moment moment)
-    {
-        FaultWatcher?.OnClientMoment(Queue.Now, _nodes[node], moment);
-        _nemesis.OnMoment(moment, node);
-    }
+    public void OnClientMoment(int node, Moment moment) => _nemesis.OnMoment(moment, node);
 
     public void OnRoleChange(SimulatedNode node, RoleChange change)
     {

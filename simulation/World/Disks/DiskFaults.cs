@@ -21,9 +21,6 @@ internal sealed class DiskFaults : IDiskFaults
     private bool _hasRefused;
     private (DiskFaultStep Step, string Suffix)? _failingReads;
 
-    /// <summary>Told when a fault comes true, and of which operation; null: there is no listener.</summary>
-    public Action<DiskFaultKind, DiskOperationKind>? Told { get; set; }
-
     /// <summary>The step whose fault came true last and ends the process, and has not been taken yet. A refused write ends nothing.</summary>
     public DiskFaultStep? Fired { get; private set; }
 
@@ -120,14 +117,12 @@ internal sealed class DiskFaults : IDiskFaults
         if (_failingReads is var (failing, suffix) && operation.Kind == DiskOperationKind.Read && operation.File.EndsWith(suffix, StringComparison.Ordinal))
         {
             (Fired, FailedReads) = (failing, FailedReads + 1);
-            Told?.Invoke(DiskFaultKind.IoError, operation.Kind);
             return new DiskFault(DiskFaultKind.IoError);
         }
 
         if (!Sectors.IsEmpty && Sectors.Strike(operation))
         {
             FailedReads++;
-            Told?.Invoke(DiskFaultKind.IoError, operation.Kind);
             return new DiskFault(DiskFaultKind.IoError);
         }
 
@@ -148,7 +143,6 @@ internal sealed class DiskFaults : IDiskFaults
             if (step.Fault != DiskFaultKind.Full) Fired = step;
             if (step.Fault == DiskFaultKind.IoError) _failure = step;
             _hasRefused |= step.Fault == DiskFaultKind.Full;
-            Told?.Invoke(step.Fault, operation.Kind);
             return new DiskFault(step.Fault, KeptBytes(step, operation.Length));
         }
 

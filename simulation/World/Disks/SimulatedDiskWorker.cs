@@ -160,8 +160,6 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
         if (step.Refused) _log.Order.OnRefused();
         _log.Groups.EndStep(_work);
 
-        // It is tried again and again; what counts is the first time.
-        if (step.Refused && !node.Node!.IsStorageFull) world.FaultWatcher?.OnDiskFault(world.Queue.Now, node, DiskFaultKind.Full, DiskOperationKind.Write);
         node.SetStorageFull(_work.IsFull);
         node.OnRoom(_work.FreeBytes);
         if (step.Synced) UnsyncedSince = null;

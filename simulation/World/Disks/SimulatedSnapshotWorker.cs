@@ -85,7 +85,6 @@ internal sealed class SimulatedSnapshotWorker(SimulatedWorld world, RunPlan plan
             _isAtStep = false;
             SnapshotResult? result = _work!.Step();
             _readsUntil = world.Queue.Now + (plan.Disk.ReadLatency * node.Faults.Reads.Count);
-            if (result is SnapshotResult.NotSaved) world.FaultWatcher?.OnDiskFault(world.Queue.Now, node, DiskFaultKind.Full, DiskOperationKind.Write);
             IsSaving &= result is not (SnapshotResult.Saved or SnapshotResult.NotSaved);
             if (result is SnapshotResult.Received received && received.Snapshot == Incoming) Incoming = default;
             if (result is SnapshotResult.NotAgreed refused && refused.Snapshot == Incoming) Incoming = default;

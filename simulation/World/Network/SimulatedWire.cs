@@ -18,14 +18,6 @@ internal enum WireState : byte
     Closed,
 }
 
-/// <summary>What befalls a client's connection, as far as the node at its other end is concerned.</summary>
-internal enum WireFault : byte
-{
-    Reset,
-    Silent,
-    Refused,
-}
-
 /// <summary>A client's connection to a node, or to an address that is none. Messages keep their order, each way.</summary>
 internal sealed class SimulatedWire(long number, IWireUser user, int client, long connection, int endpoint)
 {

@@ -33,7 +33,6 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
 
         if (world.Network.Carry(EndOf(wire), endpoint) is { } delay)
             world.Queue.After(delay, new SimulationEvent(EventKind.WireGreets, endpoint, Number: wire.Number));
-        else world.FaultWatcher?.OnClientMessageLost(Now, isAnswer: false);
         return wire;
     }
 
@@ -44,7 +43,6 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
         if (wire.State != WireState.Dialled) return;
         wire.Life = node.Life;
         if (DelayToClient(wire) is { } arrival) world.Queue.At(arrival, Event(wire, EventKind.WireOpens));
-        else world.FaultWatcher?.OnClientMessageLost(Now, isAnswer: true);
     }
 
     /// <summary>A dial arrives where no process runs: it is refused, or the machine is not there either.</summary>
@@ -52,7 +50,6 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
     {
         SimulatedWire wire = Of(number);
         if (wire.State != WireState.Dialled || _draws.Of(Concern.Wire, number, 2).Chance(0.3)) return;
-        world.FaultWatcher?.OnWire(Now, NodeOf(wire), WireFault.Refused);
         if (DelayToClient(wire) is { } arrival) world.Queue.At(arrival, Event(wire, EventKind.WireCloses));
     }
 
@@ -87,7 +84,6 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
         if (wire.State is not (WireState.Open or WireState.Silent)) return;
         if (world.Network.Carry(EndOf(wire), wire.Endpoint) is not { } delay)
         {
-            world.FaultWatcher?.OnClientMessageLost(Now, isAnswer: false);
             Break(wire);
             return;
         }
@@ -114,7 +110,6 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
         SimulatedWire wire = Of(number);
         if (wire.State != WireState.Open) return null;
         if (DelayToClient(wire) is { } arrival) return arrival;
-        world.FaultWatcher?.OnClientMessageLost(Now, isAnswer: true);
         Break(wire);
         return null;
     }
@@ -172,18 +167,13 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
 
     private void Reset(SimulatedWire wire)
     {
-        world.FaultWatcher?.OnWire(Now, NodeOf(wire), WireFault.Reset);
         wire.State = WireState.Silent;
         TellOfEnd(wire);
     }
 
     private void TellOfEnd(SimulatedWire wire) => world.Queue.After(plan.Network.DelayMin, Event(wire, EventKind.WireCloses));
 
-    private void FallSilent(SimulatedWire wire)
-    {
-        world.FaultWatcher?.OnWire(Now, NodeOf(wire), WireFault.Silent);
-        wire.State = WireState.Silent;
-    }
+    private static void FallSilent(SimulatedWire wire) => wire.State = WireState.Silent;
 
     private SimulatedNode NodeOf(SimulatedWire wire) => world.Nodes[wire.Endpoint];
 

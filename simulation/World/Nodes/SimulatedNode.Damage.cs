@@ -194,6 +194,5 @@ internal sealed partial class SimulatedNode
         bool isTrue = IsRotten && (step.Damage.Length == 0 || !isLog || _wasLogHurt);
         if (!isTrue && ++_readsReported > Faults.FailedReads)
             throw new ViolationException($"SCRUB {Id} reports damage where there is none, or none that it could not repair: {step.Repaired}{step.Damage}");
-        _world.FaultWatcher?.OnScrubFound(_world.Queue.Now, this);
     }
 }

@@ -322,7 +322,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
     void IPersistence.Submit(PersistBatch batch)
     {
-        CountEffect(PassEffect.Submission);
+        CountEffect();
         WitnessChecker.OnAppended(this, batch);
         Home.Checker.OnAppended(Running, batch);
         Home.Levels.OnAppended(Id, batch);
@@ -343,7 +343,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
     void ISnapshotPort.Submit(SnapshotRequest request)
     {
-        CountEffect(PassEffect.Submission);
+        CountEffect();
         _conduct!.OnSubmitted(request, _isInPass);
         if (request is SnapshotRequest.Save save) Home.Levels.OnSaving(Id, save.Capture);
         if (request is SnapshotRequest.Store store) Holdings.OnLent(store.Bytes);
@@ -372,7 +372,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
     private void Send(NodeId target, ReadOnlySpan<byte> frame, bool isAhead)
     {
-        CountEffect(PassEffect.Message);
+        CountEffect();
         Home.Promises.OnSend(Running, Position, target, frame);
         _conduct!.OnSent(target, frame);
         _administration!.OnSent(target, frame);
@@ -387,7 +387,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
     void IReplySink.OnCommandResult(ulong token, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply)
     {
-        CountEffect(PassEffect.Answer);
+        CountEffect();
 
         // A lone node refuses a write that needs a value which it has just failed to read.
         bool mayRefuse = status == CommandStatus.NoLeader && ((Faults.HasFailedRead && Pages?.Store.HasFailedReads == true) || Pages?.Store.Damage is not null);
@@ -402,7 +402,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
     void IReplySink.OnOperationResult(ulong token, OperationOutcome outcome, ReadOnlySpan<byte> reply)
     {
-        CountEffect(PassEffect.Answer);
+        CountEffect();
         _conduct!.Deadlines.OnAnswered(token);
         _world.Answer(this, (long)token, new Answer { Outcome = outcome, Reply = reply.ToArray() });
         if (outcome == OperationOutcome.Applied) _world.OnMoment(this, Moment.Answer);
@@ -410,7 +410,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
     void IReplySink.OnReadResult(ulong token, ReadStatus status, long appliedIndex)
     {
-        CountEffect(PassEffect.Answer);
+        CountEffect();
         _conduct!.Requests.OnAnswered(token, isFailed: status == ReadStatus.NoLeader, Now);
         _conduct.Deadlines.OnAnswered(token, isServed: status == ReadStatus.Ready, isOverloaded: status == ReadStatus.Overloaded);
         if (token == OfNobody && status == ReadStatus.Ready) OwnReadsServed++;
@@ -459,9 +459,6 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
                 break;
             case MembershipEvent { Stage: MembershipStage.InEffect } when IsLeader:
                 _world.OnMoment(this, Moment.Change);
-                break;
-            case MembershipEvent { Stage: MembershipStage.Replaced }:
-                _world.FaultWatcher?.OnFoundReplaced(_world.Queue.Now, this);
                 break;
             case ChangeProposed { IsReplacement: true } replacement:
                 if (replacement.Changes[0].NewDirectory is not null) _world.Contents.Add(Quantity.ReplacedEmpties);
@@ -542,12 +539,11 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         if (!Running.Raft.Effects.IsEmpty) throw new ViolationException($"LIVE {Id} sleeps with something decided that has not been carried out");
     }
 
-    private void CountEffect(PassEffect next)
+    private void CountEffect()
     {
         _world.Passes.OnEffect(Position);
         if (--_effectsUntilCrash != 0) return;
         LivesEndedInPass.Add(Life);
-        _world.FaultWatcher?.OnEndInPass(_world.Queue.Now, this, next);
         throw new SimulatedCrashException($"{Id} ends between two effects of a pass");
     }
 }

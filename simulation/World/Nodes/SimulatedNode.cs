@@ -82,7 +82,7 @@ internal sealed partial class SimulatedNode
         Program = Installed = plan.FirstProgramOf(position);
         double off = (2 * _draws.Of(Concern.ClockRate, position).NextDouble()) - 1;
         Clock = new SimulatedClock(1 + (plan.Clocks.Drift * (plan.Clocks.IsAtBounds ? Math.Sign(off) : off)));
-        Faults = new DiskFaults { Told = (fault, operation) => world.FaultWatcher?.OnDiskFault(world.Queue.Now, this, fault, operation) };
+        Faults = new DiskFaults();
         Disk = new SimulatedDisk(Faults) { CapacityBytes = plan.Disk.CapacityBytes };
         _truth = new DirectoryTruth { Owner = position, Identity = world.IdentityOf(position, 0), Home = world };
         _worker = new SimulatedDiskWorker(world, plan, this, Faults);

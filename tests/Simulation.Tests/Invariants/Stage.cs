@@ -28,7 +28,7 @@ internal sealed class Stage
     public Stage(string lines = "", string settings = "", string election = "elect n1")
     {
         Scenario scenario = ScenarioParser.Read("stage", $"{settings}; {election}; wait 50ms; {lines}".Replace(';', '\n'));
-        var run = new ScenarioRun(scenario, watcher: null, faultWatcher: null);
+        var run = new ScenarioRun(scenario, watcher: null);
         run.Do();
         (World, Plan) = (run.World, scenario.Plan);
     }

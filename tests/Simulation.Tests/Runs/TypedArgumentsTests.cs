@@ -35,6 +35,16 @@ public sealed class TypedArgumentsTests : IDisposable
     }
 
     [Fact]
+    public void A_sweep_answers_the_released_flags_of_coverage()
+    {
+        string corpus = Path.Combine(_directory.FullName, "corpus");
+        using var output = new StringWriter();
+        Assert.Equal(0, SimulatorCommand.Run(["sweep", "--seeds", "1-1", "--coverage", "--corpus", corpus], Stream.Null, output, TextWriter.Null));
+        Assert.Contains("Elections", output.ToString(), StringComparison.Ordinal);
+        Assert.Equal(["1", "  Nodes"], File.ReadLines(corpus).Take(2));
+    }
+
+    [Fact]
     public void The_page_of_a_failed_scenario_says_so_in_its_title_and_outlasts_a_refused_one()
     {
         (string scenario, string page) = (Path.Combine(_directory.FullName, "s"), Path.Combine(_directory.FullName, "page.html"));
