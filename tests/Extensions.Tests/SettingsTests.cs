@@ -15,6 +15,9 @@ public sealed class SettingsTests(SharedNode node) : StoreTest(node)
         var seen = new ConcurrentQueue<string>();
         using IDisposable listener = ChangeToken.OnChange(settings.GetReloadToken, () => seen.Enqueue($"{settings["a"]} {settings["shop:b"]}"));
         await Embedded.CommitAsync(Txn.Do(Txn.Put(Prefix + "A", "1"), Txn.Put(Prefix + "Shop/B", "2")));
+
+        // A source whose watch begins late reads only the last state.
+        await UntilAsync(() => !seen.IsEmpty);
         await Embedded.PutAsync(Prefix + "A", "1");
         await Embedded.DeleteAsync(Prefix + "A");
         await UntilAsync(() => seen.Count >= 2);

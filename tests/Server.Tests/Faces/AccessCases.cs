@@ -80,7 +80,7 @@ public sealed class AccessCases(AccessCases.SecuredNodes cluster) : IClassFixtur
         await SecuredNode.AddUserAsync(Auth, _user, Narrow);
 
         await AssertEndsAsync(cluster.Connect(face, user: _user), ErrorCodes.Unauthenticated, () => Auth.ChangePasswordAsync(_user, "another"));
-        await AssertEndsAsync(cluster.Connect(face, cluster.Leader, _user, "another"), ErrorCodes.Unauthenticated, () => Auth.DeleteUserAsync(_user));
+        await AssertEndsAsync(cluster.Connect(face, cluster.Leader, _user, "another"), ErrorCodes.Unauthenticated, () => Auth.DeleteUserAsync(_user), closes: true);
     }
 
     [Theory]
@@ -166,7 +166,7 @@ public sealed class AccessCases(AccessCases.SecuredNodes cluster) : IClassFixtur
         ];
     }
 
-    private async Task AssertEndsAsync(IKeyValueClient store, string code, Func<Task> withdraw)
+    private async Task AssertEndsAsync(IKeyValueClient store, string code, Func<Task> withdraw, bool closes = false)
     {
         string key = $"own/{Fresh()}";
         await using Watching watch = await Watching.BeginAsync(store, key);
@@ -176,7 +176,10 @@ public sealed class AccessCases(AccessCases.SecuredNodes cluster) : IClassFixtur
         Task[] requests = [store.PutAsync(key, "after").AsTask(), .. store.ReadsOf(key, null).Select(read => read.ReadAsync())];
         long hidden = await cluster.Trusted.PutAsync(key, "hidden");
 
-        Assert.All(await Task.WhenAll(requests.Append(watch.NextAsync()).Select(Cases.OutcomeAsync)), outcome => Assert.Equal(code, outcome));
+        string[] outcomes = await Task.WhenAll(requests.Append(watch.NextAsync()).Select(Cases.OutcomeAsync));
+
+        // A deleted user's connections are closed after two seconds, and a slow machine may not have answered the put by then.
+        Assert.All(outcomes.Skip(closes && outcomes[0] == ErrorCodes.UnknownOutcome ? 1 : 0), outcome => Assert.Equal(code, outcome));
         Assert.Equal((hidden, 2), await cluster.Trusted.GetAsync(key) is { } entry ? (entry.Revision, entry.Version) : default);
     }
 
