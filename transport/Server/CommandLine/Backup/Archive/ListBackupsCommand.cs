@@ -62,12 +62,16 @@ internal sealed class ListBackupsCommand(Terminal terminal) : BackupCommand(term
         _ => $"MISSING: the file {hole.FirstRevision:D12}-*.log is not there",
     };
 
+    private static bool LocksPartOf(ArchiveFinding hole, RestorableSpan span) => hole.Kind == ArchiveFindingKind.MissingKey && hole.History == span.History
+        && hole.FirstRevision <= span.LastRevision && hole.LastRevision >= span.FirstRevision;
+
     private void Show(ArchiveListing listing)
     {
         (string History, long First, long Last, string Text)[] rows =
         [
-            .. listing.Spans.Select(static span => (span.History, span.FirstRevision, span.LastRevision,
-                Columns(PointFinder.Show(span.FirstTime), PointFinder.Show(span.LastTime), $"{span.FullBackups}", SizeOf(span.Bytes)))),
+            .. listing.Spans.Select(span => (span.History, span.FirstRevision, span.LastRevision,
+                Columns(PointFinder.Show(span.FirstTime), PointFinder.Show(span.LastTime), $"{span.FullBackups}", SizeOf(span.Bytes))
+                + (listing.Holes.Any(hole => LocksPartOf(hole, span)) ? "  except the revisions that need another key" : ""))),
             .. listing.Holes.Select(static hole => (hole.History, hole.FirstRevision, hole.LastRevision, TextOf(hole))),
         ];
         int digits = Math.Max(3, $"{rows.Max(static row => row.Last)}".Length);
