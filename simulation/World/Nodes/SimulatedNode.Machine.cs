@@ -26,7 +26,7 @@ internal sealed partial class SimulatedNode
     /// <summary>The service of the newest life, and what the application runs beside it before each pass.</summary>
     private (ServiceCore? Service, SimulatedCaller? Caller, Action? Run) _host;
 
-    /// <summary>This life has begun with <c>handlers.hold</c>. The hold ends with the faults.</summary>
+    /// <summary>The node was restarted with <c>handlers.hold</c>. The hold ends with the faults.</summary>
     private bool _beganHeld;
 
     /// <summary>This life runs the application's release before.</summary>
@@ -68,7 +68,8 @@ internal sealed partial class SimulatedNode
         RunsOldCode = books.Own.CreateOld is not null && !(MayRunNewCode && (_world.IsSettled || random.Chance(NewCodeChance)));
         IStateMachine own = books.Create(RunsOldCode);
         foreach (CallType type in (own as IServiceHolder)?.Service.Messages.All.OfType<CallType>() ?? []) type.HasHandler = true;
-        _beganHeld = own is AlarmService && !books.IsRestored && _draws.Of(Concern.Outside, -1 - Position, Life).Chance(HoldChance);
+        _beganHeld = own is AlarmService && Life > 1 && !books.IsRestored
+            && _draws.Of(Concern.Outside, -1 - Position, Life).Chance(HoldChance);
         if (books.Own.MayFail && !_world.IsSettled)
         {
             (own as Meter)?.Arm(ref random, allDiffer: _draws.Of(Concern.Releases, -2).Chance(0.4));

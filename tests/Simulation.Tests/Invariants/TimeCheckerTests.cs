@@ -32,7 +32,8 @@ public sealed class TimeCheckerTests
 
     [Theory]
     [InlineData("nodes 3", "only one clock is wrong")]
-    [InlineData("nodes 2", "off its own clock")]
+    [InlineData("nodes 2", "only one clock is wrong")]
+    [InlineData("nodes 1", "off its own clock")]
     public void The_date_is_that_of_the_clocks(string settings, string reason)
     {
         Append(Formed(settings), EntryKind.Noop);
