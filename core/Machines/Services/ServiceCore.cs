@@ -69,6 +69,9 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
     /// <summary>The first index of the newest term in which this node leads, or has led. Earlier calls are inherited. Any thread reads it.</summary>
     public long TermStartIndex { get; set; }
 
+    /// <summary>The elapsed time by which this node last judged deadlines. Any thread reads it.</summary>
+    public TimeSpan JudgedTime { get; set; }
+
     /// <summary>As of the last entry applied.</summary>
     public abstract ServiceData Applied { get; protected set; }
 

@@ -37,6 +37,7 @@ internal sealed class ServiceKeeper(MachineKeeper machines, RaftNode raft, Machi
         {
             if (replica.Code?.Service is not { } service) continue;
             service.TermStartIndex = raft.TermStartIndex;
+            service.JudgedTime = time?.Elapsed ?? service.JudgedTime;
             if (service.Applied.PendingCalls.Count > 0) service.IsCongested = !mayPropose || machines.GateOf(replica).Room.HasLongQueue;
         }
 

@@ -81,7 +81,7 @@ internal sealed class SimulatedCaller
 
     private void Begin(CallType type, TriedCall tried)
     {
-        _checker.OnAttempt(tried.Call, _service.Published.PendingCalls);
+        _checker.OnAttempt(tried.Call, _service.Published.PendingCalls, call => _service.JudgedTime - call.MadeAt.Elapsed > type.Patience);
         TimeSpan endsAt = Now + _random.Between(TimeSpan.Zero, Befalls(SlowChance) ? _timeout * 8 : _timeout / 4);
         var attempt = new Attempt(type, type.Queue!, _checker, tried) { EndsAt = endsAt, Arrives = !_outage.IsOn(_world) && !Befalls(LossChance), Returns = !Befalls(LossChance) };
         _attempts.Add(attempt);

@@ -199,6 +199,26 @@ public sealed class ServiceCheckerTests
         Red("LIVE", reason, ServiceJudge.FindUndone(world, Ms(100)));
     }
 
+    [Fact]
+    public void A_leader_keeps_its_outcomes_tries_inherited_calls_and_passes_no_call_over_twice()
+    {
+        PendingCall[] calls = [.. Enumerable.Range(0, 3).Select(i => new PendingCall(new CallId($"c{i}", i, 0), default, nameof(Question), []))];
+        PendingCalls pending = calls.Aggregate(PendingCalls.Empty, (all, call) => all.With(call));
+        var checker = new AttemptChecker(term: 1);
+        void Attempt(int call) => checker.OnAttempt(calls[call], pending, isOverdue: _ => false);
+        foreach (PendingCall call in calls) checker.OnDue(call, TimeSpan.Zero);
+
+        Attempt(2);
+        Red("OWN", "pass over the call c0", () => Attempt(1));
+        checker.OnOutcome(calls[2]);
+        Red("OWN", "is made again", () => Attempt(2));
+        Red("OWN", "has its outcome", () => checker.OnGivenUp(calls[2].Id, isInherited: false));
+        Red("OWN", "before an attempt of this leader has failed", () => checker.OnGivenUp(calls[0].Id, isInherited: true));
+        checker.OnFailed(calls[0], Ms(1));
+        checker.OnGivenUp(calls[0].Id, isInherited: true);
+        Red("OWN", "is giving it up", () => Attempt(0));
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -66,7 +66,10 @@ internal sealed class CallQueue
     /// <inheritdoc cref="RefusedOutcomes.OfferAt"/>
     public TimeSpan? OfferAt => _refused.OfferAt;
 
-    private bool HasPlace => _running < _concurrency && !_service.IsCongested && !_refused.IsFull;
+    /// <summary>The refused outcomes take so much memory that no attempt begins.</summary>
+    public bool IsFull => _refused.IsFull;
+
+    private bool HasPlace => _running < _concurrency && !_service.IsCongested && !IsFull;
 
     private bool IsDown => _failuresInARow >= DownFailures;
 
@@ -159,6 +162,9 @@ internal sealed class CallQueue
 
     private bool IsPending(CallId id) => _service.Published.PendingCalls.Find(id) is not null;
 
+    /// <summary>The entry that gives the call up may be on its way through the log. An attempt could then be paid for, and its answer would come too late.</summary>
+    private bool IsBeingGivenUp(PendingCall call) => _type.LeftAt(call, new(_service.JudgedTime, DateMs: 0)) <= TimeSpan.Zero && Expiring.Known.Contains(call.Id);
+
     private void FreePlace(TriedCall tried)
     {
         (_running, _repeating) = (_running - 1, _repeating - (tried.IsRepeat ? 1 : 0));
@@ -192,19 +198,19 @@ internal sealed class CallQueue
             _newest = call.Id;
             bool isNew = !_tried.ContainsKey(call.Id);
             if (_type.Patience is not null) Expiring = isNew ? Expiring.WithNew(call.Id) : Expiring.UpTo(call.Id);
-            if (isNew) return _tried[call.Id] = new TriedCall(call);
+            if (isNew && !IsBeingGivenUp(call)) return _tried[call.Id] = new TriedCall(call);
         }
 
         return null;
     }
 
-    /// <summary>On its way it forgets the calls that have been given up.</summary>
+    /// <summary>On its way it forgets the calls that have been given up, or are about to be.</summary>
     private TriedCall? TakeRepeat(TimeSpan now)
     {
         if (!(RepeatAt <= now)) return null;
         while (_repeats.Take(now, _isTurnOfDueLongest) is { } tried)
         {
-            if (IsPending(tried))
+            if (IsPending(tried) && !IsBeingGivenUp(tried.Call))
             {
                 (_repeatedAt, _isTurnOfDueLongest) = (now, !_isTurnOfDueLongest);
                 return tried;

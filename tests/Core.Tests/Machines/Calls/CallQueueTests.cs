@@ -140,6 +140,20 @@ public sealed class CallQueueTests
     }
 
     [Fact]
+    public void No_attempt_begins_while_a_call_is_being_given_up()
+    {
+        CallQueue queue = QueueOf(concurrency: 4);
+        FailAll(queue, calls: 1);
+        Place(1);
+        _test.Advance(Shop.Patience / 2);
+        Place(1);
+        ((IServiceHolder)_shop).Service.JudgedTime = Shop.Patience * 1.25;
+        Assert.Equal("invoice/2", Assert.Single(Drain(queue, Hour)).Call.Id.Key);
+        _test.Advance(Shop.Patience * 0.75);
+        Assert.Equal(["0 Unknown", "1 Unknown"], _test.State.Results);
+    }
+
+    [Fact]
     public void An_outcome_that_is_refused_for_good_keeps_no_other_from_the_log()
     {
         CallQueue queue = QueueOf(concurrency: 1);

@@ -31,8 +31,10 @@ internal sealed partial class CallMonitor(string machine, string message, uint n
 
     /// <param name="tried">Has an outcome that the log does not take.</param>
     /// <param name="reason">Why not.</param>
-    public string ProblemOfRefused(TriedCall tried, string reason)
+    /// <param name="isFull">See <see cref="CallQueue.IsFull"/>.</param>
+    public string ProblemOfRefused(TriedCall tried, string reason, bool isFull)
     {
+        if (isFull) reason += $" No attempt at any {message} begins meanwhile, because the waiting answers take {RefusedOutcomes.BytesMax >> 20} MiB.";
         string call = $"The call {message} {Show(tried.Call.Id.Key)} of \"{machine}\"";
         const string Waits = "The call waits, and is neither repeated nor given up by time.";
         return tried.Outcome is not null ? $"{call} has its outcome, and the log does not take that yet. {Waits} Do not give it up. {reason}"
@@ -51,10 +53,10 @@ internal sealed partial class CallMonitor(string machine, string message, uint n
     }
 
     /// <inheritdoc cref="ProblemOfRefused"/>
-    public void OnRefused(TriedCall tried, string reason)
+    public void OnRefused(TriedCall tried, string reason, bool isFull)
     {
         if (!MayLog(ref _refusalAt)) return;
-        string problem = ProblemOfRefused(tried, reason);
+        string problem = ProblemOfRefused(tried, reason, isFull);
         Stuck(log, failure: null, node, problem);
     }
 

@@ -53,7 +53,7 @@ internal sealed class CallRunner : IHandlerRunner
             lock (_gate)
             {
                 if (_type.Queue is not { } queue) return null;
-                if (queue.FindRefused() is { } refused) return Monitor.ProblemOfRefused(refused, refused.Error!);
+                if (queue.FindRefused() is { } refused) return Monitor.ProblemOfRefused(refused, refused.Error!, queue.IsFull);
                 if (AttemptTimeout is { } timeout && queue.FindHung(_clock.Now - (2 * timeout) - LookPause) is { } hung)
                     return Monitor.ProblemOf(hung.Call, "has an attempt that does not end, although its token is cancelled");
                 return queue.FindFailing() is { } failing ? Monitor.ProblemOf(failing.Call, $"keeps failing with {failing.Error!.Split(':')[0]}") : null;
@@ -192,7 +192,7 @@ internal sealed class CallRunner : IHandlerRunner
         }
 
         // A first refusal may be a moment of overload, which needs no operator.
-        if (tried.IsRefused && !run.Tenure.IsCancellationRequested) Monitor.OnRefused(tried, refusal);
+        if (tried.IsRefused && !run.Tenure.IsCancellationRequested) Monitor.OnRefused(tried, refusal, queue.IsFull);
         lock (_gate) queue.OnRefused(tried, refusal, _clock.Now);
     }
 
