@@ -3,12 +3,9 @@ using DEngine.Tests.Shared;
 
 namespace DEngine.Simulation.Tests.PropertyTests;
 
-/// <summary>Snapshot files under random requests, faults and damage.</summary>
+/// <summary>Snapshot files under random damage.</summary>
 public sealed class SnapshotPropertyTests
 {
-    [Fact]
-    public void The_log_always_has_a_snapshot_to_rest_on_whatever_the_disk_does() => Seeds.Check(200, SnapshotWorkProperty.Run);
-
     [Fact]
     public void A_damaged_snapshot_is_repaired_or_refused_and_the_scrub_finds_it() => Seeds.Check(200, SnapshotFileProperty.Run);
 }

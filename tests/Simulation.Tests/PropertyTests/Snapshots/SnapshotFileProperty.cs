@@ -6,6 +6,7 @@ using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 using DEngine.Storage.Disk;
 using DEngine.Storage.Snapshots;
+using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Tests.PropertyTests.Snapshots;
 
@@ -151,7 +152,8 @@ internal sealed class SnapshotFileProperty
     private void Judge(byte[] bytes)
     {
         string name = SnapshotImage.NameOf(_last, ".snap");
-        using var disk = new TroubledDisk();
+        var syncs = new SyncCounter();
+        using var disk = new SimulatedDisk(syncs);
         using (IDiskFile file = disk.Create(name)) file.Write(0, bytes);
         using var files = new SnapshotFiles(disk);
         SnapshotId found = files.Open();
@@ -166,8 +168,8 @@ internal sealed class SnapshotFileProperty
         Verdict verdict = Load(files, found);
         Promise.Same(verdict, Due(bytes.Length), "what a start makes of a snapshot");
         int repairs = verdict == Verdict.Loaded ? flips : 0;
-        Promise.Same((files.Repairs, disk.Syncs), (repairs, Math.Min(repairs, 1)), "the number of repairs and of syncs");
-        Promise.Holds(disk.Inner.Peek(name).AsSpan().StartsWith(verdict == Verdict.Loaded ? _image.ToArray() : bytes), "a file is repaired or left alone");
+        Promise.Same((files.Repairs, syncs.Count), (repairs, Math.Min(repairs, 1)), "the number of repairs and of syncs");
+        Promise.Holds(disk.Peek(name).AsSpan().StartsWith(verdict == Verdict.Loaded ? _image.ToArray() : bytes), "a file is repaired or left alone");
     }
 
     private Verdict Load(SnapshotFiles files, SnapshotId found)
@@ -204,5 +206,16 @@ internal sealed class SnapshotFileProperty
 
         /// <summary>No program can.</summary>
         public bool IsMalformed { get; set; }
+    }
+
+    private sealed class SyncCounter : IDiskFaults
+    {
+        public int Count { get; private set; }
+
+        public DiskFault Before(in DiskOperation operation)
+        {
+            if (operation.Kind == DiskOperationKind.Sync) Count++;
+            return DiskFault.None;
+        }
     }
 }

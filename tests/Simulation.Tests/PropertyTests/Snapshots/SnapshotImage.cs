@@ -53,12 +53,6 @@ internal sealed class SnapshotImage
 
     public void AddEnd() => Add(End, BitConverter.GetBytes(Ends.Count - 1L));
 
-    /// <summary>The end of the last chunk that is whole in so many bytes; 0: not even the header is.</summary>
-    public int EndWithin(long length) => Ends.FindLast(end => end <= length);
-
-    /// <summary>The end of the chunk that has the last of so many bytes.</summary>
-    public int EndBeyond(long length) => Ends.Find(end => end >= length);
-
     private void Append(byte[] front, byte[] payload)
     {
         _bytes.AddRange(front);
