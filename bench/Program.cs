@@ -8,7 +8,6 @@ using DEngine.Bench.Etcd.Systems;
 using DEngine.Bench.Large;
 using DEngine.Bench.Micro;
 using DEngine.Bench.Services;
-using DEngine.Bench.Snapshots;
 using DEngine.Bench.Tenants;
 
 switch (args)
@@ -35,16 +34,8 @@ switch (args)
         return Worker.Guarded(() => DotNextNode.Serve(place, own, members));
     case ["flat", string executable, string seconds] when ushort.TryParse(seconds, out ushort duration) && duration >= 3:
         return await ClusterCommand.UntilInterruptedAsync(stop => FlatCommand.RunAsync(executable, TimeSpan.FromSeconds(duration), stop));
-    case ["snapshot", string executable, .. string[] options] when SnapshotPlan.Parse(executable, options) is { } plan:
-        return await ClusterCommand.UntilInterruptedAsync(stop => SnapshotCommand.RunAsync(plan, stop));
-    case ["join", string executable, .. string[] options] when SnapshotPlan.Parse(executable, options) is { } plan:
-        return await ClusterCommand.UntilInterruptedAsync(stop => JoinCommand.RunAsync(plan, stop));
     case ["profile", string executable, string directory, string seconds] when ushort.TryParse(seconds, out ushort duration) && duration > 0:
         return await ClusterCommand.UntilInterruptedAsync(stop => ProfileCommand.RunAsync(executable, directory, TimeSpan.FromSeconds(duration), stop));
-    case ["restart", string executable]:
-        return await ClusterCommand.UntilInterruptedAsync(stop => RestartCommand.RunAsync(executable, 1_000_000, stop));
-    case ["restart", string executable, string entries] when int.TryParse(entries, NumberStyles.None, CultureInfo.InvariantCulture, out int count) && count > 0:
-        return await ClusterCommand.UntilInterruptedAsync(stop => RestartCommand.RunAsync(executable, count, stop));
     case ["services", .. string[] release] when release.Length <= 1:
         return await ClusterCommand.UntilInterruptedAsync(stop => ServicesCommand.RunAsync(release.FirstOrDefault(), stop));
     case ["calls"]:
@@ -81,12 +72,8 @@ switch (args)
             large EXECUTABLE DIRECTORY --cluster [--data-mb N] [--heap-mib N|none] [--set FIELD=VALUE]... [--puts-per-second N] [--down-seconds N]
                                           three nodes under steady writes: a follower is killed, one is replaced, a backup is restored
             flat EXECUTABLE SECONDS       puts at full speed over 20,000 keys, for 3 s or more; fails if memory or disk of a node grows
-            snapshot EXECUTABLE [--keys N] [--value-bytes N] [--writes-per-second N] [--seconds N]
-                                          writers, memory and bytes while 1 GiB is saved, and installed on a follower; fails beyond its bounds
-            join EXECUTABLE [OPTIONS]     writers while a fourth node joins and fetches 1 GiB; options as for snapshot; fails beyond its bounds
             profile EXECUTABLE DIRECTORY SECONDS
                                           records three servers under load with dotnet-trace, as speedscope files
-            restart EXECUTABLE [ENTRIES]  how long nodes take to serve again with so many entries (1,000,000) behind their snapshot
             calls                         a service's calls to the outside world: their rate, and 100,000 of them at rest
             services [RELEASE_DIRECTORY]  a service's commands beside puts, 100,000 timers at rest and due at once, and a JsonStateMachine beside that release's
             archive EXECUTABLE [--release DIRECTORY] [--hours N] [--release-hours N] [--days N]

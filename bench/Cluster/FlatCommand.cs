@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using DEngine.Bench.Etcd;
 using DEngine.Bench.Etcd.Systems;
-using DEngine.Bench.Snapshots;
 
 namespace DEngine.Bench.Cluster;
 

@@ -1,6 +1,5 @@
 using DEngine.Bench.Cluster;
 using DEngine.Bench.Etcd.Systems;
-using DEngine.Bench.Snapshots;
 
 namespace DEngine.Bench.Large;
 

@@ -1,9 +1,7 @@
-using System.Diagnostics;
 using System.Globalization;
 using DEngine.Server.Tests.Fuzzing;
 using DEngine.Server.Tests.Limits;
 using DEngine.Server.Tests.Processes;
-using DEngine.Server.Tests.Rounds;
 using DEngine.Server.Tests.Storage;
 using DEngine.Server.Tests.Torture;
 
@@ -30,25 +28,5 @@ if (args is ["soak", var minutes])
     }
 }
 
-// What `make rounds` runs: the test without the test runner, so that each round is seen when it is over.
-RoundsPlan plan = RoundsPlan.FromEnvironment();
-string history = plan.HistoryPath ?? "rounds.jsonl";
-long start = Stopwatch.GetTimestamp();
-long operations = 0;
-foreach (StorageMode mode in plan.Modes)
-{
-    // One file for each mode: the numbers of clients and keys begin anew.
-    string path = plan.Modes.Count == 1 ? history : Path.ChangeExtension(history, $"{mode.Name}{Path.GetExtension(history)}");
-    await using RoundsRun run = new(plan.Share(mode), Console.WriteLine);
-    Judgement judgement = await run.RunAsync(path);
-    operations += run.Operations;
-    Console.WriteLine($"The history is in {path}");
-    if (judgement.IsGood) continue;
-    Console.WriteLine($"Refused: {mode.Name}, seed {plan.Seed}: {judgement}");
-    return 1;
-}
-
-int rounds = plan.Modes.Sum(mode => plan.Share(mode).Rounds);
-Console.WriteLine($"{rounds} rounds in {Stopwatch.GetElapsedTime(start).TotalSeconds:0} s, {operations} operations, modes {string.Join(", ", plan.Modes.Select(mode => mode.Name))}, "
-    + $"faults {string.Join(", ", plan.Faults).ToLowerInvariant()}: each round and each whole history is linearizable, no acknowledged key is lost at any node, digests are equal");
-return 0;
+Console.Error.WriteLine("Run the tests with `make test PROJECT=Server`. This program serves `make torture`, `make soak` and `make fuzz`.");
+return 2;

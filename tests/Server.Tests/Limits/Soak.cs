@@ -1,7 +1,7 @@
 using System.Diagnostics;
+using System.Net;
+using System.Net.Http.Json;
 using DEngine.Server.Tests.Processes;
-using DEngine.Server.Tests.Rounds;
-using DEngine.Simulation.Checking.Histories;
 
 namespace DEngine.Server.Tests.Limits;
 
@@ -21,6 +21,9 @@ internal sealed class Soak : IDisposable
     private long _done;
     private long _notDone;
 
+    /// <summary>Writes a value, or reads the key if there is none.</summary>
+    private delegate Task Way(string key, string? value);
+
     public void Dispose() => _cluster.Dispose();
 
     /// <exception cref="FindingException">Something grew.</exception>
@@ -29,8 +32,9 @@ internal sealed class Soak : IDisposable
         using NodeEyes eyes = new(_cluster);
         for (int node = 1; node <= 3; node++) _cluster.Start(node);
         await _cluster.PutAsync("first", "1");
-        await using NativeStoreClient native = new(_cluster.Addresses, TimeSpan.FromSeconds(5));
-        IStoreClient[] ways = [native, .. _cluster.Addresses.Select(address => new HttpStoreClient(address))];
+        await using DEngineClient native = new(new DEngineClientOptions { Endpoints = _cluster.Addresses, RequestTimeout = TimeSpan.FromSeconds(5) });
+        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(8) };
+        Way[] ways = [(key, value) => AskAsync(native, key, value), .. _cluster.Addresses.Select(address => new Way((key, value) => AskAsync(http, address, key, value)))];
         using CancellationTokenSource stop = new();
         Task[] callers = [.. Enumerable.Range(0, Callers).Select(caller => CallAsync(caller, ways, stop.Token))];
         List<long[]> samples = [];
@@ -62,6 +66,20 @@ internal sealed class Soak : IDisposable
         if (growth > 1.25) throw new FindingException("that is not flat");
     }
 
+    private static async Task AskAsync(DEngineClient native, string key, string? value)
+    {
+        if (value is null) await native.GetAsync(key);
+        else await native.PutAsync(key, value);
+    }
+
+    private static async Task AskAsync(HttpClient http, string address, string key, string? value)
+    {
+        using HttpResponseMessage response = await (value is null
+            ? http.GetAsync(new Uri($"http://{address}/get?key={key}"))
+            : http.PostAsJsonAsync(new Uri($"http://{address}/put"), new { key, value }));
+        if (response.StatusCode != HttpStatusCode.NotFound) response.EnsureSuccessStatusCode();
+    }
+
     private long[] Measure(int node)
     {
         long peak = _cluster[node].PeakMemory!.Value;
@@ -71,16 +89,16 @@ internal sealed class Soak : IDisposable
     }
 
     /// <summary>Writes and reads by turns.</summary>
-    private async Task CallAsync(int caller, IStoreClient[] ways, CancellationToken stop)
+    private async Task CallAsync(int caller, Way[] ways, CancellationToken stop)
     {
         long start = Stopwatch.GetTimestamp();
         for (int step = 0; !stop.IsCancellationRequested; step++)
         {
             if ((Pace * step) - Stopwatch.GetElapsedTime(start) is { Ticks: > 0 } early) await Task.Delay(early, CancellationToken.None);
             string key = $"soak/{caller}/{step / 2 % KeysEach}";
-            StoreCommand command = step % 2 == 0 ? new(HistoryFunction.Write, key, $"{step}".PadRight(200)) : new(HistoryFunction.Read, key);
-            StoreAnswer answer = await ways[Random.Shared.Next(ways.Length)].RunAsync(command);
-            Interlocked.Increment(ref answer.Type == HistoryEventType.Ok ? ref _done : ref _notDone);
+            Exception? failure = await Record.ExceptionAsync(() => ways[Random.Shared.Next(ways.Length)](key, step % 2 == 0 ? $"{step}".PadRight(200) : null));
+            if (failure is not (null or DEngineException or HttpRequestException or TaskCanceledException or IOException)) throw failure;
+            Interlocked.Increment(ref failure is null ? ref _done : ref _notDone);
         }
     }
 }

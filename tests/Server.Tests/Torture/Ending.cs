@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using DEngine.Server.Tests.Processes;
-using DEngine.Server.Tests.Rounds;
 using DEngine.Server.Tests.Torture.Faults;
 using DEngine.Server.Tests.Torture.Judging;
 using DEngine.Server.Tests.Torture.Load;

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using DEngine.Server.Tests.Rounds;
+using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Torture;
 

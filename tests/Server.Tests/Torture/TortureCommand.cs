@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using DEngine.Server.Tests.Processes;
-using DEngine.Server.Tests.Rounds;
 using DEngine.Server.Tests.Torture.Judging;
 
 namespace DEngine.Server.Tests.Torture;

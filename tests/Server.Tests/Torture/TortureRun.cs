@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using DEngine.Server.Tests.Faces;
 using DEngine.Server.Tests.Processes;
-using DEngine.Server.Tests.Rounds;
 using DEngine.Server.Tests.Torture.Faults;
 using DEngine.Server.Tests.Torture.Judging;
 using DEngine.Server.Tests.Torture.Load;

@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using DEngine.Server.Tests.Processes;
-using DEngine.Server.Tests.Rounds;
 
 namespace DEngine.Server.Tests.Torture.Faults;
 

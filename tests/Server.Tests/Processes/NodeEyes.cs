@@ -1,7 +1,6 @@
 using System.Text.Json;
-using DEngine.Server.Tests.Processes;
 
-namespace DEngine.Server.Tests.Rounds;
+namespace DEngine.Server.Tests.Processes;
 
 /// <summary>Looks at single nodes over HTTP.</summary>
 internal sealed class NodeEyes(RealCluster cluster) : IDisposable

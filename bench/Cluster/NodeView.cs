@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace DEngine.Bench.Snapshots;
+namespace DEngine.Bench.Cluster;
 
 /// <summary>What <c>GET /cluster</c> of a node says of itself.</summary>
 internal sealed record NodeView(long FirstIndex, long CommitIndex, long AppliedIndex, long SnapshotIndex, bool Leads, long Voters, long Term)
