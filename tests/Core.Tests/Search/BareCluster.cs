@@ -140,6 +140,8 @@ internal sealed class BareCluster
     {
         _inputs++;
         Properties.CheckLog(_nodes[node].Raft);
+        DiskProperties.CheckOwnWord(_nodes[node]);
+        DiskProperties.CheckMatches(_nodes[node], _nodes);
         if (endsPass) _nodes[node].EndPass();
         foreach (BareNode any in _nodes) Properties.CheckLeader(any.Raft);
         if (_disksCheckedAt == Properties.Committed) return;
@@ -228,9 +230,10 @@ internal sealed class BareCluster
         _story?.Add($"{node.Raft.Id} restarts after: {step.Kind} {step.Choice % 4}");
         _disksCheckedAt = null;
         if (step.Kind == StepKind.Crash) node.CutPower(entries: step.Choice % 4);
-        if (step.Kind == StepKind.LoseTail) node.Disk.LoseTail(entries: 1 + (step.Choice % 4));
+        if (step.Kind == StepKind.LoseTail) node.Disk.LoseTail(entries: 1 + (step.Choice % 4), Properties.Committed);
         if (step.Kind == StepKind.Wipe) _losses.OnWiped(step.Node);
         _nodes[step.Node] = new BareNode(this, node.Raft.Id, step.Kind == StepKind.Wipe ? NewDisk() : node.Disk, node.Now);
+        if (step.Kind == StepKind.Wipe) _nodes[step.Node].Disk.HasLostData = true;
     }
 
     /// <summary>A voter leaves or becomes a learner, a learner mostly becomes a voter, and any other node joins.</summary>

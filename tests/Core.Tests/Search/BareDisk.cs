@@ -30,7 +30,13 @@ internal sealed class BareDisk(NodeIdentity identity)
 
     public long Committed { get; private set; }
 
-    public Image? Snapshot => Snapshots.Count == 1 ? Snapshots[0] : Snapshots.MaxBy(image => image.Id.Last.Index);
+    /// <summary>It has lost a tail, or has taken the place of another directory.</summary>
+    public bool HasLostData { get; set; }
+
+    /// <summary>The last entry that was committed, and was here, when a tail was lost.</summary>
+    public LogPosition Owed { get; private set; }
+
+    public Image? Snapshot => Snapshots.Count == 0 ? null : Snapshots.Count == 1 ? Snapshots[0] : Snapshots.MaxBy(image => image.Id.Last.Index);
 
     /// <summary>Where the log would end after a restart.</summary>
     public LogPosition Last => LogGoesOn ? Entries[^1].Position : Snapshot?.Id.Last ?? LogPosition.Origin;
@@ -69,8 +75,9 @@ internal sealed class BareDisk(NodeIdentity identity)
     }
 
     /// <summary>A memory-first log syncs votes and configurations at once, so only the entries behind the last configuration can be lost.</summary>
-    public void LoseTail(int entries)
+    public void LoseTail(int entries, LogPosition committed)
     {
+        (HasLostData, Owed) = (true, Holds(committed) ? committed : Owed);
         for (; entries > 0 && Entries is [.., { Kind: not EntryKind.Membership }]; entries--) Entries.RemoveAt(Entries.Count - 1);
         (Recovery, Committed) = (RecoveryReason.UnsyncedLost, Math.Min(Committed, Entries is [.., var last] ? last.Index : 0));
     }

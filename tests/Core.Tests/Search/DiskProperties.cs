@@ -1,4 +1,6 @@
 using DEngine.Core.Members;
+using DEngine.Core.Raft;
+using DEngine.Core.Replication;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 
@@ -32,6 +34,30 @@ internal static class DiskProperties
             Member[] all = members.Members.ToArray();
             if (IsMajority(Array.FindAll(all, member => member.IsVoter)) && (!members.IsJoint || IsMajority(Array.FindAll(all, member => member.WasVoter))))
                 throw new PropertyException($"leader completeness: {candidate.Raft.Id} lacks {committed}, and could be elected by {members}");
+        }
+    }
+
+    /// <summary>A node counts itself by what it takes for durable. One that counts again after a lost tail has got back what was committed of that.</summary>
+    public static void CheckOwnWord(BareNode node)
+    {
+        (RaftNode raft, BareDisk disk) = (node.Raft, node.Disk);
+        LogPosition durable = raft.DurableIndex >= raft.Log.FirstIndex ? raft.Log[raft.DurableIndex].Position : LogPosition.Origin;
+
+        // A received snapshot replaces a diverging log on the disk before the node hears of that.
+        bool isReplaced = disk.Snapshot is { } snapshot && snapshot.Id.Last.Term > durable.Term;
+        if (!isReplaced && !disk.Holds(durable)) throw new PropertyException($"durability: {raft} takes {durable} for durable");
+        if (!raft.IsRecovering && !disk.Holds(disk.Owed)) throw new PropertyException($"recovery: {raft} counts again, and lacks {disk.Owed}");
+    }
+
+    /// <summary>A leader counts a peer for no entry that the peer has not stored. A peer in a later term, or one that has lost data, may have dropped it since.</summary>
+    public static void CheckMatches(BareNode leader, IReadOnlyList<BareNode> nodes)
+    {
+        RaftNode raft = leader.Raft;
+        foreach (PeerProgress peer in raft.IsLeader ? raft.Peers : [])
+        {
+            BareDisk disk = nodes[(int)peer.Id.Value - 1].Disk;
+            if (peer.Match >= raft.Log.FirstIndex && disk.HardState.Term <= raft.Term && !disk.HasLostData && !disk.Holds(raft.Log[peer.Match].Position))
+                throw new PropertyException($"match: {raft} counts {peer.Id} up to entry {peer.Match}");
         }
     }
 

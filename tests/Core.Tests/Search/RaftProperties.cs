@@ -16,6 +16,10 @@ internal sealed class RaftProperties
     /// <summary>By index, from 1: the entry, the digest of the state after it, and the term in which a node first applied it.</summary>
     private readonly List<(LogPosition Position, ulong Digest, long Term)> _applied = [];
 
+    /// <summary>Of each life of a node, the end of its log when that was last checked.</summary>
+    private readonly Dictionary<RaftNode, LogPosition> _checked = [];
+    private long _committedByLeaders;
+
     /// <summary>A client may have been told of every entry up to here.</summary>
     public LogPosition Committed => _applied.Count == 0 ? LogPosition.Origin : _applied[^1].Position;
 
@@ -49,8 +53,14 @@ internal sealed class RaftProperties
     public void CheckLog(RaftNode node)
     {
         RaftLog log = node.Log;
-        long previousTerm = log.Base.Term;
-        for (long index = log.FirstIndex; index <= log.LastIndex; previousTerm = log[index++].Term)
+        if (node.IsLeader) _committedByLeaders = Math.Max(_committedByLeaders, node.CommitIndex);
+        if (node.CommitIndex > _committedByLeaders) throw new PropertyException($"commitment: {node} is ahead of every leader");
+
+        // A log changes only at its end.
+        LogPosition known = _checked.TryGetValue(node, out LogPosition last) && last.Index >= log.Base.Index && log.Contains(last) ? last : log.Base;
+        _checked[node] = log.Last;
+        long previousTerm = known.Term;
+        for (long index = known.Index + 1; index <= log.LastIndex; previousTerm = log[index++].Term)
         {
             (long, ulong) entry = (previousTerm, Digest(0, log[index]));
             if (!_entries.TryAdd(log[index].Position, entry) && _entries[log[index].Position] != entry)
