@@ -88,8 +88,8 @@ public sealed partial class Node
         _applier = new Applier(start.StateMachine, start.Options.Sessions, start.Options.DigestSpacing);
         if (start.Restore is { } restore) _applier.Restore(restore, start.Snapshot.Last);
         _raft = new RaftNode(
-            start.Id, start.Restore?.Membership ?? start.Membership, start.Options.Raft, start.HardState, start.Log, random, now, start.Snapshot,
-            start.Options.Snapshots, start.Recovery, start.Directory, start.Listed ?? start.Membership, start.Committed)
+            start.Id, start.Restore?.Membership ?? start.Membership, _options.Raft with { Limits = _options.Limits }, start.HardState, start.Log, random, now,
+            start.Snapshot, start.Options.Snapshots, start.Recovery, start.Directory, start.Listed ?? start.Membership, start.Committed)
         { DateMsAt = ports.DateMsAt };
         _backlog = new OperationBacklog(_raft, _ownSession, _options, _timer.Slice, RefuseOperation);
         _raft.LacksData |= _applier.LacksData;

@@ -54,12 +54,15 @@ internal sealed class RestoredCluster
         LevelChecker.JudgeBackup(backup.Bytes, backup.Entries[^1]);
         _plan = PlainPlan.Beside(old, _random.NextUInt64()) with { Machine = old.Machine, TreeFill = old.TreeFill };
         SnapshotPolicy quick = old.Node.Snapshots with { ChunkBytes = 32 << 10, WindowBytes = 64 << 10, BytesPerSecondMax = 0 };
-        _plan = _plan with { Node = old.Node with { Snapshots = quick } };
+
+        // These nodes have no pages, so the values would not fit a budget that did not count them.
+        _plan = _plan with { Node = old.Node with { Snapshots = quick, Memory = old.Pages.PageBytes > 0 ? null : old.Node.Memory } };
         _world = new SimulatedWorld(_plan, new RunScript());
         if (oldBooks is not null) _world.Machine!.Inherit(oldBooks);
         _lost = (oldBooks?.Committed ?? []).Where(step => step is { Kept: null, IsQuery: false } && step.Context.Index > backup.Last.Index)
             .Take(RepeatsMax).Select(step => step.Command);
         _world.Checker.Inherit(backup.Entries);
+        _world.Floods.Expect(backup.Entries.Count);
         var store = new OnceOnlyStore(backup.Of, _plan.TreeFill);
         _reference = new Applier(_world.Machine is { } books ? new WatchedMachine(backup.Of, store, books, isWitness: false) : store, _plan.Node.Sessions);
         foreach (Entry entry in backup.Entries) _ = _reference.Apply(entry, out _);

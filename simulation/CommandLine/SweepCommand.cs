@@ -100,6 +100,7 @@ internal static class SweepCommand
         if (totals.Failures.Count > FailuresShown) output.WriteLine($"… and {totals.Failures.Count - FailuresShown} more");
         totals.Contents?.Write(output);
         output.WriteLine(totals.Excuses);
+        if (totals.Runs > 0) output.WriteLine(totals.Slowest);
         output.WriteLine(totals.Summary(elapsed, jobs));
         return totals.Failures.Count == 0 ? ExitCodes.Done : ExitCodes.No;
     }

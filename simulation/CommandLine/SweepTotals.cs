@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Excuses;
@@ -20,6 +21,7 @@ internal sealed class SweepTotals
     private long _neededOperator;
     private long _skipped;
     private ulong _traces;
+    private (TimeSpan Time, ulong Seed) _slowest;
 
     /// <summary>Seeds without <see cref="RunPlan.HasAddresses"/> are skipped.</summary>
     public bool OnlyJoining { get; init; }
@@ -43,6 +45,8 @@ internal sealed class SweepTotals
     public string Excuses => "runs that needed an excuse: " + string.Join(", ", _excuses
         .Select(taken => string.Create(CultureInfo.InvariantCulture, $"#{(int)taken.Key} {taken.Key} {taken.Value} ({100.0 * taken.Value / Runs:F1} %)"))
         .DefaultIfEmpty("none"));
+
+    public string Slowest => string.Create(CultureInfo.InvariantCulture, $"the slowest seed is {_slowest.Seed}, with {_slowest.Time.TotalSeconds:F1} s");
 
     public long Runs { get; private set; }
 
@@ -68,10 +72,13 @@ internal sealed class SweepTotals
             return;
         }
 
+        long started = Stopwatch.GetTimestamp();
         RunResult result = Simulator.Run(seed);
+        TimeSpan took = Stopwatch.GetElapsedTime(started);
         lock (_lock)
         {
             Runs++;
+            if (took > _slowest.Time) _slowest = (took, seed);
             Contents?.Add(result);
             foreach (Excuse excuse in result.Excuses) _excuses[excuse] = _excuses.GetValueOrDefault(excuse) + 1;
             _simulated += result.SimulatedTime;

@@ -264,4 +264,16 @@ internal enum Quantity : byte
 
     /// <summary>Full backups that were kept without their log.</summary>
     MonthlyBackups,
+
+    /// <summary>Merged files that the archive has stored damaged, and reads of a merge that it has answered with damaged bytes.</summary>
+    GarbledMerges,
+
+    /// <summary>Restores from an archive with a damaged or missing file that were refused.</summary>
+    RefusedRestores,
+
+    /// <summary>Ordinary faults during a hardship.</summary>
+    HardshipFaults,
+
+    /// <summary>The most at any time; see <see cref="Invariants.FloodChecker"/>.</summary>
+    UnexplainedEntries,
 }

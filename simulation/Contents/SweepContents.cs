@@ -47,11 +47,13 @@ internal sealed class SweepContents
 
     public long Percentile(Quantity quantity, int percent) => _runs.Select(run => run[quantity]).Order().ElementAtOrDefault((_runs.Count - 1) * percent / 100);
 
+    public int RunsWith(Quantity quantity) => _runs.Count(run => run[quantity] > 0);
+
     public void Write(TextWriter output)
     {
-        output.WriteLine($"\n{"in one run",-18}{string.Concat(Percentiles.Select(percent => $"{$"p{percent}",9}"))}");
+        output.WriteLine($"\n{"in one run",-22}{"runs",6}{string.Concat(Percentiles.Select(percent => $"{$"p{percent}",9}"))}");
         foreach (Quantity quantity in Enum.GetValues<Quantity>())
-            output.WriteLine($"{quantity,-18}{string.Concat(Percentiles.Select(percent => $"{Percentile(quantity, percent),9}"))}");
+            output.WriteLine($"{quantity,-22}{RunsWith(quantity),6}{string.Concat(Percentiles.Select(percent => $"{Percentile(quantity, percent),9}"))}");
         _troubles.Write(output);
         _features.Write(output);
         output.WriteLine($"never together: {string.Join(", ", MissingPairs.DefaultIfEmpty("none"))}");

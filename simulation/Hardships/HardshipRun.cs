@@ -49,6 +49,7 @@ internal sealed class HardshipRun
         (long term, int filled) = (_world.HighestTerm(), _values.Count);
         SimulatedNode follower = _world.Nodes[(_world.LeaderOr(0) + 1) % _plan.NodeCount];
         long received = follower.BulkBytesReceived;
+        _world.HardshipFaults.ScheduleNext();
         Strike(follower);
 
         // The room of deleted keys has to come back, so one put is not enough there.
@@ -56,7 +57,7 @@ internal sealed class HardshipRun
         if (_operator.HasDeclinedEmptyStore) return new Ending(RunVerdict.Unrecoverable, "files are gone for good, and the operator was warned that accepting the loss would empty the store");
         if (!serves) return NoWayOut("the cluster does not serve again with all its nodes");
         if (_values.FindUnreadable() is { } key) return NoWayOut($"{key} cannot be read");
-        if (_plan.Hardship == Hardship.LostDisk && FindWaste(_world.HighestTerm() - term, follower.BulkBytesReceived - received) is { } waste)
+        if (_plan is { Hardship: Hardship.LostDisk, HardshipFaults: 0 } && FindWaste(_world.HighestTerm() - term, follower.BulkBytesReceived - received) is { } waste)
             return Ending.StuckIf($"PRICE {waste} to replace {follower.Id}");
         Phases.CompareDigests(_world);
         if (Phases.JudgeHistory(_world) is { Length: > 0 } undecided) return Ending.StuckIf(undecided);
@@ -124,7 +125,11 @@ internal sealed class HardshipRun
     {
         for (TimeSpan end = _world.Queue.Now + Patience; _world.Queue.Now < end && !_operator.HasDeclinedEmptyStore; Wait(Timeout))
         {
-            bool isWell = !_operator.FollowAdvice() && _world.RunUntil(_world.Queue.Now + Timeout, IsWhole);
+            // Each fault may make a transfer begin again, so the time counts from the last one.
+            bool isCalm = _world.HardshipFaults.AreOver;
+            if (!isCalm) end = _world.Queue.Now + Patience;
+            else foreach (SimulatedNode node in _world.Nodes) node.Faults.Disarm();
+            bool isWell = !_operator.FollowAdvice() && _world.RunUntil(_world.Queue.Now + Timeout, IsWhole) && isCalm;
             while (_values.Put() && isWell)
             {
                 if (--putsOwed == 0) return true;

@@ -18,12 +18,12 @@ internal static class EmptyMemberChecker
         foreach (MembershipChange change in proposed.Changes)
         {
             if (change.NewDirectory is not { Directory: var directory }) continue;
-            if (FindWrong(world, plan, world.Nodes[(int)change.Node.Value - 1], directory, proposed.Before) is { } wrong)
+            if (FindWrong(world, plan, leader, world.Nodes[(int)change.Node.Value - 1], directory, proposed.Before) is { } wrong)
                 throw new ViolationException($"RPL {leader.Id} replaces {change.Node} by itself, {wrong}; the members were {proposed.Before}");
         }
     }
 
-    private static string? FindWrong(SimulatedWorld world, RunPlan plan, SimulatedNode node, NodeIdentity directory, Membership before)
+    private static string? FindWrong(SimulatedWorld world, RunPlan plan, SimulatedNode leader, SimulatedNode node, NodeIdentity directory, Membership before)
     {
         TimeSpan wait = plan.Node.Raft.ReplaceEmptyAfter;
         if (wait == TimeSpan.Zero) return "although the setting is off";
@@ -33,9 +33,7 @@ internal static class EmptyMemberChecker
         // The directory may have changed again since its last answer.
         if (node.Identity != directory) return null;
         if (node.Durable.LastIndex > 0) return $"whose directory holds {node.Durable.LastIndex} entries";
-
-        // Where clocks jump or race, a leader may take any time for long.
-        TimeSpan since = world.Queue.Now - node.EmptySince;
-        return since < wait / 2 && !world.HasClockFault ? $"{since.TotalSeconds:F3} s after its disk was wiped" : null;
+        if (world.IsSooner(wait, node.EmptySince)) return $"{(world.Queue.Now - node.EmptySince).TotalSeconds:F3} s after its disk was wiped";
+        return world.IsSooner(wait, leader.ElectedAt) ? $"{(world.Queue.Now - leader.ElectedAt).TotalSeconds:F3} s after its own election" : null;
     }
 }

@@ -12,6 +12,9 @@ internal readonly record struct PagePlan(int PageBytes, int CacheBytes, double I
     /// <summary>Of every store's snapshots.</summary>
     public const int PieceBytes = 128;
 
+    /// <summary>A received state always becomes pages and a checkpoint, as it otherwise does only on a disk that cannot hold it twice.</summary>
+    public bool PrefersPages { get; init; }
+
     public PageOptions ToOptions(DiskPlan disk, NodeFill fill) => new()
     {
         PageBytes = Math.Max(PageBytes, 1),

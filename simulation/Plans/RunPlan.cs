@@ -80,6 +80,12 @@ public sealed record RunPlan
     /// <summary>Takes the place of the phases in which everything heals. It needs a client.</summary>
     internal Hardship Hardship { get; init; }
 
+    /// <summary>So many ordinary faults strike during the <see cref="Hardship"/>.</summary>
+    internal int HardshipFaults { get; init; }
+
+    /// <summary>The bounds of the node's options. The larger ones that may take the place of the default are as small in proportion.</summary>
+    internal StoreBounds StoreBounds => Node.Store with { PagedHistoryBytesMax = 4 * Node.Store.HistoryBytesMax, ClientHistoryBytesMax = 16 * Node.Store.HistoryBytesMax };
+
     /// <summary>Of the tree of each store.</summary>
     internal NodeFill TreeFill { get => field with { Limits = Node.Limits }; init; } = NodeFill.Default;
 

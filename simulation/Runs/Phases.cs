@@ -235,7 +235,8 @@ internal static class Phases
         double lost = 3 * (plan.Network.Loss + plan.Network.Corruption + plan.Network.Late);
         TimeSpan perChunk = (plan.Network.DelayMax * 3) + (plan.Disk.LatencyMax * 4) + (perLoss * lost);
         TimeSpan paced = policy.BytesPerSecondMax > 0 ? TimeSpan.FromSeconds((double)bytes / policy.BytesPerSecondMax) : TimeSpan.Zero;
-        return (perChunk * ((bytes / policy.ChunkBytes) + 4)) + paced;
+        int chunkBytes = Math.Min(policy.ChunkBytes, plan.Node.Limits.Of(StepLimit.UnprovenBytes, int.MaxValue) / 4);
+        return (perChunk * ((bytes / chunkBytes) + 4)) + paced;
     }
 
     private static bool AllDone(SimulatedWorld world)

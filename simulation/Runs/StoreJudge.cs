@@ -32,7 +32,8 @@ internal static class StoreJudge
         }
 
         // A leader without peers looks at its history once a second.
-        StoreBounds bounds = plan.Node.Store;
+        StoreBounds bounds = plan.StoreBounds;
+        if (bounds.YieldsToBudget && plan is { Pages.PageBytes: > 0, Node.Memory: not null }) bounds = bounds with { HistoryBytesMax = bounds.ClientHistoryBytesMax };
         bool awaitsAge = bounds.HistoryAgeMax > TimeSpan.Zero && bounds.HistoryAgeMax <= AwaitedAgeMax;
         TimeSpan end = world.Queue.Now + patience + ((bounds.HistoryAgeMin + TimeSpan.FromSeconds(1)) * 4) + (awaitsAge ? bounds.HistoryAgeMax * 2 : TimeSpan.Zero);
         for (TimeSpan at = world.Queue.Now; FindExcess(world.States, bounds, awaitsAge) is { } excess; world.RunUntil(at += timeout))

@@ -243,6 +243,9 @@ internal sealed partial class SimulatedWorld
             case EventKind.Strike:
                 ((SwarmNemesis)_nemesis).OnStrike((int)due.Number, due.From);
                 break;
+            case EventKind.HardshipFault:
+                HardshipFaults.OnDue();
+                break;
             case EventKind.ThreadReads:
                 ((SwarmNemesis)_nemesis).OnThreadReads();
                 break;

@@ -44,6 +44,12 @@ internal sealed partial class SimulatedWorld
     public void Perform(Step step)
     {
         Recording?.Steps.Add(new TimedStep(Queue.Now, step));
+        Carry(step);
+    }
+
+    /// <summary>The same for a step that a replay takes by itself, so it is not recorded.</summary>
+    public void Carry(Step step)
+    {
         Watcher?.OnStep(Queue.Now, step);
         _trace.Add((ulong)Queue.Now.Ticks ^ ((ulong)(uint)step.Subject << 48));
         switch (step)

@@ -8,6 +8,7 @@ using DEngine.Simulation.Backups;
 using DEngine.Simulation.Checking.Histories;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Excuses;
+using DEngine.Simulation.Hardships;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Answers;
 using DEngine.Simulation.Machines;
@@ -83,6 +84,8 @@ internal sealed partial class SimulatedWorld
         Accounts = new AccountChecker(Checker);
         Limits = new LimitsChecker(plan);
         Passes = new PassChecker(plan);
+        HardshipFaults = new HardshipFaults(this, plan);
+        Floods = new FloodChecker(this, plan);
         Rounds = new RoundChecker(plan.NodeCount);
         Directories = new DirectoryChecker(Checker, plan.NodeCount);
         Checker.HasBeenTold = Directories.HasBeenTold;
@@ -129,6 +132,10 @@ internal sealed partial class SimulatedWorld
     public PromiseChecker Promises { get; }
 
     public LimitsChecker Limits { get; }
+
+    public HardshipFaults HardshipFaults { get; }
+
+    public FloodChecker Floods { get; }
 
     public MembershipChecker Memberships { get; }
 
@@ -265,6 +272,9 @@ internal sealed partial class SimulatedWorld
     /// <summary>Moves time to an instant before which nothing is left to happen.</summary>
     public void AdvanceTo(TimeSpan instant) => Queue.AdvanceTo(instant);
 
+    /// <summary>Whether no sound clock can have counted so long since an instant. Where clocks jump or race, a node may take any time for long.</summary>
+    public bool IsSooner(TimeSpan wait, TimeSpan since) => !HasClockFault && (Queue.Now - since) * (1 + _plan.Clocks.Drift) < wait;
+
     /// <summary>The highest term among nodes that are whole.</summary>
     public long HighestTerm()
     {
@@ -356,6 +366,7 @@ internal sealed partial class SimulatedWorld
     {
         node.Truth.Home.Checker.OnRoleChange(node.Node!, change);
         if (change.To != Role.Leader) return;
+        node.ElectedAt = Queue.Now;
         if (node.LacksData) throw new ViolationException($"WIT {node.Id} leads term {change.Term}, and is a witness");
         node.Truth.Home.Promises.OnElected(node.Node!, change.Term);
         if (_plan.Clocks.IsBounded) CheckLeases(node, change.Term);
@@ -384,5 +395,6 @@ internal sealed partial class SimulatedWorld
         if (++_events - _pacedEvents > EventsMax) throw new ViolationException($"LIVE {EventsMax} events and no end: {Runs.Phases.Describe(this)}");
         _trace.Add(happened, Queue.Now);
         Dispatch(happened);
+        Floods.Look();
     }
 }

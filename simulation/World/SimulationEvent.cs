@@ -98,6 +98,9 @@ internal enum EventKind : byte
     /// <summary>Decides: a fault strikes node <c>Number</c> at a moment that was chosen for it; <c>From</c> is the strike's ordinal.</summary>
     Strike,
 
+    /// <summary>Decides: an ordinary fault strikes during a hardship.</summary>
+    HardshipFault,
+
     /// <summary>Decides: client <c>Number</c> begins its next operation.</summary>
     ClientBegins,
 

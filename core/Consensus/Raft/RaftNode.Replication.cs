@@ -214,7 +214,7 @@ public sealed partial class RaftNode
     private void SendNextEntries(PeerProgress peer, RaftLog entries)
     {
         peer.AcceptedBytes.Fade(_options.ElectionTimeoutMin / 2, _now);
-        int bytesMax = (int)Math.Min(_options.AppendBytesMax, AppendBytesUnproven + peer.AcceptedBytes.Bytes);
+        int bytesMax = (int)Math.Min(_options.AppendBytesMax, _options.Limits.Of(StepLimit.UnprovenBytes, AppendBytesUnproven) + peer.AcceptedBytes.Bytes);
         int countMax = (int)Math.Clamp(_gathering.ReleasedIndex + 1 - peer.Next, 0, _options.AppendEntriesMax);
         int count = entries.CountFitting(peer.Next, countMax, bytesMax, out long bytes);
         if (peer.IsWitness) count = (int)Math.Clamp(LastToSend(peer) + 1 - peer.Next, 0, count);

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Raft;
 
@@ -60,6 +61,9 @@ public sealed record RaftOptions
 
     /// <summary>How long a leader may hold a write so that it is stored and sent together with the next ones; zero: no write is held.</summary>
     internal TimeSpan GatherInterval { get; init; }
+
+    /// <summary>Those of the node.</summary>
+    internal StepLimits Limits { get; init; }
 
     /// <summary>Of so many confirmation rounds a leader knows when they began; a power of two.</summary>
     internal int RoundsRemembered { get; init; } = 256;

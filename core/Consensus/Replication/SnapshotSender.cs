@@ -7,7 +7,7 @@ namespace DEngine.Core.Replication;
 /// Decides which bytes of snapshots a leader reads next, to send them to its peers (paper §7): within each peer's window, and all peers together no faster than
 /// allowed (S3). Reads are asked for and come back later, so it also knows since when the disk has read nothing.
 /// </summary>
-internal sealed class SnapshotSender(SnapshotPolicy policy)
+internal sealed class SnapshotSender(SnapshotPolicy policy, StepLimits limits = default)
 {
     /// <summary>A transfer begins with this window, and never has less.</summary>
     private const int WindowBytesMin = 128 << 10;
@@ -86,5 +86,5 @@ internal sealed class SnapshotSender(SnapshotPolicy policy)
     /// About what the link carries in a third of the patience. More would only wait in the link's queues, where heartbeats would wait behind it, and the peer's
     /// progress would show too seldom.
     /// </summary>
-    private static long FittingBytes(SnapshotTransfer transfer) => WindowBytesMin + transfer.Pace.Bytes;
+    private long FittingBytes(SnapshotTransfer transfer) => limits.Of(StepLimit.UnprovenBytes, WindowBytesMin) + transfer.Pace.Bytes;
 }

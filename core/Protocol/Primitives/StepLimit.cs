@@ -32,4 +32,8 @@ internal enum StepLimit : byte
     IdempotencyBytes,
     IdempotencyMsMin,
     IdempotencyMsMax,
+
+    // These tell a thin link from a wide one, and an outage from a few failures.
+    UnprovenBytes,
+    DownFailures,
 }

@@ -188,7 +188,9 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
         if (oldest > applied || world.HasClockFault) return;
         TimeSpan least = branch.EntryAt(applied).Stamp.Time - branch.EntryAt(oldest).Stamp.Time;
         if (least > node.Now - seen.AppliedAt[(int)oldest - 1]) least = node.Now - seen.AppliedAt[(int)oldest - 1];
-        if (keeper.Age < (least / 2) - plan.Node.Raft.ElectionTimeoutMin)
+
+        // Stamps are whole milliseconds of other clocks.
+        if (keeper.Age < (least * (1 - (2 * plan.Clocks.Drift))) - TimeSpan.FromMilliseconds(2))
             throw new ViolationException($"ARC {node.Id} gives the age {keeper.Age.TotalSeconds:F3} s, and revision {oldest} has waited for {least.TotalSeconds:F3} s at least");
     }
 

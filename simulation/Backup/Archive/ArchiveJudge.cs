@@ -45,6 +45,7 @@ internal sealed class ArchiveJudge(SimulatedWorld world, RunPlan plan, Simulated
         // A node with a wrong state may have led, and nothing is promised of what it has written.
         if (!IsWritten || world.Divergence.WrongCount > 0 || archive.Checker.LastRestorableIndex() < world.States.LastIndex) return "";
         archive.Checker.JudgeHoles();
+        archive.Files.MoveDamagedOut();
         Within("the last point", JudgeLastPoint);
         Within("the last point", JudgeLastCommands);
         return "";
@@ -53,11 +54,15 @@ internal sealed class ArchiveJudge(SimulatedWorld world, RunPlan plan, Simulated
     public void JudgeAll()
     {
         if (world.Divergence.WrongCount > 0) return;
+        archive.Files.MoveDamagedOut();
         var listed = ArchiveCatalog.Read(archive.Files);
         var ever = ArchiveCatalog.Read(archive.Files.Copy!);
         foreach (ArchiveSpan span in ever.Spans) Within($"the span from {span.First.Position}", () => JudgeSpan(archive.Files.Copy!, span));
         foreach (ArchiveSpan span in listed.Spans) Within($"a time of the span from {span.First.Position}", () => JudgeTimes(listed, span));
-        if (listed.Spans.Count > 0) JudgeRestore(listed, listed.Spans[(int)_random.Next(listed.Spans.Count)]);
+        if (listed.Spans.Count == 0) return;
+        ArchiveSpan chosen = listed.Spans[(int)_random.Next(listed.Spans.Count)];
+        JudgeRestore(listed, chosen);
+        Within($"the span from {chosen.First.Position} with damaged files", () => JudgeDamage(chosen));
     }
 
     private bool IsWritten => world.Checker.CommittedMembership?.Level >= FeatureLevel.Fourth;
@@ -170,10 +175,33 @@ internal sealed class ArchiveJudge(SimulatedWorld world, RunPlan plan, Simulated
                 ReadPromises.OnRestored(branch, Tool, store.Inner.View());
                 ReadPromises.JudgeCounts(branch, Tool, replay.Applier.SessionCount, store.Inner.View());
                 if (ReplicaIn(machine) is { IsRunning: true, Code: { } code }) world.Machine!.OnPublished(Tool, index, code.Machine);
-                world.Contents.Add(Quantity.RestoredPoints);
+                if (archive.Files.OnRead is null) world.Contents.Add(Quantity.RestoredPoints);
             }
 
             new QueryChecker(branch, "a replay").JudgeWhole(store.Inner.Root);
+        }
+    }
+
+    /// <summary>Some reads get damaged bytes, or those of the file before. Each point is then the model's, until the replay refuses to go on.</summary>
+    private void JudgeDamage(ArchiveSpan span)
+    {
+        (double share, byte[] before) = (2.0 / (span.Fulls.Count + span.Runs.Count), []);
+        archive.Files.OnRead = bytes =>
+        {
+            (byte[] other, before) = (before, bytes);
+            return !_random.Chance(share) ? bytes : _random.Chance(0.3) ? other : MemoryArchive.Garble(bytes, ref _random);
+        };
+        try
+        {
+            JudgeSpan(archive.Files, span);
+        }
+        catch (InvalidDataException)
+        {
+            world.Contents.Add(Quantity.RefusedRestores);
+        }
+        finally
+        {
+            archive.Files.OnRead = null;
         }
     }
 

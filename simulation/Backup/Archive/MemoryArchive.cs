@@ -1,4 +1,5 @@
 using System.Buffers;
+using DEngine.Protocol.Primitives;
 using DEngine.Storage.Archive;
 
 namespace DEngine.Simulation.Archives;
@@ -8,11 +9,12 @@ internal sealed class MemoryArchive : IArchive
 {
     private readonly SortedDictionary<string, (ArchiveFile File, byte[] Bytes)> _files = new(StringComparer.Ordinal);
     private readonly SortedSet<string> _marks = new(StringComparer.Ordinal);
+    private readonly SortedSet<string> _damaged = new(StringComparer.Ordinal);
 
     public string Location => "the simulated archive";
 
-    /// <summary>In the order of their names, which within a history is that of their first entries.</summary>
-    public IEnumerable<ArchiveFile> Files => _files.Values.Select(static stored => stored.File);
+    /// <summary>The sound ones, in the order of their names, which within a history is that of their first entries.</summary>
+    public IEnumerable<ArchiveFile> Files => _files.Where(named => !_damaged.Contains(named.Key)).Select(static named => named.Value.File);
 
     /// <summary>Also gets every file that is written, and keeps it for good; null: none does.</summary>
     public MemoryArchive? Copy { get; init; }
@@ -26,6 +28,26 @@ internal sealed class MemoryArchive : IArchive
     /// <summary>Files that a listing misses, because they were written while it ran.</summary>
     public IReadOnlyCollection<ArchiveFile> Unlisted { get; set; } = [];
 
+    /// <summary>Gives what is stored in place of a file's bytes; null: the bytes stay as they are.</summary>
+    public Func<byte[], byte[]>? OnWrite { get; set; }
+
+    /// <summary>The same for what a read gets.</summary>
+    public Func<byte[], byte[]>? OnRead { get; set; }
+
+    /// <summary>Flips a bit or cuts the end off.</summary>
+    public static byte[] Garble(byte[] bytes, ref DeterministicRandom random)
+    {
+        int at = (int)random.Next(bytes.Length);
+        return random.Chance(0.3) ? bytes[..at] : [.. bytes[..at], (byte)(bytes[at] ^ (1 << (int)random.Next(8))), .. bytes[(at + 1)..]];
+    }
+
+    /// <summary>What an operator does when a restore names a damaged file.</summary>
+    public void MoveDamagedOut()
+    {
+        foreach (string name in _damaged) _files.Remove(name);
+        _damaged.Clear();
+    }
+
     public IEnumerable<ArchiveItem> List(string prefix) =>
     [
         .. _files.Where(named => IsIn(named.Key, prefix) && !Unlisted.Contains(named.Value.File))
@@ -33,7 +55,8 @@ internal sealed class MemoryArchive : IArchive
         .. _marks.Where(mark => IsIn(mark, prefix)).Select(static mark => new ArchiveItem(mark, 0)),
     ];
 
-    public Stream Open(string name) => _files.TryGetValue(name, out (ArchiveFile, byte[] Bytes) stored) ? new MemoryStream(stored.Bytes) : throw new FileNotFoundException(name);
+    public Stream Open(string name) =>
+        _files.TryGetValue(name, out (ArchiveFile, byte[] Bytes) stored) ? new MemoryStream(OnRead?.Invoke(stored.Bytes) ?? stored.Bytes) : throw new FileNotFoundException(name);
 
     public IArchiveUpload Create(string name) => IsFull ? throw new IOException("The archive is full.") : new Upload(this, name);
 
@@ -59,7 +82,9 @@ internal sealed class MemoryArchive : IArchive
             return;
         }
 
-        _files[name] = (ArchiveFile.TryParse(name, bytes.Length) ?? throw new InvalidDataException($"No listing would show {name}."), bytes);
+        byte[] stored = OnWrite?.Invoke(bytes) ?? bytes;
+        _files[name] = (ArchiveFile.TryParse(name, stored.Length) ?? throw new InvalidDataException($"No listing would show {name}."), stored);
+        _ = stored == bytes ? _damaged.Remove(name) : _damaged.Add(name);
         Copy?.Put(name, bytes);
     }
 

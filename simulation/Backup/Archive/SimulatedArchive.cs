@@ -12,6 +12,7 @@ namespace DEngine.Simulation.Archives;
 /// <summary>
 /// The one archive of a run, and the way there. A job takes effect some time after it was submitted, and its node hears of that later still. While faults last,
 /// the archive is slow, away or full for spells of a few election timeouts, and single jobs take very long on either way, or lose their answer.
+/// A merge, which alone reads files and replaces them, also meets damaged bytes.
 /// </summary>
 internal sealed class SimulatedArchive
 {
@@ -101,6 +102,7 @@ internal sealed class SimulatedArchive
         Files.IsFull = Present == Spell.Full;
         Files.DeletionsMax = random.Chance(Faults) ? (int)random.Next(8) : int.MaxValue;
         if (task.Job is ArchiveJob.Survey) Files.Unlisted = [.. Files.Files.Where(file => !task.FilesAtStart.Contains(file) && misses.Chance(0.5))];
+        if (task.Job is ArchiveJob.Merge && random.Chance(Faults)) Garble(random);
         try
         {
             task.Do(Files, _plan.Node.Limits);
@@ -110,8 +112,15 @@ internal sealed class SimulatedArchive
             task.Fail(refusal.Message);
         }
 
-        Files.Unlisted = [];
+        (Files.Unlisted, Files.OnWrite, Files.OnRead) = ([], null, null);
         if (task.Job is not ArchiveJob.Survey) Checker.OnChanged();
+    }
+
+    private void Garble(DeterministicRandom random)
+    {
+        _world.Contents.Add(Quantity.GarbledMerges);
+        if (random.Chance(0.6)) Files.OnWrite = bytes => MemoryArchive.Garble(bytes, ref random);
+        else Files.OnRead = bytes => random.Chance(0.3) ? MemoryArchive.Garble(bytes, ref random) : bytes;
     }
 
     private TimeSpan DrawDelay(ref DeterministicRandom random) =>

@@ -122,7 +122,7 @@ internal sealed class CommittedStates
             throw new ViolationException($"STORE entry {entry.Index} comes to {status} {Convert.ToHexString(reply)}; the model says {outcome}");
         JudgeHeader();
         _times.OnCommitted(entry, _records.State.Revision);
-        MemoryChecker.OnCommitted(_records.State, _plan.Node.Memory);
+        MemoryChecker.OnCommitted(_records.State, _plan.Node.Memory, hasPages: _plan.Pages.PageBytes > 0);
         QuotaChecker.OnCommitted(_records.State, index => At(index).Store);
         QuotaChecker.JudgeUse(_store.Store.Engine.Quotas.Table, _records.State);
         if (_applier.Access.State.Revision == entry.Index) AdmissionChecker.Judge(_applier.Access.State, Access);

@@ -10,8 +10,8 @@ namespace DEngine.Simulation.Invariants.Answers;
 /// <summary>The committed data never outgrows the budget that all nodes have, and a full store can still be emptied (S5).</summary>
 internal static class MemoryChecker
 {
-    /// <summary>By the formula that the manual gives.</summary>
-    public static void OnCommitted(ModelState state, MemoryBudget? budget)
+    /// <summary>By the formula that the manual gives. Values in pages do not count.</summary>
+    public static void OnCommitted(ModelState state, MemoryBudget? budget, bool hasPages = false)
     {
         if (budget is null) return;
 
@@ -19,7 +19,7 @@ internal static class MemoryChecker
         // Counters are written by a command of the simulator's own, which a leader cannot size.
         var keys = state.Records.Values.Where(static record => record.Key != RevisionMarker.Name && !WorkloadPlan.IsCounter(record.Key)).ToList();
         long bytes = (256L * (state.Leases.Count - (state.Records.ContainsKey(RevisionMarker.Name) ? 1 : 0)))
-            + keys.Sum(record => 176L + record.Key.Length + record.Value.Length + (record.Lease == 0 ? 0 : 240 + (2 * record.Key.Length)));
+            + keys.Sum(record => 176L + record.Key.Length + (hasPages ? 0 : record.Value.Length) + (record.Lease == 0 ? 0 : 240 + (2 * record.Key.Length)));
         if (bytes > budget.DataBytes) throw new ViolationException($"HEAP at index {state.Index} the store takes {bytes} bytes, and has {budget.DataBytes}");
     }
 

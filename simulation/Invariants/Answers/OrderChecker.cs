@@ -69,11 +69,9 @@ internal sealed class OrderChecker(SimulatedWorld world, RunPlan plan)
         if (change is { Target: MembershipTarget.Removed, StaysOut: false }) return "and lets it come back";
         if (proposed.Order is not null) return null;
         if (!wanted.HasFlag(MemberAttributes.Promotable) || before is not { IsVoter: false }) return "without an order";
-
-        // Where clocks jump or race, a leader may take any time for long.
-        TimeSpan since = world.Queue.Now - _firstAddedAt.GetValueOrDefault(change.Node);
-        bool isHasty = since < plan.Node.Raft.StaleLearnerTimeout / 2 && !world.HasClockFault;
-        return change.Target == MembershipTarget.Removed && isHasty ? $"as stale, {since.TotalSeconds:F3} s after it has joined" : null;
+        TimeSpan addedAt = _firstAddedAt.GetValueOrDefault(change.Node);
+        return change.Target == MembershipTarget.Removed && world.IsSooner(plan.Node.Raft.StaleLearnerTimeout, addedAt)
+            ? $"as stale, {(world.Queue.Now - addedAt).TotalSeconds:F3} s after it has joined" : null;
     }
 
     private void Judge(Given given, OrderResult result)

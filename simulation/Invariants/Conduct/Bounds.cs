@@ -15,5 +15,5 @@ internal static class Bounds
     public static TimeSpan ForTimeout(RaftOptions options) => options.ElectionTimeoutMax * 4;
 
     /// <summary>A silence or a wait shorter than this is no reason to give up on a quorum or a disk.</summary>
-    public static TimeSpan TooShort(RaftOptions options) => options.ElectionTimeoutMin / 2;
+    public static TimeSpan TooShort(RaftOptions options) => options.ElectionTimeoutMin;
 }

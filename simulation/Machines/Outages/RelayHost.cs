@@ -49,22 +49,17 @@ internal sealed class RelayHost(SimulatedWorld world, RunPlan plan, SimulatedNod
         _unappliedMax = Math.Max(_unappliedMax, unapplied);
         Books.Backlog.Judge(pair.Sum(replica => replica.Code!.Service!.Published.Events.Bytes), [TallyOf(own), TallyOf(partner)]);
 
-        foreach (Courier courier in _couriers) Run(courier, running);
+        foreach (Courier courier in _couriers) Run(courier);
         if (!Books.MayWorkUnasked || world.Queue.Now < _ordersAt) return;
         _ordersAt = world.Queue.Now + _random.Between(TimeSpan.Zero, plan.Node.Raft.ElectionTimeoutMax);
         node.Submit(partner, CallText.Read(RelayService.OrderText));
     }
 
     /// <summary>A handler sends each event that it is given, and again until the other service has it. A new leader repeats some, under the same keys.</summary>
-    private void Run(Courier courier, Node running)
+    private void Run(Courier courier)
     {
-        if (running.AppliedIndex >= courier.ReportedAt && courier.Cursor.Progress is { } progress)
-        {
-            node.Submit(courier.From, progress);
-            courier.ReportedAt = running.Raft.Log.LastIndex;
-        }
-
-        if (running.AppliedIndex < courier.SentAt) return;
+        if (!node.IsUnderWay(courier.Report) && courier.Cursor.Progress is { } progress) courier.Report = node.Submit(courier.From, progress);
+        if (node.IsUnderWay(courier.Delivery)) return;
         if (courier.Sent is { } sent && sent == courier.Cursor.Next() && TallyOf(courier.To).Taken >= ParcelIn(sent, courier.From).Number)
         {
             if (courier.From.Name == OwnMachine.Name) Books.Deliveries.OnHandled(RelayService.Courier, sent);
@@ -74,8 +69,7 @@ internal sealed class RelayHost(SimulatedWorld world, RunPlan plan, SimulatedNod
 
         if (courier.Cursor.Next() is not { } next || (courier.NeedsOutside && _outage.IsOn(world))) return;
         ServiceCommand.Call delivery = CallText.Read(RelayService.DeliveryOf(ParcelIn(next, courier.From), next));
-        node.Submit(courier.To, CallText.Numbered(delivery, _random.NextUInt64()), sender: courier.From.Name);
-        (courier.Sent, courier.SentAt) = (next, running.Raft.Log.LastIndex);
+        (courier.Sent, courier.Delivery) = (next, node.Submit(courier.To, CallText.Numbered(delivery, _random.NextUInt64()), sender: courier.From.Name));
     }
 
     private static RelayService.Parcel ParcelIn(StoredEvent stored, Replica from) =>
@@ -88,10 +82,10 @@ internal sealed class RelayHost(SimulatedWorld world, RunPlan plan, SimulatedNod
         /// <summary>The event that it has sent last.</summary>
         public StoredEvent? Sent { get; set; }
 
-        /// <summary>It knows what has come of <see cref="Sent"/> when the node has applied this index.</summary>
-        public long SentAt { get; set; }
+        /// <summary>The token of the command that carries <see cref="Sent"/>.</summary>
+        public ulong Delivery { get; set; }
 
-        /// <summary>Its next progress waits until the node has applied this index.</summary>
-        public long ReportedAt { get; set; }
+        /// <summary>The token of the progress that it has submitted last.</summary>
+        public ulong Report { get; set; }
     }
 }

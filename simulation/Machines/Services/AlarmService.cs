@@ -33,6 +33,7 @@ internal sealed class AlarmService : ReplicatedService<long>
         AddCommand<Cancel, bool>((count, cancel, context) => (count + 1, context.CancelTimer(cancel.Key)));
         AddCommand<Note, long>(Leave).Expose();
         AddCommand<Ask, long>((count, ask, context) => (Call(count, ask, ask.Trouble, context), count)).Expose();
+        AddCommand<Several, int>(DoAll).Expose();
         AddTimer<Alarm>(Ring);
         CallRegistration question = version >= 2 ? AddSecondRelease<Question>() : AddFirstRelease<Question>();
         question.GiveUpAfter(Patience);
@@ -84,6 +85,14 @@ internal sealed class AlarmService : ReplicatedService<long>
         _ => null,
     };
 
+    /// <summary>The simple commands that a command amounts to, in order.</summary>
+    public static IEnumerable<object> PartsOf(object? command) => command switch
+    {
+        null => [],
+        Several several => several.Parts.Select(part => (object?)part.Set ?? (object?)part.Cancel ?? (object?)part.Note ?? part.Ask!),
+        _ => [command],
+    };
+
     /// <summary>In some processes, one command halts this replica alone.</summary>
     public void Arm(ref DeterministicRandom random) => _commandsToMishap = random.Chance(0.3) ? 1 + (int)random.Next(20) : 0;
 
@@ -106,8 +115,19 @@ internal sealed class AlarmService : ReplicatedService<long>
         string key = $"a{dice.Next(6)}";
         var alarm = new Alarm(key, dice.Next(dice.Pick(1, 50, 500, 50_000)), dice.Next(1_000_000), dice.Pick(0, 0, 0, 2), DrawTrouble(), dice.Next(3) == 0);
         int token = dice.Next(16);
-        return dice.Next(14) switch
+
+        // The parts often share the key, so that a command replaces or cancels what it has just set.
+        Part DrawPart() => (dice.Next(5), dice.Next(2) == 0 ? key : $"a{dice.Next(6)}") switch
         {
+            ( < 2, var timer) => new Part(Set: new SetAlarm(alarm with { Key = timer, Token = dice.Next(1_000_000), IsDated = dice.Next(3) == 0 })),
+            (2, var timer) => new Part(Cancel: new Cancel(timer)),
+            (3, _) => new Part(Note: new Note(token)),
+            _ => new Part(Ask: new Ask(new Matter($"c{dice.Next(8)}", dice.Next(1_000_000)), HasDeadline: dice.Next(2) == 0)),
+        };
+
+        return dice.Next(20) switch
+        {
+            >= 14 => Codec.Encode(new Several([.. Enumerable.Range(0, 2 + dice.Next(4)).Select(_ => DrawPart())], DrawTrouble())),
             < 4 => Codec.Encode(new SetAlarm(alarm, DrawTrouble())),
             4 => Codec.Encode(new Snooze(alarm)),
             5 => Codec.Encode(new Cancel(key)),
@@ -150,6 +170,22 @@ internal sealed class AlarmService : ReplicatedService<long>
     {
         context.Emit(new Rang(receipt is null ? -1 : receipt.Number + receipt.Fee, context.Time));
         return Call(count, request, request.Matter.Trouble, context);
+    }
+
+    /// <returns>The state, and how many timers were cancelled.</returns>
+    private (long, int) DoAll(long count, Several several, ApplyContext context)
+    {
+        int cancelled = 0;
+        foreach (Part part in several.Parts)
+        {
+            if (part.Set is { } set) Schedule(set.Alarm, context);
+            if (part.Cancel is { } cancel && context.CancelTimer(cancel.Key)) cancelled++;
+            if (part.Note is { } note) context.Emit(new Noted(note.Token, context.NextRandom(1_000_000)));
+            if (RequestOf(part.Ask) is { } request) context.Call<Receipt>(request.Matter.Key, request);
+        }
+
+        Suffer(several.Trouble, count);
+        return (count + 1, cancelled);
     }
 
     private (long, long) Set(long count, Alarm alarm, Trouble trouble, ApplyContext context)
@@ -208,6 +244,12 @@ internal sealed class AlarmService : ReplicatedService<long>
     internal sealed record Cancel(string Key) : ICommand<bool>;
 
     internal sealed record Note(int Token) : ICommand<long>;
+
+    /// <summary>Does all its parts, or none if it throws.</summary>
+    internal sealed record Several(ImmutableArray<Part> Parts, Trouble Trouble = Trouble.None) : ICommand<int>;
+
+    /// <summary>Has one of these.</summary>
+    internal sealed record Part(SetAlarm? Set = null, Cancel? Cancel = null, Note? Note = null, Ask? Ask = null);
 
     internal sealed record Noted(int Token, int Lot) : IEvent;
 

@@ -30,8 +30,12 @@ internal sealed class CallChecker
     /// <param name="shown">The calls that the service has afterwards.</param>
     public void OnApplied(in ApplyContext context, object? done, IEnumerable<CallId> shown)
     {
-        if (RequestOf(done) is { } request && !_pending.TryAdd(request.Matter.Key, (new CallId(request.Matter.Key, context.Index, context.Origin), context.Time, request)))
-            throw Wrong($"the call {request.Matter.Key} is made while one with that key is pending");
+        foreach (IRequest request in PartsOf(done).Select(RequestOf).OfType<IRequest>())
+        {
+            if (!_pending.TryAdd(request.Matter.Key, (new CallId(request.Matter.Key, context.Index, context.Origin), context.Time, request)))
+                throw Wrong($"the call {request.Matter.Key} is made while one with that key is pending");
+        }
+
         if (!shown.OrderBy(id => id.Key, StringComparer.Ordinal).SequenceEqual(_pending.Values.Select(call => call.Id)))
             throw Wrong($"the pending calls are [{string.Join(", ", shown)}], and should be [{string.Join(", ", _pending.Values.Select(call => call.Id))}]");
     }

@@ -31,8 +31,12 @@ internal sealed class FailureChecker
     /// <param name="shown">What the service has afterwards.</param>
     public void OnApplied(object? done, ServiceData shown)
     {
-        string? replaced = done switch { SetAlarm set => set.Alarm.Key, Snooze snooze => snooze.Alarm.Key, Cancel cancel => cancel.Key, _ => null };
-        _kept.RemoveAll(kept => kept.IsTimer && kept.Key == replaced);
+        foreach (object part in PartsOf(done))
+        {
+            string? replaced = part switch { SetAlarm set => set.Alarm.Key, Snooze snooze => snooze.Alarm.Key, Cancel cancel => cancel.Key, _ => null };
+            _kept.RemoveAll(kept => kept.IsTimer && kept.Key == replaced);
+        }
+
         long[] indexes = [.. shown.Failed.Select(failed => failed.Index)], expected = [.. _kept.Select(kept => kept.Index)];
         if (!indexes.SequenceEqual(expected)) throw Wrong($"the failed entries are [{string.Join(' ', indexes)}], and should be [{string.Join(' ', expected)}]");
         if (shown.DroppedTimers != _dropped) throw Wrong($"{shown.DroppedTimers} failed timers count as dropped, and {_dropped} were");

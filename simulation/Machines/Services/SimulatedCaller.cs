@@ -26,6 +26,7 @@ internal sealed class SimulatedCaller
     private readonly TimeSpan _timeout;
     private readonly int _concurrency;
     private readonly RetryPauses _pauses;
+    private readonly StepLimits _limits;
     private readonly List<Attempt> _attempts = [];
     private AttemptChecker _checker = new(term: 0);
     private DeterministicRandom _random;
@@ -37,7 +38,7 @@ internal sealed class SimulatedCaller
     {
         (_world, _node, _service, _outage, _timeout) = (world, node, service, OutsideOutage.Draw(plan, OutageChance), plan.Node.Raft.ElectionTimeoutMax);
         (_concurrency, _pauses) = (1 << (int)random.Next(4), new RetryPauses(_timeout / 8, _timeout * 2));
-        _random = random;
+        (_random, _limits) = (random, plan.Node.Limits);
     }
 
     private TimeSpan Now => _world.Queue.Now;
@@ -71,7 +72,7 @@ internal sealed class SimulatedCaller
     private void BeginTenure()
     {
         _checker = new AttemptChecker(_node.Node!.Raft.Term);
-        foreach (CallType type in Types) type.Queue = new CallQueue(_service, type, _concurrency, _pauses);
+        foreach (CallType type in Types) type.Queue = new CallQueue(_service, type, _concurrency, _pauses, _limits);
         foreach (PendingCall call in _service.Published.PendingCalls.All)
         {
             if ((_service.Messages.Find(call.Message) as CallType)?.Queue!.Find(call.Id)?.Outcome is null) _checker.OnDue(call, TimeSpan.Zero);
@@ -132,7 +133,7 @@ internal sealed class SimulatedCaller
         return true;
     }
 
-    /// <summary>A proposal gets no answer here, so an outcome counts as refused if its call is still pending after a while.</summary>
+    /// <summary>An outcome counts as refused if its call is still pending after a while, and the node has answered its proposal.</summary>
     private bool AwaitLog(Attempt attempt)
     {
         (CallQueue queue, TriedCall tried) = (attempt.Queue, attempt.Tried);
@@ -143,7 +144,7 @@ internal sealed class SimulatedCaller
             return true;
         }
 
-        if (Now < attempt.ProposedAt + _timeout || (_node.IsLeader && _node.Node!.AppliedIndex < attempt.ProposedIndex && _node.Node.PendingWrites > 0)) return false;
+        if (Now < attempt.ProposedAt + _timeout || _node.IsUnderWay(attempt.Proposal)) return false;
         if (!_node.IsLeader && attempt.Proposals < FollowerProposalsMax)
         {
             Propose(attempt);
@@ -156,8 +157,7 @@ internal sealed class SimulatedCaller
 
     private void Propose(Attempt attempt)
     {
-        _node.Submit(_node.OwnReplica!, attempt.Tried.Outcome!);
-        (attempt.Proposals, attempt.ProposedAt, attempt.ProposedIndex) = (attempt.Proposals + 1, Now, _node.Node!.Raft.Log.LastIndex);
+        (attempt.Proposals, attempt.ProposedAt, attempt.Proposal) = (attempt.Proposals + 1, Now, _node.Submit(_node.OwnReplica!, attempt.Tried.Outcome!));
         _world.Contents.Add(Quantity.ProposedResults);
         _world.OnMoment(_node, Moment.Call);
     }
@@ -179,7 +179,7 @@ internal sealed class SimulatedCaller
 
         public TimeSpan ProposedAt { get; set; }
 
-        /// <summary>The end of the node's log after the last proposal.</summary>
-        public long ProposedIndex { get; set; }
+        /// <summary>The token of the last proposal.</summary>
+        public ulong Proposal { get; set; }
     }
 }

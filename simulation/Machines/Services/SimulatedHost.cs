@@ -48,9 +48,7 @@ internal sealed class SimulatedHost(SimulatedWorld world, SimulatedNode node, Se
         {
             Finish(handler);
             Begin(handler);
-            if (running.AppliedIndex < handler.ReportedAt || handler.Cursor.Progress is not { } progress) continue;
-            node.Submit(node.OwnReplica!, progress);
-            handler.ReportedAt = running.Raft.Log.LastIndex;
+            if (!node.IsUnderWay(handler.Report) && handler.Cursor.Progress is { } progress) handler.Report = node.Submit(node.OwnReplica!, progress);
         }
     }
 
@@ -96,7 +94,7 @@ internal sealed class SimulatedHost(SimulatedWorld world, SimulatedNode node, Se
         /// <summary>The event that it is busy with.</summary>
         public StoredEvent? Given { get; set; }
 
-        /// <summary>Its next progress waits until the node has applied this index.</summary>
-        public long ReportedAt { get; set; }
+        /// <summary>The token of the progress that it has submitted last.</summary>
+        public ulong Report { get; set; }
     }
 }

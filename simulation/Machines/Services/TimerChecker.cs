@@ -25,20 +25,18 @@ internal sealed class TimerChecker
             if (time.Elapsed < timer.Due || time.DateMs < timer.DateMs) throw Wrong($"the timer {firedKey} fires early, at {time}: {timer}");
         }
 
-        switch (step.Failure is null ? step.Command : null)
+        object? done = step.Failure is null ? step.Command : null;
+        int cancelled = 0;
+        foreach (object part in PartsOf(done))
         {
-            case SetAlarm set:
-                Set(set.Alarm, time);
-                break;
-            case Snooze snooze:
-                Set(snooze.Alarm, time);
-                break;
-            case Alarm { Repeats: > 0 } alarm:
-                Set(alarm with { Repeats = alarm.Repeats - 1 }, time);
-                break;
-            case Cancel cancel when !_pending.Remove(cancel.Key).Equals(step.Reply):
-                throw Wrong($"cancelling the timer {cancel.Key} is answered {step.Reply}");
+            if (part is SetAlarm set) Set(set.Alarm, time);
+            if (part is Snooze snooze) Set(snooze.Alarm, time);
+            if (part is Alarm { Repeats: > 0 } alarm) Set(alarm with { Repeats = alarm.Repeats - 1 }, time);
+            if (part is Cancel cancel && _pending.Remove(cancel.Key)) cancelled++;
         }
+
+        if (done is Cancel ? !Equals(step.Reply, cancelled > 0) : done is Several && !Equals(step.Reply, cancelled))
+            throw Wrong($"cancelling the timers of {done} is answered {step.Reply}, and {cancelled} were pending");
 
         if (shown.Count != _pending.Count || shown.Any(timer => (timer.DateMs == 0 ? timer : timer with { Due = default }) != _pending.GetValueOrDefault(timer.Key)))
             throw Wrong($"the pending timers are [{string.Join(", ", shown)}], and should be [{string.Join(", ", _pending.Values.OrderBy(timer => timer.Due))}]");

@@ -25,6 +25,9 @@ internal static class HardshipDraw
         if (seed < FirstSeed || (seed - FirstSeed) % Spacing != 0) return null;
         DeterministicRandom random = new Draws(seed).Of(Concern.Hardship);
         RunPlan plan = DrawCluster(seed, ref random);
+
+        // The first round of the kinds, and every third after it, has no other fault. Only there is the price of a transfer judged.
+        if ((seed - FirstSeed) / Spacing / Kinds % 3 != 0) plan = plan with { HardshipFaults = (int)new Draws(seed).Of(Concern.Hardship, 4).Between(2, 12) };
         return ((seed - FirstSeed) / Spacing % Kinds) switch
         {
             0 => WithSlowReads(plan, ref random),

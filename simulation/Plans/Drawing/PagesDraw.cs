@@ -6,7 +6,7 @@ namespace DEngine.Simulation.Plans.Drawing;
 /// <summary>Draws in which runs the store has pages. They raise the feature level, because checkpoints need 0.3.</summary>
 internal static class PagesDraw
 {
-    private const double Share = 0.5, RotShare = 0.3;
+    private const double Share = 0.5, RotShare = 0.3, PrefersPagesShare = 0.4;
 
     public static RunPlan Draw(RunPlan plan)
     {
@@ -19,7 +19,10 @@ internal static class PagesDraw
         if (plan.NodeCount > 1 && !plan.Faults.SparesProcesses && random.Chance(RotShare)) plan = WithRot(plan, ref random);
         return plan with
         {
-            Pages = new PagePlan(pageBytes, CacheBytes: random.Chance(0.5) ? 0 : 256 << (int)random.Next(6), InMemory: random.Chance(0.25) ? 0.3 : 0),
+            Pages = new PagePlan(pageBytes, CacheBytes: random.Chance(0.5) ? 0 : 256 << (int)random.Next(6), InMemory: random.Chance(0.25) ? 0.3 : 0)
+            {
+                PrefersPages = random.Chance(PrefersPagesShare),
+            },
             Faults = plan is { IsForming: false, Faults.Updates: Updates.None } ? plan.Faults with { Updates = Updates.Upgrade } : plan.Faults,
         };
     }

@@ -11,7 +11,7 @@ internal static class ThresholdDraw
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Thresholds);
         plan = plan with { Node = Draw(plan.Node, ref random), Disk = Draw(plan.Disk, ref random) };
-        plan = plan with { Node = plan.Node with { Limits = DrawStepLimits(plan.Seed) } };
+        plan = plan with { Node = plan.Node with { Limits = DrawStepLimits(plan) } };
         if (random.Chance(0.25)) plan = NarrowWindow(plan, ref random);
         if (random.Chance(0.5)) plan = DeepTree(plan, ref random);
         if (random.Chance(0.7)) plan = DelayCommitNotices(plan, ref random);
@@ -20,12 +20,14 @@ internal static class ThresholdDraw
     }
 
     /// <summary>Each for itself, because one that is small can hide another.</summary>
-    private static StepLimits DrawStepLimits(ulong seed)
+    private static StepLimits DrawStepLimits(RunPlan plan)
     {
-        DeterministicRandom random = new Draws(seed).Of(Concern.Thresholds, 1);
+        DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Thresholds, 1);
         StepLimits limits = default;
         foreach (StepLimit limit in Enum.GetValues<StepLimit>())
         {
+            // A state of megabytes would travel in crumbs.
+            if (limit == StepLimit.UnprovenBytes && plan.Workload.ValueLengthMax > 100_000) continue;
             if (random.Chance(0.4)) limits = limits.With(limit, UnitOf(limit) * (int)random.Between(1, random.Chance(0.5) ? 2 : 12));
         }
 
@@ -36,6 +38,7 @@ internal static class ThresholdDraw
     {
         StepLimit.WatchBytes or StepLimit.SlabCleaningBytes or StepLimit.RunPieceBytes or StepLimit.GateBytes or StepLimit.IdempotencyMsMin => 64,
         StepLimit.IdempotencyBytes or StepLimit.IdempotencyMsMax => 256,
+        StepLimit.UnprovenBytes => 512,
         _ => 1,
     };
 

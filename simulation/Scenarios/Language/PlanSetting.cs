@@ -71,11 +71,13 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Time("history-age", p => p.Node.Store.HistoryAgeMax, (p, t) => WithStore(p, p.Node.Store with { HistoryAgeMax = t })),
         Time("history-age-min", p => p.Node.Store.HistoryAgeMin, (p, t) => WithStore(p, p.Node.Store with { HistoryAgeMin = t })),
         Count("history-bytes", p => (int)p.Node.Store.HistoryBytesMax, (p, n) => WithStore(p, p.Node.Store with { HistoryBytesMax = n }), 0),
+        new("history-yields", p => p.Node.Store.YieldsToBudget ? "yes" : "no", (p, w) => WithStore(p, p.Node.Store with { YieldsToBudget = YesNo(w) })),
         Count("history-revisions", p => (int)p.Node.Store.HistoryRevisionsMax, (p, n) => WithStore(p, p.Node.Store with { HistoryRevisionsMax = n }), 0),
         Count("quota", p => (int)p.Node.Store.QuotaBytes, (p, n) => WithStore(p, p.Node.Store with { QuotaBytes = n }), 0),
         Count("pages", p => p.Pages.PageBytes, (p, n) => p with { Pages = p.Pages with { PageBytes = n } }, 0, 4 << 20),
         Count("page-cache", p => p.Pages.CacheBytes, (p, n) => p with { Pages = p.Pages with { CacheBytes = n } }, 0),
         new("starts-in-memory", p => Text(p.Pages.InMemory), (p, w) => p with { Pages = p.Pages with { InMemory = w.Fraction("share", 1) } }),
+        new("prefers-pages", p => p.Pages.PrefersPages ? "yes" : "no", (p, w) => p with { Pages = p.Pages with { PrefersPages = YesNo(w) } }),
         Count("slow-readers", p => p.Views.Readers, (p, n) => p with { Views = p.Views with { Readers = n } }, 0, 8),
         Count("view-bytes", p => p.Views.RetainedBytesMax, (p, n) => p with { Views = p.Views with { RetainedBytesMax = n } }, 0),
         new("archive", p => p.Archive.IsOn ? "yes" : "no", (p, w) => p with { Archive = p.Archive with { IsOn = YesNo(w) } }),
@@ -169,6 +171,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Count("n1-timeouts", p => p.TimeoutsOfFirst, (p, n) => p with { TimeoutsOfFirst = n }, 1, 100),
         Time("first-start", p => p.FirstStartMax, (p, t) => p with { FirstStartMax = t }),
         new("hardship", p => HardshipWords[(int)p.Hardship], (p, w) => p with { Hardship = ReadHardship(w) }),
+        Count("hardship-faults", p => p.HardshipFaults, (p, n) => p with { HardshipFaults = n }, 0, 100),
         Time("longest-fault", p => p.Faults.DurationMax, (p, t) => p with { Faults = p.Faults with { DurationMax = t } }),
     ];
 

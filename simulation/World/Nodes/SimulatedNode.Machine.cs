@@ -26,6 +26,10 @@ internal sealed partial class SimulatedNode
     /// <summary>The service of the newest life, and what the application runs beside it before each pass.</summary>
     private (ServiceCore? Service, SimulatedCaller? Caller, Action? Run) _host;
 
+    /// <summary>The tokens of what the application has submitted, until the node answers.</summary>
+    private readonly HashSet<ulong> _unansweredOfHost = [];
+    private ulong _lastOfHost = OfNobody;
+
     /// <summary>The node was restarted with <c>handlers.hold</c>. The hold ends with the faults.</summary>
     private bool _beganHeld;
 
@@ -52,13 +56,19 @@ internal sealed partial class SimulatedNode
     /// <param name="service">Of this node.</param>
     /// <param name="command">The entry.</param>
     /// <param name="sender">The service whose handler sends it; null: no handler does.</param>
-    public void Submit(Replica service, ServiceCommand command, string? sender = null)
+    /// <returns>A token for <see cref="IsUnderWay"/>.</returns>
+    public ulong Submit(Replica service, ServiceCommand command, string? sender = null)
     {
         ReadOnlyMemory<byte> payload = command.Encode(service.Prefix).Fill(0, 0, 0);
         if (sender is not null) Running.Machines!.Feeds.Mark(payload, sender);
         _conduct!.Begin(Now);
-        Running.SubmitCommand(OfNobody, EntryKind.Command, payload, Now);
+        _unansweredOfHost.Add(++_lastOfHost);
+        Running.SubmitCommand(_lastOfHost, EntryKind.Command, payload, Now);
+        return _lastOfHost;
     }
+
+    /// <summary>The end of the log does not tell this, because a command may wait in line before it is proposed.</summary>
+    public bool IsUnderWay(ulong token) => _unansweredOfHost.Contains(token);
 
     /// <summary>Each start may be an update or a rollback, until faults end.</summary>
     private IStateMachine MachineOver(OnceOnlyStore store)

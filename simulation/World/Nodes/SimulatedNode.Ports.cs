@@ -388,6 +388,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     void IReplySink.OnCommandResult(ulong token, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply)
     {
         CountEffect();
+        _unansweredOfHost.Remove(token);
 
         // A lone node refuses a write that needs a value which it has just failed to read.
         bool mayRefuse = status == CommandStatus.NoLeader && ((Faults.HasFailedRead && Pages?.Store.HasFailedReads == true) || Pages?.Store.Damage is not null);

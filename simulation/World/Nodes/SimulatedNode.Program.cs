@@ -17,6 +17,11 @@ internal sealed partial class SimulatedNode
     private NodeOptions OptionsOfProgram()
     {
         NodeOptions options = _plan.OptionsOf(Position);
-        return options with { Raft = options.Raft with { KnownLevel = Program.Level } };
+        return options with
+        {
+            Raft = options.Raft with { KnownLevel = Program.Level },
+            Memory = options.Memory is { } budget ? budget with { HasPages = Pages is not null, CountsValues = Pages is null } : null,
+            Store = _plan.StoreBounds,
+        };
     }
 }

@@ -110,6 +110,9 @@ internal sealed partial class SimulatedNode
 
     public TurningPoints Turns { get; } = new();
 
+    /// <summary>When it was last elected, on true time.</summary>
+    public TimeSpan ElectedAt { get; set; }
+
     /// <summary>How often it has refused what no correct node says.</summary>
     public int Refused { get; set; }
 
@@ -214,7 +217,10 @@ internal sealed partial class SimulatedNode
         _truth = _truth with { Identity = life.Directory };
         var log = new WriteAheadLog(Disk, LogOptions() with { Life = life.Incarnation.Starts, LifeKnown = life.InLog });
         var snapshots = new SnapshotFiles(Disk) { ReserveBytes = _plan.Disk.ReserveBytes, PortionBytes = _plan.Disk.PortionBytes };
-        var files = new PagedSnapshots(snapshots, Pages?.Files ?? new PageFiles(Disk, new DiskPageReads(Disk), PageOptions), Pages?.Store);
+        var files = new PagedSnapshots(snapshots, Pages?.Files ?? new PageFiles(Disk, new DiskPageReads(Disk), PageOptions), Pages?.Store)
+        {
+            PrefersPages = _plan.Pages.PrefersPages,
+        };
         IStateMachine machine = MachineOver(_store);
         string? part = Disk.Shown().Where(name => name.EndsWith(".part", StringComparison.Ordinal)).Max(StringComparer.Ordinal);
         long operations = Disk.OperationCount;
@@ -345,6 +351,7 @@ internal sealed partial class SimulatedNode
     public void Propose(int count)
     {
         _conduct!.Begin(Now);
+        _world.Floods.Expect(count);
         for (int i = 0; i < count; i++)
         {
             byte[] payload = Encoding.UTF8.GetBytes($"proposal {++_proposed} of {Id}");

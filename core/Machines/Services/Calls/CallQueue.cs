@@ -19,6 +19,7 @@ internal sealed class CallQueue
     private readonly ServiceCore _service;
     private readonly CallType _type;
     private readonly int _concurrency;
+    private readonly int _downFailures;
     private readonly RetryPauses _pauses;
     private readonly RefusedOutcomes _refused;
     private Dictionary<CallId, TriedCall> _tried = [];
@@ -37,8 +38,10 @@ internal sealed class CallQueue
     /// <param name="type">Of the calls. The outcomes that its last queue has kept are taken over, because a tenure can lapse while the node goes on leading.</param>
     /// <param name="concurrency">So many attempts may be under way.</param>
     /// <param name="pauses">Of each call.</param>
-    public CallQueue(ServiceCore service, CallType type, int concurrency, RetryPauses pauses)
+    /// <param name="limits">The simulator's.</param>
+    public CallQueue(ServiceCore service, CallType type, int concurrency, RetryPauses pauses, StepLimits limits = default)
     {
+        _downFailures = limits.Of(StepLimit.DownFailures, DownFailures);
         (_service, _type, _concurrency, _pauses, _restores) = (service, type, concurrency, pauses, service.Restores);
         (_refused, Expiring) = (new RefusedOutcomes(concurrency), ExpiringCalls.At(service.TermStartIndex));
         foreach (TriedCall kept in type.Queue?._refused.Waiting.Where(IsPending) ?? [])
@@ -71,7 +74,7 @@ internal sealed class CallQueue
 
     private bool HasPlace => _running < _concurrency && !_service.IsCongested && !IsFull;
 
-    private bool IsDown => _failuresInARow >= DownFailures;
+    private bool IsDown => _failuresInARow >= _downFailures;
 
     /// <summary>Any thread.</summary>
     public bool IsPending(TriedCall tried) => IsPending(tried.Call.Id);
@@ -107,7 +110,7 @@ internal sealed class CallQueue
     public void OnFailed(TriedCall tried, string error, TimeSpan now)
     {
         FreePlace(tried);
-        (tried.Failures, tried.Error, _failuresInARow) = (tried.Failures + 1, error, Math.Min(_failuresInARow + 1, DownFailures));
+        (tried.Failures, tried.Error, _failuresInARow) = (tried.Failures + 1, error, Math.Min(_failuresInARow + 1, _downFailures));
         tried.Enter(CallStage.Waiting, now + _pauses.After(tried.Failures));
         if (_type.Patience is not null) Expiring = Expiring.With(tried.Call.Id);
         Repeat(tried);

@@ -1,0 +1,20 @@
+using DEngine.Simulation.Invariants;
+using static DEngine.Simulation.Tests.Invariants.Stage;
+
+namespace DEngine.Simulation.Tests.Invariants;
+
+/// <summary>Of the <see cref="FloodChecker"/>.</summary>
+public sealed class FloodCheckerTests
+{
+    [Fact]
+    public void Entries_that_nobody_has_asked_for_fail_a_run_and_as_many_that_were_asked_for_do_not()
+    {
+        var stage = new Stage("propose n1 x600; wait 500ms");
+        Assert.InRange(stage.Raft(1).CommitIndex, 600, long.MaxValue);
+
+        // The checker is told of each proposal, so that is taken back.
+        stage[1].Propose(600);
+        stage.World.Floods.Expect(-600);
+        Red("SPIN", "no operation, timer or heartbeat explains", () => stage.World.RunUntil(stage.World.Queue.Now + Ms(500)));
+    }
+}
