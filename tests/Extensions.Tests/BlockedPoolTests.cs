@@ -78,7 +78,7 @@ public sealed class BlockedPoolTests : IAsyncLifetime
     private async Task<string> StartNodesAsync(int nodes)
     {
         WriteCertificate();
-        _cluster = await EmbeddedTestCluster.StartAsync(nodes, configure: options => options.Tls = new TlsOptions
+        _cluster = await LoggedCluster.StartAsync(nodes, configure: options => options.Tls = new TlsOptions
         {
             EnableTls = true,
             CertificateAuthorityRootPath = Certificate,

@@ -88,7 +88,7 @@ public sealed class KeyRingTests(SharedNode node) : StoreTest(node)
     [Trait("Size", "Long")]
     public async Task An_outage_is_logged()
     {
-        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(nodes: 1);
+        await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(nodes: 1);
         await using var client = DEngineClient.Connect($"{cluster.Endpoints[0]},requestTimeout=30s");
         IHost issuer = Instance(cluster[1].Client), running = Instance(client);
         string token = issuer.Services.GetDataProtector("login").Protect("ada");

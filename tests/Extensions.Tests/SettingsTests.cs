@@ -77,7 +77,7 @@ public sealed class SettingsTests(SharedNode node) : StoreTest(node)
     [InlineData(20)]
     public async Task A_restore_between_the_read_and_the_watch_is_noticed(int laterWrites)
     {
-        await using EmbeddedTestCluster lost = await EmbeddedTestCluster.StartAsync(nodes: 1), restored = await EmbeddedTestCluster.StartAsync(nodes: 1);
+        await using EmbeddedTestCluster lost = await LoggedCluster.StartAsync(nodes: 1), restored = await LoggedCluster.StartAsync(nodes: 1);
         await restored[1].Client.PutAsync(Prefix + "a", "restored");
         for (int write = 0; write < 10; write++) await lost[1].Client.PutAsync(Prefix + "a", "lost");
         for (int write = 0; write < laterWrites; write++) await restored[1].Client.PutAsync("other", "");
@@ -119,7 +119,7 @@ public sealed class SettingsTests(SharedNode node) : StoreTest(node)
     [Trait("Size", "Long")]
     public async Task An_outage_after_the_start_is_reported_and_the_last_values_stay()
     {
-        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(nodes: 1);
+        await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(nodes: 1);
         await using var client = DEngineClient.Connect($"{cluster.Endpoints[0]},requestTimeout=30s");
         Exception? reported = null;
         using ConfigurationRoot settings = Settings(client, new() { OnError = error => reported = error });

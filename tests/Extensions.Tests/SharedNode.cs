@@ -16,7 +16,7 @@ public sealed class SharedNode : IAsyncLifetime, ICollectionFixture<SharedNode>
     {
         // Several of the contracts are synchronous, and block threads of the pool.
         ThreadPool.SetMinThreads(16, 16);
-        _cluster = await EmbeddedTestCluster.StartAsync(nodes: 1, new EngineServices().WithHttpApi());
+        _cluster = await LoggedCluster.StartAsync(nodes: 1, new EngineServices().WithHttpApi());
         StoreAuth auth = Embedded.Auth;
         await Task.WhenAll(auth.AddUserAsync("root", "root-password"), auth.AddUserAsync("app", "app-password"), auth.AddRoleAsync("app"));
         await auth.GrantRoleAsync("root", "root");

@@ -48,7 +48,6 @@ public sealed class ClientConnectionTests
         await Patience.UntilAsync(() => !observer.Failures.IsEmpty);
         Assert.Contains("a mistake", Assert.Single(observer.Failures).Message, StringComparison.Ordinal);
         Assert.Equal(OperationOutcome.Applied, await alone.PutAsync("b", "2"));
-        Assert.Empty(alone.Fatal);
     }
 
     private sealed class BrokenStore : IKeyValueReader

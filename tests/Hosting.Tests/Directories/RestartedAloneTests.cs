@@ -24,7 +24,6 @@ public sealed class RestartedAloneTests
         Assert.Equal("19", await ShownAsync(alone));
         using var backup = new MemoryStream();
         Assert.True(await alone.WriteSnapshotAsync(backup, ReadConsistency.Eventual) >= 20);
-        Assert.Empty(cluster.Fatal);
     }
 
     [Fact]

@@ -24,7 +24,7 @@ public sealed class AnswerQueueTests
     [Fact]
     public async Task A_caller_without_a_context_of_its_own_does_not_get_that_of_the_one_before()
     {
-        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(1, new EngineServices { RequestTimeout = EngineCluster.Patience });
+        await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1, new EngineServices { RequestTimeout = EngineCluster.Patience });
         IKeyValueClient client = (await cluster.WaitForLeaderAsync()).Client;
         int[] found = await Task.Run(() =>
         {

@@ -43,8 +43,8 @@ internal sealed class EngineCluster : IAsyncDisposable
 
     public RecordingLoggers Loggers { get; } = new();
 
-    /// <summary>What nodes could not go on for. Empty at the end of every test that expects no such thing.</summary>
-    public ConcurrentQueue<Exception> Fatal { get; } = new();
+    /// <summary>What nodes could not go on for. An error that the test does not take out fails it.</summary>
+    public ConcurrentQueue<Exception> Fatal { get; } = NodeWatch.FatalErrors();
 
     public IEnumerable<EmbeddedEngine> Running => Engines.OfType<EmbeddedEngine>();
 
@@ -91,7 +91,7 @@ internal sealed class EngineCluster : IAsyncDisposable
         change?.Invoke(options);
         var services = new EngineServices
         {
-            OnFatal = OnFatal,
+            OnFatal = Fatal.Enqueue,
             LoggerFactory = Loggers,
             RequestTimeout = RequestTimeout,
             MachineRun = MachineRun,
@@ -151,12 +151,6 @@ internal sealed class EngineCluster : IAsyncDisposable
     {
         await Task.WhenAll(Running.Select(engine => engine.StopAsync())).WaitAsync(Patience);
         _directory.Delete(recursive: true);
-    }
-
-    private void OnFatal(Exception error)
-    {
-        Console.Error.WriteLine(error);
-        Fatal.Enqueue(error);
     }
 
     /// <summary>Below the range that outgoing connections take theirs from, so that a node can come back to its port; and below that of the server's tests.</summary>

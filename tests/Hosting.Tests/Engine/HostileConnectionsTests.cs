@@ -54,7 +54,6 @@ public sealed class HostileConnectionsTests
         // Peers' connections that were pushed aside may have cost an election; the data not.
         Assert.True((await cluster.Any.GetStatusAsync()).CommitIndex > before.CommitIndex);
         Assert.InRange(cluster.Loggers.LinesOf("DEngine.Transport").Count(line => line.Contains("Closed a connection", StringComparison.Ordinal)), 1, 3);
-        Assert.Empty(cluster.Fatal);
     }
 
     [Fact]
@@ -82,7 +81,6 @@ public sealed class HostileConnectionsTests
         Assert.True((await cluster.Any.GetStatusAsync()).PendingReads < 5000);
         greedy.Dispose();
         await Record.ExceptionAsync(() => asking);
-        Assert.Empty(cluster.Fatal);
     }
 
     [Fact]

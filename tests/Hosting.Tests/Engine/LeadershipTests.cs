@@ -24,7 +24,6 @@ public sealed class LeadershipTests
         }
 
         Assert.Equal(6, (await cluster.Any.Client.ScanAsync("")).Entries.Count);
-        Assert.Empty(cluster.Fatal);
     }
 
     /// <summary>An application that works while its node leads has to stop before another one begins.</summary>

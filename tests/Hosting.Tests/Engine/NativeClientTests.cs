@@ -51,7 +51,6 @@ public sealed class NativeClientTests
         await done.CancelAsync();
         await counting.WaitAsync(EngineCluster.Patience);
         Assert.Equal($"{acknowledged}", (await client.GetAsync("counter"))!.Value.ValueText);
-        Assert.Empty(cluster.Fatal);
     }
 
     [Fact]

@@ -22,7 +22,6 @@ public sealed class OneNodeTests
         ScanPage page = await again.Client.ScanAsync("");
         Assert.Equal(["a=2", "c=3"], page.Entries.Select(entry => $"{entry.KeyText}={entry.ValueText}"));
         Assert.Contains(cluster.Loggers.LinesOf("DEngine.Engine"), line => line.StartsWith("[Node 1] Recovered: term ", StringComparison.Ordinal));
-        Assert.Empty(cluster.Fatal);
     }
 
     [Fact]

@@ -34,7 +34,7 @@ public sealed class OwnLogStorageTests
     public async Task A_node_starts_only_with_the_log_that_it_has_written()
     {
         using MemoryLog log = new();
-        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(1, new EngineServices { LogStorage = _ => log });
+        await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1, new EngineServices { LogStorage = _ => log });
         await cluster[1].Client.PutAsync("key", "value");
         string directory = Path.Combine(cluster[1].Options.Cluster.DbRootDir, "1");
 
@@ -50,11 +50,11 @@ public sealed class OwnLogStorageTests
     public async Task The_hosts_log_is_refused_beside_a_built_in_one_and_with_MemFirst()
     {
         EngineServices own = new() { LogStorage = _ => new MemoryLog() };
-        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(1);
+        await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1);
         Assert.Contains("holds a log", (await Assert.ThrowsAsync<IOException>(() => cluster.StartNodeAsync(1, own))).Message, StringComparison.Ordinal);
 
         ConfigurationException refused = await Assert.ThrowsAsync<ConfigurationException>(
-            () => EmbeddedTestCluster.StartAsync(1, own, options => options.Persistence.Strategy = PersistenceStrategy.MemFirst));
+            () => LoggedCluster.StartAsync(1, own, options => options.Persistence.Strategy = PersistenceStrategy.MemFirst));
         Assert.Contains("DiskFirst", refused.Message, StringComparison.Ordinal);
     }
 }

@@ -33,7 +33,6 @@ public sealed class ReplacementTests
         uint third = cluster.Running.First(engine => engine != leader && engine != back).NodeId;
         await cluster.StopNodeAsync((int)third);
         await back.Client.PutAsync("b", "2").AsTask().WaitAsync(EngineCluster.Patience);
-        Assert.Empty(cluster.Fatal);
     }
 
     private static async Task<string> StatusOfAsync(EmbeddedEngine leader, uint node) =>

@@ -16,8 +16,7 @@ public sealed class StateDivergenceTests
         await TurnAsync(wrong, "k");
         await DropAsync(leader, "k");
         await wrong.Completion.WaitAsync(EngineCluster.Patience);
-        await Waiting.UntilAsync(() => !cluster.Fatal.IsEmpty);
-        StateDivergedException reason = Assert.IsType<StateDivergedException>(Assert.Single(cluster.Fatal));
+        StateDivergedException reason = Assert.IsType<StateDivergedException>(await NodeWatch.TakeAsync(cluster.Fatal));
         Assert.StartsWith("Applying the log up to entry", reason.Message, StringComparison.Ordinal);
         Assert.Contains($"node {wrong.NodeId}", reason.Message, StringComparison.Ordinal);
         Assert.True(await leader.Client.PutAsync("k", "3") > 0);
@@ -50,7 +49,6 @@ public sealed class StateDivergenceTests
         }
 
         await cluster.UntilLoggedAsync("one of them is wrong");
-        Assert.Empty(cluster.Fatal);
     }
 
     [Fact]
@@ -69,7 +67,6 @@ public sealed class StateDivergenceTests
         Assert.All(status.Members, member => Assert.Equal(status.Digest, member.Digest));
         Assert.Equal(status.Digest, leader.Metrics.Digest);
         Assert.Equal(0, leader.Metrics.StateDifferences);
-        Assert.Empty(cluster.Fatal);
     }
 
     /// <summary>A value is digested again when it leaves memory, which is when its history is compacted.</summary>

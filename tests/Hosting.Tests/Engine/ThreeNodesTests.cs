@@ -22,7 +22,5 @@ public sealed class ThreeNodesTests
             Assert.Equal(100, page.Entries.Count);
             Assert.False(page.More);
         }
-
-        Assert.Empty(cluster.Fatal);
     }
 }

@@ -7,7 +7,7 @@ public sealed class DataSurveyTests
     [Fact]
     public async Task The_prefixes_with_most_data_are_exact_in_a_small_store_and_estimated_in_a_large_one()
     {
-        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(1);
+        await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1);
         await PutAsync("/registry/secrets/shop/", 3000, valueBytes: 972);
         await PutAsync("users:", 9000, valueBytes: 89);
         await cluster[1].Client.PutAsync("deleted/1", new byte[1_000_000]);

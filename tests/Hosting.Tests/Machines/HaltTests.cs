@@ -35,7 +35,6 @@ public sealed class HaltTests
         await cluster.Any.SkipCommandAsync("notes", index);
         await Say(cluster.Any, "second");
         foreach (EmbeddedEngine engine in cluster.Running) Assert.Equal("first second", await ReadAsync(engine));
-        Assert.Empty(cluster.Fatal);
     }
 
     [Fact]
@@ -49,7 +48,6 @@ public sealed class HaltTests
         await Say(cluster.Any, "third");
         await cluster.UntilLoggedAsync($"runs again on node {unlucky.NodeId}");
         Assert.Equal("first second third", await ReadAsync(unlucky));
-        Assert.Empty(cluster.Fatal);
     }
 
     [Theory]
@@ -69,7 +67,6 @@ public sealed class HaltTests
         await Say(cluster.Any, "later");
         await EngineCluster.UntilAsync(() => cluster.Running.All(engine => engine.Metrics.HaltedStateMachines == 0));
         foreach (EmbeddedEngine engine in cluster.Running) Assert.Equal($"{chosen} later".Trim(), await ReadAsync(engine));
-        Assert.Empty(cluster.Fatal);
     }
 
     [Fact]
@@ -91,7 +88,6 @@ public sealed class HaltTests
         await EngineCluster.UntilAsync(() => cluster.Running.All(engine => engine.Metrics.HaltedStateMachines == 0));
         await Say(leader, "later");
         foreach (EmbeddedEngine engine in cluster.Running) Assert.Equal("later", await ReadAsync(engine));
-        Assert.Empty(cluster.Fatal);
     }
 
     [Fact]
@@ -110,7 +106,6 @@ public sealed class HaltTests
         await using var next = new EngineCluster(1) { StateMachines = { ["notes"] = () => new Notes { IsMended = true } } };
         await EmbeddedEngine.RestoreSnapshotAsync(new MemoryStream(backup.ToArray()), next.OptionsOf(1).Cluster.DbRootDir, 1);
         Assert.Equal("first unsaveable", await ReadAsync(await next.StartNodeAsync(1)));
-        Assert.Empty(cluster.Fatal);
     }
 
     [Theory]

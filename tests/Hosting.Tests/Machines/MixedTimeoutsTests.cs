@@ -18,7 +18,7 @@ public sealed class MixedTimeoutsTests
             Events = { ["seats"] = new StoredEventOptions().AddHandler<Sold>("Exporter", ExportAsync) },
             RequestTimeout = Waiting.Limit,
         };
-        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(2, services, Configure);
+        await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(2, services, Configure);
         await cluster[1].Service("seats").SendAsync(new Buy(1));
         await ended.Task.WaitAsync(Waiting.Limit);
         Assert.True(cluster[1].IsLeader);

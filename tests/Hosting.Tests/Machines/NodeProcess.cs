@@ -9,6 +9,8 @@ namespace DEngine.Hosting.Tests.Machines;
 internal sealed class NodeProcess : IAsyncDisposable
 {
     private readonly Process _process;
+    private readonly Task<string> _errors;
+    private int? _ownExitCode;
 
     /// <param name="cluster">Has the other nodes.</param>
     /// <param name="heapMiB">The limit of the heap.</param>
@@ -21,8 +23,11 @@ internal sealed class NodeProcess : IAsyncDisposable
         _process = Process.Start(new ProcessStartInfo(Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet", arguments)
         {
             RedirectStandardInput = true,
+            RedirectStandardError = true,
             Environment = { ["DOTNET_GCHeapHardLimit"] = (heapMiB << 20).ToString("x", CultureInfo.InvariantCulture), ["DOTNET_gcConcurrent"] = "1" },
         })!;
+        _errors = _process.StandardError.ReadToEndAsync();
+        NodeWatch.Add("process", () => _errors.IsCompleted ? _errors.Result : "", () => _ownExitCode is { } code ? $"The node's process has ended with code {code}." : null);
     }
 
     /// <summary>The process itself. It ends with its standard input, so it never outlives the test.</summary>
@@ -49,8 +54,10 @@ internal sealed class NodeProcess : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        if (_process.HasExited) _ownExitCode = _process.ExitCode;
         _process.Kill();
         await _process.WaitForExitAsync();
+        await _errors;
         _process.Dispose();
     }
 }

@@ -48,7 +48,6 @@ public sealed class ReleaseTests
         await stop.CancelAsync();
         Assert.Equal($"{await writes}", (await client.GetAsync("count"))?.ValueText);
         foreach (EmbeddedEngine engine in cluster.Running) Assert.Equal(new Books(103, 500), await ReadAsync(engine));
-        Assert.Empty(cluster.Fatal);
         Assert.DoesNotContain(cluster.Loggers.LinesOf(EngineLog.EngineCategory), line => line.Contains("has halted", StringComparison.Ordinal));
 
         // Too late to go back: that replica halts, and the others go on.

@@ -31,7 +31,6 @@ public sealed class ReplicatedTests
         Assert.Equal((count, 0), (await CountAsync(late, "mail"), await CountAsync(late, "print")));
         Assert.Equal("them", (await late.Client.GetAsync("beside"))?.ValueText);
         Assert.Throws<InvalidOperationException>(() => late.StateMachine<JobQueue>());
-        Assert.Empty(cluster.Fatal);
     }
 
     [Fact]
@@ -45,7 +44,6 @@ public sealed class ReplicatedTests
         await cluster.LeaderAsync();
         await Assert.ThrowsAsync<InvalidRequestException>(async () => await newer.StateMachine<JobQueue>().ProposeAsync(new Enqueue("a")));
         await newer.Client.PutAsync("goes", "on");
-        Assert.Empty(cluster.Fatal);
     }
 
     [Theory]
@@ -89,7 +87,6 @@ public sealed class ReplicatedTests
         await EngineCluster.UntilAsync(() => cluster.Any.Metrics.SnapshotIndex > 5);
         await cluster.StopNodeAsync(1);
         Assert.Equal("😀"[..1], await (await cluster.StartNodeAsync(1)).StateMachine<FirstChar>().ReadAsync(null, local => local.State));
-        Assert.Empty(cluster.Fatal);
 
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         using HttpResponseMessage answer = await http.GetAsync(new Uri($"http://{cluster.EndpointOf(1)}/cluster"));

@@ -43,7 +43,6 @@ public sealed class FeatureLevelTests
         EmbeddedEngine third = await StartAsync(cluster, 3, FeatureLevel.Newest);
         await third.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
         foreach (string key in written) Assert.Equal("v", (await third.Client.GetAsync(key))?.ValueText);
-        Assert.Empty(cluster.Fatal);
     }
 
     [Fact]

@@ -96,7 +96,6 @@ public sealed class GoldenStoreTests
             await Assert.ThrowsAsync<PermissionDeniedException>(() => client.PutAsync("all/counter", "refused").AsTask());
         }
 
-        Assert.Empty(cluster.Fatal);
         return revisions[1];
     }
 

@@ -29,8 +29,6 @@ public sealed class BoundsTests
             await EngineCluster.UntilAsync(() => engine.Metrics.ConfirmedDigestIndex >= last);
             Assert.Equal((3, 900), (await engine.GetStatusAsync()).Store is var status ? (status.Keys, status.LiveBytes) : default);
         }
-
-        Assert.Empty(cluster.Fatal);
     }
 
     [Fact]

@@ -74,7 +74,6 @@ public sealed class LaggingNodeTests
         }
 
         Assert.Equal(written, (await OpenWatchTests.NextAsync(embedded)).Revision);
-        Assert.Empty(cluster.Fatal);
     }
 
     [Theory]

@@ -14,7 +14,7 @@ public sealed class LongTransactionTests
     public async Task A_long_transaction_is_kept_whole_by_a_node_whose_setting_is_lowered_again(StateMachineKind kind)
     {
         int operationsMax = 1000;
-        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(1, configure: options =>
+        await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1, configure: options =>
             (options.Limits.MaxTxnOps, options.Storage.StateMachine, options.Snapshot.MaxLogEntriesBeforeSnapshot) = (operationsMax, kind, 1));
         long revision = (await cluster[1].Client.CommitAsync(Long)).Revision;
         await EngineCluster.UntilAsync(async () => await cluster[1].Client.PutAsync("other", "") > 0 && (await cluster[1].GetStatusAsync()).SnapshotIndex >= revision);

@@ -49,7 +49,6 @@ public sealed class RemoteStoreTests
 
         Assert.InRange(await socket.ReceiveAsync(new byte[1024]).WaitAsync(EngineCluster.Patience), 1, hello.FrameBytesMax);
         Assert.Equal("v", (await cluster.Any.Client.GetAsync("0"))?.ValueText);
-        Assert.Empty(cluster.Fatal);
     }
 
     /// <summary>Such a client would ask again at the same node for ever, while its view goes stale and its lock is taken.</summary>

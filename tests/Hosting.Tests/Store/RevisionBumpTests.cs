@@ -53,7 +53,6 @@ public sealed class RevisionBumpTests
         EmbeddedEngine again = await cluster.StartNodeAsync(2);
         await EngineCluster.UntilAsync(() => again.Metrics.ConfirmedDigestIndex >= next);
         Assert.Equal(6, await again.StateMachine<Sum>().ReadAsync(ReadConsistency.Linearizable, sum => sum.State.Total));
-        Assert.Empty(cluster.Fatal);
     }
 
     [Fact]
@@ -106,7 +105,6 @@ public sealed class RevisionBumpTests
         IReplicated<Sum> mended = (await cluster.StartNodeAsync(1)).StateMachine<Sum>();
         Assert.Equal(12, await mended.ReadAsync(ReadConsistency.Linearizable, sum => sum.State.Total));
         Assert.Equal(13, await mended.ProposeAsync(1));
-        Assert.Empty(cluster.Fatal);
     }
 
     [Fact]

@@ -16,7 +16,7 @@ public sealed class StoredListTests
     [Fact]
     public async Task A_state_from_a_snapshot_does_not_pass_what_is_left_of_a_compacted_revision_for_the_whole()
     {
-        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(1, configure: static options => options.Snapshot.MaxLogEntriesBeforeSnapshot = 1);
+        await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1, configure: static options => options.Snapshot.MaxLogEntriesBeforeSnapshot = 1);
         IKeyValueClient store = cluster[1].Client;
         await store.PutAsync("a", "1");
         long asked = await store.PutAsync("b", "1");

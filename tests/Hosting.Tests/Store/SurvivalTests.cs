@@ -23,7 +23,6 @@ public sealed class SurvivalTests
         EmbeddedEngine again = await cluster.StartNodeAsync(1);
         await AssertKeptAsync(again, written);
         Assert.Equal("in the log", (await again.Client.GetAtAsync("a", inLog))?.ValueText);
-        Assert.Empty(cluster.Fatal);
     }
 
     [Theory]
@@ -41,7 +40,6 @@ public sealed class SurvivalTests
         await cluster.UntilLoggedAsync("Received a snapshot");
         long last = await AssertKeptAsync(back, written);
         await EngineCluster.UntilAsync(() => back.Metrics.ConfirmedDigestIndex >= last);
-        Assert.Empty(cluster.Fatal);
     }
 
     [Theory]
@@ -61,7 +59,6 @@ public sealed class SurvivalTests
         backup.Position = 0;
         await EmbeddedEngine.RestoreSnapshotAsync(backup, cluster.OptionsOf(1).Cluster.DbRootDir, 1);
         await AssertKeptAsync(await cluster.StartNodeAsync(1), written);
-        Assert.Empty(cluster.Fatal);
     }
 
     private static void Configure(DEngineOptions options, StateMachineKind kind)

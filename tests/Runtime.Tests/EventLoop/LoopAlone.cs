@@ -49,7 +49,7 @@ internal sealed class LoopAlone : IAsyncDisposable, INodeNetwork, INodeObserver
 
     public KeyValueStore Store { get; } = new();
 
-    public ConcurrentQueue<Exception> Fatal { get; } = new();
+    public ConcurrentQueue<Exception> Fatal { get; } = NodeWatch.FatalErrors();
 
     public ConcurrentQueue<NodeEvent> Events { get; } = new();
 
@@ -77,7 +77,10 @@ internal sealed class LoopAlone : IAsyncDisposable, INodeNetwork, INodeObserver
 
     public async ValueTask DisposeAsync() => await Loop.StopAsync().WaitAsync(Patience.Long);
 
-    public void Send(NodeId target, ReadOnlySpan<byte> frame) => Assert.Fail("a node alone sends nothing");
+    /// <summary>It answers a stranger whose frames a test has posted.</summary>
+    public void Send(NodeId target, ReadOnlySpan<byte> frame)
+    {
+    }
 
     public void Flush()
     {

@@ -38,7 +38,6 @@ public sealed class LoopPairTests
         await first.Loop.StopAsync();
         DirectoryStamp[] told = [.. first.Told];
         Assert.DoesNotContain(told.Zip(told.Skip(1)), pair => pair.First == pair.Second);
-        Assert.Empty(first.Fatal.Concat(second.Fatal));
     }
 
     private sealed class End : IAsyncDisposable, INodeNetwork, INodeObserver
@@ -74,7 +73,7 @@ public sealed class LoopPairTests
 
         public KeyValueStore Store { get; } = new();
 
-        public ConcurrentQueue<Exception> Fatal { get; } = new();
+        public ConcurrentQueue<Exception> Fatal { get; } = NodeWatch.FatalErrors();
 
         public ConcurrentQueue<DirectoryStamp> Told { get; } = new();
 

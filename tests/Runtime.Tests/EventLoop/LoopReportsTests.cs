@@ -87,7 +87,6 @@ public sealed class LoopReportsTests
 
         // The snapshot is read again by its own thread.
         await Patience.UntilAsync(() => alone.Scrubbed.Any(step => step is { Bytes: > 0, Damage: "" }));
-        Assert.Empty(alone.Fatal);
     }
 
     [Fact]
@@ -130,7 +129,7 @@ public sealed class LoopReportsTests
 
         IEnumerable<string> answers = Enumerable.Range(1, 4).SelectMany(id => new[] { $"command {id} NoLeader", "operation NoLeader", "read Stopping" });
         Assert.Equal([.. answers, .. Enumerable.Repeat("flush", 4)], caller.Heard);
-        Assert.Contains("for the test (n1, ", Assert.Single(alone.Fatal).Message, StringComparison.Ordinal);
+        Assert.Contains("for the test (n1, ", (await NodeWatch.TakeAsync(alone.Fatal)).Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -146,6 +145,7 @@ public sealed class LoopReportsTests
         {
             log.FailsSync = true;
             await alone.PutAsync("b", "2");
+            Assert.IsType<IOException>(await NodeWatch.TakeAsync(alone.Fatal));
         }
         else
         {

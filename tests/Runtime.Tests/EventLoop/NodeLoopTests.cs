@@ -23,7 +23,6 @@ public sealed class NodeLoopTests
         Assert.True(alone.Store.View().TryGet("a"u8, out KeyValueRecord? record));
         Assert.True(record.Value.Span.SequenceEqual("1"u8));
         Assert.True(alone.Loop.Admits(ReadConsistency.Lease));
-        Assert.Empty(alone.Fatal);
     }
 
     [Fact]
@@ -59,8 +58,7 @@ public sealed class NodeLoopTests
         Assert.Equal(OperationOutcome.Applied, await alone.PutAsync("a", "1"));
         log.FailsSync = true;
         Assert.Equal(OperationOutcome.Unknown, await alone.PutAsync("b", "2"));
-        await Patience.UntilAsync(() => !alone.Fatal.IsEmpty);
-        Assert.IsType<IOException>(Assert.Single(alone.Fatal));
+        Assert.IsType<IOException>(await NodeWatch.TakeAsync(alone.Fatal));
         Assert.Equal(PostResult.Closed, alone.Loop.TrySubmitRead(new ReadWaiter(), ReadConsistency.Linearizable));
         await Assert.ThrowsAsync<ObjectDisposedException>(() => alone.Loop.CallAsync((_, _) => 1));
         Assert.False(alone.Loop.Admits(ReadConsistency.Lease));
@@ -82,7 +80,6 @@ public sealed class NodeLoopTests
         log.GoOn();
         await alone.Loop.StorageReleased.WaitAsync(Patience.Long);
         Assert.Equal(1, alone.Store.View().Count);
-        Assert.Empty(alone.Fatal);
     }
 
     [Fact]
@@ -102,7 +99,6 @@ public sealed class NodeLoopTests
         log.IsFull = false;
         Assert.Equal(OperationOutcome.Applied, await first.WaitAsync(Patience.Long));
         Assert.Equal(OperationOutcome.Applied, await alone.PutAsync("c", "3"));
-        Assert.Empty(alone.Fatal);
     }
 
     [Fact]
@@ -116,8 +112,7 @@ public sealed class NodeLoopTests
             return 0;
         });
         await Assert.ThrowsAsync<ObjectDisposedException>(() => broken.WaitAsync(Patience.Long));
-        await Patience.UntilAsync(() => !alone.Fatal.IsEmpty);
-        Assert.IsType<InvariantViolationException>(Assert.Single(alone.Fatal));
+        Assert.IsType<InvariantViolationException>(await NodeWatch.TakeAsync(alone.Fatal));
     }
 
     /// <summary>What one pass has taken together: the first request breaks the node, and no caller behind it may wait for ever.</summary>
@@ -138,6 +133,7 @@ public sealed class NodeLoopTests
         Assert.Equal(OperationOutcome.NoLeader, await write);
         Assert.Equal(ReadStatus.Stopping, await read);
         await Assert.ThrowsAsync<ObjectDisposedException>(() => call.WaitAsync(Patience.Long));
+        Assert.IsType<InvalidOperationException>(await NodeWatch.TakeAsync(alone.Fatal));
     }
 
     [Fact]
@@ -172,7 +168,6 @@ public sealed class NodeLoopTests
         await Patience.UntilAsync(() => alone.Loop.CallAsync((node, _) => node.IsStorageFull).Result);
         await alone.DisposeAsync();
         await Task.WhenAll(under).WaitAsync(Patience.Long);
-        Assert.Empty(alone.Fatal);
         log.Dispose();
         using var again = new WriteAheadLog(disk.Copy(), options);
         var found = new List<long>();

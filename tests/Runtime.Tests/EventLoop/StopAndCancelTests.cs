@@ -19,7 +19,6 @@ public sealed class StopAndCancelTests
         await alone.Loop.StopAsync();
         Assert.True(alone.Loop.StorageReleased.IsCompletedSuccessfully);
         Assert.Equal(OperationOutcome.NoLeader, await alone.PutAsync("a", "1"));
-        Assert.Empty(alone.Fatal);
     }
 
     [Theory]
@@ -31,7 +30,12 @@ public sealed class StopAndCancelTests
         Assert.Equal(OperationOutcome.Applied, await alone.PutAsync("a", "1"));
         await PassesAsync(alone);
         Assert.Equal((Role.Leader, new NodeId(1)), (alone.Loop.Counters.Role, alone.Loop.Counters.Leader));
-        if (hasFailed) await Assert.ThrowsAsync<ObjectDisposedException>(() => alone.Loop.CallAsync<int>((_, _) => throw new IOException("for the test")));
+        if (hasFailed)
+        {
+            await Assert.ThrowsAsync<ObjectDisposedException>(() => alone.Loop.CallAsync<int>((_, _) => throw new IOException("for the test")));
+            Assert.IsType<IOException>(await NodeWatch.TakeAsync(alone.Fatal));
+        }
+
         await alone.Loop.StopAsync().WaitAsync(Patience.Long);
         Assert.Equal((Role.Follower, NodeId.None), (alone.Loop.Counters.Role, alone.Loop.Counters.Leader));
     }
@@ -53,7 +57,6 @@ public sealed class StopAndCancelTests
         log.GoOn();
         Assert.True(isAnswered);
         Assert.Equal((OperationOutcome.Unknown, OperationOutcome.Applied), (await cancelled, await other));
-        Assert.Empty(alone.Fatal);
     }
 
     [Fact]
@@ -69,7 +72,6 @@ public sealed class StopAndCancelTests
         await PassesAsync(alone);
         log.GoOn();
         Assert.Equal(OperationOutcome.Applied, await later);
-        Assert.Empty(alone.Fatal);
     }
 
     [Fact]

@@ -11,7 +11,7 @@ public sealed class AccessCommandTests(SecuredNode node) : IClassFixture<Secured
     [Fact]
     public async Task An_operator_turns_logins_on_and_off()
     {
-        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(1, new EngineServices().WithHttpApi());
+        await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1, new EngineServices().WithHttpApi());
         Task<Session> Run(string command, string input = "") => RunAsync(command, cluster.Endpoints[0], input);
 
         Assert.Equal(0, (await Run("put k v --user early:p")).ExitCode);

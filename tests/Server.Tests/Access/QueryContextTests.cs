@@ -55,7 +55,7 @@ public sealed class QueryContextTests
     private static async Task<EmbeddedTestCluster> StartAsync(int nodes)
     {
         var services = new EngineServices { StateMachines = { ["desk"] = () => new Desk() }, RequestTimeout = Waiting.Limit };
-        EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(nodes, services.WithHttpApi());
+        EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(nodes, services.WithHttpApi());
         await cluster.WaitForLeaderAsync();
         return cluster;
     }

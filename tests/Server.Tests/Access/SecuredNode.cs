@@ -40,7 +40,7 @@ public sealed class SecuredNode : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _cluster = await EmbeddedTestCluster.StartAsync(1, new EngineServices().WithEtcdApi());
+        _cluster = await LoggedCluster.StartAsync(1, new EngineServices().WithEtcdApi());
         Http = new HttpClient(new SocketsHttpHandler { UseProxy = false, MaxResponseDrainSize = 0 }) { BaseAddress = new Uri($"http://{Address}") };
         Channel = GrpcChannel.ForAddress($"http://{Address}", new GrpcChannelOptions { HttpHandler = new SocketsHttpHandler { UseProxy = false } });
         await SecureAsync(Engine.Client.Auth);

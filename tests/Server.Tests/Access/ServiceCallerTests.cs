@@ -15,7 +15,7 @@ public sealed class ServiceCallerTests : IAsyncLifetime, IDisposable
     public async Task InitializeAsync()
     {
         var services = new EngineServices { StateMachines = { ["shop"] = () => new Shop() }, RequestTimeout = Waiting.Limit };
-        _cluster = await EmbeddedTestCluster.StartAsync(3, services.WithHttpApi(), options => options.Auth.AuditLogPath = AuditLogOf(options.Cluster.NodeId));
+        _cluster = await LoggedCluster.StartAsync(3, services.WithHttpApi(), options => options.Auth.AuditLogPath = AuditLogOf(options.Cluster.NodeId));
         await SecuredNode.SecureAsync(Auth);
         await Auth.GrantPermissionAsync("app", KeyRange.All, KeyAccess.ReadWrite);
         using HttpResponseMessage login = await _http.PostAsJsonAsync($"http://{_cluster.Endpoints[0]}/login", new { user = "app", password = SecuredNode.PasswordOf("app") });

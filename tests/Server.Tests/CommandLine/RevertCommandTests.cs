@@ -21,7 +21,7 @@ public sealed class RevertCommandTests(ServedNode node, SecuredNode secured) : I
     [InlineData(12_000)]
     public async Task Deleted_keys_come_back_while_other_writers_go_on_and_a_view_follows(int count)
     {
-        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(3);
+        await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(3);
         IKeyValueClient store = cluster[1].Client;
         await Parallel.ForEachAsync(Enumerable.Range(0, count).Chunk(125), async (some, cancellationToken) =>
             await store.CommitAsync(Txn.Do(some.Select(i => Txn.Put($"orders/{i}", $"order {i}"))), null, cancellationToken));
@@ -73,7 +73,7 @@ public sealed class RevertCommandTests(ServedNode node, SecuredNode secured) : I
     [Fact]
     public async Task It_says_what_to_stop_under_Kubernetes_and_fails_with_the_keys_that_a_collector_deletes_again()
     {
-        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(1);
+        await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1);
         IKeyValueClient store = cluster[1].Client;
         long then = (await store.CommitAsync(Txn.Do(Txn.Put("/registry/owned", "1"), Txn.Put("/registry/owner", "1")))).Revision;
         await store.DeleteRangeAsync(KeyRange.Prefix("/registry/"));

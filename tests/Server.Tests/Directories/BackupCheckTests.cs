@@ -2,7 +2,6 @@ using System.Buffers;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Engine;
-using DEngine.Hosting.Tests.Engine;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 using DEngine.Server.Tests.CommandLine;

@@ -177,7 +177,8 @@ public sealed class OfflineCommandTests : IAsyncLifetime, IDisposable
     {
         using RealNode restore = RealNode.Run([.. new SmallDisk(Data, 8).Around(), RealNode.Executable, "snapshot", "restore", Backup, "--config", Config]);
 
-        await restore.UntilSaidAsync("Enlarge the volume before you start it");
+        Assert.Equal(0, await restore.WaitForExitAsync());
+        Assert.Contains("Enlarge the volume before you start it", restore.Said, StringComparison.Ordinal);
     }
 
     [SmallDiskFact]

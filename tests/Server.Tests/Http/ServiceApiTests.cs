@@ -13,7 +13,7 @@ public sealed class ServiceApiTests : IAsyncLifetime, IDisposable
     public async Task InitializeAsync()
     {
         var services = new EngineServices { StateMachines = { ["shop"] = () => new Shop() }, RequestTimeout = Waiting.Limit };
-        _cluster = await EmbeddedTestCluster.StartAsync(1, services.WithHttpApi(), options => options.Limits.MaxValueBytes = 4096);
+        _cluster = await LoggedCluster.StartAsync(1, services.WithHttpApi(), options => options.Limits.MaxValueBytes = 4096);
         _http.BaseAddress = new Uri($"http://{_cluster.Endpoints[0]}");
     }
 

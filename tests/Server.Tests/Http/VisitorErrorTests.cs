@@ -14,7 +14,7 @@ public sealed class VisitorErrorTests
     [InlineData("Development")]
     public async Task The_log_gets_each_error_and_a_visitor_only_its_own(string environment)
     {
-        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(1);
+        await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1);
         IKeyValueClient root = cluster[1].Client;
         await root.PutAsync("open/stray", "x");
         await root.Auth.AddUserAsync("root", "secret");

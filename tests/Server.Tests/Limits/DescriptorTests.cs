@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Net;
 using System.Text;
 using DEngine.Server.Tests.Processes;
-using DEngine.Server.Tests.Rounds;
 using Xunit.Abstractions;
 
 namespace DEngine.Server.Tests.Limits;

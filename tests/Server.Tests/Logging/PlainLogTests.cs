@@ -19,7 +19,7 @@ public sealed class PlainLogTests
     public async Task An_applications_logger_gets_no_control_characters_and_no_piece_of_a_malformed_value()
     {
         using Recorder recorder = new();
-        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(1, new EngineServices { LoggerFactory = recorder }.WithHttpApi());
+        await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1, new EngineServices { LoggerFactory = recorder }.WithHttpApi());
         using GatewayClient client = new(cluster.Endpoints[0]);
 
         Assert.Equal(400, (await client.PostAsync("/put", "{'key':'k','value':topsecret}")).Code);

@@ -3,7 +3,6 @@ using System.Text.Json;
 using DEngine.Server.CommandLine;
 using DEngine.Server.Tests.CommandLine;
 using DEngine.Server.Tests.Processes;
-using DEngine.Server.Tests.Rounds;
 using Xunit.Abstractions;
 
 namespace DEngine.Server.Tests.Members;

@@ -1,10 +1,14 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Server.Tests.Processes;
 
-/// <summary>One <c>dengine start</c> as a real process; ended by its own id, never by name.</summary>
+/// <summary>
+/// One <c>dengine start</c> as a real process; ended by its own id, never by name. A test that wants it to end by itself says so by <see cref="WaitForExitAsync"/>.
+/// Any other such end fails the test.
+/// </summary>
 internal sealed class RealNode : IDisposable
 {
     /// <summary><c>make test</c> names the published server, which starts in half the time; otherwise it is the one built beside the tests.</summary>
@@ -16,6 +20,12 @@ internal sealed class RealNode : IDisposable
 
     private readonly Process _process;
     private readonly StringBuilder _said = new();
+
+    /// <summary>The test has sent a signal that ends the process.</summary>
+    private bool _isSignalled;
+    private bool _isEndAwaited;
+    private bool _isDisposed;
+    private int? _unaskedExitCode;
 
     /// <param name="config">Of the node.</param>
     /// <param name="around">A program that runs the node, and its arguments; none: the node is the process itself.</param>
@@ -36,6 +46,9 @@ internal sealed class RealNode : IDisposable
         _process.ErrorDataReceived += (_, line) => Hear(line.Data);
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
+        string config = Array.Find(command, argument => argument.StartsWith("CONFIG_PATH=", StringComparison.Ordinal)) ?? command[0];
+        string name = $"{Path.GetFileNameWithoutExtension(config)}-pid{Id}";
+        NodeWatch.Add(name, () => Said, () => FindMishap() is { } mishap ? $"The process {name} {mishap}. Its last lines:\n{string.Join('\n', Said.Split('\n').TakeLast(12))}" : null);
     }
 
     /// <summary>The same with settings that override the configuration's, such as <c>cluster.node_id=2</c>, and a variable of the environment.</summary>
@@ -64,6 +77,7 @@ internal sealed class RealNode : IDisposable
     /// <summary>As kill -9 does.</summary>
     public async Task KillAsync()
     {
+        OnEnding();
         _process.Kill();
         await _process.WaitForExitAsync();
     }
@@ -72,19 +86,20 @@ internal sealed class RealNode : IDisposable
     public async Task<int> TerminateAsync()
     {
         await SignalAsync("TERM");
-        return await WaitForExitAsync();
+        return await ExitCodeAsync();
     }
 
     /// <summary>The same, for a node that another program runs and that ends with it.</summary>
     public async Task<int> TerminateTracedAsync()
     {
         await SignalChildAsync("TERM");
-        return await WaitForExitAsync();
+        return await ExitCodeAsync();
     }
 
     /// <summary>To a node that another program runs.</summary>
     public async Task SignalChildAsync(string name)
     {
+        if (name is "TERM" or "INT" or "KILL") OnEnding();
         string child = await File.ReadAllTextAsync($"/proc/{_process.Id}/task/{_process.Id}/children");
         using Process kill = Process.Start("kill", [$"-{name}", child.Trim()]);
         await kill.WaitForExitAsync();
@@ -92,15 +107,16 @@ internal sealed class RealNode : IDisposable
     }
 
     /// <summary>Ends by itself, or because of a signal; the exit code.</summary>
-    public async Task<int> WaitForExitAsync()
+    public Task<int> WaitForExitAsync()
     {
-        await _process.WaitForExitAsync().WaitAsync(TimeSpan.FromSeconds(60));
-        return _process.ExitCode;
+        _isEndAwaited = true;
+        return ExitCodeAsync();
     }
 
     /// <summary>STOP: it stands still with its connections open; CONT: it goes on.</summary>
     public async Task SignalAsync(string name)
     {
+        if (name is "TERM" or "INT" or "KILL") OnEnding();
         using Process kill = Process.Start("kill", [$"-{name}", $"{_process.Id}"]);
         await kill.WaitForExitAsync();
         Assert.Equal(0, kill.ExitCode);
@@ -136,8 +152,41 @@ internal sealed class RealNode : IDisposable
 
     public void Dispose()
     {
+        if (_isDisposed) return;
+        OnEnding();
         if (!_process.HasExited) _process.Kill(entireProcessTree: true);
+        _isDisposed = true;
         _process.Dispose();
+    }
+
+    private async Task<int> ExitCodeAsync()
+    {
+        await _process.WaitForExitAsync().WaitAsync(Waiting.Limit);
+        return _process.ExitCode;
+    }
+
+    private void OnEnding()
+    {
+        NoteExit();
+        _isSignalled = true;
+    }
+
+    /// <summary>A signal explains a clean stop and the codes of INT, KILL and TERM, but no crash on the way.</summary>
+    private void NoteExit()
+    {
+        if (_isDisposed || !_process.HasExited) return;
+        if (!_isSignalled || _process.ExitCode is not (0 or 128 + 2 or 128 + 9 or 128 + 15)) _unaskedExitCode = _process.ExitCode;
+    }
+
+    private string? FindMishap()
+    {
+        NoteExit();
+        if (Said.Contains(nameof(InvariantViolationException), StringComparison.Ordinal)) return "has broken an invariant";
+        if (_isEndAwaited) return null;
+        if (_unaskedExitCode is { } code) return $"has ended by itself, with code {code}";
+
+        // The test may have killed it while it was ending.
+        return Said.Contains("this node has to stop", StringComparison.Ordinal) ? "had to stop" : null;
     }
 
     private void Hear(string? line)

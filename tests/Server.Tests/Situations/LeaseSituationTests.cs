@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using DEngine.Server.Tests.Limits;
 using DEngine.Server.Tests.Processes;
-using DEngine.Server.Tests.Rounds;
 using Xunit.Abstractions;
 
 namespace DEngine.Server.Tests.Situations;

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Globalization;
 using DEngine.Server.Tests.Limits;
 using DEngine.Server.Tests.Processes;
-using DEngine.Server.Tests.Rounds;
 using Xunit.Abstractions;
 
 namespace DEngine.Server.Tests.Situations;

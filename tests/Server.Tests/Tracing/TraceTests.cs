@@ -73,7 +73,7 @@ public sealed class TraceTests : IDisposable
     [InlineData(true)]
     public async Task An_exporter_that_blocks_and_then_throws_fails_no_call(bool isRemote)
     {
-        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(1);
+        await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1);
         await using DEngineClient native = DEngineClient.Connect($"{cluster.Endpoints[0]},requestTimeout=60s");
         IKeyValueClient client = isRemote ? native : cluster[1].Client;
         TaskCompletionSource answered = new();
@@ -99,7 +99,7 @@ public sealed class TraceTests : IDisposable
     [Fact]
     public async Task A_call_leaves_no_span_in_a_loop_that_has_outlived_its_request()
     {
-        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(1);
+        await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1);
         TaskCompletionSource requestIsOver = new();
         Activity request = new Activity("request").SetParentId(_trace, ActivitySpanId.CreateRandom(), ActivityTraceFlags.Recorded).Start();
         Task<Activity?> loop = Task.Run(async () =>

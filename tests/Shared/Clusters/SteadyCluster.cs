@@ -12,5 +12,5 @@ internal static class SteadyCluster
 
     /// <summary>Starts an <see cref="EmbeddedTestCluster"/>, which by itself has the product's timeouts.</summary>
     public static Task<EmbeddedTestCluster> StartAsync(int nodes, EngineServices? services = null, Action<DEngineOptions>? configure = null) =>
-        EmbeddedTestCluster.StartAsync(nodes, services, Configure + configure);
+        LoggedCluster.StartAsync(nodes, services, Configure + configure);
 }

@@ -14,7 +14,7 @@ public sealed class BoxOfficeTests : IDisposable
     private readonly Guid[] _orders = [.. Enumerable.Range(0, Seats + 1).Select(_ => Guid.NewGuid())];
     private readonly ConcurrentDictionary<string, int> _paidSeats = new();
     private readonly ConcurrentDictionary<int, bool> _unanswered = new();
-    private readonly ConcurrentQueue<Exception> _fatal = new();
+    private readonly ConcurrentQueue<Exception> _fatal = NodeWatch.FatalErrors();
     private volatile bool _isAway;
 
     public void Dispose() => _restored.Delete(recursive: true);
@@ -54,7 +54,7 @@ public sealed class BoxOfficeTests : IDisposable
         }
 
         Assert.Equal(Enumerable.Range(1, Seats), _paidSeats.Values.Order());
-        Assert.IsType<CrashException>(Assert.Single(_fatal));
+        Assert.IsType<CrashException>(await NodeWatch.TakeAsync(_fatal));
     }
 
     private static Task UntilSoldAsync(EmbeddedTestCluster cluster, int count) => Waiting.UntilAsync(() =>
@@ -68,7 +68,7 @@ public sealed class BoxOfficeTests : IDisposable
         Assert.True(await office.SendAsync(new Confirm(seat, held!.Id, _orders[seat], "valid")));
     }));
 
-    private Task<EmbeddedTestCluster> StartAsync(string? root) => EmbeddedTestCluster.StartAsync(3, new EngineServices
+    private Task<EmbeddedTestCluster> StartAsync(string? root) => LoggedCluster.StartAsync(3, new EngineServices
     {
         StateMachines = { [Name] = () => new BoxOffice() },
         Calls = { [Name] = new CallHandlers().Add<Charge, Receipt>(ChargeAsync, new() { PauseMax = TimeSpan.FromMilliseconds(200) }) },

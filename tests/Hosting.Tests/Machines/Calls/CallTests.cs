@@ -133,7 +133,7 @@ public sealed class CallTests : IDisposable
     [Fact]
     public async Task Calls_without_a_handler_wait_and_are_reported()
     {
-        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(1, new EngineServices { StateMachines = { [Name] = () => new Shop(Timeout.InfiniteTimeSpan) } });
+        await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1, new EngineServices { StateMachines = { [Name] = () => new Shop(Timeout.InfiniteTimeSpan) } });
         await cluster.Running[0].Service(Name).SendAsync(new Order(1));
         Assert.Contains("AddCallHandler", Assert.Single((await cluster.Running[0].GetStateMachineAsync(Name)).CallHandlers).Problem, StringComparison.Ordinal);
     }
@@ -147,7 +147,7 @@ public sealed class CallTests : IDisposable
 
     private Task<EmbeddedTestCluster> StartAsync(
         int nodes, Func<Charge, CallAttempt, CancellationToken, Task<string>> bank, CallHandlerOptions? options = null, TimeSpan? patience = null) =>
-        EmbeddedTestCluster.StartAsync(nodes, new EngineServices
+        LoggedCluster.StartAsync(nodes, new EngineServices
         {
             StateMachines = { [Name] = () => new Shop(patience ?? Timeout.InfiniteTimeSpan) },
             Calls = { [Name] = new CallHandlers().Add(bank, options ?? new() { Concurrency = 32, PauseMin = TimeSpan.FromMilliseconds(10) }) },

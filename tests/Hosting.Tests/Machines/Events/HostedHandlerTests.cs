@@ -80,7 +80,7 @@ public sealed class HostedHandlerTests
         static async Task AssertRefusedAsync(string name, StoredEventOptions events, string advice)
         {
             var services = new EngineServices { StateMachines = { ["seats"] = () => new Theatre() }, Events = { [name] = events } };
-            Assert.Contains(advice, (await Assert.ThrowsAsync<InvalidOperationException>(() => EmbeddedTestCluster.StartAsync(1, services))).Message, StringComparison.Ordinal);
+            Assert.Contains(advice, (await Assert.ThrowsAsync<InvalidOperationException>(() => LoggedCluster.StartAsync(1, services))).Message, StringComparison.Ordinal);
         }
     }
 

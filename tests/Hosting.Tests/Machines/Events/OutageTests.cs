@@ -18,7 +18,7 @@ public sealed class OutageTests
     [InlineData(true)]
     public async Task Two_services_that_answer_each_other_work_off_an_outage_while_callers_keep_both_full(bool answersByProposal)
     {
-        await using EmbeddedTestCluster cluster = _cluster = await EmbeddedTestCluster.StartAsync(1, new EngineServices
+        await using EmbeddedTestCluster cluster = _cluster = await LoggedCluster.StartAsync(1, new EngineServices
         {
             StateMachines = { ["orders"] = () => answersByProposal ? new JsonDesk() : new Desk(), ["payments"] = () => new Desk() },
             Events =
@@ -58,7 +58,7 @@ public sealed class OutageTests
     [Fact]
     public async Task Timers_wait_behind_a_stuck_handler_can_be_cancelled_there_and_go_on_after_it()
     {
-        await using EmbeddedTestCluster cluster = _cluster = await EmbeddedTestCluster.StartAsync(1, new EngineServices
+        await using EmbeddedTestCluster cluster = _cluster = await LoggedCluster.StartAsync(1, new EngineServices
         {
             StateMachines = { ["desk"] = () => new Desk() },
             Events = { ["desk"] = HandledBy((_, _, _) => _isDown ? throw new IOException() : Task.CompletedTask) },
@@ -80,7 +80,7 @@ public sealed class OutageTests
     [Fact]
     public async Task Calls_that_emit_and_call_again_wait_behind_a_stuck_handler_and_go_on_after_it()
     {
-        await using EmbeddedTestCluster cluster = _cluster = await EmbeddedTestCluster.StartAsync(1, new EngineServices
+        await using EmbeddedTestCluster cluster = _cluster = await LoggedCluster.StartAsync(1, new EngineServices
         {
             StateMachines = { ["desk"] = () => new Desk() },
             Events = { ["desk"] = HandledBy((_, _, _) => _isDown ? throw new IOException() : Task.CompletedTask) },

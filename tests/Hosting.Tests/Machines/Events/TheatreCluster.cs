@@ -66,7 +66,7 @@ internal sealed class TheatreCluster : IAsyncDisposable
         };
     }
 
-    public async Task StartAsync(int nodes) => Nodes = await EmbeddedTestCluster.StartAsync(nodes, Services(), Configure);
+    public async Task StartAsync(int nodes) => Nodes = await LoggedCluster.StartAsync(nodes, Services(), Configure);
 
     /// <summary>Ends the leader's loop in the middle of a pass, so that it hands nothing over and writes nothing more.</summary>
     public async Task<uint> CrashLeaderAsync()

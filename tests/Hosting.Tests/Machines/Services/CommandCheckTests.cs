@@ -19,7 +19,7 @@ public sealed class CommandCheckTests
     public async Task Each_loop_parses_a_command_once_and_a_callers_commands_keep_their_order(bool isForwarded)
     {
         const int Commands = 100, Nodes = 3;
-        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(Nodes, Services, static options =>
+        await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(Nodes, Services, static options =>
             (options.Election.ElectionTimeoutMinMs, options.Election.ElectionTimeoutMaxMs, options.Replication.HeartbeatIntervalMs) = (3000, 4000, 1000));
         EmbeddedEngine leader = await cluster.WaitForLeaderAsync();
         IServiceClient service = (isForwarded ? cluster[(leader.NodeId % Nodes) + 1] : leader).Service("list");
@@ -36,7 +36,7 @@ public sealed class CommandCheckTests
     [Fact]
     public async Task A_check_that_hangs_on_the_pool_holds_up_no_command()
     {
-        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(1, Services);
+        await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1, Services);
         EmbeddedEngine leader = await cluster.WaitForLeaderAsync();
         var released = new TaskCompletionSource();
         var command = new Append("hanging", 1);

@@ -52,7 +52,6 @@ public sealed partial class ServiceCallTests
         await RefusedAsync(shop.QueryAsync(new Catalogue(ServiceRead.ResultBytesMax)), ErrorCodes.TooLarge, "in pages");
         Assert.Equal(1 << 20, (await shop.QueryAsync(new Catalogue(1 << 20))).Length);
         Assert.Equal(2, await shop.QueryAsync(new CountOf("tea")));
-        Assert.Empty(cluster.Fatal);
     }
 
     [Fact]
@@ -132,7 +131,7 @@ public sealed partial class ServiceCallTests
     {
         StoredEventOptions events = new StoredEventOptions { BytesMax = 2000 }.AddHandler<Bought>("Mailer", (_, _, token) => Task.Delay(Timeout.Infinite, token));
         var services = new EngineServices { StateMachines = { ["shop"] = () => new Shop() }, Events = { ["shop"] = events }, RequestTimeout = EngineCluster.Patience };
-        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(1, services);
+        await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1, services);
         await using DEngineClient client = DEngineClient.Connect($"{cluster.Endpoints[0]},requestTimeout=60000");
         await client.Service("shop").SendAsync(new Buy("tea", Paper: 3000));
         await RefusedAsync(client.Service("shop").SendAsync(new Buy("jam")), ErrorCodes.StorageFull, "Mailer:Bought");
@@ -164,7 +163,7 @@ public sealed partial class ServiceCallTests
     {
         StoredEventOptions events = new StoredEventOptions { BytesMax = 2000 }.AddHandler<Bought>("Mailer", (_, _, _) => Task.CompletedTask);
         var services = new EngineServices { StateMachines = { ["shop"] = () => new Shop() }, Events = { ["shop"] = events }, RequestTimeout = EngineCluster.Patience };
-        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(1, services);
+        await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1, services);
         for (int refusals = 0, sent = 0; refusals < 20 && sent < 2000; sent++)
         {
             if (await Record.ExceptionAsync(async () => await cluster[1].Service("shop").SendAsync(new Buy("tea", Paper: 1800))) is not { } refusal) continue;

@@ -63,7 +63,8 @@ public sealed class ArchiveReaderTests
         using ScriptedServer server = new(_ => (503, ScriptedServer.Error("SlowDown")));
         using RealNode command = RealNode.Run(RealNode.Executable, "backup", "list", "--from", server.Location);
         await Waiting.UntilAsync(() => command.Said.Contains("waiting up to", StringComparison.Ordinal), () => command.Said);
-        Assert.Equal(3, await command.TerminateAsync());
+        await command.SignalAsync("TERM");
+        Assert.Equal(3, await command.WaitForExitAsync());
     }
 
     [Theory]

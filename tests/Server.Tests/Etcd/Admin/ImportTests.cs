@@ -15,7 +15,7 @@ public sealed class ImportTests : IDisposable
     [Fact]
     public async Task Keys_and_leases_arrive_with_their_revisions_and_revisions_go_on_above_etcds()
     {
-        await using EmbeddedTestCluster etcd = await EmbeddedTestCluster.StartAsync(
+        await using EmbeddedTestCluster etcd = await LoggedCluster.StartAsync(
             1, new EngineServices().WithEtcdApi(), options => options.Limits.MaxValueBytes = 2 << 20);
         using GatewayClient source = new(etcd.Endpoints[0]);
         _ = await source.CallAsync("lease/grant", "{'ID':-7,'TTL':600}");

@@ -51,7 +51,7 @@ public sealed class GrpcNode : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _cluster = await EmbeddedTestCluster.StartAsync(1, new EngineServices().WithEtcdApi(), Configure);
+        _cluster = await LoggedCluster.StartAsync(1, new EngineServices().WithEtcdApi(), Configure);
         Channel = GrpcChannel.ForAddress(
             $"http://{_cluster.Endpoints[0]}", new GrpcChannelOptions { MaxReceiveMessageSize = null, HttpHandler = new SocketsHttpHandler { UseProxy = false } });
     }

@@ -23,7 +23,7 @@ public sealed class LeaseServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     [Fact]
     public async Task An_idle_stream_of_renewals_ends_without_a_leader_only_if_it_demands_one()
     {
-        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(
+        await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(
             2, new EngineServices().WithEtcdApi(), options => options.Election.ElectionTimeoutMaxMs = 1100);
         using GrpcChannel channel = TestedCluster.OpenChannel(cluster.Endpoints[0]);
         Lease.LeaseClient leases = new(channel);

@@ -39,7 +39,7 @@ public sealed class WatchWithoutLeaderTests
     /// <summary>Of three nodes only the first runs, and it has had no leader since its start.</summary>
     private static async Task<EmbeddedTestCluster> StartAloneAsync(int electionTimeoutMaxMs)
     {
-        EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(3, new EngineServices().WithEtcdApi(), options =>
+        EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(3, new EngineServices().WithEtcdApi(), options =>
         {
             if (options.Cluster.NodeId == 1) options.Election.ElectionTimeoutMaxMs = electionTimeoutMaxMs;
         });

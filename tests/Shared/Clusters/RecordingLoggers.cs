@@ -1,12 +1,14 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 
-namespace DEngine.Hosting.Tests.Engine;
+namespace DEngine.Tests.Shared;
 
-/// <summary>Keeps every line: category, then text.</summary>
+/// <summary>Keeps every line, for the test to read and for the case that it fails.</summary>
 internal sealed class RecordingLoggers : ILoggerFactory
 {
-    private readonly ConcurrentQueue<(string Category, string Text)> _lines = new();
+    private readonly ConcurrentQueue<(DateTime At, string Category, string Text, Exception? Error)> _lines = new();
+
+    public RecordingLoggers() => NodeWatch.Add("engines", () => string.Concat(_lines.Select(line => $"{line.At:HH:mm:ss.fff} {line.Category}: {line.Text} {line.Error}\n")));
 
     /// <summary>Told of each line, on the thread that says it.</summary>
     public Action<string> OnLine { get; set; } = _ => { };
@@ -33,7 +35,7 @@ internal sealed class RecordingLoggers : ILoggerFactory
         public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
         {
             string text = formatter(state, exception);
-            home._lines.Enqueue((category, text));
+            home._lines.Enqueue((DateTime.UtcNow, category, text, exception));
             home.OnLine(text);
         }
     }

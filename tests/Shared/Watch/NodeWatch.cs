@@ -1,0 +1,123 @@
+using System.Collections.Concurrent;
+using Xunit.Abstractions;
+using Xunit.Sdk;
+
+namespace DEngine.Tests.Shared;
+
+/// <summary>
+/// Watches the nodes that the tests of one collection start. A test fails if a node has ended or broken an invariant unasked, and a test that fails keeps its
+/// nodes' logs. It stands between the tests and the runner, because a cluster's own disposal cannot know whether its test has failed.
+/// </summary>
+internal sealed class NodeWatch(IMessageBus runner) : IMessageBus
+{
+    /// <summary>A test that hangs is ended from outside, so the logs of a long one are written beforehand.</summary>
+    private static readonly TimeSpan SaveInterval = TimeSpan.FromSeconds(90);
+
+    private static readonly string Root = Environment.GetEnvironmentVariable("DENGINE_TEST_LOGS") ?? Path.Combine(Path.GetTempPath(), "dengine-test-logs");
+    private static readonly AsyncLocal<NodeWatch?> Current = new();
+
+    private readonly Lock _gate = new();
+    private readonly List<Watched> _watched = [];
+
+    /// <summary>The first so many belong to fixtures, and outlive the test that runs.</summary>
+    private int _ofFixtures;
+    private string? _folder;
+    private Timer? _saver;
+
+    /// <summary>Adds a node to the test that runs, or to the fixture that is being made. Outside a test it does nothing.</summary>
+    /// <param name="name">Of the log's file.</param>
+    /// <param name="log">All that the node has said so far.</param>
+    /// <param name="findMishap">Describes an end or a broken invariant that the test has not asked for; null: there is none.</param>
+    public static void Add(string name, Func<string> log, Func<string?>? findMishap = null)
+    {
+        if (Current.Value is not { } watch) return;
+        lock (watch._gate) watch._watched.Add(new Watched(name, log, findMishap));
+    }
+
+    /// <summary>A queue for <c>OnFatal</c>. A test that asks for a fatal error takes it out, and any other fails the test.</summary>
+    public static ConcurrentQueue<Exception> FatalErrors()
+    {
+        ConcurrentQueue<Exception> errors = new();
+        Add("fatal-errors", () => string.Join('\n', errors), () => errors.TryPeek(out Exception? error) ? $"A node had to stop: {error}" : null);
+        return errors;
+    }
+
+    /// <summary>Waits for the one fatal error that the test has asked for.</summary>
+    public static async Task<Exception> TakeAsync(ConcurrentQueue<Exception> errors)
+    {
+        Exception? error = null;
+        await Waiting.UntilAsync(() => errors.TryDequeue(out error));
+        return error!;
+    }
+
+    /// <summary>For the rest of the caller's asynchronous flow.</summary>
+    public void Enter() => Current.Value = this;
+
+    public bool QueueMessage(IMessageSinkMessage message)
+    {
+        lock (_gate)
+        {
+            if (message is ITestStarting starting) Begin(starting.Test);
+            if (message is ITestPassed or ITestFailed) message = Judge((ITestResultMessage)message);
+            if (message is ITestFinished) End();
+        }
+
+        return runner.QueueMessage(message);
+    }
+
+    public void Dispose() => _saver?.Dispose();
+
+    private void Begin(ITest test)
+    {
+        ITestMethod method = test.TestCase.TestMethod;
+        string name = $"{method.TestClass.Class.Name.Split('.')[^1]}.{method.Method.Name}";
+        string folder = Path.Combine(Root, $"{name[..Math.Min(name.Length, 120)]}-{Random.Shared.Next(0x10000):x4}");
+        (_ofFixtures, _folder) = (_watched.Count, folder);
+        _saver = new Timer(_ => SaveIfRunning(folder), null, SaveInterval, SaveInterval);
+    }
+
+    private void End()
+    {
+        _saver?.Dispose();
+        _watched.RemoveRange(_ofFixtures, _watched.Count - _ofFixtures);
+        _folder = null;
+    }
+
+    private ITestResultMessage Judge(ITestResultMessage result)
+    {
+        string[] mishaps = [.. _watched.Select(watched => watched.FindMishap?.Invoke()).OfType<string>()];
+        if (result is ITestPassed && mishaps.Length == 0)
+        {
+            if (Directory.Exists(_folder)) Directory.Delete(_folder, recursive: true);
+            return result;
+        }
+
+        string note = string.Join('\n', Save() ? [.. mishaps, $"The nodes' logs are in {_folder}"] : mishaps);
+        return result is ITestFailed failed
+            ? new TestFailed(
+                failed.Test, failed.ExecutionTime, failed.Output, failed.ExceptionTypes, [$"{failed.Messages[0]}\n{note}", .. failed.Messages[1..]], failed.StackTraces,
+                failed.ExceptionParentIndices)
+            : new TestFailed(result.Test, result.ExecutionTime, result.Output, new XunitException(note));
+    }
+
+    private void SaveIfRunning(string folder)
+    {
+        lock (_gate)
+        {
+            if (_folder == folder) Save();
+        }
+    }
+
+    /// <returns>Whether there was any log.</returns>
+    private bool Save()
+    {
+        foreach ((int number, Watched watched) in _watched.Index())
+        {
+            if (watched.Log() is { Length: > 0 } log) File.WriteAllText(Path.Combine(Directory.CreateDirectory(_folder!).FullName, $"{number + 1}-{watched.Name}.log"), log);
+        }
+
+        return Directory.Exists(_folder);
+    }
+
+    private sealed record Watched(string Name, Func<string> Log, Func<string?>? FindMishap);
+}
