@@ -1,5 +1,6 @@
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Primitives;
+using DEngine.Tests.Shared;
 using FsCheck;
 using FsCheck.Fluent;
 using FsCheck.Xunit;
@@ -49,26 +50,26 @@ public sealed class KeyValueModelTests
     [InlineData(false, false)]
     public void A_tree_filled_and_emptied_in_order_is_valid_at_every_size(bool ascending, bool removeAscending)
     {
-        const int Keys = 1_500;
+        int keys = TestSize.Of(1_100, 1_500);
         var driver = new KeyValueDriver();
-        for (int i = 0; i < Keys; i++)
+        for (int i = 0; i < keys; i++)
         {
-            driver.Put(BigEndian(ascending ? i : Keys - 1 - i), [1]);
+            driver.Put(BigEndian(ascending ? i : keys - 1 - i), [1]);
             driver.Store.Validate();
         }
 
         KeyValueView full = driver.Publish();
-        for (int i = 0; i < Keys; i++)
+        for (int i = 0; i < keys; i++)
         {
-            Assert.True(driver.Delete(BigEndian(removeAscending ? i : Keys - 1 - i)).Succeeded);
+            Assert.True(driver.Delete(BigEndian(removeAscending ? i : keys - 1 - i)).Succeeded);
             driver.Store.Validate();
         }
 
         Assert.Equal(0, driver.Publish().Count);
-        Assert.Equal(Keys, full.Count);
+        Assert.Equal(keys, full.Count);
         var records = new List<KeyValueRecord>();
         full.Scan(default, default, int.MaxValue, records);
-        Assert.Equal(Keys, records.Count);
+        Assert.Equal(keys, records.Count);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using DEngine.Simulation.Machines;
+using DEngine.Tests.Shared;
 using Xunit.Abstractions;
 using static DEngine.Simulation.Tests.Machines.Shop;
 
@@ -9,11 +10,13 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
 {
     private const int Seeds = 20;
 
+    private static readonly int PassingSeeds = TestSize.Of(quick: 6, full: Seeds);
+
     [Fact]
     public void The_correct_service_passes_and_its_calls_and_queries_are_counted()
     {
         MachineSimulation simulation = Of(Flaw.None);
-        simulation.Sweep(Seeds);
+        simulation.Sweep(PassingSeeds);
         output.WriteLine(simulation.Coverage.ToString());
 
         Assert.Equal(["Charge: Answered", "Charge: Failed", "Charge: Unknown"], simulation.Coverage.Calls.Keys);
@@ -22,7 +25,7 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void The_correct_release_passes() => Of(Flaw.None, version: 2).UpdatedFrom(() => new Shop()).Sweep(Seeds);
+    public void The_correct_release_passes() => Of(Flaw.None, version: 2).UpdatedFrom(() => new Shop()).Sweep(PassingSeeds);
 
     [Fact]
     public void A_mistake_at_the_exact_millisecond_of_a_deadline_is_found_and_replayed()

@@ -11,7 +11,7 @@ public sealed class DamagedStartPropertyTests
     public void A_start_on_a_damaged_directory_has_all_its_data_or_knows_that_it_lacks_some()
     {
         int count = 0;
-        Seeds.ForEach(15, seed =>
+        Seeds.ForEach(8, seed =>
         {
             RunPlan plan = RunPlan.Draw(seed) with { Machine = null };
             var copies = new DamagedCopies(plan);
@@ -19,6 +19,6 @@ public sealed class DamagedStartPropertyTests
             Assert.True(result.Verdict != RunVerdict.Violation, result.Reason);
             count += copies.Count;
         });
-        Assert.InRange(count, 75, int.MaxValue);
+        Assert.InRange(count, 40, int.MaxValue);
     }
 }

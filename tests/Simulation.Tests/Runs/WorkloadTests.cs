@@ -3,6 +3,7 @@ using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Answers;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Runs;
+using DEngine.Tests.Shared;
 
 namespace DEngine.Simulation.Tests.Runs;
 
@@ -27,8 +28,8 @@ public sealed class WorkloadTests
     [Fact]
     public void Appends_are_read_whole_and_judged_in_their_order()
     {
-        int seen = 0;
-        for (ulong seed = 1; seed <= 40 && seen <= 100; seed++)
+        int seen = 0, wanted = TestSize.Of(25, 100);
+        for (ulong seed = 1; seed <= 40 && seen <= wanted; seed++)
         {
             RunPlan plan = RunPlan.Draw(seed);
 
@@ -39,7 +40,7 @@ public sealed class WorkloadTests
             seen += result.History.Events.Count(e => e is { Type: HistoryEventType.Ok, Function: HistoryFunction.Read } && e.Value.Text.Count(c => c == ';') > 3);
         }
 
-        Assert.True(seen > 100, $"only {seen} reads have seen several appends");
+        Assert.True(seen > wanted, $"only {seen} reads have seen several appends");
     }
 
     [Fact]

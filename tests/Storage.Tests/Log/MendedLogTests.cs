@@ -28,8 +28,8 @@ public sealed class MendedLogTests
     public void A_log_that_a_leader_has_mended_opens_after_a_drop_anywhere(bool opensAgain, int terms)
     {
         var random = new DeterministicRandom(77);
-        int mended = 0;
-        for (int i = 0; i < 400; i++)
+        int mended = 0, logs = TestSize.Of(100, 400);
+        for (int i = 0; i < logs; i++)
         {
             var disk = new SimulatedDisk();
             int written = (int)random.Between(250, 350);
@@ -60,7 +60,7 @@ public sealed class MendedLogTests
             Assert.Equal(end + 1 - kept, found.Entries.Count);
         }
 
-        Assert.True(mended > 300);
+        Assert.True(mended > logs * 3 / 4);
     }
 
     /// <summary>The segments of a filled gap go one after the other.</summary>

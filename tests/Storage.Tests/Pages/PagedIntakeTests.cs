@@ -17,6 +17,7 @@ using DEngine.Storage.Pages;
 using DEngine.Storage.Snapshots;
 using DEngine.Testing;
 using DEngine.Testing.Disk;
+using DEngine.Tests.Shared;
 
 namespace DEngine.Storage.Tests.Pages;
 
@@ -100,7 +101,8 @@ public sealed class PagedIntakeTests
         Sent next = Sent.Of(keys: 10, valueBytes: 700, FeatureLevel.Fifth);
         Sent first = isSamePosition ? next : Sent.Of(keys: 5, valueBytes: 700, FeatureLevel.Fifth);
 
-        CrashReport report = CrashAtEveryOperation.Run(() => new Transfer(first, next), new CrashOptions { Shuffles = 2, CrashesDuringRecovery = false, FoundIsDurable = false });
+        var options = new CrashOptions { Shuffles = TestSize.Of(1, 2), CrashesDuringRecovery = false, FoundIsDurable = false };
+        CrashReport report = CrashAtEveryOperation.Run(() => new Transfer(first, next), options);
 
         Assert.InRange(report.CrashPoints, 100, int.MaxValue);
     }
