@@ -5,11 +5,6 @@ EXAMPLE := examples/three-nodes-standalone
 SEEDS ?= 1-1000
 PROPERTY_SEEDS ?= 360
 FLIPS ?= 1-5000
-ROUNDS ?= 12
-OPERATIONS ?= 1000
-FAULTS ?= swap,copy,rollback
-MODES ?= disk-wal,mem-wal,disk-faster,mem-faster
-HISTORY ?= artifacts/rounds.jsonl
 PACKAGES ?= artifacts/packages
 PROFILE_SECONDS ?= 10
 MINUTES ?= 30
@@ -23,7 +18,7 @@ FUZZ_MINUTES ?= 5
 UNIT_PROJECTS := Core Storage.Faster Storage Interleaving Runtime Network
 
 # Only a name on the command line counts: these are common in an environment.
-$(foreach name,PROJECT TEST MODE RATE RUNS,$(if $(filter environment,$(origin $(name))),$(eval $(name) :=)))
+$(foreach name,PROJECT TEST MODE RATE RUNS REPEAT,$(if $(filter environment,$(origin $(name))),$(eval $(name) :=)))
 RUN_TESTS = $(if $(TEST),FILTER='FullyQualifiedName~$(TEST)$(if $(filter test-unit,$@),&Size!=Long)') ANALYZERS=$${ANALYZERS:-false} .ci/test.sh
 
 RELEASE_CHECK = PROPERTY_SEEDS=$(PROPERTY_SEEDS) KILL_SECONDS=$(KILL_SECONDS) ETCD_SEEDS=$(ETCD_SEEDS) SOAK_MINUTES=$(SOAK_MINUTES) \
@@ -38,7 +33,7 @@ export PATH := $(PATH):$(CURDIR)/artifacts/tools/usr/bin:$(CURDIR)/artifacts/too
 .DEFAULT_GOAL := build
 # Two targets would compile the same libraries at once.
 .NOTPARALLEL:
-.PHONY: build server simulator dist packages test test-unit release-check test-long test-store test-etcd test-kubernetes test-update test-platforms coverage tidy api format bench bench-etcd bench-check bench-services bench-calls bench-archive bench-large bench-flat bench-snapshot bench-join bench-restart bench-tenants sweep bit-flips search mutants torture rounds limits soak fuzz clean help
+.PHONY: build server simulator dist packages test test-unit release-check coverage tidy api format bench bench-etcd bench-check bench-services bench-calls bench-archive bench-large bench-flat bench-tenants sweep bit-flips search mutants torture limits soak fuzz clean help
 .PHONY: start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean-log-db perf-cluster console-cluster tokio-console-cluster
 
 build: ## the server and the simulator: dist/dengine, dist/dengine-sim; NATIVE=no is quicker, and needs the runtime
@@ -56,7 +51,7 @@ packages: ## the NuGet packages, with their symbols: artifacts/packages
 		-p:EnableNETAnalyzers=false -p:EnforceCodeStyleInBuild=false -p:ContinuousIntegrationBuild=true
 	@echo "The packages are in $(PACKAGES)"
 
-test: ## the tests; the last line is the total; PROJECT=Core and TEST=part_of_a_name select some
+test: ## the tests; the last line is the total; PROJECT=Core and TEST=part_of_a_name select some; REPEAT=20 repeats them beside a busy core
 	@$(RUN_TESTS) $(PROJECT)
 
 test-unit: ## the quick tier, without a node's process or a native file; PROJECT= and TEST= as above
@@ -64,24 +59,6 @@ test-unit: ## the quick tier, without a node's process or a native file; PROJECT
 
 release-check: ## every test that CI leaves out; installs what they need, and a skip fails; PARTS="etcd store" runs only those
 	@$(RELEASE_CHECK) $(PARTS)
-
-test-long: ## the long tests of libraries and real processes at full size, the packages, and six mutants; PROPERTY_SEEDS=360
-	@$(RELEASE_CHECK) libraries memory limits store update server packages extensions mutants
-
-test-store: ## leases, watches and transactions on real nodes that are killed and frozen; KILL_SECONDS=300
-	@$(RELEASE_CHECK) store
-
-test-etcd: ## random requests beside a real etcd; etcdctl, client libraries and Patroni across kills; installs them; ETCD_SEEDS=20
-	@$(RELEASE_CHECK) etcd
-
-test-kubernetes: ## a real kube-apiserver and controller manager on three nodes with mutual TLS, and a move from etcd and back; installs them
-	@$(RELEASE_CHECK) kubernetes
-
-test-update: ## updates real clusters of each release, which it builds from the history, and runs programs compiled for them
-	@$(RELEASE_CHECK) update
-
-test-platforms: ## storage and a cluster through kills: the build for Windows under Wine, and that for arm64 under qemu; installs them
-	@$(RELEASE_CHECK) platforms
 
 coverage: ## the tests under coverlet, as one report: artifacts/coverage/index.html
 	@rm -rf artifacts/coverage
@@ -119,12 +96,6 @@ mutants: ## puts known bugs in, one at a time; tests/mutants/README.md says whic
 torture: server ## real processes under random faults, judged by an exact model, and a restore; MINUTES=30 SEED= RATE=300 MODE=disk-wal CHEAT=1
 	@DENGINE_PROGRAM=$(CURDIR)/dist/$$(readlink dist/dengine || echo dengine) dotnet run --project tests/Server.Tests -c $(CONFIGURATION) -p:RunAnalyzers=false -- \
 		torture artifacts/torture MINUTES=$(MINUTES) SEED=$(SEED) RATE=$(RATE) MODE=$(MODE) CHEAT=$(CHEAT)
-
-rounds: ## real nodes get swapped, copied and older data directories under load, judged; ROUNDS=12 OPERATIONS=1000 FAULTS= MODES= SEED= HISTORY=
-	@mkdir -p $(dir $(HISTORY))
-	@DENGINE_ROUNDS=$(ROUNDS) DENGINE_SEED=$(SEED) DENGINE_HISTORY=$(HISTORY) \
-		DENGINE_OPERATIONS=$(OPERATIONS) DENGINE_FAULTS=$(FAULTS) DENGINE_MODES=$(MODES) \
-		dotnet run --project tests/Server.Tests -c $(CONFIGURATION) -p:RunAnalyzers=false
 
 limits: ## floods of connections and bytes against real nodes, at full size, with what they cost; a quarter of an hour
 	@DENGINE_FULL_SIZE=1 dotnet test tests/Server.Tests -c $(CONFIGURATION) -p:RunAnalyzers=false --filter Tests.Limits --logger "console;verbosity=detailed"
@@ -170,17 +141,8 @@ bench-large: server ## 1 GB on one node beside etcd, by turns: memory, disk, sta
 bench-flat: server ## puts at full speed over 20,000 keys; fails if memory or disk of a node grows; FLAT_SECONDS=600
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- flat dist/dengine $(FLAT_SECONDS)
 
-bench-snapshot: server ## writers while 1 GiB is saved and installed; 10 GB of memory, 10 of disk; SNAPSHOT="--keys 400000 --seconds 10"
-	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- snapshot dist/dengine $(SNAPSHOT)
-
-bench-join: server ## writers while a fourth node joins and fetches 1 GiB; JOIN="--keys 400000 --seconds 10"
-	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- join dist/dengine $(JOIN)
-
 bench-tenants: server ## a quiet tenant's p99 alone, and beside a flood that root has given quotas; under a minute
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- tenants dist/dengine
-
-bench-restart: server ## how long nodes take to serve again with 1,000,000 entries behind their snapshot; a minute or two
-	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- restart dist/dengine
 
 # dotnet-trace samples only a server on the runtime.
 perf-cluster: ## records three nodes under load: artifacts/profiles/*.speedscope.json; PROFILE_SECONDS=10

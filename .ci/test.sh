@@ -4,16 +4,28 @@
 # which counts what ran. Exit code 0: at least one test ran, none failed, and every project could be built and ran to its end.
 # Output of a project is shown when it fails; otherwise one line for each project. With COVERAGE=DIRECTORY, coverlet writes its results there.
 # Tests with the trait Size=Long are left to `make release-check`, which sets FILTER, and NO_SKIPS=1: then a skipped test fails the run too.
-# SOLUTION_BUILT=1 says that the solution has just been built.
+#     REPEAT=N          runs the selection N times, beside a process that keeps one core busy
+#     HANG_MINUTES=10   a project in which no test ends for so long is stopped, and its running tests are named
+#     NATIVE=any        the kind of dist/dengine, as in build.sh
+#     SOLUTION_BUILT=1  says that the solution has just been built
 set -uo pipefail
 cd "$(dirname "$0")/.."
 exec </dev/null
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_CLI_UI_LANGUAGE=en
-# Compilers, tests and nodes are short-lived here: mapping their compiled code twice costs them up to a quarter of their time.
-export DOTNET_EnableWriteXorExecute=0
+# Compilers, tests and nodes are short-lived here. Mapping their compiled code twice costs them up to a quarter of their time, and profiling it does not pay.
+# Nor does optimizing a method before its 4,096th call (the number is hexadecimal): that took half of a new node's time.
+export DOTNET_EnableWriteXorExecute=0 DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=1000
+# Idle threads of the pool would spin on the cores that the other tests need.
+export DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
+export NATIVE=${NATIVE:-any} DENGINE_TEST_LOGS=${DENGINE_TEST_LOGS:-$PWD/artifacts/test-logs}
+repeat=${REPEAT:-1}
+[[ $repeat =~ ^[1-9][0-9]*$ ]] || { echo "REPEAT is a number of rounds, such as 20, not \"$repeat\"."; exit 2; }
 
 work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
+selection=artifacts/tests-$$.slnf
+helpers=""
+trap 'kill $helpers 2>/dev/null; rm -rf "$work" "$selection"' EXIT
+touch "$work"/{started,counts,failures,skips}
 
 build() {
   "$@" >"$work/build" 2>&1 && return
@@ -32,8 +44,9 @@ find_project() {
   return 1
 }
 
-options=(--filter "${FILTER:-Size!=Long}")
-[ -z "${COVERAGE:-}" ] || options+=(--settings tests/coverage.runsettings --results-directory "$COVERAGE")
+options=(--filter "${FILTER:-Size!=Long}" --logger "console;verbosity=normal" --results-directory "${COVERAGE:-$work/results}")
+options+=(--blame-hang-timeout "${HANG_MINUTES:-10}m" --blame-hang-dump-type none)
+[ -z "${COVERAGE:-}" ] || options+=(--settings tests/coverage.runsettings)
 
 tests_dist=""
 if [ $# -gt 0 ]; then
@@ -47,8 +60,6 @@ if [ $# -gt 0 ]; then
   done
   # One build for all of them, so that they share their libraries and both cores.
   mkdir -p artifacts
-  selection=artifacts/tests-$$.slnf
-  trap 'rm -rf "$work" "$selection"' EXIT
   printf '{"solution":{"path":"../DEngine.sln","projects":[%s]}}' "$(printf '"%s",' "${projects[@]}" | sed 's/,$//')" >"$selection"
   echo "Building ..."
   build dotnet build "$selection" -c Release --nologo -v quiet -p:RunAnalyzers="${ANALYZERS:-true}"
@@ -66,31 +77,53 @@ else
   fi
 fi
 
-# The number after a word in the summary line of a test run: "Passed!  - Failed:     0, Passed:    12, Skipped:     0, Total: ..."
+# The number after a word in the summary of a test run, which has lines such as "     Passed: 12": count WORD FILE
 count() {
   local n
-  n=$(grep -E '^(Passed|Failed|Skipped)! +- ' "$2" | tail -n 1 | sed -nE "s/.*[ -]$1: +([0-9]+).*/\1/p")
+  n=$(sed -nE "s/^ +$1: +([0-9]+)\r?$/\1/p" "$2" | tail -n 1)
   echo "${n:-0}"
 }
 
-# Runs projects one after another, and leaves their counts in $work: run NICENESS PROJECT ...
+# Leaves the project's counts, failures and skips in $work: run_project NICENESS PROJECT
+run_project() {
+  local name start=$SECONDS code passed failed skipped
+  name=$(basename "$2" .csproj)
+  local out=$work/$name.running
+  nice -n "$1" dotnet test "$2" -c Release --no-build --nologo "${options[@]}" >"$out" 2>&1
+  code=$?
+  passed=$(count Passed "$out") failed=$(count Failed "$out") skipped=$(count Skipped "$out")
+  if [ "$code" -ne 0 ] || { [ -n "${NO_SKIPS:-}" ] && [ "$skipped" -gt 0 ]; }; then grep -vE '^(  Passed |\[xUnit\.net |Ok, passed )' "$out"; fi
+  if [ "$code" -ne 0 ] && [ "$failed" -eq 0 ]; then
+    # Counted as a failure: a total without the project would look better than it is.
+    echo "$name did not run to its end (exit code $code)" >>"$work/failures"
+    failed=1
+  fi
+  {
+    grep -E -A 2 '^  Failed .* \[.*\]' "$out" | grep -vE '^(--|  Error Message:)'
+    sed -nE '/^The tests? running when the crash occurred/,/^\r?$/{ /^(The test|\r?$)/!s/^/  Hung or crashed: /p; }' "$out"
+  } | cut -c 1-300 >>"$work/failures"
+  sed -nE '/^\[xUnit\.net .*\[SKIP\]/{ n; s/^[^]]*\] +//p; }' "$out" >>"$work/skips"
+  rm "$out"
+  echo "$passed $failed $skipped" >>"$work/counts"
+  printf '%-28s %6d passed %4d failed %4d skipped %6ds\n' "$name" "$passed" "$failed" "$skipped" "$((SECONDS - start))"
+}
+
+# Runs projects one after another: run NICENESS PROJECT ...
 run() {
-  local niceness=$1 project name start code passed failed skipped
-  shift
-  for project in "$@"; do
-    name=$(basename "$project" .csproj) start=$SECONDS
-    nice -n "$niceness" dotnet test "$project" -c Release --no-build --nologo "${options[@]}" >"$work/$name.out" 2>&1
-    code=$?
-    passed=$(count Passed "$work/$name.out") failed=$(count Failed "$work/$name.out") skipped=$(count Skipped "$work/$name.out")
-    if [ "$code" -ne 0 ] || { [ -n "${NO_SKIPS:-}" ] && [ "$skipped" -gt 0 ]; }; then cat "$work/$name.out"; fi
-    if [ "$code" -ne 0 ] && [ "$failed" -eq 0 ]; then
-      # Counted as a failure: a total without the project would look better than it is.
-      echo "$name did not run to its end (exit code $code)"
-      failed=1
-    fi
-    grep -E -A 2 '^  Failed .* \[.*\]$' "$work/$name.out" | grep -vE '^(--|  Error Message:)$' | cut -c 1-300 >>"$work/failures"
-    echo "$passed $failed $skipped" >>"$work/counts"
-    printf '%-28s %6d passed %4d failed %4d skipped %6ds\n' "$name" "$passed" "$failed" "$skipped" "$((SECONDS - start))"
+  local round project
+  for ((round = 0; round < repeat; round++)); do
+    for project in "${@:2}"; do run_project "$1" "$project"; done
+  done
+}
+
+show_progress() {
+  local out line
+  while sleep 30 >/dev/null 2>&1 3>&-; do
+    line=""
+    for out in "$work"/*.running; do
+      [ ! -e "$out" ] || line+=", $(grep -cE '^  (Passed|Failed|Skipped) ' "$out") in $(basename "$out" .running)"
+    done
+    [ -z "$line" ] || echo "  after $SECONDS s, tests that have ended: ${line#, }"
   done
 }
 
@@ -127,15 +160,31 @@ if [ ${#processes[@]} -eq 0 ] && [ ${#computing[@]} -gt 1 ]; then
   half=$((${#computing[@]} / 2))
   beside=("${computing[@]:half}") computing=("${computing[@]:0:half}")
 fi
+show_progress &
+helpers=$!
+if [ -n "${REPEAT:-}" ]; then
+  # It also ends when this script is killed.
+  while kill -0 $$ 2>/dev/null; do :; done &
+  helpers+=" $!"
+fi
+disown -a
 # A pipeline, not a job in the background: Ctrl+C must reach all of them.
 exec 3>&1
 run "$computing_niceness" ${computing[@]+"${computing[@]}"} >&3 | run "$computing_niceness" ${beside[@]+"${beside[@]}"} >&3 \
   | run 0 ${on_clocks[@]+"${on_clocks[@]}"} >&3 | run_processes ${processes[@]+"${processes[@]}"}
 
+if [ -s "$work/skips" ]; then
+  echo "Tests were skipped for these reasons. \`make release-check\` installs the programs that they lack, and runs them."
+  sort "$work/skips" | uniq -c
+fi
+if [ -n "$tests_dist" ] && [ -e dist/.server ] && ! grep -q '^yes ' dist/.server; then
+  echo "The real processes ran on the .NET runtime. After \`make build\`, or with NATIVE=yes, they are the native file."
+fi
 # Once more, because the end of the output is what one reads first.
 cat "$work/failures"
+[ ! -d "$DENGINE_TEST_LOGS" ] || find "$DENGINE_TEST_LOGS" -mindepth 1 -maxdepth 1 -newer "$work/started" -exec echo "The logs of a failed test's nodes:" {} \;
 [ -z "$(tr -d '0 \n' <"$work/counts")" ] && echo "No test matches: ${options[1]}"
-awk -v projects=${#projects[@]} -v no_skips="${NO_SKIPS:-}" '
+awk -v projects=$((${#projects[@]} * repeat)) -v no_skips="${NO_SKIPS:-}" '
   { passed += $1; failed += $2; skipped += $3 }
   END {
     failed += projects - NR
