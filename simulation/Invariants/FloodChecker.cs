@@ -16,7 +16,13 @@ internal sealed class FloodChecker(SimulatedWorld world, RunPlan plan)
     private const int UnexplainedMax = 500;
 
     private double _unexplained;
+    private long _relayed;
     private (long Entries, long Causes, TimeSpan At) _seen;
+
+    private long Causes => world.Operations + (world.Machine?.Fires ?? 0) + _relayed;
+
+    /// <summary>An event that a handler has passed on is a cause too, for it may be worked off long after its operation.</summary>
+    public void OnRelayed() => _relayed++;
 
     /// <summary>A scenario or a backup puts entries into the log.</summary>
     public void Expect(int count) => _unexplained -= count;
@@ -25,7 +31,7 @@ internal sealed class FloodChecker(SimulatedWorld world, RunPlan plan)
     public void Look()
     {
         if (world.States.LastIndex == _seen.Entries) return;
-        (long Entries, long Causes, TimeSpan At) now = (world.States.LastIndex, world.Operations + (world.Machine?.Fires ?? 0), world.Queue.Now);
+        (long Entries, long Causes, TimeSpan At) now = (world.States.LastIndex, Causes, world.Queue.Now);
         double explained = (EntriesPerCause * (now.Causes - _seen.Causes)) + ((now.At - _seen.At) / plan.Node.Raft.HeartbeatInterval);
         _unexplained = Math.Max(Math.Min(0, _unexplained), _unexplained - explained) + now.Entries - _seen.Entries;
         _seen = now;

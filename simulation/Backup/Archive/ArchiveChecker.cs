@@ -189,8 +189,8 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
         TimeSpan least = branch.EntryAt(applied).Stamp.Time - branch.EntryAt(oldest).Stamp.Time;
         if (least > node.Now - seen.AppliedAt[(int)oldest - 1]) least = node.Now - seen.AppliedAt[(int)oldest - 1];
 
-        // Stamps are whole milliseconds of other clocks.
-        if (keeper.Age < (least * (1 - (2 * plan.Clocks.Drift))) - TimeSpan.FromMilliseconds(2))
+        // Stamps are of other clocks, and a node works the age out only in its passes, which heartbeats pace.
+        if (keeper.Age < (least * (1 - (2 * plan.Clocks.Drift))) - plan.Node.Raft.HeartbeatInterval)
             throw new ViolationException($"ARC {node.Id} gives the age {keeper.Age.TotalSeconds:F3} s, and revision {oldest} has waited for {least.TotalSeconds:F3} s at least");
     }
 

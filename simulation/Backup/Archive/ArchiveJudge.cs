@@ -45,8 +45,8 @@ internal sealed class ArchiveJudge(SimulatedWorld world, RunPlan plan, Simulated
         // A node with a wrong state may have led, and nothing is promised of what it has written.
         if (!IsWritten || world.Divergence.WrongCount > 0 || archive.Checker.LastRestorableIndex() < world.States.LastIndex) return "";
         archive.Checker.JudgeHoles();
+        Within("the last point", JudgeLastPointAsOperator);
         archive.Files.MoveDamagedOut();
-        Within("the last point", JudgeLastPoint);
         Within("the last point", JudgeLastCommands);
         return "";
     }
@@ -76,6 +76,19 @@ internal sealed class ArchiveJudge(SimulatedWorld world, RunPlan plan, Simulated
         catch (Exception wrong) when (wrong is ViolationException or InvalidDataException or RestorePointException)
         {
             throw new ViolationException($"ARC in a restore of {what}: {wrong.Message}", wrong.InnerException);
+        }
+    }
+
+    /// <summary>A damaged file may stand in the way only if the refusal names it, so that it can be moved out.</summary>
+    private void JudgeLastPointAsOperator()
+    {
+        try
+        {
+            JudgeLastPoint();
+        }
+        catch (InvalidDataException refusal) when (archive.Files.MoveDamagedOut(refusal.Message))
+        {
+            JudgeLastPointAsOperator();
         }
     }
 

@@ -42,11 +42,9 @@ internal sealed class MemoryArchive : IArchive
     }
 
     /// <summary>What an operator does when a restore names a damaged file.</summary>
-    public void MoveDamagedOut()
-    {
-        foreach (string name in _damaged) _files.Remove(name);
-        _damaged.Clear();
-    }
+    /// <param name="refusal">Only the files that it names go; null: all damaged ones.</param>
+    /// <returns>Whether any has gone.</returns>
+    public bool MoveDamagedOut(string? refusal = null) => _damaged.RemoveWhere(name => refusal?.Contains(name, StringComparison.Ordinal) != false && _files.Remove(name)) > 0;
 
     public IEnumerable<ArchiveItem> List(string prefix) =>
     [

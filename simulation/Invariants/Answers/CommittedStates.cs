@@ -5,6 +5,7 @@ using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Sessions;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Contents;
@@ -122,7 +123,7 @@ internal sealed class CommittedStates
             throw new ViolationException($"STORE entry {entry.Index} comes to {status} {Convert.ToHexString(reply)}; the model says {outcome}");
         JudgeHeader();
         _times.OnCommitted(entry, _records.State.Revision);
-        MemoryChecker.OnCommitted(_records.State, _plan.Node.Memory, hasPages: _plan.Pages.PageBytes > 0);
+        MemoryChecker.OnCommitted(_records.State, _plan.Node.Memory, hasPages: _plan.Pages.PageBytes > 0 && entry.Stamp.Level >= FeatureLevel.Third);
         QuotaChecker.OnCommitted(_records.State, index => At(index).Store);
         QuotaChecker.JudgeUse(_store.Store.Engine.Quotas.Table, _records.State);
         if (_applier.Access.State.Revision == entry.Index) AdmissionChecker.Judge(_applier.Access.State, Access);

@@ -10,7 +10,7 @@ namespace DEngine.Simulation.Invariants.Answers;
 /// <summary>The committed data never outgrows the budget that all nodes have, and a full store can still be emptied (S5).</summary>
 internal static class MemoryChecker
 {
-    /// <summary>By the formula that the manual gives. Values in pages do not count.</summary>
+    /// <summary>By the formula that the manual gives. From feature level 0.3 on, values in pages do not count.</summary>
     public static void OnCommitted(ModelState state, MemoryBudget? budget, bool hasPages = false)
     {
         if (budget is null) return;

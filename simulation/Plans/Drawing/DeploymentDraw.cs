@@ -17,7 +17,7 @@ internal static class DeploymentDraw
         if (plan.Machine is not null && releases.Chance(0.5)) plan = plan with { Machine = releases.Chance(0.6) ? Meter.Faults : Meter.Releases };
 
         // The archive has to follow skips and adoptions, and the draws above give too few runs with any.
-        if (plan is { Machine: null, Workload.CounterCount: > 0 } && !plan.Profile.Has(Feature.Service) && releases.Chance(plan.Profile.Has(Feature.Archive) ? 0.4 : 0.05))
+        if (plan is { Machine: null, Workload.CounterCount: > 0 } && !plan.Profile.Has(Feature.Service) && releases.Chance(plan.Profile.Has(Feature.Archive) ? 0.4 : 0.12))
             plan = plan with { Machine = Meter.Faults };
 
         // A witness cannot say which of two states is right. One that joins needs a file that says what it is.

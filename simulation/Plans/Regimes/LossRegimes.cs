@@ -7,7 +7,7 @@ namespace DEngine.Simulation.Plans.Regimes;
 internal static class LossRegimes
 {
     /// <summary>Of the runs with three nodes or more that acknowledge before they sync.</summary>
-    private const double Share = 0.12;
+    private const double Share = 0.3;
 
     public static RunPlan Draw(RunPlan plan)
     {

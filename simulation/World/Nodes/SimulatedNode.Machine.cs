@@ -82,7 +82,7 @@ internal sealed partial class SimulatedNode
             && _draws.Of(Concern.Outside, -1 - Position, Life).Chance(HoldChance);
         if (books.Own.MayFail && !_world.IsSettled)
         {
-            (own as Meter)?.Arm(ref random, allDiffer: _draws.Of(Concern.Releases, -2).Chance(0.4));
+            (own as Meter)?.Arm(ref random, allDiffer: _draws.Of(Concern.Releases, -2).Chance(0.6));
             (own as AlarmService)?.Arm(ref random);
         }
 

@@ -11,7 +11,7 @@ namespace DEngine.Simulation.Tests.Runs;
 
 public sealed class ContentsTests
 {
-    private const int SeedsForAll = 360;
+    private const int SeedsForAll = 360, RunsOfAPathMin = 3;
 
     private static readonly Type[] OfScenariosOnly =
     [
@@ -56,7 +56,7 @@ public sealed class ContentsTests
         Assert.InRange(contents.Percentile(Quantity.TreeLevels, 95), 3, long.MaxValue);
 
         // Lost values come back singly long before a whole state does. The scenario lost-value-does-not-come-back has that transfer.
-        Assert.All(Enum.GetValues<Quantity>().Except([Quantity.MendedStates]), quantity => Assert.NotEqual(0, contents.Percentile(quantity, 100)));
+        Assert.DoesNotContain(Enum.GetValues<Quantity>().Except([Quantity.MendedStates]), quantity => contents.RunsWith(quantity) < RunsOfAPathMin);
     }
 
     private static (ulong Seed, RunScript Recording, RunResult Result) Run(int seed)
