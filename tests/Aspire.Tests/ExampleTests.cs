@@ -45,6 +45,14 @@ public sealed class ExampleTests : IDisposable
         await reporting.CancelAsync();
         await UntilAsync("done", two, HttpMethod.Post, "/report/0");
         await app.ResourceNotifications.WaitForResourceHealthyAsync("store", _patience.Token);
+
+        // No node has crashed: the others still run, and the leader has stopped in order.
+        Assert.All(Nodes, name =>
+        {
+            Assert.True(app.ResourceNotifications.TryGetCurrentState(name, out ResourceEvent? last));
+            if (name == leader) Assert.Equal(0, last.Snapshot.ExitCode ?? 0);
+            else Assert.Equal(KnownResourceStates.Running, last.Snapshot.State?.Text);
+        });
     }
 
     [Fact]

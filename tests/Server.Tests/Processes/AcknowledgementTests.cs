@@ -72,7 +72,7 @@ public sealed class AcknowledgementTests
             string child = await File.ReadAllTextAsync($"/proc/{node.Id}/task/{node.Id}/children");
             using (Process kill = Process.Start("kill", ["-TERM", child.Trim()])) await kill.WaitForExitAsync();
             await node.WaitForExitAsync().WaitAsync(RealCluster.Patience);
-            await Task.WhenAll(said, saidWrong);
+            Assert.True(node.ExitCode == 0, await said + await saidWrong);
             return Strace.Read(output);
         }
         finally

@@ -201,6 +201,13 @@ public sealed class ForeignDirectoryTests : IDisposable
         Assert.Contains($"dengine replace {node}", cluster.LogOf(node), StringComparison.Ordinal);
         await DoesNotServeAsync(cluster, node);
 
+        // It has forgotten what it had acknowledged, so it makes no majority with the leader.
+        int leader = await cluster.LeaderAsync(), third = 6 - leader - node;
+        await cluster[third].SignalAsync("STOP");
+        Assert.NotEqual(0, (await Session.Run("put", "y", "1", "--endpoints", cluster.Addresses[leader - 1], "--timeout", "2")).ExitCode);
+        await cluster[third].SignalAsync("CONT");
+        await cluster.PutAsync("y", "2");
+
         Session refused = await cluster.Run("replace", $"{node}");
         Assert.Equal(1, refused.ExitCode);
         Assert.Contains("an older image", refused.Error, StringComparison.Ordinal);

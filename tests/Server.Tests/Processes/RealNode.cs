@@ -48,7 +48,8 @@ internal sealed class RealNode : IDisposable
         _process.BeginErrorReadLine();
         string config = Array.Find(command, argument => argument.StartsWith("CONFIG_PATH=", StringComparison.Ordinal)) ?? command[0];
         string name = $"{Path.GetFileNameWithoutExtension(config)}-pid{Id}";
-        NodeWatch.Add(name, () => Said, () => FindMishap() is { } mishap ? $"The process {name} {mishap}. Its last lines:\n{string.Join('\n', Said.Split('\n').TakeLast(12))}" : null);
+        string? Describe() => FindMishap() is { } mishap ? $"The process {name} {mishap}. Its last lines:\n{string.Join('\n', Said.Split('\n').TakeLast(12))}" : null;
+        NodeWatch.Add(name, () => Said, Describe, isRunning: () => !_isDisposed && !_isSignalled && !_process.HasExited);
     }
 
     /// <summary>The same with settings that override the configuration's, such as <c>cluster.node_id=2</c>, and a variable of the environment.</summary>
@@ -185,8 +186,8 @@ internal sealed class RealNode : IDisposable
         if (_isEndAwaited) return null;
         if (_unaskedExitCode is { } code) return $"has ended by itself, with code {code}";
 
-        // The test may have killed it while it was ending.
-        return Said.Contains("this node has to stop", StringComparison.Ordinal) ? "had to stop" : null;
+        // The test may have killed it while it was ending, or it may have failed during a stop.
+        return Said.Contains("this node has to stop", StringComparison.Ordinal) || Said.Contains("Cannot go on", StringComparison.Ordinal) ? "had to stop" : null;
     }
 
     private void Hear(string? line)

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using DEngine.Protocol.Primitives;
 using Microsoft.Extensions.Logging;
 
 namespace DEngine.Tests.Shared;
@@ -8,7 +9,11 @@ internal sealed class RecordingLoggers : ILoggerFactory
 {
     private readonly ConcurrentQueue<(DateTime At, string Category, string Text, Exception? Error)> _lines = new();
 
-    public RecordingLoggers() => NodeWatch.Add("engines", () => string.Concat(_lines.Select(line => $"{line.At:HH:mm:ss.fff} {line.Category}: {line.Text} {line.Error}\n")));
+    /// <summary>Only a node's first fatal error reaches <c>OnFatal</c>, and perhaps after the test. Its log has every one at once.</summary>
+    public RecordingLoggers() => NodeWatch.Add(
+        "engines",
+        () => string.Concat(_lines.Select(line => $"{line.At:HH:mm:ss.fff} {line.Category}: {line.Text} {line.Error}\n")),
+        () => _lines.Select(line => line.Error).OfType<InvariantViolationException>().Select(broken => $"A node has logged: {broken.Message}").FirstOrDefault());
 
     /// <summary>Told of each line, on the thread that says it.</summary>
     public Action<string> OnLine { get; set; } = _ => { };

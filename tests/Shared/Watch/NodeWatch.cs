@@ -24,14 +24,17 @@ internal sealed class NodeWatch(IMessageBus runner) : IMessageBus
     private string? _folder;
     private Timer? _saver;
 
+    public static bool IsOn => Current.Value is not null;
+
     /// <summary>Adds a node to the test that runs, or to the fixture that is being made. Outside a test it does nothing.</summary>
     /// <param name="name">Of the log's file.</param>
     /// <param name="log">All that the node has said so far.</param>
     /// <param name="findMishap">Describes an end or a broken invariant that the test has not asked for; null: there is none.</param>
-    public static void Add(string name, Func<string> log, Func<string?>? findMishap = null)
+    /// <param name="isRunning">A node that still runs after its test belongs to a fixture, and stays watched.</param>
+    public static void Add(string name, Func<string> log, Func<string?>? findMishap = null, Func<bool>? isRunning = null)
     {
         if (Current.Value is not { } watch) return;
-        lock (watch._gate) watch._watched.Add(new Watched(name, log, findMishap));
+        lock (watch._gate) watch._watched.Add(new Watched(name, log, findMishap, isRunning));
     }
 
     /// <summary>A queue for <c>OnFatal</c>. A test that asks for a fatal error takes it out, and any other fails the test.</summary>
@@ -79,7 +82,8 @@ internal sealed class NodeWatch(IMessageBus runner) : IMessageBus
     private void End()
     {
         _saver?.Dispose();
-        _watched.RemoveRange(_ofFixtures, _watched.Count - _ofFixtures);
+        List<Watched> ofTest = _watched[_ofFixtures..];
+        _watched.RemoveAll(watched => ofTest.Contains(watched) && watched.IsRunning?.Invoke() != true);
         _folder = null;
     }
 
@@ -119,5 +123,5 @@ internal sealed class NodeWatch(IMessageBus runner) : IMessageBus
         return Directory.Exists(_folder);
     }
 
-    private sealed record Watched(string Name, Func<string> Log, Func<string?>? FindMishap);
+    private sealed record Watched(string Name, Func<string> Log, Func<string?>? FindMishap, Func<bool>? IsRunning);
 }
