@@ -118,7 +118,7 @@ run() {
 
 show_progress() {
   local out line
-  while sleep 30 >/dev/null 2>&1 3>&-; do
+  while sleep 30 >/dev/null 2>&1 3>&- && kill -0 $$ 2>/dev/null; do
     line=""
     for out in "$work"/*.running; do
       [ ! -e "$out" ] || line+=", $(grep -cE '^  (Passed|Failed|Skipped) ' "$out") in $(basename "$out" .running)"
@@ -174,9 +174,10 @@ run "$computing_niceness" ${computing[@]+"${computing[@]}"} >&3 | run "$computin
   | run 0 ${on_clocks[@]+"${on_clocks[@]}"} >&3 | run_processes ${processes[@]+"${processes[@]}"}
 
 if [ -s "$work/skips" ]; then
-  echo "Tests were skipped for these reasons. \`make release-check\` installs the programs that they lack, and runs them."
+  echo "Tests were skipped for these reasons. \`make release-check\` installs missing programs and releases."
   sort "$work/skips" | uniq -c
 fi
+[ -n "${FILTER:-}" ] || echo "The long tests were left out. \`make release-check\` runs them, and TEST=part_of_a_name runs one."
 if [ -n "$tests_dist" ] && [ -e dist/.server ] && ! grep -q '^yes ' dist/.server; then
   echo "The real processes ran on the .NET runtime. After \`make build\`, or with NATIVE=yes, they are the native file."
 fi
