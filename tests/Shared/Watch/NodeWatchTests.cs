@@ -1,7 +1,7 @@
 using Xunit.Abstractions;
 using Xunit.Sdk;
 
-namespace DEngine.Tests.Shared;
+namespace DEngine.Tests.Watching;
 
 /// <summary>Without the watch every crash would be hidden, so each project that relies on it runs these.</summary>
 public sealed class NodeWatchTests

@@ -2,7 +2,7 @@ using System.Reflection;
 using Xunit.Abstractions;
 using Xunit.Sdk;
 
-namespace DEngine.Tests.Shared;
+namespace DEngine.Tests.Watching;
 
 /// <summary>xUnit, with a <see cref="NodeWatch"/> for each collection. The tests of a collection run one after the other.</summary>
 public sealed class WatchingFramework(IMessageSink diagnostics) : XunitTestFramework(diagnostics)
