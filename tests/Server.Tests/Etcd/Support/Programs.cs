@@ -21,7 +21,7 @@ internal static class Programs
 
     /// <summary>Why a test is skipped; null if it has all that it needs.</summary>
     public static string? Missing(string[] needs) => needs.FirstOrDefault(need => Find(need) is null) is { } missing
-        ? $"{missing.Replace(":", "'s library ", StringComparison.Ordinal)} is not installed; docs/guides/etcd.md names the packages"
+        ? $"{missing.Replace(":", "'s library ", StringComparison.Ordinal)} is not installed; `make release-check` installs it"
         : null;
 
     private static IEnumerable<string> Candidates(string name)
