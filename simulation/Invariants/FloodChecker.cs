@@ -16,13 +16,13 @@ internal sealed class FloodChecker(SimulatedWorld world, RunPlan plan)
     private const int UnexplainedMax = 500;
 
     private double _unexplained;
-    private long _relayed;
+    private long _otherCauses;
     private (long Entries, long Causes, TimeSpan At) _seen;
 
-    private long Causes => world.Operations + (world.Machine?.Fires ?? 0) + _relayed;
+    private long Causes => world.Operations + (world.Machine?.Fires ?? 0) + _otherCauses;
 
-    /// <summary>An event that a handler has passed on is a cause too, for it may be worked off long after its operation.</summary>
-    public void OnRelayed() => _relayed++;
+    /// <summary>A cause that is no client's operation: a request of a lock holder, or an event that a handler has passed on, perhaps long after it was emitted.</summary>
+    public void OnOtherCause() => _otherCauses++;
 
     /// <summary>A scenario or a backup puts entries into the log.</summary>
     public void Expect(int count) => _unexplained -= count;

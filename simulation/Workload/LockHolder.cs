@@ -166,6 +166,7 @@ internal sealed class LockHolder : IClientPort, IWireUser
     {
         CommandBuffer buffer = _world.States.Access.IsEnabled ? CallerMark.Trusted.Before(command.Encode().Span) : command.Encode();
         _asked.Add(++_lastId, (buffer.Span.ToArray(), onEnd));
+        _world.Floods.OnOtherCause();
         _router.Submit(_lastId, buffer, Now + _plan.TimeToLive, Now);
     }
 

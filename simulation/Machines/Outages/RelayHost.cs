@@ -65,7 +65,7 @@ internal sealed class RelayHost(SimulatedWorld world, RunPlan plan, SimulatedNod
             if (courier.From.Name == OwnMachine.Name) Books.Deliveries.OnHandled(RelayService.Courier, sent);
             courier.Cursor.OnHandled();
             world.Contents.Add(Quantity.RelayedEvents);
-            world.Floods.OnRelayed();
+            world.Floods.OnOtherCause();
         }
 
         if (courier.Cursor.Next() is not { } next || (courier.NeedsOutside && _outage.IsOn(world))) return;
