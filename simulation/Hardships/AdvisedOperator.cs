@@ -10,6 +10,9 @@ namespace DEngine.Simulation.Hardships;
 /// <summary>An operator who knows nothing of the world but each node's <see cref="Advice"/>, and takes no other step.</summary>
 internal sealed class AdvisedOperator(SimulatedWorld world, RunPlan plan, KeptValues values)
 {
+    private const string Deleted = "asked to delete keys and compact";
+    private const int DeletionsBeforeReplacing = 3;
+
     private readonly HashSet<int> _replacing = [];
     private readonly List<string> _steps = [];
     private TimeSpan _busyUntil;
@@ -44,6 +47,7 @@ internal sealed class AdvisedOperator(SimulatedWorld world, RunPlan plan, KeptVa
         switch (advice)
         {
             case Advice.ResetAndReplace:
+            case Advice.MakeRoom when HasMissedDeletions(node):
                 world.Empty(node);
                 Note($"reset {node.Id}");
                 break;
@@ -61,13 +65,17 @@ internal sealed class AdvisedOperator(SimulatedWorld world, RunPlan plan, KeptVa
                 break;
             case Advice.MakeRoom:
                 values.DeleteHalfAndCompact();
-                Note("asked to delete keys and compact");
+                Note(Deleted);
                 break;
             default:
                 // Processes that end are started again by their supervisor, and the rest is waiting.
                 break;
         }
     }
+
+    /// <summary>Its old data fills its disk, so it can take no state however small that gets. Its advice is then to replace it.</summary>
+    private bool HasMissedDeletions(SimulatedNode node) =>
+        node is { Health.LacksRoomForState: true, Node.AppliedIndex: > 0 } && _steps.Count(step => step == Deleted) >= DeletionsBeforeReplacing;
 
     private void RestoreMajority()
     {

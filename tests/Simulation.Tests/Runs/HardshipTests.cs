@@ -29,6 +29,10 @@ public sealed class HardshipTests
         Assert.Equal("passed", Simulator.Run(plan).Describe());
     }
 
+    /// <summary>The follower is cut off while the others delete and compact.</summary>
+    [Fact]
+    public void A_full_follower_that_has_missed_the_deletions_comes_back_by_a_replacement() => Assert.Equal("passed", Simulator.Run(10123).Describe());
+
     /// <summary>The leader saves twice before the first chunk is confirmed.</summary>
     [Fact]
     public void A_transfer_on_a_thin_link_is_sent_once_though_saves_are_due_from_its_beginning() =>
