@@ -17,15 +17,16 @@ export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_CLI_UI_LANGUAGE=en
 export DOTNET_EnableWriteXorExecute=0 DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=1000
 # Idle threads of the pool would spin on the cores that the other tests need.
 export DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
-export NATIVE=${NATIVE:-any} DENGINE_TEST_LOGS=${DENGINE_TEST_LOGS:-$PWD/artifacts/test-logs}
+export NATIVE=${NATIVE:-any} DENGINE_TEST_LOGS=${DENGINE_TEST_LOGS:-$PWD/artifacts/test-logs/$$}
 repeat=${REPEAT:-1}
 [[ $repeat =~ ^[1-9][0-9]*$ ]] || { echo "REPEAT is a number of rounds, such as 20, not \"$repeat\"."; exit 2; }
+[[ ${HANG_MINUTES:=10} =~ ^[1-9][0-9]*$ ]] || { echo "HANG_MINUTES is a number of minutes, such as 10, not \"$HANG_MINUTES\"."; exit 2; }
 
 work=$(mktemp -d)
 selection=artifacts/tests-$$.slnf
 helpers=""
 trap 'kill $helpers 2>/dev/null; rm -rf "$work" "$selection"' EXIT
-touch "$work"/{started,counts,failures,skips}
+touch "$work"/{counts,failures,skips}
 
 build() {
   "$@" >"$work/build" 2>&1 && return
@@ -45,7 +46,7 @@ find_project() {
 }
 
 options=(--filter "${FILTER:-Size!=Long}" --logger "console;verbosity=normal" --results-directory "${COVERAGE:-$work/results}")
-options+=(--blame-hang-timeout "${HANG_MINUTES:-10}m" --blame-hang-dump-type none)
+options+=(--blame-hang-timeout "${HANG_MINUTES}m" --blame-hang-dump-type none)
 [ -z "${COVERAGE:-}" ] || options+=(--settings tests/coverage.runsettings)
 
 tests_dist=""
@@ -92,7 +93,7 @@ run_project() {
   nice -n "$1" dotnet test "$2" -c Release --no-build --nologo "${options[@]}" >"$out" 2>&1
   code=$?
   passed=$(count Passed "$out") failed=$(count Failed "$out") skipped=$(count Skipped "$out")
-  if [ "$code" -ne 0 ] || { [ -n "${NO_SKIPS:-}" ] && [ "$skipped" -gt 0 ]; }; then grep -vE '^(  Passed |\[xUnit\.net |Ok, passed )' "$out"; fi
+  if [ "$code" -ne 0 ] || { [ -n "${NO_SKIPS:-}" ] && [ "$skipped" -gt 0 ]; }; then grep -vE '^(  Passed |\[xUnit\.net |Ok, passed |Attachments:|  /.*/Sequence_)' "$out"; fi
   if [ "$code" -ne 0 ] && [ "$failed" -eq 0 ]; then
     # Counted as a failure: a total without the project would look better than it is.
     echo "$name did not run to its end (exit code $code)" >>"$work/failures"
@@ -130,6 +131,7 @@ show_progress() {
 # Tests on real clocks wait much of the time, and should get the CPU when they wake. So what only computes has a lower priority: it gets about a
 # tenth of a normal share. At a much lower one it would starve beside any other busy program.
 computing_niceness=10
+[ -z "${REPEAT:-}" ] || computing_niceness=0
 
 # Only these tests need dist/dengine, so the others run while it is compiled. If that fails, their project is missing from the counts, which is a failure.
 run_processes() {
@@ -183,7 +185,7 @@ if [ -n "$tests_dist" ] && [ -e dist/.server ] && ! grep -q '^yes ' dist/.server
 fi
 # Once more, because the end of the output is what one reads first.
 cat "$work/failures"
-[ ! -d "$DENGINE_TEST_LOGS" ] || find "$DENGINE_TEST_LOGS" -mindepth 1 -maxdepth 1 -newer "$work/started" -exec echo "The logs of a failed test's nodes:" {} \;
+[ ! -d "$DENGINE_TEST_LOGS" ] || find "$DENGINE_TEST_LOGS" -mindepth 1 -maxdepth 1 -exec echo "The logs of a failed test's nodes:" {} \;
 [ -z "$(tr -d '0 \n' <"$work/counts")" ] && echo "No test matches: ${options[1]}"
 awk -v projects=$((${#projects[@]} * repeat)) -v no_skips="${NO_SKIPS:-}" '
   { passed += $1; failed += $2; skipped += $3 }

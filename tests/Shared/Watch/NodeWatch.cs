@@ -96,10 +96,12 @@ internal sealed class NodeWatch(IMessageBus runner) : IMessageBus
             return result;
         }
 
-        string note = string.Join('\n', Save() ? [.. mishaps, $"The nodes' logs are in {_folder}"] : mishaps);
+        // A mishap comes first, for it is likely the cause of the test's own failure.
+        string[] own = result is ITestFailed { Messages: [var first, ..] } ? [first] : [];
+        string note = string.Join('\n', Save() ? [.. mishaps, .. own, $"The nodes' logs are in {_folder}"] : [.. mishaps, .. own]);
         return result is ITestFailed failed
             ? new TestFailed(
-                failed.Test, failed.ExecutionTime, failed.Output, failed.ExceptionTypes, [$"{failed.Messages[0]}\n{note}", .. failed.Messages[1..]], failed.StackTraces,
+                failed.Test, failed.ExecutionTime, failed.Output, failed.ExceptionTypes, [note, .. failed.Messages[1..]], failed.StackTraces,
                 failed.ExceptionParentIndices)
             : new TestFailed(result.Test, result.ExecutionTime, result.Output, new XunitException(note));
     }
