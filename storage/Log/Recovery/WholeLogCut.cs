@@ -23,7 +23,8 @@ internal sealed class WholeLogCut
         bool saysDamaged = record.Kind == RecordKind.Life && (RecoveryReason)record.Term == RecoveryReason.Damaged;
 
         // The cut of an empty log names the snapshot on which the log rests. The cut that marks a lost end names none.
-        if (_hasRecoveryJustBegun && record is { Kind: RecordKind.Truncate, Index: 1 }) LastIndex = extent.IsEmpty ? record.Term : extent.Last;
+        // A log also looks empty once the segments with its entries are dropped, but it still knows where it ended.
+        if (_hasRecoveryJustBegun && record is { Kind: RecordKind.Truncate, Index: 1 }) LastIndex = extent.IsEmpty ? Math.Max(record.Term, extent.Last) : extent.Last;
         else if (!saysDamaged && record.Kind is not (RecordKind.HardState or RecordKind.Drop)) LastIndex = 0;
         _hasRecoveryJustBegun = saysDamaged && recovery == RecoveryReason.None;
     }

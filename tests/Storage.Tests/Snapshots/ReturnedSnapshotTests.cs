@@ -69,6 +69,29 @@ public sealed class ReturnedSnapshotTests : IDisposable
         Assert.Equal((RecoveryReason.Damaged, Snapshot), (found.Storage.Recovery, found.Snapshot.Last));
     }
 
+    /// <summary>Elections fill a segment, so the cut is in one that has no entry, and the drop leaves only that one.</summary>
+    [Fact]
+    public void An_older_snapshot_does_not_end_the_recovery_when_the_entries_that_were_cut_are_dropped()
+    {
+        using (WriteAheadLog log = LogHarness.Open(_disk, LogHarness.Tiny))
+        {
+            log.Write(new PersistBatch { HardState = new HardState(1, new NodeId(1)) });
+            for (long index = 1; index <= 30; index++) log.Write(LogHarness.Batch(SnapshotHarness.Put(1, index)));
+            using var files = new SnapshotFiles(_disk);
+            new SnapshotHarness().ApplyThrough(10).Save(files);
+            new SnapshotHarness().ApplyThrough(Snapshot.Index).Save(files);
+            log.DropBefore(15);
+            for (long term = 2; term <= 200; term++) log.Write(new PersistBatch { HardState = new HardState(term, NodeId.None) });
+            log.Finish();
+        }
+
+        Spoil();
+        Assert.Equal(10, SnapshotHarness.Recover(_disk, LogHarness.Tiny).Recovery.Log.LastIndex);
+        using (WriteAheadLog log = LogHarness.Open(_disk, LogHarness.Tiny)) log.DropBefore(11);
+
+        Assert.Equal(RecoveryReason.Damaged, SnapshotHarness.Recover(_disk, LogHarness.Tiny).Recovery.Storage.Recovery);
+    }
+
     [Fact]
     public void Entries_from_a_leader_since_then_keep_the_node_recovering()
     {
