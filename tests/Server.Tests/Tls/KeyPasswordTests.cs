@@ -173,6 +173,7 @@ public sealed class KeyPasswordTests : IDisposable
             "env", $"{KeyPassword.Variable}={Password}", RealNode.Executable, "lock", "job", .. cluster.ArgumentsFor(1)[..6], "--cert", PathOf("client.pfx"),
             "--", "sh", "-c", $"echo \"it has [${KeyPassword.Variable}]\"",
         ]);
+        Assert.Equal(0, await job.WaitForExitAsync());
         await job.UntilSaidAsync("it has []");
     }
 
