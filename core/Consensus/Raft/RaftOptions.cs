@@ -62,7 +62,7 @@ public sealed record RaftOptions
     /// <summary>How long a leader may hold a write so that it is stored and sent together with the next ones; zero: no write is held.</summary>
     internal TimeSpan GatherInterval { get; init; }
 
-    /// <summary>Those of the node.</summary>
+    /// <summary>Bounds that the simulator lowers, so that small runs take the paths of large ones.</summary>
     internal StepLimits Limits { get; init; }
 
     /// <summary>Of so many confirmation rounds a leader knows when they began; a power of two.</summary>

@@ -38,7 +38,7 @@ internal sealed class CallQueue
     /// <param name="type">Of the calls. The outcomes that its last queue has kept are taken over, because a tenure can lapse while the node goes on leading.</param>
     /// <param name="concurrency">So many attempts may be under way.</param>
     /// <param name="pauses">Of each call.</param>
-    /// <param name="limits">The simulator's.</param>
+    /// <param name="limits">The simulator lowers the number of failures that counts as an outage.</param>
     public CallQueue(ServiceCore service, CallType type, int concurrency, RetryPauses pauses, StepLimits limits = default)
     {
         _downFailures = limits.Of(StepLimit.DownFailures, DownFailures);
