@@ -125,9 +125,9 @@ public sealed class Applier
         && (envelope.Sequence < replies.AcknowledgedBelow || (replies.Fits(envelope.Sequence) && replies.TryGet(envelope.Sequence, out _, out _)));
 
     /// <summary>Why this node could not apply a command, if it were committed; null: it could.</summary>
-    internal Refusal? RefusalOf(ReadOnlySpan<byte> payload)
+    internal Refusal? RefusalOf(scoped in SessionEnvelope envelope)
     {
-        if (!SessionEnvelope.TryRead(payload, out SessionEnvelope envelope) || envelope.Closes) return null;
+        if (envelope.Closes) return null;
         if (_machines is not null) return ((IMachineSetHolder)_stateMachine).RefusalOf(envelope.Command);
         return _stateMachine.CanApply(envelope.Command) ? null : Refusal.Unreadable;
     }

@@ -1,3 +1,4 @@
+using DEngine.Core.Writes;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
@@ -37,20 +38,23 @@ public sealed partial class Node
                     node._raft.OnIdentityNotice(from, m, now);
                     node.Lag.OnIdentityNotice();
                     break;
-                case DigestNotice m: node.OnDigestNotice(from, m); break;
-                case DigestReport m: node.OnDigestReport(from, m); break;
+                case DigestNotice m: node._digests.OnNotice(from, m); break;
+                case DigestReport m: node._digests.OnReport(from, m); break;
                 case MemoryNotice { ReportsFullDisk: true } m: node._fullDisks.OnNotice(from, m, now); break;
                 case MemoryNotice m: node.Memory.OnNotice(from, m, now); break;
                 case StateWanted m: node._raft.OnStateWanted(from, m, now); break;
                 case ValueRequest m: node._donor?.OnRequest(from, m, attachment.Bytes); break;
                 case ValueAnswer m: node._pages?.OnValueAnswer(m, attachment.Bytes); break;
-                case FillRequest m: node.OnFillRequest(from, m); break;
-                case FillAnswer m: node.OnFillAnswer(from, m, attachment.Entries, now); break;
-                case ReadIndexRequest m: node.OnReadIndexRequest(from, m, now); break;
-                case ReadIndexResponse m: node.OnReadIndexResponse(from, m); break;
-                case ForwardedCommand m: node.OnForwardedCommand(from, m, attachment.Bytes, now); break;
-                case ForwardedResult m: node.OnForwardedResult(from, m, attachment.Bytes); break;
-                case OrderRequest m: node._sender.Send(from, node.ServeOrder(from, m, now)); break;
+                case FillRequest m: node._gaps.OnRequest(from, m); break;
+                case FillAnswer m: node._gaps.OnAnswer(from, m, attachment.Entries, now); break;
+                case ReadIndexRequest m: node._reader.OnRequest(from, m, now); break;
+                case ReadIndexResponse m: node._reader.OnResponse(from, m, now); break;
+                case ForwardedCommand m:
+                    node._raft.OnForwardedBy(from, now);
+                    node._proposer.Submit(node.Unwrap(ReplyTarget.ForPeer(from, m.Id), m.Kind, attachment.Bytes.ToArray(), m.LeaderTerm, now), now);
+                    break;
+                case ForwardedResult m: node._forwarder.OnResult(from, m, attachment.Bytes, now); break;
+                case OrderRequest m: node._sender.Send(from, node._orderRights.Serve(from, m, now)); break;
                 case OrderResponse m: node._orderClient.OnResponse(from, m, now); break;
                 case JoinProbe m: node._orderServer.OnProbe(from, m); break;
                 case StateRequest m: node.Machines?.OnStateRequest(from, m, now); break;

@@ -1,6 +1,9 @@
 using DEngine.Core.Members;
 using DEngine.Core.Output;
-using DEngine.Core.Persistence;
+using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Nodes;
@@ -8,18 +11,59 @@ namespace DEngine.Core.Nodes;
 /// <summary>The end of a pass: what has been decided leaves, in the one order that is safe.</summary>
 public sealed partial class Node
 {
-    private readonly Stack<PersistBatch> _spareBatches = new();
-    private readonly Queue<(long Ticket, PersistBatch Batch)> _submitted = new();
-    private readonly HeldPromises _held = new();
-    private Membership? _toldMembers;
+    /// <summary>A pass applies no further entry after so much <see cref="StoreEngine.Work"/>, so that heartbeats are not late.</summary>
+    private const int StoreWorkMax = 50_000;
 
-    /// <summary>Messages that wait for the disk.</summary>
-    internal int HeldPromises => _held.Count;
+    /// <summary>When <see cref="Tick"/> and <see cref="Pump"/> next have something to do. May be now.</summary>
+    public TimeSpan NextDeadline
+    {
+        get
+        {
+            // Callers that have just been answered may have sent their next commands already.
+            if (HasEntriesToApply || !_raft.Effects.IsEmpty) return TimeSpan.Zero;
+            TimeSpan? next = _raft.NextDeadline;
+            next = Deadline.Earlier(next, _proposer.NextDeadline(_now));
+            next = Deadline.Earlier(next, _forwarder.NextDeadline);
+            next = Deadline.Earlier(next, _ownSession.NextDeadline);
+            next = Deadline.Earlier(next, _reader.NextDeadline);
+            next = Deadline.Earlier(next, _digests.NextDeadline);
+            next = Deadline.Earlier(next, _gaps.NextDeadline);
+            next = Deadline.Earlier(next, _orderClient.NextDeadline);
+            next = Deadline.Earlier(next, Machines?.NextDeadline);
+            next = Deadline.Earlier(next, _services?.NextDeadline);
+            return Deadline.Earlier(next, _storeKeeper?.NextDeadline).GetValueOrDefault();
+        }
+    }
+
+    private bool HasEntriesToApply => AppliedIndex < _raft.CommitIndex && !WaitsForValues;
+
+    /// <summary>Only the application's state machines depend on elapsed time across a restart. Without one, an idle cluster writes nothing.</summary>
+    private bool RunsOwnStateMachine => !_applier.HasStore || Machines is { Set.Replicas.IsEmpty: false };
+
+    /// <summary>Lets time pass.</summary>
+    public void Tick(TimeSpan now)
+    {
+        _now = now;
+        _raft.SetSaving(_saves.IsSaving, now);
+        _raft.Tick(now);
+        Times.SetClock(_raft.ClusterTime, now);
+        bool mayPropose = _condition.MayPropose && !_freeSpace.IsUnwritable(now);
+        if (mayPropose) _raft.RecordTimes(whenIdle: RunsOwnStateMachine && !_freeSpace.BlocksGrowth(0), now);
+        _proposer.DecideWaiting(now);
+        _ownSession.Tick(now);
+        _readings.Submit();
+        _forwarder.Expire(now);
+        _reader.Expire(now);
+        _orderClient.Tick(now);
+        _promotion.Tick(now);
+        _emptyMembers.Tick(mayBegin: mayPropose, now);
+        Machines?.HandOverIfHalted(now);
+        _pages?.HandOverIfDamaged(now);
+    }
 
     /// <summary>
-    /// Ends the pass. Order: requests that waited under an ended term are answered; everything that must become durable is submitted under one ticket; the gate
-    /// of reads is narrowed; messages that may overtake the disk go out, and may be on the wire at once; promises whose ticket is back go out; what is
-    /// committed is applied and published; clients are answered; the gate opens again (R7).
+    /// Ends the pass in four steps. What must become durable goes to the disk under one ticket. Messages leave, but promises only when their ticket is back.
+    /// Committed entries are applied and published. Callers are answered.
     /// </summary>
     public void Pump(TimeSpan now)
     {
@@ -27,102 +71,169 @@ public sealed partial class Node
         Apply(now);
     }
 
-    /// <summary>The first half of <see cref="Pump"/>: up to the messages.</summary>
+    /// <summary>The first half of <see cref="Pump"/>. The loop may flush its links after it, so that peers do not wait for the second.</summary>
     internal void Send(TimeSpan now)
     {
         _now = now;
-        Effects effects = _raft.Effects;
-        _addresses.Refresh(now);
-        if (TellEvents(effects)) EndTerm(now);
-        BeginReads(now);
-        _raft.FinishPass(now);
-        Gate.BeforeSending(_raft, AppliedIndex, !MayShow, now);
-        SubmitPersist(effects);
-        SubmitSnapshotRequests(effects);
-        _sender.Send(effects.Outbox);
-        effects.Outbox.Clear();
-        CompareDigests(now);
-        AskForFill(now);
-
-        // Promises made in this pass rest on the latest ticket: it covers everything that is in memory now (D1).
-        _held.Add(_raft.LastTicket, effects.AfterPersist);
-        ReleasePromises();
+        FinishDeciding(now);
+        Persist();
+        SendMessages(now);
     }
 
-    /// <summary>The second half of <see cref="Pump"/>.</summary>
+    /// <summary>The second half of <see cref="Pump"/>. What the parts decide at its end leaves in the next pass.</summary>
     internal void Apply(TimeSpan now)
     {
-        ApplyCommitted();
-        Gate.AfterApplying(_raft, AppliedIndex, !MayShow, now);
+        ApplyCommitted(isStarting: false);
+        AnswerCallers(now);
+        TendParts(now);
+        CheckInvariants();
+    }
 
-        // Before the node proposes entries of its own, for which the command would have to wait again.
-        if (_pages?.Gate.Wait == GateWait.ForLog) CheckWaiting(now);
+    private void FinishDeciding(TimeSpan now)
+    {
+        _addresses.Refresh(now);
+        if (ReportEvents()) EndTerm(now);
+        _reader.BeginBatches(now);
+        _raft.FinishPass(now);
+
+        // A message may end this node's lease as soon as it is sent, so readers on other threads have to know before (R7).
+        Gate.BeforeSending(_raft, AppliedIndex, !_condition.MayShow, now);
+    }
+
+    private void Persist()
+    {
+        if (_raft.Effects.Persist is { IsEmpty: false } batch)
+        {
+            _gaps.StopIfReplaced();
+            _freeSpace.SetLimits(batch, _saves.IsSaving);
+            batch.MakesRoom = _raft.IsRoomShort && Machines is { Set.Replicas.IsEmpty: false } && !_diskCheck.AddsData(batch);
+            _persister.Submit();
+        }
+
+        foreach (SnapshotRequest request in _raft.Effects.Snapshots) _ports.Snapshots.Submit(request);
+        _raft.Effects.Snapshots.Clear();
+    }
+
+    private void SendMessages(TimeSpan now)
+    {
+        _sender.Send(_raft.Effects.Outbox);
+        _raft.Effects.Outbox.Clear();
+        _digests.CompareIfDue(now);
+        _gaps.AskIfDue(now);
+        _persister.SendPromises();
+    }
+
+    /// <summary>Applies as many of the committed entries as the pass has time for, and publishes the state behind them.</summary>
+    private void ApplyCommitted(bool isStarting)
+    {
+        _timer.Renew();
+        if (!HasEntriesToApply) return;
+        (long first, long last) = (AppliedIndex + 1, Math.Min(_raft.CommitIndex, AppliedIndex + _options.ApplyEntriesMax));
+        StoreEngine? store = Store;
+        long workEnd = (store?.Work ?? 0) + _options.Limits.Of(StepLimit.PassWork, StoreWorkMax);
+        _storeKeeper?.Store.Prepare(_raft.Log, first, last);
+        (long keptBefore, bool needsValues) = (store?.KeptBytes ?? 0, false);
+        for (long index = first; index <= last && !needsValues && _timer.MayApply && (store is null || store.Work < workEnd); index++)
+            needsValues = !TryApply(_raft.Log[index], store);
+        using (_timer.Time(nameof(IStateMachine.Publish), AppliedIndex)) _applier.Publish();
+        if (store is not null) _saves.OnValuesKept(store.KeptBytes - keptBefore);
+        if (needsValues) _pages!.Fetch(AppliedIndex + 1, isStarting, _now);
+    }
+
+    /// <returns>False: the entry reads values that are on the disk, and the loop never waits for that.</returns>
+    private bool TryApply(in Entry entry, StoreEngine? store)
+    {
+        store?.Parser.Begin(entry.Payload, _proposed.ParsedAt(entry.Position));
+        if (_pages is not null && !_pages.MayApply(entry)) return false;
+        ApplyStatus status = _timer.Apply(_applier, entry, out ReadOnlySpan<byte> reply);
+        _saves.OnApplied(entry);
+        _storeKeeper?.Ages.OnApplied(store!.Header.Revision, _applier.Time);
+        _digests.OnApplied(entry.Index);
+        _proposed.OnApplied(entry.Position, status, reply);
+        return true;
+    }
+
+    private void AnswerCallers(TimeSpan now)
+    {
+        _proposed.Answer(now);
+        Gate.AfterApplying(_raft, AppliedIndex, !_condition.MayShow, now);
+    }
+
+    /// <summary>Gives each part its turn to act on the new state: to propose entries of its own, to begin a save, or to let go of what is no longer needed.</summary>
+    private void TendParts(TimeSpan now)
+    {
+        _proposer.OnApplied(now);
         TendMachines(now);
-        if (!KeepsAllFiles) _pages?.SweepIfDue(now);
-        MaintainStore(now);
-        if (!KeepsAllFiles) SaveIfDue();
-        ReleaseAppliedReads();
-        FinishConfirmedReads();
-        Archive?.Tick(AppliedIndex, isTrusted: !IsInDoubt && !_applier.LacksData, now);
-        if (!KeepsAllFiles) _raft.Compact(Archive?.DroppableThrough(AppliedIndex, now) ?? AppliedIndex);
-        Invariant.Holds(AppliedIndex <= _raft.CommitIndex, "what is applied is committed", AppliedIndex, _raft.CommitIndex);
-        Invariant.Holds(_raft.Log.Base.Index <= AppliedIndex, "what has left the log is applied (K3)", _raft.Log.Base, AppliedIndex);
+        if (!_gaps.KeepsAllFiles) _pages?.SweepIfDue(now);
+        TendStore(now);
+        if (!_gaps.KeepsAllFiles) SaveIfDue(now);
+        _reader.Answer(now);
+        Archive?.Tick(AppliedIndex, isTrusted: !_condition.IsInDoubt && !_applier.LacksData, now);
+        if (!_gaps.KeepsAllFiles) _raft.Compact(Archive?.DroppableThrough(AppliedIndex, now) ?? AppliedIndex);
         SettledIndex = AppliedIndex;
         Lag.Tick(AppliedIndex, IsFilling, now);
         Membership committed = _raft.MembershipAt(_raft.CommitIndex);
-        if (committed != _toldMembers && !committed.IsInitial) _ports.Observer.OnEvent(new MembersCommitted(_toldMembers = committed));
+        if (committed != _reportedMembers && !committed.IsInitial) _ports.Observer.OnEvent(new MembersCommitted(_reportedMembers = committed));
     }
 
-    private void SubmitPersist(Effects effects)
+    private void TendMachines(TimeSpan now)
     {
-        if (effects.Persist.IsEmpty) return;
-        StopFillingIfReplaced(effects.Persist);
-        _raft.SealPersist();
-        PersistBatch batch = effects.Persist;
-        _freeSpace.SetLimits(batch, _saves.IsSaving);
-        batch.MakesRoom = _raft.IsRoomShort && Machines is { Set.Replicas.IsEmpty: false } && !AddsData(batch);
-        _submitted.Enqueue((batch.Ticket, batch));
-        effects.Persist = _spareBatches.TryPop(out PersistBatch? spare) ? spare : new PersistBatch();
-        _ports.Persistence.Submit(batch);
+        if (Machines is null) return;
+        if (Machines.NextToCatchUp is { } replica) _timer.CatchUp(replica, AppliedIndex);
+        Machines.Tick(_applier.Applied, now);
+        if (Machines.Set.Replicas.IsEmpty) return;
+        bool mayAddData = _condition.MayPropose && !_freeSpace.BlocksGrowth(_ledger.Bytes) && !IsOutgrown;
+        _services!.Tick(_applier.Applied, mayAddData, _machineHolder!.SkippedTime is { } skipped ? ServiceTimeAt(now).Add(skipped) : null, now);
     }
 
-    private void ReleasePromises()
+    private void TendStore(TimeSpan now)
     {
-        while (_submitted.TryPeek(out (long Ticket, PersistBatch Batch) done) && done.Ticket <= _raft.DurableTicket)
-        {
-            _submitted.Dequeue();
-            done.Batch.Reset();
-            _spareBatches.Push(done.Batch);
-        }
-
-        while (_held.Due(_raft.DurableTicket) is { } due)
-        {
-            _sender.Send(due);
-            _held.OnSent();
-        }
+        Logins.Tick(_condition.MayPropose && !_freeSpace.IsUnwritable(now), now);
+        _fullDisks.Tick(_freeSpace.IsOwnDiskFull(0), _freeSpace.IsUnwritable(now), Memory.Budget, now);
+        SharedLogins.Tick(now);
+        Memory.Tick(IsOutgrown, now);
+        _quotas.Tick();
+        _upkeep?.Tick(_freeSpace.IsOwnDiskFull(0), now);
+        _pages?.Tick(now);
+        _raft.StateBytes = Store?.Keys is { } keys ? keys.LiveBytes + keys.HistoryBytes : 0;
+        _storeKeeper?.Tick(_applier.Applied, _condition.MayPropose, Memory.HistoryBytesMax, _freeSpace.HistoryBytesMax, now);
     }
 
-    /// <summary>Tells what has happened.</summary>
+    private void SaveIfDue(TimeSpan now)
+    {
+        _freeSpace.Tick(now);
+        _offers?.Tick(now);
+        _saves.Tick(now);
+    }
+
+    private void CheckInvariants()
+    {
+        Invariant.Holds(AppliedIndex <= _raft.CommitIndex, "what is applied is committed", AppliedIndex, _raft.CommitIndex);
+        Invariant.Holds(_raft.Log.Base.Index <= AppliedIndex, "what has left the log is applied (K3)", _raft.Log.Base, AppliedIndex);
+        int waiting = _proposer.Count + _forwarder.Count + _proposed.Count;
+        Invariant.Holds(_ledger.Count == waiting, "each write in the ledger is in line, with the leader or in the log (S3)", _ledger.Count, waiting);
+    }
+
     /// <returns>The role, the term or the leader has changed.</returns>
-    private bool TellEvents(Effects effects)
+    private bool ReportEvents()
     {
         bool hasChanged = false;
-        foreach (NodeEvent happened in effects.Events)
+        foreach (NodeEvent happened in _raft.Effects.Events)
         {
             hasChanged |= happened is RoleChange;
             _ports.Observer.OnEvent(happened);
         }
 
-        effects.Events.Clear();
+        _raft.Effects.Events.Clear();
         return hasChanged;
     }
 
-    /// <summary>A pass may see leadership lost and won again: what waited under the old term is answered either way.</summary>
+    /// <summary>A pass may see leadership lost and won again. What has waited under the old term is answered either way.</summary>
     private void EndTerm(TimeSpan now)
     {
-        FailProposals();
-        FailForwarded();
-        FailRemoteReads();
+        _proposed.OnTermEnded(now);
+        _forwarder.OnTermEnded(now);
+        _reader.OnTermEnded(now);
         if (!_raft.Leader.IsNone) _ownSession.OnLeaderKnown(now);
     }
 }

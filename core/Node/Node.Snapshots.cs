@@ -1,5 +1,4 @@
 using DEngine.Core.DiskSpace;
-using DEngine.Core.Output;
 using DEngine.Core.Pacing;
 using DEngine.Core.Replication;
 using DEngine.Core.Snapshots;
@@ -13,13 +12,6 @@ namespace DEngine.Core.Nodes;
 /// <summary>Snapshots: passes each result of the snapshot thread to its owner, and installs a snapshot that has come from the leader.</summary>
 public sealed partial class Node
 {
-    private readonly SaveScheduler _saves;
-    private readonly FreeSpace _freeSpace;
-    private readonly FullDisks _fullDisks;
-
-    /// <summary>Null: the store has no pages.</summary>
-    private readonly OfferScheduler? _offers;
-
     /// <inheritdoc cref="Applier.CanCapture"/>
     internal bool CanCapture => _applier.CanCapture;
 
@@ -129,19 +121,6 @@ public sealed partial class Node
         if (job is StateOffer offer) _offers!.OnMeasured(offer, now);
     }
 
-    private void SaveIfDue()
-    {
-        _freeSpace.Tick(_now);
-        _offers?.Tick(_now);
-        _saves.Tick(_now);
-    }
-
-    private void SubmitSnapshotRequests(Effects effects)
-    {
-        foreach (SnapshotRequest request in effects.Snapshots) _ports.Snapshots.Submit(request);
-        effects.Snapshots.Clear();
-    }
-
     private void SendSnapshotBytes(SnapshotResult.BytesRead read)
     {
         if (!_raft.MaySendSnapshot(read.Request, read.Bytes.Length, _now)) return;
@@ -160,8 +139,7 @@ public sealed partial class Node
             return;
         }
 
-        // What a majority has confirmed was another state; a doubt stays until one confirms this one.
-        ConfirmedDigestIndex = 0;
+        _digests.OnRestored();
         using (_timer.Time(nameof(IStateMachine.Restore), received.Snapshot.Last.Index)) _applier.Restore(received.Restore, received.Snapshot.Last);
         _raft.OnStateRestored(_applier.Applied, _applier.Time, _applier.Date, now);
         _storeKeeper?.OnRestored(ages: default, _applier.Time);

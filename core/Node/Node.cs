@@ -1,25 +1,31 @@
 using System.ComponentModel;
 using DEngine.Core.Archive;
 using DEngine.Core.DiskSpace;
-using DEngine.Core.Log;
+using DEngine.Core.Divergence;
 using DEngine.Core.Members;
 using DEngine.Core.Memory;
 using DEngine.Core.Nodes.Machines;
 using DEngine.Core.Orders;
 using DEngine.Core.Output;
 using DEngine.Core.Pacing;
-using DEngine.Core.Persistence;
 using DEngine.Core.Quotas;
 using DEngine.Core.Raft;
 using DEngine.Core.Reads;
 using DEngine.Core.Recovery;
+using DEngine.Core.Replication;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Access;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Named;
+using DEngine.Core.StateMachine.Services;
+using DEngine.Core.StateMachine.Times;
+using DEngine.Core.Writes;
+using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
+using DEngine.Protocol.Members;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
@@ -32,6 +38,7 @@ namespace DEngine.Core.Nodes;
 /// One node of the cluster: the body of its event loop, the same under sockets and under the simulator. A pass is any number of inputs
 /// (<see cref="Deliver"/>, <c>Submit…</c>, <see cref="OnPersisted"/>, <see cref="Tick"/>) and one <see cref="Pump"/>, all on one thread, all with the
 /// monotonic instant handed in. Never waits: a disk write is a ticket, an answer is a call of a port.
+/// <para>The node connects its parts, gives each input to the part that it concerns, and does the pass. The parts have the state.</para>
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class Node
@@ -51,22 +58,58 @@ public sealed partial class Node
     private static readonly TimeSpan TimeLeapMax = TimeSpan.FromDays(36_500);
 
     private readonly NodeOptions _options;
+    private readonly NodePorts _ports;
     private readonly RaftNode _raft;
     private readonly Applier _applier;
-    private readonly NodePorts _ports;
+    private readonly ServingCondition _condition;
+    private readonly DigestComparison _digests;
+    private readonly GapFiller _gaps;
+    private readonly Persister _persister;
     private readonly MessageSender _sender;
     private readonly MessageDecoder _decoder = new();
-    private readonly SessionClient _ownSession;
+    private readonly Reader _reader;
+
+    // The way of a write.
+    private readonly OwnSession _ownSession;
+    private readonly Forwarder _forwarder;
+    private readonly Proposer _proposer;
+    private readonly ProposedWrites _proposed;
+    private readonly WriteLedger _ledger;
+    private readonly WriteAnswers _answers;
+    private readonly RefusalCount _refusals;
+    private readonly CommandChecks _readings;
+    private readonly DiskCheck _diskCheck;
+    private readonly QuorumCheck _quorum;
+    private readonly QuotaKeeper _quotas;
+
+    // The members.
     private readonly AddressBook _addresses;
     private readonly OrderServer _orderServer;
+    private readonly OrderRights _orderRights;
     private readonly OrderClient _orderClient;
     private readonly LearnerPromotion _promotion;
     private readonly EmptyMembers _emptyMembers;
 
-    /// <summary>What the node may have shown before its start. A damaged page can keep the start from getting there.</summary>
-    private readonly long _shownIndex;
-    private bool _stopping;
+    // The disk.
+    private readonly SaveScheduler _saves;
+    private readonly FreeSpace _freeSpace;
+    private readonly FullDisks _fullDisks;
+
+    // The key-value store, if the node has one, and its pages, if it has those.
+    private readonly StoreKeeper? _storeKeeper;
+    private readonly StoreUpkeep? _upkeep;
+    private readonly ValueDonor? _donor;
+    private readonly PageKeeper? _pages;
+    private readonly OfferScheduler? _offers;
+
+    // The application's state machines.
+    private readonly MachineTimer _timer;
+    private readonly IMachineSetHolder? _machineHolder;
+    private readonly ServiceKeeper? _services;
+
+    /// <summary>The instant of the latest input.</summary>
     private TimeSpan _now;
+    private Membership? _reportedMembers;
 
     /// <param name="start">What the node starts from.</param>
     /// <param name="ports">The world outside.</param>
@@ -75,37 +118,40 @@ public sealed partial class Node
     public Node(in NodeStart start, in NodePorts ports, DeterministicRandom random, TimeSpan now)
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(start.Options.DigestInterval, TimeSpan.Zero);
-        _options = start.Options;
-        _ports = ports;
-        _waitingForLeader = new WaitingTable<Forwarded>(random.NextUInt64());
-        _remoteReads = new WaitingTable<ReadBatch>(random.NextUInt64());
-        ulong firstOrderId = random.NextUInt64();
-        _ownSession = new SessionClient(start.Options.OwnSession, new OwnSessionPort(this), random.NextUInt64()) { IsFenceOpen = LeadsIn };
+        (_options, _ports, _now) = (start.Options, ports, now);
+        (ulong firstWriteId, ulong firstReadId, ulong firstOrderId, ulong sessionSeed) = (random.NextUInt64(), random.NextUInt64(), random.NextUInt64(), random.NextUInt64());
         _timer = new MachineTimer(_options, ports.Clock, ports.CallWatcher);
         _machineHolder = start.StateMachine as IMachineSetHolder;
         _machineHolder?.Set.Node = start.Id;
-        _checks = new CommandChecks(_machineHolder, ports.SubmitCheck, patience: _options.Raft.HeartbeatInterval);
         _applier = new Applier(start.StateMachine, start.Options.Sessions, start.Options.DigestSpacing);
         if (start.Restore is { } restore) _applier.Restore(restore, start.Snapshot.Last);
         _raft = new RaftNode(
             start.Id, start.Restore?.Membership ?? start.Membership, _options.Raft with { Limits = _options.Limits }, start.HardState, start.Log, random, now,
             start.Snapshot, start.Options.Snapshots, start.Recovery, start.Directory, start.Listed ?? start.Membership, start.Committed)
         { DateMsAt = ports.DateMsAt };
-        _backlog = new OperationBacklog(_raft, _ownSession, _options, _timer.Slice, RefuseOperation);
         _raft.LacksData |= _applier.LacksData;
         _raft.OnStateRestored(_applier.Applied, _applier.Time, _applier.Date, now);
         _addresses = new AddressBook(_raft, ports.Network, guestTime: _options.Raft.ElectionTimeoutMax * 10);
         _addresses.Refresh(now);
         _sender = new MessageSender(_raft, ports.Network, _addresses);
+        _persister = new Persister(_raft, ports.Persistence, _sender);
+        Gate = new ReadGate(ports.Permit ?? new PlainPermit());
+        _digests = new DigestComparison(_raft, _applier, _sender, ports.Observer, Gate, _options);
+        _condition = new ServingCondition(_raft, _applier, _digests);
+        _gaps = new GapFiller(_raft, _sender, start, now);
+        _reader = new Reader(_raft, _applier, _condition, _sender, ports.Replies, _options, firstReadId);
+        _ledger = new WriteLedger(_options);
+
         _orderServer = new OrderServer(_raft, _addresses, _sender, firstOrderId);
-        _orderClient = new OrderClient(_raft, _options.Raft, _addresses, ServeOrder, _sender, firstOrderId);
+        _orderRights = new OrderRights(_raft, _applier, _orderServer);
+        _orderClient = new OrderClient(_raft, _options.Raft, _addresses, _orderRights.Serve, _sender, firstOrderId);
         _promotion = new LearnerPromotion(_raft, _options.Raft);
         _emptyMembers = new EmptyMembers(_raft, _options.Raft, ports.Network);
         Lag = new LagTracker(_raft);
+
         if (_machineHolder is not null) Machines = new MachineKeeper(_machineHolder.Set, _raft, _sender, ports, _options, SubmitControl);
         if (Machines is not null) _services = new ServiceKeeper(Machines, _raft, _timer, _options.Limits);
-        Memory = new MemoryKeeper(_raft, () => Store, _options, _sender);
-        _quotas = new QuotaKeeper(_raft, _applier, Memory);
+        Memory = new MemoryKeeper(_raft, () => Store, _ledger, _options, _sender);
         _fullDisks = new FullDisks(_raft, ports.Network, _sender, _options.Raft.ElectionTimeoutMin);
         if (IStoreHolder.StoreIn(start.StateMachine) is { } store) _storeKeeper = new StoreKeeper(store, _raft, _options.Store);
         _storeKeeper?.OnRestored(start.Restore?.Ages ?? default, _applier.Time);
@@ -140,15 +186,34 @@ public sealed partial class Node
 
         Logins = new LoginKeeper(_raft, _applier);
         SharedLogins = new LoginSharing(_raft, _applier.Access, _sender, ports.Network);
-        Gate = new ReadGate(ports.Permit ?? new PlainPermit());
-        if (_raft.IsRecovering) _pieces = [.. (start.Pieces ?? []).Select(piece => new LogPiece(piece))];
-        _mayBeFilled = start.MayBeFilled;
-        _now = now;
-        BeginFilling();
-        _nextFillAt = now;
 
-        // Before anything is served: the node had shown it (R8).
-        _shownIndex = _raft.CommitIndex;
+        var copies = new ForwardedCopies();
+        var values = new ValueCheck(_raft, _applier, _condition, _ledger, _storeKeeper, _pages);
+        _refusals = new RefusalCount(_ledger, ports.Observer, _options.Raft.ElectionTimeoutMin);
+        _ownSession = new OwnSession(_raft, _condition, Access, _timer, ports.Replies, _refusals, Submit, _options, sessionSeed);
+        _answers = new WriteAnswers(_raft, ports.Replies, _sender, _ownSession, _refusals);
+        _forwarder = new Forwarder(_raft, _condition, _ledger, _answers, _sender, ports.Network, _options.ForwardTimeout, firstWriteId);
+        _proposed = new ProposedWrites(_raft, _condition, Access, _ledger, _answers, copies);
+        _proposer = new Proposer(_raft, _condition, _ledger, _answers, _proposed, copies, _options)
+        {
+            Checks =
+            [
+                values,
+                new SessionCheck(_raft, Access),
+                _diskCheck = new DiskCheck(_raft, _freeSpace, _fullDisks, _ledger, hasStore: _storeKeeper is not null, _machineHolder, Machines),
+                new LevelCheck(_raft, _storeKeeper),
+                new MachineCheck(Id, _applier, _timer, _ledger, _options, _machineHolder, Machines),
+                _quorum = new QuorumCheck(_raft, ports.Network),
+                new MemoryCheck(_applier, Memory, _saves, _freeSpace, _storeKeeper),
+                _quotas = new QuotaKeeper(_raft, _applier, Memory, _storeKeeper),
+            ],
+            Values = values,
+            Readings = _readings = new CommandChecks(_machineHolder, ports.SubmitCheck, patience: _options.Raft.HeartbeatInterval),
+            Timer = _timer,
+            Store = _storeKeeper,
+        };
+
+        // The node may have shown these entries before its start, so it applies them before it serves anything (R8).
         while (HasEntriesToApply)
         {
             start.OnApplying?.Invoke(AppliedIndex - start.Snapshot.Last.Index, _raft.CommitIndex - start.Snapshot.Last.Index);
@@ -156,7 +221,7 @@ public sealed partial class Node
         }
 
         Logins.Tick(mayPropose: false, now);
-        if (!MayShow) Gate.Hide();
+        if (!_condition.MayShow) Gate.Hide();
     }
 
     public NodeId Id => _raft.Id;
@@ -189,7 +254,7 @@ public sealed partial class Node
     public ulong ComputeDigest() => _applier.ComputeDigest();
 
     /// <summary>The cluster's time at an instant, never before that of an applied entry, and what those entries have recorded of the date.</summary>
-    internal (TimeSpan Time, Replication.RecordedDate? Date) TimesAt(TimeSpan now) =>
+    internal (TimeSpan Time, RecordedDate? Date) TimesAt(TimeSpan now) =>
         (new TimeSpan(Math.Max(_raft.ClusterTimeAt(now).Ticks, _applier.Time.Ticks)), _applier.Date);
 
     /// <summary>
@@ -202,36 +267,155 @@ public sealed partial class Node
     }
 
     /// <summary>See <see cref="BeginStopping"/>.</summary>
-    internal bool IsStopping => _stopping;
+    internal bool IsStopping => _condition.IsStopping;
 
-    /// <summary>When <see cref="Tick"/> and <see cref="Pump"/> next have something to do. May be now.</summary>
-    public TimeSpan NextDeadline
+    /// <summary>How many commands wait, proposed or forwarded; never more than may (S3).</summary>
+    public int PendingWrites => _ledger.Count;
+
+    /// <summary>Bytes of the commands that wait: never more than may, but for a single one (S3).</summary>
+    public long PendingWriteBytes => _ledger.Bytes;
+
+    /// <summary>Attempts at commands that this node has refused since its start.</summary>
+    public long RefusedWrites => _refusals.Total;
+
+    /// <summary>Whether this node and the voters that it has a connection to are a majority.</summary>
+    public bool IsConnectedToQuorum => _quorum.IsConnected;
+
+    /// <summary>How many reads wait; never more than may (S3).</summary>
+    public int PendingReads => _reader.Count;
+
+    /// <summary>Running digest of everything applied, see <see cref="Applier.Digest"/>.</summary>
+    public ulong Digest => _applier.Digest;
+
+    /// <summary>The highest index at which a majority of the voters is known to have this node's digest; 0 as long as none is.</summary>
+    public long ConfirmedDigestIndex => _digests.ConfirmedIndex;
+
+    /// <summary>
+    /// The entry at which this node and another are known to differ, while no majority has decided which is right; 0: there is none. While it is not 0,
+    /// requests are refused as if there were no leader.
+    /// </summary>
+    public long DoubtIndex => _digests.DoubtIndex;
+
+    /// <summary>A gap in the log may be filled by peers.</summary>
+    public bool IsFilling => _gaps.IsFilling;
+
+    /// <summary>The last entry that can be read behind a gap; 0: there is none.</summary>
+    public long ReadableIndex => _gaps.ReadableIndex;
+
+    /// <inheritdoc cref="Persister.HeldCount"/>
+    internal int HeldPromises => _persister.HeldCount;
+
+    internal AccessControl Access => _applier.Access;
+
+    internal LoginKeeper Logins { get; }
+
+    internal LoginSharing SharedLogins { get; }
+
+    internal MemoryKeeper Memory { get; }
+
+    internal TimelineKeeper Times => _applier.Times;
+
+    /// <summary>Null: the node's state machine is no <see cref="StateMachineSet"/>.</summary>
+    internal MachineKeeper? Machines { get; }
+
+    /// <summary>For its numbers; null: the node has no key-value store.</summary>
+    internal StoreEngine? Store => _storeKeeper?.Engine;
+
+    /// <summary>For its numbers; null: the store has no pages.</summary>
+    internal IPagedStore? Pages => _pages?.Store;
+
+    /// <summary>Null: the node has no key-value store.</summary>
+    internal ViewBudget? ViewBudget => _upkeep?.ViewBudget;
+
+    /// <inheritdoc cref="PageKeeper.IsWaiting"/>
+    internal bool WaitsForValues => _pages is { IsWaiting: true };
+
+    /// <summary>
+    /// New keys are refused, by a disk, the memory budget or the quota. The budget counts from 99%: data never takes all of it, because the write that would
+    /// cross the limit is refused.
+    /// </summary>
+    internal bool RefusesKeys => DiskPressure != DiskPressure.None || Store is { IsAtQuota: true }
+        || (Memory.RefusedFromBytes is > 0 and var limit && Memory.DataBytes >= limit - (limit / 100));
+
+    /// <summary>The store or one of the application's state machines refuses new data.</summary>
+    internal bool RefusesGrowth => RefusesKeys || Machines is { RefusesGrowth: true };
+
+    /// <summary>The node has a key, an application's state, or a command that may make one.</summary>
+    private bool HoldsData
     {
         get
         {
-            // What came up while clients were answered (their next commands) is for the pass that follows at once.
-            if (HasEntriesToApply || !_raft.Effects.IsEmpty || HasCommandToCheck || _checks.IsGathering) return TimeSpan.Zero;
-            TimeSpan next = _raft.NextDeadline;
-            next = Earlier(next, _waitingForLeader.NextDeadline);
-            next = Earlier(next, _remoteReads.NextDeadline);
-            next = Earlier(next, _raft.NextReadDeadline);
-            if (_raft.IsLeader) next = Earlier(next, _nextDigestAt);
-            next = Earlier(next, _orderClient.NextDeadline);
-            next = Earlier(next, _backlog.NextDeadline);
-            next = Earlier(next, AwaitedCheck?.DueAt);
-            next = Earlier(next, Machines?.NextDeadline);
-            next = Earlier(next, _services?.NextDeadline);
-            next = Earlier(next, _storeKeeper?.NextDeadline);
-            if (IsFilling) next = Earlier(next, _nextFillAt);
-            if (_waitingForApply.TryPeek(out AppliedRead read)) next = Earlier(next, read.Deadline);
-            return Earlier(next, _ownSession.NextDeadline);
+            bool hasOwnState = AppliedIndex > 0 && (Store is null || _machineHolder is { Set.Program.Count: > 0 });
+            if (Store?.Keys.Live.Count > 0 || hasOwnState) return true;
+            for (long index = AppliedIndex + 1; index <= _raft.Log.LastIndex; index++)
+            {
+                if (_raft.Log[index].Kind == EntryKind.Command) return true;
+            }
+
+            return false;
         }
     }
 
-    /// <summary>Only the application's state machines depend on elapsed time across a restart. Without one, an idle cluster writes nothing.</summary>
-    private bool RunsOwnStateMachine => !_applier.HasStore || Machines is { Set.Replicas.IsEmpty: false };
+    /// <summary>
+    /// One attempt at a command, from a client that has a session of its own. Answered exactly once, through <see cref="IReplySink.OnCommandResult"/>,
+    /// possibly before this returns.
+    /// </summary>
+    /// <param name="token">Given back with the answer.</param>
+    /// <param name="kind"><see cref="EntryKind.Command"/> or <see cref="EntryKind.RegisterSession"/>.</param>
+    /// <param name="payload">Kept; must not change any more.</param>
+    /// <param name="now">The instant of arrival.</param>
+    public void SubmitCommand(ulong token, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now)
+    {
+        Write write = Unwrap(ReplyTarget.Sink(token), kind, payload, _raft.Term, _now = now);
+        if (_options.Requests?.RefusalOfTransaction(write.Command, Store?.Parser) is { } mistake) _answers.Explain(write.Target, mistake, now);
+        else Route(write, now);
+    }
 
-    private bool HasEntriesToApply => AppliedIndex < _raft.CommitIndex && !WaitsForValues;
+    /// <summary>
+    /// A command carried through by the node's own session: retried across leader changes, applied once. Answered exactly once, through
+    /// <see cref="IReplySink.OnOperationResult"/>, by the deadline at the latest.
+    /// </summary>
+    /// <param name="token">Given back with the answer.</param>
+    /// <param name="command">For the state machine; belongs to the node from now on.</param>
+    /// <param name="deadline">When to give up.</param>
+    /// <param name="now">The instant of arrival.</param>
+    public void SubmitOperation(ulong token, CommandBuffer command, TimeSpan deadline, TimeSpan now) => SubmitFenced(token, command, deadline, fence: 0, now);
+
+    /// <summary>An operation with a fence: unless that is 0, the command is proposed only while this node leads in that term, and is never forwarded.</summary>
+    internal void SubmitFenced(ulong token, CommandBuffer command, TimeSpan deadline, long fence, TimeSpan now) =>
+        _ownSession.Submit(token, command, deadline, fence, _now = now);
+
+    /// <summary>The caller no longer waits for an operation that has not been answered: it is answered in this pass, as if its deadline had come.</summary>
+    public void CancelOperation(ulong token) => _ownSession.Cancel(token);
+
+    /// <summary>Asks when a read may be served. Answered exactly once, through <see cref="IReplySink.OnReadResult"/>, at the pump or later.</summary>
+    public void SubmitRead(ulong token, ReadConsistency consistency) => _reader.Submit(token, consistency);
+
+    /// <summary>Carries an operator's order to the leader. It has its result one election timeout after its deadline at the latest.</summary>
+    public PendingOrder SubmitOrder(MemberOrder order, TimeSpan deadline) =>
+        SubmitOrder(order, deadline, Access.Published.IsEnabled ? CallerMark.Trusted : default, hasCaughtUp: true);
+
+    /// <summary>The same for a caller from the network; see <see cref="PendingOrder.HasCaughtUp"/>.</summary>
+    internal PendingOrder SubmitOrder(MemberOrder order, TimeSpan deadline, CallerMark caller, bool hasCaughtUp = false) =>
+        _orderClient.Add(new PendingOrder(order, deadline) { Caller = caller, HasCaughtUp = hasCaughtUp });
+
+    /// <summary>A job of <see cref="NodePorts.SubmitCheck"/> has run.</summary>
+    internal void OnChecked(CheckJob job) => _readings.OnDone(job);
+
+    /// <summary>Whether this node has applied a command before: in its session, or under its idempotency key.</summary>
+    /// <param name="payload">The command behind its session's header, which is zero if it has no session yet.</param>
+    /// <param name="user">Who sends it.</param>
+    internal bool IsRepeat(ReadOnlySpan<byte> payload, string user) =>
+        SessionEnvelope.TryRead(payload, out SessionEnvelope envelope) && (_applier.HasApplied(envelope) || Machines?.Remembers(envelope.Command, user) == true);
+
+    /// <summary>What state machines would be told of an entry that is proposed at an instant.</summary>
+    internal ServiceTime ServiceTimeAt(TimeSpan now) => TimesAt(now) is var (time, date) ? new(time, date?.DateMsAt(time) ?? 0) : default;
+
+    /// <summary>What a voter has last reported to this leader; false: nothing in this term, or this node does not lead.</summary>
+    public bool TryGetReportedDigest(NodeId peer, out long index, out ulong digest) => _digests.TryGetReported(peer, out index, out digest);
+
+    /// <summary>This node's digest at an index; false: it is forgotten, or still to come.</summary>
+    internal bool TryGetDigest(long index, out ulong digest) => _applier.TryGetDigest(index, out digest);
 
     /// <summary>A peer has greeted this node, or answered its greeting, and may have been refused, or have refused this node.</summary>
     /// <param name="from">The peer.</param>
@@ -276,31 +460,6 @@ public sealed partial class Node
     /// <summary>Everything up to this ticket is durable.</summary>
     public void OnPersisted(long ticket, TimeSpan now) => _raft.OnPersisted(ticket, _now = now);
 
-    /// <summary>Lets time pass.</summary>
-    public void Tick(TimeSpan now)
-    {
-        _now = now;
-        _raft.SetSaving(_saves.IsSaving, now);
-        _raft.Tick(now);
-        Times.SetClock(_raft.ClusterTime, now);
-        bool mayPropose = _raft.IsLeader && !_stopping && !IsInDoubt && !_freeSpace.IsUnwritable(now);
-        if (mayPropose) _raft.RecordTimes(whenIdle: RunsOwnStateMachine && !_freeSpace.BlocksGrowth(0), now);
-        CheckWaiting(now);
-        _ownSession.Tick(now);
-
-        // Waiting here will never help, and another node may serve.
-        if (_raft.IsAbandoned) StopOperations(now);
-        _backlog.Tick(now);
-        _checks.Submit();
-        ExpireForwarded(now);
-        ExpireReads(now);
-        _orderClient.Tick(now);
-        _promotion.Tick(now);
-        _emptyMembers.Tick(mayBegin: mayPropose, now);
-        Machines?.HandOverIfHalted(now);
-        _pages?.HandOverIfDamaged(now);
-    }
-
     /// <summary>Starts handing leadership to <paramref name="target"/>, or to the best voter when none is named. False when that can't be.</summary>
     public bool TransferLeadership(NodeId target, TimeSpan now) => _raft.TransferLeadership(target, now);
 
@@ -315,86 +474,34 @@ public sealed partial class Node
     }
 
     /// <summary>An operator accepts that acknowledged writes may be lost: see <see cref="RaftNode.AcceptLoss(TimeSpan, ReadOnlySpan{NodeId})"/>.</summary>
-    public LossAnswer AcceptLoss(TimeSpan now, params ReadOnlySpan<NodeId> givenUp)
-    {
-        StopFillingIfReplaced(_raft.Effects.Persist);
-        if (_joined is { } joined && _raft.WouldAcceptLoss(givenUp)) _raft.TryExtend(joined, now);
-        return _raft.AcceptLoss(now, givenUp);
-    }
+    public LossAnswer AcceptLoss(TimeSpan now, params ReadOnlySpan<NodeId> givenUp) => _gaps.AcceptLoss(givenUp, now);
+
+    /// <summary>What <see cref="AcceptLoss"/> would answer now, and what it would cost.</summary>
+    internal (LossAnswer Answer, LossCost Cost) PreviewLoss(ReadOnlySpan<NodeId> givenUp) => _gaps.PreviewLoss(givenUp, HoldsData);
 
     /// <summary>
     /// Refuses new work and answers what waits; the protocol goes on, so that a transfer can finish. Not undone.
     /// </summary>
     public void BeginStopping(TimeSpan now)
     {
-        _now = now;
-        _stopping = true;
-        StopOperations(now);
+        _condition.BeginStopping();
+        _ownSession.Stop(_now = now);
     }
 
-    private void StopOperations(TimeSpan now)
+    private Write Unwrap(ReplyTarget target, EntryKind kind, ReadOnlyMemory<byte> payload, long term, TimeSpan now) =>
+        new(target, new UnwrappedCommand(kind, payload), _timer.CostOf(payload.Span), term, now);
+
+    private void Submit(ReplyTarget target, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now) => Route(Unwrap(target, kind, payload, _raft.Term, now), now);
+
+    private void Route(in Write write, TimeSpan now)
     {
-        _backlog.Stop();
-        _ownSession.Stop(now);
+        if (_raft.IsLeader) _proposer.Submit(write, now);
+        else _forwarder.Forward(write, now);
     }
 
-    private static TimeSpan Earlier(TimeSpan left, TimeSpan? right) => right is { } other && other < left ? other : left;
-}
-
-/// <summary>What a node starts from.</summary>
-/// <param name="Id">The node's number.</param>
-/// <param name="Membership">The members, as a new directory is told; those in the log or the snapshot go before these.</param>
-/// <param name="Options">Limits and times.</param>
-/// <param name="HardState">As recovered from storage.</param>
-/// <param name="Log">As recovered from storage; owned by the node from here on.</param>
-/// <param name="StateMachine">Empty; the node restores the snapshot into it and applies the log.</param>
-/// <param name="Snapshot">The newest durable one; none: there is none.</param>
-/// <param name="Restore">What that snapshot holds; null without one.</param>
-/// <param name="Recovery">Why what was recovered may lack what this node has acknowledged.</param>
-/// <param name="Pieces">What else of the log can be read (<see cref="LogRecovery.Pieces"/>); null: nothing.</param>
-/// <param name="MayBeFilled">Peers may fill the gaps before the last of them.</param>
-/// <param name="Directory">
-/// The directory that all this was recovered from, in which life; and the history that it is said to belong to where its log does not say so yet.
-/// </param>
-/// <param name="Committed">Up to where the log is known to be committed; 0: what the snapshot covers, and no more is known.</param>
-/// <param name="Listed">What the configuration file lists; null: <paramref name="Membership"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct NodeStart(
-    NodeId Id, Membership Membership, NodeOptions Options, HardState HardState, RaftLog Log, IStateMachine StateMachine,
-    SnapshotId Snapshot = default, SnapshotRestore? Restore = null, RecoveryReason Recovery = RecoveryReason.None,
-    IReadOnlyList<IReadOnlyList<Entry>>? Pieces = null, bool MayBeFilled = false, DirectoryStamp Directory = default, long Committed = 0,
-    Membership? Listed = null)
-{
-    /// <summary>Told how many of the committed entries after the snapshot the start has applied, and how many there are.</summary>
-    internal Action<long, long>? OnApplying { get; init; }
-}
-
-/// <summary>The world outside a node.</summary>
-/// <param name="Network">How frames leave.</param>
-/// <param name="Persistence">Where what must become durable is submitted.</param>
-/// <param name="Snapshots">Where work on snapshots is submitted.</param>
-/// <param name="Replies">Where answers are left.</param>
-/// <param name="Observer">Told what people want to know.</param>
-/// <param name="Permit">Where the gate of reads publishes; null: there is one thread only.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct NodePorts(
-    INetwork Network, IPersistence Persistence, ISnapshotPort Snapshots, IReplySink Replies, INodeObserver Observer, IPublishedPermit? Permit = null)
-{
-    /// <summary>
-    /// A monotonic clock that goes on within a pass; only differences are used. With it the node times the application's state machines, ends a run of slow
-    /// commands in time for heartbeats, and refuses a backlog. Null: applying counts as free.
-    /// </summary>
-    public Func<TimeSpan>? Clock { get; init; }
-
-    /// <summary>What the wall clock showed at the monotonic instant of the present pass, in milliseconds since 1970. Null: the node has no wall clock.</summary>
-    internal Func<TimeSpan, long>? DateMsAt { get; init; }
-
-    /// <summary>Null: the node has no archive.</summary>
-    internal IArchivePort? Archive { get; init; }
-
-    /// <summary>Runs a job on another thread, and then gives it to <see cref="Node.OnChecked"/>. Null: the loop checks all commands itself.</summary>
-    internal Action<CheckJob>? SubmitCheck { get; init; }
-
-    /// <summary>Needs a <see cref="Clock"/>.</summary>
-    internal IMachineCallWatcher? CallWatcher { get; init; }
+    /// <summary>Without a session: a control command that is applied twice changes nothing the second time.</summary>
+    private void SubmitControl(byte[] command)
+    {
+        if (_condition.Serves) Submit(ReplyTarget.Nobody, EntryKind.Command, CommandBuffer.Copy(command).Fill(0, 0, 0), _now);
+    }
 }

@@ -71,4 +71,12 @@ public sealed partial class RaftNode
         Refuse(from, ImpossibleWord.UnmadeEntry, index, Log.LastIndex);
         return true;
     }
+
+    /// <summary>Whether an answer comes from another node than the one that was asked.</summary>
+    internal bool RefusesAnswer(NodeId from, NodeId asked)
+    {
+        if (from == asked) return false;
+        Refuse(from, ImpossibleWord.StolenAnswer, from.Value, asked.Value);
+        return true;
+    }
 }

@@ -143,6 +143,8 @@ public sealed partial class RaftNode
 
     public bool IsLeader => Role == Role.Leader;
 
+    internal bool LeadsIn(long term) => IsLeader && Term == term;
+
     /// <summary>
     /// What is known of each other member, in order of id, and behind them of nodes that have left and may not know; meaningful while leader.
     /// </summary>

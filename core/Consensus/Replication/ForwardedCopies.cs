@@ -51,8 +51,17 @@ internal sealed class ForwardedCopies
         return ForwardedCopy.First;
     }
 
-    /// <summary>The command that was just noted as the first copy is refused.</summary>
-    public void Bar(NodeId from, ulong id) => _ranges[(from, id >> 32)] = ((uint)id, (uint)id);
+    /// <summary>Whether <see cref="Note"/> would answer <see cref="ForwardedCopy.Barred"/>.</summary>
+    public bool IsBarred(NodeId from, ulong id, long term) =>
+        term == _term && _ranges.TryGetValue((from, id >> 32), out (long Seen, long Refused) range) && (uint)id <= range.Refused;
+
+    /// <summary>Notes a command that is refused. False: another copy may have come before it, so the refusal is not certain.</summary>
+    public bool TryBarFirst(NodeId from, ulong id, long term)
+    {
+        if (Note(from, id, term) != ForwardedCopy.First) return false;
+        _ranges[(from, id >> 32)] = ((uint)id, (uint)id);
+        return true;
+    }
 
     public void OnLaterCopyProposed(long index) => _laterCopyIndex = index;
 

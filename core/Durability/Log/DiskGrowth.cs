@@ -14,13 +14,11 @@ namespace DEngine.Core.DiskSpace;
 internal static class DiskGrowth
 {
     /// <summary>Only for a node with a key-value store. The commands of an application's state machines count as growth here: only their own code knows better.</summary>
-    public static bool IsCausedBy(EntryKind kind, ReadOnlySpan<byte> payload)
+    public static bool IsCausedBy(in UnwrappedCommand unwrapped)
     {
-        if (kind != EntryKind.Command) return false;
-        if (!SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)) return true;
-        ReadOnlySpan<byte> command = envelope.Command;
-        _ = CallerMark.Take(ref command);
-        if (envelope.Closes || AccessCommand.IsIn(command) || QuotaCommand.IsIn(command) || MachineControl.IsIn(command) || RevisionMarker.IsIn(command)) return false;
+        if (!unwrapped.HasEnvelope) return unwrapped.Kind == EntryKind.Command;
+        ReadOnlySpan<byte> command = unwrapped.Body;
+        if (unwrapped.Envelope.Closes || AccessCommand.IsIn(command) || QuotaCommand.IsIn(command) || MachineControl.IsIn(command) || RevisionMarker.IsIn(command)) return false;
         if (KeyValueCommand.TryRead(command, out KeyValueCommand simple)) return simple.Operation != KeyValueOperation.Delete;
         return StoreCommand.TryRead(command) switch
         {

@@ -1,4 +1,5 @@
 using DEngine.Core.DiskSpace;
+using DEngine.Protocol.Client;
 using DEngine.Protocol.Log;
 
 namespace DEngine.Core.Persistence;
@@ -68,7 +69,7 @@ internal sealed class LogRoom(ILogStorage storage, LogWorkOptions options)
     {
         foreach (ref readonly Entry entry in part.Entries)
         {
-            if (DiskGrowth.IsCausedBy(entry.Kind, entry.Payload.Span)) return true;
+            if (DiskGrowth.IsCausedBy(new UnwrappedCommand(entry))) return true;
         }
 
         return false;

@@ -103,11 +103,9 @@ internal sealed class LoginKeeper(RaftNode raft, Applier applier)
         for (long index = Math.Max(applier.AppliedIndex + 1, raft.Log.FirstIndex); index <= raft.Log.LastIndex; index++)
         {
             ref readonly Entry entry = ref raft.Log[index];
-            if (entry.Kind != EntryKind.Command || entry.Stamp.Level < FeatureLevel.Second || !SessionEnvelope.TryRead(entry.Payload.Span, out SessionEnvelope envelope)) continue;
-            ReadOnlySpan<byte> command = envelope.Command;
-            var caller = CallerMark.Take(ref command);
+            if (entry.Stamp.Level < FeatureLevel.Second || new UnwrappedCommand(entry) is not { HasEnvelope: true } command) continue;
             ahead.Level = entry.Stamp.Level;
-            if (AccessCommand.IsIn(command)) ahead.TryAnswer(index, caller, command, new ArrayBufferWriter<byte>());
+            if (AccessCommand.IsIn(command.Body)) ahead.TryAnswer(index, command.Caller, command.Body, new ArrayBufferWriter<byte>());
             if (ahead.State.IsEnabled) required = ahead.State;
         }
 

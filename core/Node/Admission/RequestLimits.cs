@@ -31,16 +31,13 @@ internal sealed class RequestLimits(TxnRules rules)
             : MayPropose(kind, payload);
 
     /// <summary>Why a transaction may not enter the log; null: it may, or the command is none.</summary>
-    /// <param name="payload">It may have its caller's mark.</param>
+    /// <param name="command">Of a write.</param>
     /// <param name="parser">The loop's, if the node has a store.</param>
-    public Refusal? RefusalOfTransaction(ReadOnlyMemory<byte> payload, CommandParser? parser)
+    public Refusal? RefusalOfTransaction(in UnwrappedCommand command, CommandParser? parser)
     {
-        if (!SessionEnvelope.TryRead(payload.Span, out SessionEnvelope envelope)) return null;
-        ReadOnlySpan<byte> command = envelope.Command;
-        _ = CallerMark.Take(ref command);
-        if (!StoreCommand.IsTransaction(command)) return null;
-        parser?.Begin(payload);
-        return RefusalOf(parser is null ? StoreCommand.TryRead(command) : parser.Read(command));
+        if (!StoreCommand.IsTransaction(command.Body)) return null;
+        parser?.Begin(command.Payload);
+        return RefusalOf(parser is null ? StoreCommand.TryRead(command.Body) : parser.Read(command.Body));
     }
 
     /// <summary>Why a command that came over the network may not enter the log; null: it may.</summary>

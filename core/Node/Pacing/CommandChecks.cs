@@ -22,10 +22,10 @@ internal sealed class CommandChecks(IMachineSetHolder? machines, Action<CheckJob
     public bool IsGathering => _gathering is not null;
 
     /// <returns>Null: the loop checks this command itself.</returns>
-    public CommandCheck? Begin(ReadOnlySpan<byte> payload, TimeSpan now)
+    public CommandCheck? Begin(in UnwrappedCommand command, TimeSpan now)
     {
-        if (submit is null || machines is not { Set.Replicas.IsEmpty: false } || !SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)) return null;
-        if (!ServiceCommand.TryFind(machines.PartOf(envelope.Command), out ReadOnlySpan<byte> named) || !ServiceCommand.IsCall(NamePrefix.After(named))) return null;
+        if (submit is null || machines is not { Set.Replicas.IsEmpty: false } || !command.HasEnvelope) return null;
+        if (!ServiceCommand.TryFind(machines.PartOf(command.Marked), out ReadOnlySpan<byte> named) || !ServiceCommand.IsCall(NamePrefix.After(named))) return null;
         if (machines.Set.Find(named)?.Code is not { } service || (_running.TryPeek(out CheckJob? oldest) && !oldest.IsAwaited(now))) return null;
         return (_gathering ??= new CheckJob(now + patience)).Add(service, NamePrefix.After(named).ToArray());
     }

@@ -19,9 +19,6 @@ internal sealed class MachineCost(string name, byte[] prefix)
 
     public ReadOnlySpan<byte> Prefix => prefix;
 
-    /// <summary>Its commands that this node has proposed as leader and not yet answered.</summary>
-    public int Proposed { get; set; }
-
     public bool IsKnown => _count >= SamplesMin;
 
     /// <summary>Rises with a single slow command, so it decides what has to wait.</summary>

@@ -68,11 +68,11 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
     }
 
     /// <summary><see cref="Applier.RefusalOf"/>, timed.</summary>
-    public Refusal? RefusalOf(Applier applier, ReadOnlySpan<byte> payload)
+    public Refusal? RefusalOf(Applier applier, in UnwrappedCommand command, MachineCost? cost)
     {
-        if (CostOf(payload) is not { } cost) return applier.RefusalOf(payload);
+        if (cost is null) return applier.RefusalOf(command.Envelope);
         Begin(nameof(IStateMachine.CanApply), index: 0, NameOf(cost));
-        Refusal? refusal = applier.RefusalOf(payload);
+        Refusal? refusal = applier.RefusalOf(command.Envelope);
         _checking += End();
         return refusal;
     }

@@ -3,7 +3,7 @@ using DEngine.Core.Nodes;
 using DEngine.Core.Output;
 using DEngine.Core.Raft;
 using DEngine.Core.StateMachine.KeyValue;
-using DEngine.Protocol.Access;
+using DEngine.Core.Writes;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
@@ -17,7 +17,7 @@ namespace DEngine.Core.Memory;
 /// Keeps the store within the memory of every voter that the leader hears from. A committed entry must be applied, so what does not fit is refused before it
 /// enters the log (S5). Followers tell their budgets and not their room: the leader has the state that they will have.
 /// </summary>
-internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, NodeOptions options, MessageSender sender)
+internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, WriteLedger ledger, NodeOptions options, MessageSender sender)
 {
     /// <summary>A voter that has missed so many notices no longer counts, or a dead one would limit the cluster for ever.</summary>
     private const int MissedNoticesMax = 5;
@@ -36,14 +36,6 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
     private MemoryBudget? _budget = options.Memory;
     private MemoryBudget? _belowThirdLevel;
     private (long Term, MemoryBudget? Budget, bool IsOutgrown, TimeSpan At) _told;
-
-    /// <summary>Of the commands that are proposed and not applied.</summary>
-    private StoreSize _promised;
-    private StoreSize _admitted;
-
-    /// <summary>The same for their <see cref="DeletionCost"/>.</summary>
-    private long _promisedDeletionBytes;
-    private long _admittedDeletionBytes;
 
     /// <summary>Of the commands that earlier leaders have left, until they are applied.</summary>
     private (long Term, StoreSize Growth) _inherited;
@@ -84,7 +76,7 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
     }
 
     /// <summary>Whether puts or deletions may have to wait for memory that comes free by itself.</summary>
-    public bool IsBursting => ArePutsBursting || _promisedDeletionBytes > 0 || _promised.IndexBytes > DeletionBytesMax;
+    public bool IsBursting => ArePutsBursting || ledger.DeletionBytes > 0 || ledger.Growth.IndexBytes > DeletionBytesMax;
 
     /// <summary>The bound of history that a leader keeps to; 0: none.</summary>
     public long HistoryBytesMax
@@ -164,85 +156,65 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
         _voters.Add(new Voter(from, new MemoryBudget(notice.Bytes) { DataBytes = notice.DataBytes, CountsValues = notice.CountsValues }, notice.IsOutgrown, now));
     }
 
-    /// <summary>Why the leader does not take a command; null: it fits, and <see cref="Promise"/> may follow.</summary>
-    /// <param name="payload">Of the entry.</param>
+    /// <summary>Refuses a command that does not fit, or says what memory it takes.</summary>
+    /// <param name="command">Of the write.</param>
     /// <param name="isOutgrown">Writers have outrun a snapshot, or a compaction that the disk needs.</param>
     /// <param name="applied">The newest entry that the store has.</param>
-    public Refusal? RefusalOf(ReadOnlySpan<byte> payload, bool isOutgrown, LogPosition applied)
+    public Verdict Judge(in UnwrappedCommand command, bool isOutgrown, LogPosition applied)
     {
-        (_admitted, _admittedDeletionBytes) = (default, 0);
-        if ((Budget is null && _voters.Count == 0) || store() is not { } engine) return null;
+        if ((Budget is null && _voters.Count == 0) || store() is not { } engine) return default;
         CountInherited(engine, applied);
-        return RefusalOfDeletions(payload, engine) ?? RefusalOfGrowth(payload, engine, isOutgrown);
-    }
-
-    /// <summary>The command that was judged last is proposed. Its room is held until <see cref="Release"/>.</summary>
-    public PromisedMemory Promise()
-    {
-        _promised += _admitted;
-        _promisedDeletionBytes += _admittedDeletionBytes;
-        return new PromisedMemory(_admitted, _admittedDeletionBytes);
-    }
-
-    public void Release(PromisedMemory promised)
-    {
-        _promised -= promised.Growth;
-        _promisedDeletionBytes -= promised.DeletionBytes;
+        Verdict deletions = JudgeDeletions(command, engine);
+        if (!deletions.Takes) return deletions;
+        Verdict growth = JudgeGrowth(command, engine, isOutgrown);
+        return growth with { Cost = growth.Cost + deletions.Cost };
     }
 
     /// <summary>
     /// Deletions have a room of their own, so a full store can be emptied. A deletion that exceeds it is refused. One that only finds it taken waits for a commit
     /// or a compaction, which come by themselves.
     /// </summary>
-    private Refusal? RefusalOfDeletions(ReadOnlySpan<byte> payload, StoreEngine engine)
+    private Verdict JudgeDeletions(in UnwrappedCommand unwrapped, StoreEngine engine)
     {
         long room = DeletionBytesMax;
-        long comingBytes = (_promised + _inherited.Growth).IndexBytes;
+        long comingBytes = (ledger.Growth + _inherited.Growth).IndexBytes;
 
         // Deleting a key takes at most twice its share of the data. Where all keys could go at once, a command is not worth reading.
-        if ((2 * (engine.Keys.LiveSize.IndexBytes + comingBytes)) + engine.Keys.DeletionBytes <= room) return null;
-        ReadOnlySpan<byte> command = CommandIn(payload);
-        if (KeyValueCommand.TryRead(command, out KeyValueCommand simple) && simple.Operation != KeyValueOperation.Delete) return null;
+        if ((2 * (engine.Keys.LiveSize.IndexBytes + comingBytes)) + engine.Keys.DeletionBytes <= room) return default;
+        ReadOnlySpan<byte> command = unwrapped.Body;
+        if (KeyValueCommand.TryRead(command, out KeyValueCommand simple) && simple.Operation != KeyValueOperation.Delete) return default;
 
         // A store from an earlier release, or from a larger budget, may have leases that were never charged for their end.
         var cost = DeletionCost.Of(command, engine, room, areLeasesPaid: DataBytes <= RefusedFromBytes);
-        if (cost.HasRange && cost.Bytes > room) return new(CommandStatus.StorageFull, RefusalCause.LargeDeletion);
+        if (cost.HasRange && cost.Bytes > room) return new Refusal(CommandStatus.StorageFull, RefusalCause.LargeDeletion);
 
         // Entries before this one may put keys into the range, which have not been counted. After a restart that may be all keys. The client asks again.
         if (cost.HasRange && comingBytes > room) return _inherited.Growth != default ? Refusal.LeaderCatchingUp : Refusal.MemoryInUse;
-        if (cost.Bytes == 0) return null;
-        long pendingBytes = _promisedDeletionBytes + cost.Bytes;
-        if (_promisedDeletionBytes > 0 && pendingBytes > room) return Refusal.MemoryInUse;
+        if (cost.Bytes == 0) return default;
+        long pendingBytes = ledger.DeletionBytes + cost.Bytes;
+        if (ledger.DeletionBytes > 0 && pendingBytes > room) return Refusal.MemoryInUse;
         if (engine.Keys.DeletionBytes + pendingBytes > room && IsHistoryBursting(engine)) return Refusal.MemoryInUse;
-        _admittedDeletionBytes = cost.Bytes;
-        return null;
+        return new Verdict(Cost: new WriteCost(DeletionBytes: cost.Bytes));
     }
 
-    private Refusal? RefusalOfGrowth(ReadOnlySpan<byte> payload, StoreEngine engine, bool isOutgrown)
+    private Verdict JudgeGrowth(in UnwrappedCommand unwrapped, StoreEngine engine, bool isOutgrown)
     {
         // Far from every limit, a command is not worth reading.
-        long worstCase = StoreGrowth.FactorMax * (options.PendingWriteBytesMax + payload.Length);
+        long worstCase = StoreGrowth.FactorMax * (options.PendingWriteBytesMax + unwrapped.Payload.Length);
         bool isBursting = isOutgrown || ArePutsBursting;
-        if (!isBursting && FirstWithoutRoom(engine, new StoreSize(worstCase, 0)).IsNone) return null;
-        ReadOnlySpan<byte> command = CommandIn(payload);
-        _admitted = StoreGrowth.Gross(command, engine);
-        if (_admitted == default) return null;
+        if (!isBursting && FirstWithoutRoom(engine, new StoreSize(worstCase, 0)).IsNone) return default;
+        ReadOnlySpan<byte> command = unwrapped.Body;
+        var taken = new Verdict(Cost: new WriteCost(StoreGrowth.Gross(command, engine)));
+        if (taken.Cost.Growth == default) return default;
         if (isBursting) return Refusal.MemoryInUse;
-        if (FirstWithoutRoom(engine, _admitted).IsNone) return null;
+        if (FirstWithoutRoom(engine, taken.Cost.Growth).IsNone) return taken;
 
         // Those entries may delete a key that this one seems only to replace, and use the memory that it frees. The client asks again
         // (new-leader-judges-room-by-an-old-state.scenario).
         if (_inherited.Growth != default) return Refusal.LeaderCatchingUp;
-        if (FirstWithoutRoom(engine, StoreGrowth.Net(command, engine)) is not { IsNone: false } full) return null;
+        if (FirstWithoutRoom(engine, StoreGrowth.Net(command, engine)) is not { IsNone: false } full) return taken;
         (Refusals, FullNode) = (Refusals + 1, full);
-        return new(CommandStatus.StorageFull, RefusalCause.MemoryBudget) { Node = full };
-    }
-
-    private static ReadOnlySpan<byte> CommandIn(ReadOnlySpan<byte> payload)
-    {
-        ReadOnlySpan<byte> command = SessionEnvelope.TryRead(payload, out SessionEnvelope envelope) ? envelope.Command : default;
-        _ = CallerMark.Take(ref command);
-        return command;
+        return new Refusal(CommandStatus.StorageFull, RefusalCause.MemoryBudget) { Node = full };
     }
 
     private void CountInherited(StoreEngine engine, LogPosition applied)
@@ -253,7 +225,7 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
         _inherited = (raft.Term, default);
         for (long index = applied.Index + 1; index <= raft.Log.LastIndex && raft.Log[index].Position.Term < raft.Term; index++)
         {
-            if (raft.Log[index].Kind == EntryKind.Command) _inherited.Growth += StoreGrowth.Gross(CommandIn(raft.Log[index].Payload.Span), engine);
+            if (raft.Log[index].Kind == EntryKind.Command) _inherited.Growth += StoreGrowth.Gross(new UnwrappedCommand(raft.Log[index]).Body, engine);
         }
     }
 
@@ -282,7 +254,7 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
     private bool IsHistoryBursting(StoreEngine engine)
     {
         StoreSize history = engine.Keys.HistoryRevisions <= 1 ? default : engine.Keys.HistorySize;
-        history += new StoreSize(0, _promised.ValueBytes);
+        history += new StoreSize(0, ledger.Growth.ValueBytes);
         foreach (Voter voter in _voters)
         {
             if (IsBursting(voter.Budget)) return true;
@@ -309,7 +281,7 @@ internal sealed class MemoryKeeper(RaftNode raft, Func<StoreEngine?> store, Node
     /// <summary>A write that only replaces needs no room, unless its entry is kept for good.</summary>
     private bool HasRoom(MemoryBudget budget, StoreEngine engine, StoreSize growth) =>
         (budget.BytesOf(growth) == 0 && options.Snapshots.IsEnabled)
-        || DataBytesIn(budget, engine) + budget.BytesOf(_promised + _inherited.Growth + growth) <= (ReferenceEquals(budget, Budget) ? DataBytesMax : budget.DataBytes);
+        || DataBytesIn(budget, engine) + budget.BytesOf(ledger.Growth + _inherited.Growth + growth) <= (ReferenceEquals(budget, Budget) ? DataBytesMax : budget.DataBytes);
 
     /// <summary>Without snapshots, the log beyond its share takes the room of data.</summary>
     private long DataBytesIn(MemoryBudget budget, StoreEngine engine) =>

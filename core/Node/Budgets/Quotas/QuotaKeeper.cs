@@ -1,10 +1,11 @@
 using DEngine.Core.Memory;
+using DEngine.Core.Nodes;
 using DEngine.Core.Raft;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Quotas;
+using DEngine.Core.Writes;
 using DEngine.Protocol.Access;
-using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
@@ -16,7 +17,7 @@ namespace DEngine.Core.Quotas;
 /// Keeps out of the log what would exceed a quota of bytes, keys or leases, or its owner's share of the leases (V6). A command is refused for good only if it does
 /// not fit into the applied state. If the writes in flight decide that, its session tries again.
 /// </summary>
-internal sealed class QuotaKeeper(RaftNode raft, Applier applier, MemoryKeeper memory)
+internal sealed class QuotaKeeper(RaftNode raft, Applier applier, MemoryKeeper memory, StoreKeeper? store) : IWriteCheck
 {
     private WritesInFlight? _inFlight;
 
@@ -28,27 +29,27 @@ internal sealed class QuotaKeeper(RaftNode raft, Applier applier, MemoryKeeper m
 
     private bool MayBeChanging => applier.AppliedIndex < _changeIndex || (!HasCaughtUp && raft.Membership.Level >= FeatureLevel.Fifth);
 
-    /// <summary>Why the leader does not take a command; null: it is proposed next.</summary>
-    public Refusal? RefusalOf(ReadOnlySpan<byte> payload, StoreEngine engine)
+    /// <summary>It is the last check, so a write that it takes becomes the next entry. It answers no cost, because <see cref="WritesInFlight"/> reads the log.</summary>
+    public Verdict Judge(in Write write, TimeSpan now)
     {
-        if (!SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)) return null;
-        ReadOnlySpan<byte> command = envelope.Command;
-        var caller = CallerMark.Take(ref command);
+        if (!write.Command.HasEnvelope || store?.Engine is not { } engine) return default;
+        ReadOnlySpan<byte> command = write.Command.Body;
         if (QuotaCommand.IsIn(command))
         {
             _changeIndex = raft.Log.LastIndex + 1;
             return raft.Membership.Level < FeatureLevel.Fifth ? Refusal.QuotasNeedUpgrade : null;
         }
 
-        Refusal? refusal = StoreCommand.IsGrant(command) ? RefusalOfGrant(caller, engine)
+        Refusal? refusal = StoreCommand.IsGrant(command) ? RefusalOfGrant(write.Command.Caller, engine)
             : !engine.Quotas.Table.Prefixes.IsEmpty || MayBeChanging ? RefusalOfPuts(command, engine)
             : null;
-        return refusal is null || applier.HasApplied(envelope) ? null : refusal;
+        return refusal is null || applier.HasApplied(write.Command.Envelope) ? null : refusal;
     }
 
     /// <summary>At the end of a pass, on every node.</summary>
-    public void Tick(StoreEngine engine)
+    public void Tick()
     {
+        if (store?.Engine is not { } engine) return;
         if (engine.Quotas.CountMore() > 0) _inFlight?.OnCounted();
 
         // It must not keep a state alive that a snapshot has replaced.

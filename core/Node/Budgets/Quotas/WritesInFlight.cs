@@ -3,10 +3,8 @@ using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Access;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Quotas;
-using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
-using DEngine.Protocol.Log;
 using DEngine.Protocol.Quotas;
 
 namespace DEngine.Core.Quotas;
@@ -62,8 +60,7 @@ internal sealed class WritesInFlight(Applier applier, RaftLog log, StoreEngine p
 
         while (_ceilings.LastRead < log.LastIndex)
         {
-            ReadOnlySpan<byte> command = CommandAt(++_ceilings.LastRead);
-            _ = CallerMark.Take(ref command);
+            ReadOnlySpan<byte> command = CommandAt(++_ceilings.LastRead).Body;
             if (!command.IsEmpty) _ceilings.Puts.Add(command);
         }
 
@@ -74,26 +71,19 @@ internal sealed class WritesInFlight(Applier applier, RaftLog log, StoreEngine p
     /// <summary>The use of a prefix has risen without a write, because more of its keys were counted.</summary>
     public void OnCounted() => _ceilings = null;
 
-    /// <summary>With its caller's mark. Empty: the entry is no command, or a repeat.</summary>
-    private ReadOnlySpan<byte> CommandAt(long index)
-    {
-        ref readonly Entry entry = ref log[index];
-        return entry.Kind == EntryKind.Command && SessionEnvelope.TryRead(entry.Payload.Span, out SessionEnvelope envelope) && !applier.HasApplied(envelope)
-            ? envelope.Command
-            : default;
-    }
+    /// <summary>Its body is empty if the entry is no command, or a repeat.</summary>
+    private UnwrappedCommand CommandAt(long index) => new UnwrappedCommand(log[index]) is var command && !applier.HasApplied(command.Envelope) ? command : default;
 
     private void Add(long index)
     {
-        ReadOnlySpan<byte> marked = CommandAt(index), command = marked;
-        _ = CallerMark.Take(ref command);
-        if (StoreCommand.IsGrant(command))
+        UnwrappedCommand command = CommandAt(index);
+        if (StoreCommand.IsGrant(command.Body))
         {
-            string owner = applier.Access.UserOf(marked) ?? "";
+            string owner = applier.Access.UserOf(command.Marked) ?? "";
             _grants.Enqueue((index, owner));
             _grantCounts[owner] = GrantsOf(owner) + 1;
         }
-        else if (QuotaCommand.TryRead(command) is { } change)
+        else if (QuotaCommand.TryRead(command.Body) is { } change)
         {
             _changes.Enqueue((index, change));
             Changing = Changing.With(change);

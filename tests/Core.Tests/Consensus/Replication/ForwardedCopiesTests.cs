@@ -20,8 +20,7 @@ public sealed class ForwardedCopiesTests
     [InlineData(2, 5, 2, nameof(ForwardedCopy.First))]
     public void A_copy_is_judged_by_what_was_refused_and_seen_of_its_sender_range_and_term(uint from, ulong id, long term, string expected)
     {
-        _copies.Note(N2, 5, 1);
-        _copies.Bar(N2, 5);
+        Assert.True(_copies.TryBarFirst(N2, 5, 1));
         _copies.Note(N2, 7, 1);
         Assert.Equal(expected, _copies.Note(new NodeId(from), id, term).ToString());
     }

@@ -36,16 +36,15 @@ public sealed class AppliedStateTests : IDisposable
     [InlineData(1UL, "?", false)]
     [InlineData(SessionEnvelope.ClosingSequence, "?", false)]
     public void The_state_machine_decides_whether_a_command_may_enter_the_log(ulong sequence, string command, bool mayEnter) =>
-        Assert.Equal(mayEnter, Applier.RefusalOf(Parts.Bytes(9UL, sequence, 0UL, command)) is null);
+        Assert.Equal(mayEnter, Applier.RefusalOf(new SessionEnvelope(9, sequence, 0, Parts.Bytes(command))) is null);
 
     [Fact]
     public void What_never_reaches_the_state_machine_is_not_for_it_to_refuse()
     {
         using var refusesAll = new Core.StateMachine.Named.StateMachineSet(null);
         var applier = new Applier(refusesAll, new SessionOptions());
-        Assert.NotNull(applier.RefusalOf(Parts.Bytes(9UL, 1UL, 0UL)));
-        Assert.Null(applier.RefusalOf(Parts.Bytes(9UL, SessionEnvelope.ClosingSequence, 0UL)));
-        Assert.Null(applier.RefusalOf([1, 2, 3]));
+        Assert.NotNull(applier.RefusalOf(new SessionEnvelope(9, 1, 0, [])));
+        Assert.Null(applier.RefusalOf(new SessionEnvelope(9, SessionEnvelope.ClosingSequence, 0, [])));
     }
 
     [Theory]

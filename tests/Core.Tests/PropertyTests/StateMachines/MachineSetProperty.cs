@@ -3,6 +3,7 @@ using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Sessions;
+using DEngine.Protocol.Client;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 using DEngine.Tests.Shared;
@@ -78,9 +79,10 @@ internal sealed class MachineSetProperty(TestDice dice)
         byte[] command = [.. PrefixOf(name), .. dice.OneIn(8) ? [] : (byte[])[(byte)dice.Below(200)]];
         long index = replica.Applier.AppliedIndex + 1;
         byte[] payload = [.. replica.Session, .. BitConverter.GetBytes(index), .. new byte[8], .. command];
-        if (replica.Applier.RefusalOf(payload) is null != (machine is not null && (name == StoreName || command.Length > PrefixOf(name).Length)))
+        bool isTaken = replica.Applier.RefusalOf(new UnwrappedCommand(EntryKind.Command, payload).Envelope) is null;
+        if (isTaken != (machine is not null && (name == StoreName || command.Length > PrefixOf(name).Length)))
             throw Wrong($"a leader is wrong about {Convert.ToHexString(command)}");
-        if (replica.Applier.RefusalOf([.. replica.Session, .. BitConverter.GetBytes(ulong.MaxValue), .. new byte[8]]) is not null)
+        if (replica.Applier.RefusalOf(new SessionEnvelope(1, SessionEnvelope.ClosingSequence, 0, [])) is not null)
             throw Wrong("a session cannot be closed");
         if (machine is null)
         {

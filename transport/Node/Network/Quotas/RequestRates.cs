@@ -71,7 +71,7 @@ internal sealed class RequestRates(StoreService service)
     /// <param name="mayBeRepeat">False spares the question to the loop.</param>
     public async Call<bool> IsExemptAsync(ReadOnlyMemory<byte> payload, Refusal refusal, bool mayBeRepeat)
     {
-        if (!DiskGrowth.IsCausedBy(EntryKind.Command, payload.Span) && !ReadsRange(payload.Span)) return true;
+        if (!DiskGrowth.IsCausedBy(new UnwrappedCommand(EntryKind.Command, payload)) && !ReadsRange(payload.Span)) return true;
         try
         {
             return mayBeRepeat && await service.Loop.CallAsync((node, _) => node.IsRepeat(payload.Span, refusal.Subject)).ConfigureAwait(false);

@@ -1,11 +1,11 @@
 using DEngine.Protocol.Primitives;
 
-namespace DEngine.Core.Nodes;
+namespace DEngine.Core.Writes;
 
 /// <summary>What kind of caller waits for an answer.</summary>
 internal enum ReplyRoute : byte
 {
-    /// <summary>A caller behind <see cref="IReplySink"/>; Id is its token.</summary>
+    /// <summary>A caller behind <see cref="Nodes.IReplySink"/>; Id is its token.</summary>
     Sink = 0,
 
     /// <summary>A follower that forwarded; Id is its own.</summary>

@@ -1,4 +1,4 @@
-namespace DEngine.Core.Nodes;
+namespace DEngine.Core.Writes;
 
 /// <summary>The replies of one apply run, side by side in one reused block.</summary>
 internal sealed class ReplyBuffer

@@ -1,0 +1,40 @@
+using DEngine.Core.DiskSpace;
+using DEngine.Core.Nodes.Machines;
+using DEngine.Core.Persistence;
+using DEngine.Core.Raft;
+using DEngine.Core.StateMachine.Named;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.Writes;
+
+/// <summary>A disk that is nearly full takes no new data, and keeps its last room for the writes that free it (D7).</summary>
+internal sealed class DiskCheck(
+    RaftNode raft, FreeSpace space, FullDisks peers, WriteLedger ledger, bool hasStore, IMachineSetHolder? holder, MachineKeeper? machines) : IWriteCheck
+{
+    /// <summary>The command is parsed only when the disk is nearly full, which keeps the usual put cheap.</summary>
+    public Verdict Judge(in Write write, TimeSpan now)
+    {
+        long growthBytes = Math.Max(ledger.Bytes, space.BytesKeptForCuts() + write.Bytes);
+        if (!space.BlocksGrowth(growthBytes)) return default;
+        NodeId full = space.IsOwnDiskFull(growthBytes) ? raft.Id : peers.FullVoter;
+        if (space.IsReserveUsedUp(ledger.Bytes, now) || !hasStore) return new Refusal(CommandStatus.StorageFull, RefusalCause.DiskExhausted) { Node = full };
+        return AddsData(write.Command) ? new Refusal(CommandStatus.StorageFull, RefusalCause.DiskFull) { Node = full } : null;
+    }
+
+    /// <summary>Every log writes by the rule by which the leader admits. Otherwise an admitted command could block the log of a full follower.</summary>
+    public bool AddsData(PersistBatch batch)
+    {
+        foreach (ref readonly Entry entry in batch.Entries)
+        {
+            if (AddsData(new UnwrappedCommand(entry))) return true;
+        }
+
+        return false;
+    }
+
+    private bool AddsData(in UnwrappedCommand command) =>
+        DiskGrowth.IsCausedBy(command) && !(command.HasEnvelope && machines?.MakesRoom(holder!.PartOf(command.Marked)) == true);
+}

@@ -1,0 +1,23 @@
+using DEngine.Core.DiskSpace;
+using DEngine.Core.Memory;
+using DEngine.Core.Nodes;
+using DEngine.Core.StateMachine;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+
+namespace DEngine.Core.Writes;
+
+/// <summary>A write has to fit into the memory of every voter: see <see cref="MemoryKeeper"/>.</summary>
+internal sealed class MemoryCheck(Applier applier, MemoryKeeper memory, SaveScheduler saves, FreeSpace space, StoreKeeper? store) : IWriteCheck
+{
+    /// <summary>Puts wait for the compaction, because its entries need room in the log too. The newest revision is never compacted.</summary>
+    private bool IsHistoryInTheWay => store?.Engine.Keys is { HistoryRevisions: > 1 } keys && keys.HistoryBytes / 2 > space.HistoryBytesMax;
+
+    public Verdict Judge(in Write write, TimeSpan now)
+    {
+        if (write.Command.Kind != EntryKind.Command) return default;
+        bool isOutgrown = saves.IsOutgrown(memory.Budget);
+        if (isOutgrown && write.Machine is not null) return Refusal.MemoryInUse;
+        return memory.Judge(write.Command, isOutgrown || IsHistoryInTheWay, applier.Applied);
+    }
+}

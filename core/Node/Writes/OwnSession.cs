@@ -1,0 +1,97 @@
+using DEngine.Core.Nodes;
+using DEngine.Core.Pacing;
+using DEngine.Core.Raft;
+using DEngine.Core.StateMachine.Access;
+using DEngine.Protocol.Access;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+
+namespace DEngine.Core.Writes;
+
+/// <summary>Makes one attempt at a command.</summary>
+internal delegate void SubmitWrite(ReplyTarget target, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now);
+
+/// <summary>
+/// The session of the callers that have none of their own, such as the embedding application. It carries an <i>operation</i> through: it repeats the command
+/// until the deadline, also at the next leader, and the command is applied once. Each attempt goes the way of any client's write.
+/// </summary>
+internal sealed class OwnSession : ISessionPort
+{
+    private readonly RaftNode _raft;
+    private readonly ServingCondition _condition;
+    private readonly AccessControl _access;
+    private readonly MachineTimer _timer;
+    private readonly IReplySink _replies;
+    private readonly RefusalCount _refusals;
+    private readonly SubmitWrite _submit;
+    private readonly SessionClient _session;
+    private readonly OperationBacklog _backlog;
+    private TimeSpan _now;
+
+    public OwnSession(
+        RaftNode raft, ServingCondition condition, AccessControl access, MachineTimer timer, IReplySink replies, RefusalCount refusals, SubmitWrite submit,
+        NodeOptions options, ulong seed)
+    {
+        (_raft, _condition, _access, _timer, _replies, _refusals, _submit) = (raft, condition, access, timer, replies, refusals, submit);
+        _session = new SessionClient(options.OwnSession, this, seed) { IsFenceOpen = raft.LeadsIn };
+        _backlog = new OperationBacklog(raft, _session, options, timer.Slice, Refuse);
+    }
+
+    /// <summary>When <see cref="Tick"/> next has something to do; null: no operation is under way.</summary>
+    public TimeSpan? NextDeadline => Deadline.Earlier(_backlog.NextDeadline, _session.NextDeadline);
+
+    /// <inheritdoc cref="Node.SubmitFenced"/>
+    public void Submit(ulong token, CommandBuffer command, TimeSpan deadline, long fence, TimeSpan now)
+    {
+        _now = now;
+        if (!_condition.ServesAsMember || (fence != 0 && !_raft.LeadsIn(fence))) _replies.OnOperationResult(token, OperationOutcome.NoLeader, default);
+        else if (_timer.CostOf(command.Payload.Span) is { } cost) _backlog.Submit(token, command, deadline, fence, cost, now);
+        else _session.SubmitFenced(token, command, deadline, fence, now);
+    }
+
+    public void Cancel(ulong token)
+    {
+        if (!_backlog.TryCancel(token)) _session.Cancel(token);
+    }
+
+    public void Tick(TimeSpan now)
+    {
+        _now = now;
+        _session.Tick(now);
+
+        // Waiting here will never help, and another node may serve.
+        if (_raft.IsAbandoned) Stop(now);
+        _backlog.Tick(now);
+    }
+
+    /// <summary>Answers every operation that waits.</summary>
+    public void Stop(TimeSpan now)
+    {
+        _backlog.Stop();
+        _session.Stop(now);
+    }
+
+    public void OnLeaderKnown(TimeSpan now) => _session.OnLeaderKnown(now);
+
+    public void OnResult(ulong attempt, CommandStatus status, ReadOnlySpan<byte> reply, TimeSpan now) => _session.OnResult(attempt, status, reply, now);
+
+    void ISessionPort.Send(ulong attempt, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now)
+    {
+        if (kind == EntryKind.RegisterSession) payload = _access.Published.IsEnabled ? CallerMark.Trusted.ToArray() : default;
+        _submit(ReplyTarget.OwnSession(attempt), kind, payload, now);
+    }
+
+    void ISessionPort.Complete(ulong operation, OperationOutcome outcome, ReadOnlySpan<byte> reply)
+    {
+        _backlog.OnCompleted(operation);
+        _replies.OnOperationResult(operation, outcome, reply);
+    }
+
+    private void Refuse(ulong token, Refusal refusal)
+    {
+        bool isOverloaded = refusal.Status == CommandStatus.Overloaded;
+        if (isOverloaded) _refusals.Add(CommandStatus.Overloaded, _now);
+        _replies.OnOperationResult(token, isOverloaded ? OperationOutcome.Overloaded : OperationOutcome.NoLeader, refusal.At(_raft.Id).Encode());
+    }
+}

@@ -1,0 +1,111 @@
+using DEngine.Core.Nodes;
+using DEngine.Core.Raft;
+using DEngine.Core.Replication;
+using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Access;
+using DEngine.Core.StateMachine.Control;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.Writes;
+
+/// <summary>The writes that this leader has put into its log, until their entries are applied or its term ends. Then it releases their costs and answers them.</summary>
+internal sealed class ProposedWrites(RaftNode raft, ServingCondition condition, AccessControl access, WriteLedger ledger, WriteAnswers answers, ForwardedCopies copies)
+{
+    /// <summary>In the order of the log.</summary>
+    private readonly Queue<Proposal> _proposals = new();
+
+    /// <summary>The answers of the entries that this pass has applied, and has not published yet.</summary>
+    private readonly List<AppliedWrite> _applied = [];
+    private readonly ReplyBuffer _replyBytes = new();
+
+    public int Count => _proposals.Count;
+
+    /// <param name="position">Of the write's entry.</param>
+    /// <param name="write">It is in the ledger.</param>
+    /// <param name="cost">The sum of what the checks have answered.</param>
+    /// <param name="parsed">The command, if a check has parsed it and it is worth keeping.</param>
+    public void Add(LogPosition position, in Write write, in WriteCost cost, StoreCommand? parsed)
+    {
+        ledger.Charge(cost);
+        _proposals.Enqueue(new Proposal(position, write.Target, write.Bytes, cost, parsed));
+    }
+
+    /// <summary>
+    /// Whether a member's control command is in the log already. Members repeat it until they have applied it, and each copy of a check calls for new
+    /// answers, so the copies would fill a slow log faster than it commits.
+    /// </summary>
+    public bool HasControl(in UnwrappedCommand command)
+    {
+        if (!command.HasEnvelope || command.Envelope.SessionId != 0 || !MachineControl.IsIn(command.Marked)) return false;
+        foreach (Proposal proposal in _proposals)
+        {
+            bool mayBeSame = proposal.Bytes == command.Payload.Length && proposal.Position.Term == raft.Term;
+            if (mayBeSame && command.Payload.Span.SequenceEqual(raft.Log[proposal.Position.Index].Payload.Span)) return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>The command of the next entry to apply; null: it has to be parsed again.</summary>
+    public StoreCommand? ParsedAt(LogPosition position) => _proposals.TryPeek(out Proposal next) && next.Position == position ? next.Parsed : null;
+
+    /// <summary>Keeps the answer of an entry's write, if this node has proposed it, until <see cref="Answer"/>.</summary>
+    public void OnApplied(LogPosition position, ApplyStatus status, ReadOnlySpan<byte> reply)
+    {
+        if (!_proposals.TryPeek(out Proposal proposal) || proposal.Position.Index != position.Index) return;
+        RemoveOldest();
+        Invariant.Holds(proposal.Position == position, "a proposal is answered by its own entry (X1)", proposal.Position, position);
+
+        // A state in doubt may be wrong, and then the reply is too.
+        bool isCertain = !condition.IsInDoubt && !IsRefusalOfOneCopy(status, proposal);
+        _applied.Add(isCertain ? new(proposal.Target, ToCommandStatus(status), _replyBytes.Add(reply)) : new(proposal.Target, CommandStatus.Unknown, default));
+    }
+
+    /// <summary>Call it after the entries are published, so that a caller that has its answer can read the effect on this node.</summary>
+    public void Answer(TimeSpan now)
+    {
+        foreach (AppliedWrite applied in _applied) answers.Answer(applied.Target, applied.Status, _replyBytes.Get(applied.Reply), now);
+        _applied.Clear();
+        _replyBytes.Clear();
+    }
+
+    /// <summary>The entries of a term that has ended may still be committed, or not. So their outcome is unknown, and never "failed" (X4).</summary>
+    public void OnTermEnded(TimeSpan now)
+    {
+        while (_proposals.TryPeek(out Proposal proposal) && !raft.LeadsIn(proposal.Position.Term))
+        {
+            RemoveOldest();
+            answers.AnswerUnknown(proposal.Target, now);
+        }
+    }
+
+    private static CommandStatus ToCommandStatus(ApplyStatus status) => status switch
+    {
+        ApplyStatus.Applied or ApplyStatus.Duplicate => CommandStatus.Applied,
+        ApplyStatus.SessionExpired => CommandStatus.SessionExpired,
+        ApplyStatus.SequenceReused or ApplyStatus.SequenceForgotten => CommandStatus.SequenceInvalid,
+        ApplyStatus.SessionWindowExceeded => CommandStatus.SessionWindowExceeded,
+        ApplyStatus.Malformed => CommandStatus.Malformed,
+        _ => throw new InvariantViolationException($"unknown apply status {status}"),
+    };
+
+    private void RemoveOldest()
+    {
+        Proposal proposal = _proposals.Dequeue();
+        ledger.Release(proposal.Cost);
+        ledger.Remove(proposal.Bytes);
+    }
+
+    /// <summary>No session remembers that a command without a login was refused. So another copy of its frame could be applied once logins are off (X4).</summary>
+    private bool IsRefusalOfOneCopy(ApplyStatus status, in Proposal proposal) =>
+        status == ApplyStatus.Malformed && access.State.IsEnabled && proposal.Target.Route == ReplyRoute.Peer
+        && !copies.TryBarBehind(proposal.Position.Index, proposal.Target.Peer, proposal.Target.Id);
+
+    private readonly record struct Proposal(LogPosition Position, ReplyTarget Target, int Bytes, WriteCost Cost, StoreCommand? Parsed);
+
+    private readonly record struct AppliedWrite(ReplyTarget Target, CommandStatus Status, Range Reply);
+}

@@ -1,0 +1,21 @@
+using DEngine.Core.Nodes;
+using DEngine.Core.Output;
+using DEngine.Protocol.Messages;
+
+namespace DEngine.Core.Writes;
+
+/// <summary>Counts the refused attempts at commands, and reports one of them in each interval.</summary>
+internal sealed class RefusalCount(WriteLedger ledger, INodeObserver observer, TimeSpan interval)
+{
+    private TimeSpan _nextReportAt;
+
+    public long Total { get; private set; }
+
+    public void Add(CommandStatus status, TimeSpan now)
+    {
+        Total++;
+        if (now < _nextReportAt) return;
+        _nextReportAt = now + interval;
+        observer.OnEvent(new CommandRefused(status, ledger.Count, ledger.Bytes));
+    }
+}

@@ -1,0 +1,16 @@
+using DEngine.Core.Memory;
+using DEngine.Core.Pacing;
+using DEngine.Core.StateMachine.KeyValue;
+
+namespace DEngine.Core.Writes;
+
+/// <summary>What a write takes from its proposal until its entry is applied or lost, beside its own bytes. The default is nothing.</summary>
+/// <param name="Growth">The memory that it may add to the store: see <see cref="StoreGrowth"/>.</param>
+/// <param name="DeletionBytes">The memory that its deletions take: see <see cref="DeletionCost"/>.</param>
+/// <param name="Machine">The state machine whose time it takes.</param>
+/// <param name="Values">The values that a lone node keeps in memory for it.</param>
+internal readonly record struct WriteCost(StoreSize Growth = default, long DeletionBytes = 0, MachineCost? Machine = null, HeldValues? Values = null)
+{
+    public static WriteCost operator +(in WriteCost left, in WriteCost right) =>
+        new(left.Growth + right.Growth, left.DeletionBytes + right.DeletionBytes, left.Machine ?? right.Machine, left.Values ?? right.Values);
+}

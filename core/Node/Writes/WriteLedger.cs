@@ -1,0 +1,67 @@
+using DEngine.Core.Memory;
+using DEngine.Core.Nodes;
+using DEngine.Core.Pacing;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.Writes;
+
+/// <summary>
+/// Counts the writes that this node has taken and not answered, and what they cost. A write is entered when it arrives, whether it then waits in line, goes to
+/// the leader or is proposed. The checks judge the next write by these sums.
+/// </summary>
+internal sealed class WriteLedger(NodeOptions options)
+{
+    private readonly Dictionary<MachineCost, int> _countsByMachine = [];
+
+    /// <summary>Never more than <see cref="NodeOptions.PendingWritesMax"/> and the room for renewals (S3).</summary>
+    public int Count { get; private set; }
+
+    public long Bytes { get; private set; }
+
+    /// <summary>So many of them are in the log.</summary>
+    public int ProposedCount { get; private set; }
+
+    /// <summary>The sum of <see cref="WriteCost.Growth"/>.</summary>
+    public StoreSize Growth { get; private set; }
+
+    /// <summary>The sum of <see cref="WriteCost.DeletionBytes"/>.</summary>
+    public long DeletionBytes { get; private set; }
+
+    /// <summary>How many of the writes in the log are for a state machine.</summary>
+    public int CountFor(MachineCost machine) => _countsByMachine.GetValueOrDefault(machine);
+
+    /// <returns>False: there is no room for the write.</returns>
+    public bool TryEnter(in Write write)
+    {
+        bool IsFull(int bytes, bool isRenewal) => RenewalReserve.IsFull(Count, Bytes, options.PendingWritesMax, options.PendingWriteBytesMax, bytes, isRenewal);
+        if (IsFull(write.Bytes, isRenewal: false) && IsFull(write.Bytes, RenewalReserve.IsFor(write.Command.Marked))) return false;
+        (Count, Bytes) = (Count + 1, Bytes + write.Bytes);
+        return true;
+    }
+
+    /// <summary>A write is about to be answered.</summary>
+    public void Remove(int bytes)
+    {
+        (Count, Bytes) = (Count - 1, Bytes - bytes);
+        Invariant.Holds(Count >= ProposedCount, "a write leaves the ledger once, and after its cost (S3)", Count, ProposedCount);
+        Invariant.Holds(Count == 0 ? Bytes == 0 : Bytes >= 0, "a write takes as many bytes out of the ledger as it has brought (S3)", Count, Bytes);
+    }
+
+    /// <summary>A write has been proposed.</summary>
+    public void Charge(in WriteCost cost)
+    {
+        Invariant.Holds(ProposedCount < Count, "a proposed write has been entered", ProposedCount, Count);
+        (ProposedCount, Growth, DeletionBytes) = (ProposedCount + 1, Growth + cost.Growth, DeletionBytes + cost.DeletionBytes);
+        if (cost.Machine is { } machine) _countsByMachine[machine] = CountFor(machine) + 1;
+    }
+
+    /// <summary>The entry of a proposed write has been applied, or its term has ended.</summary>
+    public void Release(in WriteCost cost)
+    {
+        (ProposedCount, Growth, DeletionBytes) = (ProposedCount - 1, Growth - cost.Growth, DeletionBytes - cost.DeletionBytes);
+        if (cost.Machine is { } machine) _countsByMachine[machine]--;
+        bool isSettled = ProposedCount == 0 && Growth == default && DeletionBytes == 0;
+        Invariant.Holds(ProposedCount > 0 || isSettled, "no cost is left when no write is proposed (S5)", Growth, DeletionBytes);
+    }
+}

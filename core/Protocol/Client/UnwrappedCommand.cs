@@ -1,0 +1,48 @@
+using DEngine.Protocol.Access;
+using DEngine.Protocol.Log;
+
+namespace DEngine.Protocol.Client;
+
+/// <summary>
+/// An entry's payload with its layers opened: <c>[session][caller's mark][body]</c>. Any bytes can be unwrapped. Those that are no command, or have no readable
+/// session, have an empty body.
+/// </summary>
+internal readonly struct UnwrappedCommand
+{
+    private readonly ulong _sessionId, _sequence, _acknowledgedBelow;
+    private readonly int _markStart, _bodyStart;
+
+    public UnwrappedCommand(EntryKind kind, ReadOnlyMemory<byte> payload)
+    {
+        (Kind, Payload, _markStart, _bodyStart) = (kind, payload, payload.Length, payload.Length);
+        ReadOnlySpan<byte> rest = payload.Span;
+        if (kind == EntryKind.RegisterSession) Caller = CallerMark.Take(ref rest);
+        if (kind != EntryKind.Command || !SessionEnvelope.TryRead(rest, out SessionEnvelope envelope)) return;
+        (HasEnvelope, _sessionId, _sequence, _acknowledgedBelow) = (true, envelope.SessionId, envelope.Sequence, envelope.AcknowledgedBelow);
+        rest = envelope.Command;
+        Caller = CallerMark.Take(ref rest);
+        (_markStart, _bodyStart) = (SessionEnvelope.HeaderSize, payload.Length - rest.Length);
+    }
+
+    public UnwrappedCommand(in Entry entry)
+        : this(entry.Kind, entry.Payload)
+    {
+    }
+
+    public EntryKind Kind { get; }
+
+    public ReadOnlyMemory<byte> Payload { get; }
+
+    /// <summary>It is a command, and its session's header can be read.</summary>
+    public bool HasEnvelope { get; }
+
+    /// <summary>Who sends the command, or opens the session.</summary>
+    public CallerMark Caller { get; }
+
+    public SessionEnvelope Envelope => new(_sessionId, _sequence, _acknowledgedBelow, Marked);
+
+    /// <summary>The body with the caller's mark in front, if there is one. A state machine gets these bytes.</summary>
+    public ReadOnlySpan<byte> Marked => Payload.Span[_markStart..];
+
+    public ReadOnlySpan<byte> Body => Payload.Span[_bodyStart..];
+}
