@@ -4,6 +4,7 @@ using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Core.StateMachine.Services;
+using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -41,6 +42,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
         if (isOfCaller && _room.RefusalOfGrowth(now) is { } ofGrowth && !code.Shrinks(command, isOfService)) return ofGrowth;
         if (isOfCaller && isOfService && OfKeys(code.Service, command, user, now) is { } ofKeys) return ofKeys;
         if (_changes != set.Changes) Refresh(code);
+        if (!replica.Record.IsUsed && FindOlderMemberInLog() is { } older) return Refuse(RefusalCause.MachinesUnannounced, mayPass: true).At(older);
         if (_unknown.Count > 0 && UnknownWordIn(code.Commands!, command, isOfService) is { } word) return _unknown[word];
         if (code.Commands is null && !isOfService && code.Version > _version && code.CanApply(command, out int needed) && needed > _version)
             return Refuse(RefusalCause.VersionNotRaised) with { Amount = needed, Limit = _version };
@@ -121,6 +123,21 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
         if (silent.IsNone || replica.Record.IsUsed) return null;
         _waitsUntil ??= now + (2 * options.Raft.ElectionTimeoutMax);
         return now < _waitsUntil || !set.Registry.Programs.ContainsKey(raft.Id.Value) ? Refuse(RefusalCause.MachinesUnannounced, mayPass: true).At(silent) : null;
+    }
+
+    /// <summary>
+    /// The first command fixes the version: that of the oldest program announced before it. So it waits for an announcement of an older one that is in the
+    /// log and not applied yet (U7).
+    /// </summary>
+    private NodeId? FindOlderMemberInLog()
+    {
+        for (long index = Math.Max(set.PublishedIndex + 1, raft.Log.FirstIndex); index <= raft.Log.LastIndex; index++)
+        {
+            if (MachineControl.TryRead(new UnwrappedCommand(raft.Log[index]).Marked) is not MachineControl.Announce announce) continue;
+            if (announce.Program.Machines.GetValueOrDefault(Name)?.Version < _version) return announce.Node;
+        }
+
+        return null;
     }
 
     private void Refresh(NamedStateMachine code)
