@@ -29,11 +29,11 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, Machin
         TimeSpan now = world.Queue.Now;
         if (now < _nextAt || leader.OwnReplica is not { Record: { IsUsed: true } record } || leader.Node!.Machines is not { Set.IsIsolating: true } keeper) return null;
         _nextAt = now + _pause;
-        if (record.Halts.Values.FirstOrDefault(halt => books.IsPoison(halt.Fault.Index) && halt.Fault.Kind == HaltKind.Command) is { } poisoned
-            && !record.Skipped.Contains(poisoned.Fault.Index) && poisoned.Fault.Index > record.Comparison.AgreedIndex)
-        {
-            return new MachineControl.Skip(OwnMachine.Name, poisoned.Fault.Index);
-        }
+
+        // A member that is away may still be recorded as halted on an entry that has been skipped since.
+        bool NeedsSkip(MachineFault fault) =>
+            fault.Kind == HaltKind.Command && books.IsPoison(fault.Index) && !record.Skipped.Contains(fault.Index) && fault.Index > record.Comparison.AgreedIndex;
+        if (record.Halts.Values.FirstOrDefault(halt => NeedsSkip(halt.Fault)) is { } poisoned) return new MachineControl.Skip(OwnMachine.Name, poisoned.Fault.Index);
 
         SimulatedNode[] members = [.. world.Nodes.ToArray().Where(node =>
             node.OwnReplica is not null && !node.IsWitness && leader.Node.Raft.Membership.IsMember(node.Id) && !node.IsEstranged && IsLinked(leader, node)
