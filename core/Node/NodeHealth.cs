@@ -24,12 +24,15 @@ internal readonly record struct NodeHealth
     /// <summary>The leader's state does not fit on its disk, which holds up a node that is to become a member.</summary>
     public required bool LacksRoomForState { get; init; }
 
+    /// <summary>Its leader is sending it a state, or entries that it lacks.</summary>
+    public required bool IsCatchingUp { get; init; }
+
     /// <summary>With several troubles, the advice is for the one that has to be dealt with first.</summary>
     public Advice Advice => IsInDoubt ? Advice.StartAllNodes : Standing switch
     {
         DirectoryStanding.Member when IsRecovering => IsMajorityLost && !KnowsLeader ? Advice.RestoreMajority : Advice.AwaitLeader,
         DirectoryStanding.Member => IsDiskFull ? Advice.MakeRoom : Advice.None,
-        DirectoryStanding.Replaced or DirectoryStanding.Removed when LacksRoomForState => Advice.MakeRoom,
+        DirectoryStanding.Replaced or DirectoryStanding.Removed when LacksRoomForState || (IsCatchingUp && IsDiskFull) => Advice.MakeRoom,
         DirectoryStanding.Replaced => Advice.Replace,
         DirectoryStanding.OlderImage or DirectoryStanding.Abandoned or DirectoryStanding.OtherCluster => Advice.ResetAndReplace,
         DirectoryStanding.Removed => Advice.Join,

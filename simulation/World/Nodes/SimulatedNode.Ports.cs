@@ -59,6 +59,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         KnowsLeader = !Running.Raft.Leader.IsNone,
         IsDiskFull = Running.DiskPressure != Core.DiskSpace.DiskPressure.None,
         LacksRoomForState = Running.DiskPressure == Core.DiskSpace.DiskPressure.NoRoomForState,
+        IsCatchingUp = Running.Lag.Stage != LagStage.None,
     };
 
     public bool SaysWitnessIsAhead => _world.Queue.Now - _saidWitnessIsAheadAt < _plan.Node.Raft.ElectionTimeoutMax * 20;

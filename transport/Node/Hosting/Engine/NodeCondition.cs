@@ -101,13 +101,14 @@ internal sealed class NodeCondition(
         KnowsLeader = leader() is not null,
         IsDiskFull = Pressure != DiskPressure.None,
         LacksRoomForState = Pressure == DiskPressure.NoRoomForState,
+        IsCatchingUp = counters.Lag.Stage != LagStage.None,
     };
 
     /// <summary>The troubles that keep a node from serving until an operator acts.</summary>
     private string? WhatIsWrong(NodeHealth health) => health.Advice switch
     {
         Advice.StartAllNodes => Doubt(counters[NodeNumber.DoubtIndex]),
-        Advice.MakeRoom when health.Standing != DirectoryStanding.Member => NoRoomForState,
+        Advice.MakeRoom when health.Standing != DirectoryStanding.Member => health.LacksRoomForState ? NoRoomForState : OfStanding(health.Standing),
         Advice.Replace or Advice.ResetAndReplace or Advice.Join => OfStanding(health.Standing),
         Advice.RestoreMajority => MajorityLost,
         Advice.None or Advice.AwaitLeader or Advice.MakeRoom => OfLostValue,
