@@ -79,6 +79,7 @@ public sealed partial class Node
     private readonly RefusalCount _refusals;
     private readonly CommandChecks _readings;
     private readonly DiskCheck _diskCheck;
+    private readonly MemoryCheck _memoryCheck;
     private readonly QuorumCheck _quorum;
     private readonly QuotaKeeper _quotas;
 
@@ -204,7 +205,7 @@ public sealed partial class Node
                 new LevelCheck(_raft, _storeKeeper),
                 new MachineCheck(Id, _applier, _timer, _ledger, _options, _machineHolder, Machines),
                 _quorum = new QuorumCheck(_raft, ports.Network),
-                new MemoryCheck(_applier, Memory, _saves, _freeSpace, _storeKeeper),
+                _memoryCheck = new MemoryCheck(_applier, Memory, _saves, _freeSpace, _storeKeeper),
                 _quotas = new QuotaKeeper(_raft, _applier, Memory, _storeKeeper),
             ],
             Values = values,
@@ -314,6 +315,9 @@ public sealed partial class Node
     internal MemoryKeeper Memory { get; }
 
     internal TimelineKeeper Times => _applier.Times;
+
+    /// <inheritdoc cref="MemoryCheck.IsHistoryInTheWay"/>
+    internal bool IsHistoryInTheWay => _memoryCheck.IsHistoryInTheWay;
 
     /// <summary>Null: the node's state machine is no <see cref="StateMachineSet"/>.</summary>
     internal MachineKeeper? Machines { get; }

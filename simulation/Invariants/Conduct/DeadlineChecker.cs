@@ -15,10 +15,13 @@ internal sealed class DeadlineChecker(Node node, NodeOptions options, ReadIndexC
     /// <summary>A read waits for its index and then for its entries, each under the timeout.</summary>
     private readonly TimeSpan _bound = (options.ForwardTimeout * 4) + Bounds.ForTimeout(options.Raft);
 
+    /// <summary>Writers have outrun a save or a compaction, and wait for it.</summary>
+    private bool HoldsPutsBack => node.IsOutgrown || node.Memory.IsBursting || node.IsHistoryInTheWay;
+
     public void OnWrite(ulong token, int bytes, TimeSpan now) => _open.Add(new Open(token, now)
     {
         LedTerm = _raft.IsLeader ? _raft.Term : null,
-        HasRoom = _raft.IsLeader && !node.IsOutgrown && !node.Memory.IsBursting && node.PendingWrites < options.PendingWritesMax
+        HasRoom = _raft.IsLeader && !HoldsPutsBack && node.PendingWrites < options.PendingWritesMax
             && (node.PendingWrites == 0 || node.PendingWriteBytes + bytes <= options.PendingWriteBytesMax),
     });
 
@@ -35,7 +38,7 @@ internal sealed class DeadlineChecker(Node node, NodeOptions options, ReadIndexC
         if (at == _open.Count) return;
 
         // On a lone node a write may wait for its values, and memory can run short meanwhile.
-        bool hasLostRoom = _open[at].LedTerm is not null && (node.IsOutgrown || node.Memory.IsBursting);
+        bool hasLostRoom = _open[at].LedTerm is not null && HoldsPutsBack;
         if (isOverloaded && _open[at].HasRoom && !hasLostRoom) throw new ViolationException($"WAIT {node.Id} calls itself overloaded, and has room for request {token}");
         _open.RemoveAt(at);
     }

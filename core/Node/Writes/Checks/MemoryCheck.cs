@@ -11,7 +11,7 @@ namespace DEngine.Core.Writes;
 internal sealed class MemoryCheck(Applier applier, MemoryKeeper memory, SaveScheduler saves, FreeSpace space, StoreKeeper? store) : IWriteCheck
 {
     /// <summary>Puts wait for the compaction, because its entries need room in the log too. The newest revision is never compacted.</summary>
-    private bool IsHistoryInTheWay => store?.Engine.Keys is { HistoryRevisions: > 1 } keys && keys.HistoryBytes / 2 > space.HistoryBytesMax;
+    public bool IsHistoryInTheWay => store?.Engine.Keys is { HistoryRevisions: > 1 } keys && keys.HistoryBytes / 2 > space.HistoryBytesMax;
 
     public Verdict Judge(in Write write, TimeSpan now)
     {
