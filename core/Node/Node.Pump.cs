@@ -1,5 +1,6 @@
 using DEngine.Core.Members;
 using DEngine.Core.Output;
+using DEngine.Core.Raft;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
@@ -44,7 +45,7 @@ public sealed partial class Node
     public void Tick(TimeSpan now)
     {
         _now = now;
-        _raft.SetSaving(_saves.IsSaving, now);
+        TellResources(now);
         _raft.Tick(now);
         Times.SetClock(_raft.ClusterTime, now);
         bool mayPropose = _condition.MayPropose && !_freeSpace.IsUnwritable(now);
@@ -105,8 +106,8 @@ public sealed partial class Node
         if (_raft.Effects.Persist is { IsEmpty: false } batch)
         {
             _gaps.StopIfReplaced();
-            _freeSpace.SetLimits(batch, _saves.IsSaving);
-            batch.MakesRoom = _raft.IsRoomShort && Machines is { Set.Replicas.IsEmpty: false } && !_diskCheck.AddsData(batch);
+            _freeSpace.SetFloors(batch, _saves.IsSaving);
+            batch.MakesRoom = _freeSpace.IsShort && Machines is { Set.Replicas.IsEmpty: false } && !_diskCheck.AddsData(batch);
             _persister.Submit();
         }
 
@@ -167,6 +168,7 @@ public sealed partial class Node
         if (!_gaps.KeepsAllFiles) _pages?.SweepIfDue(now);
         TendStore(now);
         if (!_gaps.KeepsAllFiles) SaveIfDue(now);
+        TellResources(now);
         _reader.Answer(now);
         Archive?.Tick(AppliedIndex, isTrusted: !_condition.IsInDoubt && !_applier.LacksData, now);
         if (!_gaps.KeepsAllFiles) _raft.Compact(Archive?.DroppableThrough(AppliedIndex, now) ?? AppliedIndex);
@@ -195,7 +197,6 @@ public sealed partial class Node
         _quotas.Tick();
         _upkeep?.Tick(_freeSpace.IsOwnDiskFull(0), now);
         _pages?.Tick(now);
-        _raft.StateBytes = Store?.Keys is { } keys ? keys.LiveBytes + keys.HistoryBytes : 0;
         _storeKeeper?.Tick(_applier.Applied, _condition.MayPropose, Memory.HistoryBytesMax, _freeSpace.HistoryBytesMax, now);
     }
 
@@ -205,6 +206,19 @@ public sealed partial class Node
         _offers?.Tick(now);
         _saves.Tick(now);
     }
+
+    private void TellResources(TimeSpan now) => _raft.OnResources(
+        new NodeResources
+        {
+            IsStorageFull = _freeSpace.IsLogFull,
+            HaveOthersRoom = _fullDisks.HaveOthersRoom,
+            IsRoomShort = _freeSpace.IsShort,
+            BacklogRoom = _freeSpace.BacklogRoom,
+            IsSaving = _saves.IsSaving,
+            IsStateDamaged = _pages is { IsDamaged: true },
+            StateBytes = _storeKeeper?.StateBytes ?? 0,
+        },
+        now);
 
     private void CheckInvariants()
     {

@@ -109,7 +109,7 @@ public sealed partial class Node
     public void OnLogDamaged(long throughIndex, TimeSpan now)
     {
         _now = now;
-        _raft.DropDue = Math.Max(_raft.DropDue, throughIndex);
+        _raft.OnLogDamaged(throughIndex);
     }
 
     private void OnStoreJobDone(StoreJob job, TimeSpan now)

@@ -129,8 +129,8 @@ public sealed partial class Node
         _raft = new RaftNode(
             start.Id, start.Restore?.Membership ?? start.Membership, _options.Raft with { Limits = _options.Limits }, start.HardState, start.Log, random, now,
             start.Snapshot, start.Options.Snapshots, start.Recovery, start.Directory, start.Listed ?? start.Membership, start.Committed)
-        { DateMsAt = ports.DateMsAt };
-        _raft.LacksData |= _applier.LacksData;
+        { DateMsAt = ports.DateMsAt, BacklogFiles = (IStoreHolder.StoreIn(start.StateMachine) as IPagedStore)?.Backlog };
+        _raft.OnStateOpened(isCheckpoint: start.Restore?.IsCheckpoint ?? false, _applier.LacksData);
         _raft.OnStateRestored(_applier.Applied, _applier.Time, _applier.Date, now);
         _addresses = new AddressBook(_raft, ports.Network, guestTime: _options.Raft.ElectionTimeoutMax * 10);
         _addresses.Refresh(now);
@@ -143,7 +143,8 @@ public sealed partial class Node
         _reader = new Reader(_raft, _applier, _condition, _sender, ports.Replies, _options, firstReadId);
         _ledger = new WriteLedger(_options);
 
-        _orderServer = new OrderServer(_raft, _addresses, _sender, firstOrderId);
+        LeaderServices = new LeaderServices(_raft, barredTime: _options.Raft.ElectionTimeoutMax);
+        _orderServer = new OrderServer(_raft, _addresses, LeaderServices, _sender, firstOrderId);
         _orderRights = new OrderRights(_raft, _applier, _orderServer);
         _orderClient = new OrderClient(_raft, _options.Raft, _addresses, _orderRights.Serve, _sender, firstOrderId);
         _promotion = new LearnerPromotion(_raft, _options.Raft);
@@ -162,11 +163,9 @@ public sealed partial class Node
         {
             _pages = new PageKeeper(paged, _raft, _applier, ports, _sender, _options.Raft);
             _offers = new OfferScheduler(_raft, _applier, _pages, _timer, _options.Snapshots.Patience);
-            _raft.Backlog.Files = paged.Backlog;
         }
 
-        _raft.HasCheckpoint = start.Restore?.IsCheckpoint ?? false;
-        _freeSpace = new FreeSpace(_raft, _applier, _options, _fullDisks, _storeKeeper?.Store, _pages);
+        _freeSpace = new FreeSpace(_raft, _applier, _options, _fullDisks, _storeKeeper, _pages);
         _saves = new SaveScheduler(_raft, _applier, _options, _freeSpace, ports.Snapshots, _timer)
         {
             Store = _storeKeeper,
@@ -241,6 +240,8 @@ public sealed partial class Node
 
     internal LagTracker Lag { get; }
 
+    internal LeaderServices LeaderServices { get; }
+
     /// <summary>Kept by the loop, which knows when a pass begins and ends.</summary>
     internal CommitTimer Commits { get; } = new();
 
@@ -263,8 +264,12 @@ public sealed partial class Node
     /// </summary>
     public bool IsStorageFull
     {
-        get => _raft.IsStorageFull;
-        set => _raft.IsStorageFull = value;
+        get => _freeSpace.IsLogFull;
+        set
+        {
+            _freeSpace.OnLogFull(value);
+            TellResources(_now);
+        }
     }
 
     /// <summary>See <see cref="BeginStopping"/>.</summary>

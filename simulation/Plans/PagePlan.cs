@@ -1,3 +1,4 @@
+using DEngine.Core.DiskSpace;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Storage.Pages;
 
@@ -21,7 +22,7 @@ internal readonly record struct PagePlan(int PageBytes, int CacheBytes, double I
         CacheBytes = CacheBytes,
         DeadBytesMin = 2L * PageBytes,
         PortionBytes = (int)disk.PortionBytes,
-        ReserveBytes = disk.ReserveBytes,
+        Floors = new DiskFloors(disk.ReserveBytes),
         PieceBytes = PieceBytes,
         Fill = fill,
     };

@@ -20,7 +20,7 @@ internal sealed class DirectoryPages : IDisposable
     private const long UnwrittenBytesMax = 4 << 20;
 
     /// <summary>Values are read once or twice, and no log needs a reserve.</summary>
-    private static readonly PageOptions Options = new() { CacheBytes = 1 << 20, ReserveBytes = 0 };
+    private static readonly PageOptions Options = new() { CacheBytes = 1 << 20, Floors = default };
 
     private readonly PageFiles _files;
 

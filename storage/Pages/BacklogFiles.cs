@@ -23,8 +23,7 @@ internal sealed class BacklogFiles(IDisk disk, PageOptions options) : IBacklogFi
         var fields = new FieldWriter(_bytes);
         foreach (Entry entry in entries) fields.Number(entry.Term).Number(entry.Index).Byte((byte)entry.Kind).Number((long)entry.Stamp.Value).Bytes(entry.Payload.Span);
 
-        // New data is refused only near the reserve, so the last entries before a refusal need a part of it.
-        if (disk.FreeBytes - (options.ReserveBytes / 2) < 2L * _bytes.WrittenCount) return;
+        if (disk.FreeBytes - options.Floors.BacklogFiles < 2L * _bytes.WrittenCount) return;
         try
         {
             using IDiskFile file = disk.Create(NameOf(block));

@@ -1,3 +1,4 @@
+using DEngine.Core.DiskSpace;
 using DEngine.Core.StateMachine.KeyValue;
 
 namespace DEngine.Storage.Pages;
@@ -17,8 +18,8 @@ internal sealed record PageOptions
     /// <inheritdoc cref="Snapshots.SnapshotFiles.PortionBytes"/>
     public int PortionBytes { get; init; } = 4 << 20;
 
-    /// <inheritdoc cref="Snapshots.SnapshotFiles.ReserveBytes"/>
-    public long ReserveBytes { get; init; } = 8 << 20;
+    /// <summary>What saves and scratch files leave free.</summary>
+    public DiskFloors Floors { get; init; } = new(DiskFloors.DefaultReserveBytes);
 
     /// <inheritdoc cref="KeyValueStore.PieceBytes"/>
     public int PieceBytes { get; init; } = KeyValueStore.PieceBytes;

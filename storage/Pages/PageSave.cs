@@ -55,11 +55,11 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
             MarkMissing();
 
             // The tombstones of a large deletion may not fit. Writing some would leave the log no room for the compaction that drops them all.
-            if (isRoomShort && volume.UnwrittenBytes > 0 && !HasRoomFor(volume.UnwrittenBytes, Math.Min(files.Options.ReserveBytes / 4, files.Options.PageBytes / 2)))
+            if (isRoomShort && volume.UnwrittenBytes > 0 && !HasRoomFor(volume.UnwrittenBytes, files.Options.Floors.LastSaves))
                 throw new DiskFullException($"No room for {volume.UnwrittenBytes} bytes of pages.");
         }
 
-        if (volume.UnwrittenBytes > 0 && !isRoomShort && !HasRoomFor(Math.Min(volume.UnwrittenBytes, volume.PageBytes), files.Options.ReserveBytes))
+        if (volume.UnwrittenBytes > 0 && !isRoomShort && !HasRoomFor(Math.Min(volume.UnwrittenBytes, volume.PageBytes), files.Options.Floors.Saves))
             throw new DiskFullException("No room for a page beside the log's reserve.");
         if (volume.TryWriteNext() || TryClean(isRoomShort)) return true;
 
@@ -83,14 +83,14 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
         foreach (Page page in volume.Pages.Where(page => !names.Contains(PageName.Of(page.Number)))) page.IsFlawed = true;
     }
 
-    private bool HasRoomFor(long bytes, long reserve) => files.Disk.FreeBytes - reserve >= bytes;
+    private bool HasRoomFor(long bytes, long floor) => files.Disk.FreeBytes - floor >= bytes;
 
     private bool TryClean(bool isRoomShort)
     {
         if (volume.Pages.Count == 0) return false;
 
         // The room of cleaned pages comes back only with the checkpoint. So on a short disk all cleaning of one save takes at most half of what that leaves.
-        long free = files.Disk.FreeBytes, room = isRoomShort ? (free - snapshotBytes - _movedBytes) / 2 : free - files.Options.ReserveBytes;
+        long free = files.Disk.FreeBytes, room = isRoomShort ? (free - snapshotBytes - _movedBytes) / 2 : free - files.Options.Floors.Saves;
         List<Page> victims = volume.Pages.FirstOrDefault(page => page.IsFlawed && CanMove(page)) is { } flawed ? [flawed] : Victims(isRoomShort, free, room);
         long bytes = victims.Sum(static page => page.LiveBytes);
         if (bytes == 0) return false;

@@ -70,7 +70,7 @@ internal sealed class PagedIntake : IDisposable
     /// <param name="freeBytes">What is free beside it.</param>
     /// <param name="options">The sizes.</param>
     public static bool IsNeeded(long snapshotBytes, long freeBytes, PageOptions options) =>
-        snapshotBytes > options.PageBytes && freeBytes - options.ReserveBytes < snapshotBytes + (snapshotBytes / 2);
+        snapshotBytes > options.PageBytes && freeBytes - options.Floors.Saves < snapshotBytes + (snapshotBytes / 2);
 
     /// <summary>The free space that it needs at least: for a segment that has been read in part, and for the page that is written meanwhile.</summary>
     public static long FreeBytesMin(long snapshotBytes, PageOptions options) => Math.Min(snapshotBytes, 2 * options.PageBytesBeside(snapshotBytes));

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.ComponentModel;
+using DEngine.Core.DiskSpace;
 using DEngine.Core.Persistence;
 using DEngine.Core.Snapshots;
 using DEngine.Protocol.Identity;
@@ -39,7 +40,7 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
     /// Bytes that are left free beside snapshots, 0 and up: the log grows into them, and a snapshot that took the last room would have writes refused until it
     /// is dropped, and again with each attempt. Default 8 MiB.
     /// </summary>
-    public long ReserveBytes { get; init; } = 8 << 20;
+    public long ReserveBytes { get; init; } = new DiskFloors(DiskFloors.DefaultReserveBytes).Saves;
 
     /// <param name="disk">Holds the files, and may hold others. Stays the caller's.</param>
     public SnapshotFiles(IDisk disk) => _disk = disk;

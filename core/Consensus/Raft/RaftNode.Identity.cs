@@ -38,12 +38,8 @@ public sealed partial class RaftNode
     /// <summary>The history that this node's log belongs to: what its configuration says, or before that what its directory was made with.</summary>
     public HistoryId History => Membership.History.IsFormed ? Membership.History : _historyAtStart;
 
-    /// <summary>Kept by <see cref="Nodes.LoginKeeper"/>, and told with the <see cref="Stamp"/>.</summary>
-    internal LoginRule Logins
-    {
-        get;
-        set => (field, _stamp) = (value, _stamp with { Logins = value });
-    }
+    /// <summary>Decided by <see cref="Nodes.LoginKeeper"/>, and told with the <see cref="Stamp"/>.</summary>
+    internal LoginRule Logins { get; private set; }
 
     /// <summary>What this node says of its directory in every greeting, and with every frame.</summary>
     public ref readonly DirectoryStamp Stamp
@@ -158,6 +154,8 @@ public sealed partial class RaftNode
             TellIfNoMember(from, sender.Directory);
         }
     }
+
+    internal void OnLoginRule(LoginRule rule) => (Logins, _stamp) = (rule, _stamp with { Logins = rule });
 
     /// <summary>A peer has said what its directory is in a greeting, whether that is refused or not.</summary>
     public void OnGreeting(NodeId from, in DirectoryStamp sender, TimeSpan now)

@@ -14,25 +14,22 @@ public sealed partial class RaftNode
     /// <summary>When the disk had room again: until then it could not do what waits for it.</summary>
     private TimeSpan _roomSince = TimeSpan.MinValue;
 
-    /// <summary>Set by the owner of the disk: there is no room for what has been submitted. That is waited out, and is no reason to stop leading.</summary>
+    /// <summary>There is no room for what has been submitted. That is waited out, and is no reason to stop leading.</summary>
     public bool IsStorageFull
     {
-        get;
-        set
-        {
-            if (field && !value) _roomSince = _now;
-            field = value;
-        }
+        get => Resources.IsStorageFull;
+        set => OnResources(Resources with { IsStorageFull = value }, _now);
     }
 
-    /// <summary>This leader's disk takes no write at all, and the voters that have reported no full disk are a majority without it.</summary>
-    internal bool HaveOthersRoom { get; set; }
-
     /// <summary>Room is short: nothing of the log is kept that the newest snapshot covers.</summary>
-    public bool IsRoomShort { get; set; }
+    public bool IsRoomShort
+    {
+        get => Resources.IsRoomShort;
+        set => OnResources(Resources with { IsRoomShort = value }, _now);
+    }
 
-    /// <summary>False: the disk needs the room of a backlog to free itself.</summary>
-    internal bool HasRoomForBacklog { get; set; } = true;
+    /// <summary>As the node has last told them.</summary>
+    internal NodeResources Resources { get; private set; }
 
     /// <summary>Highest index up to which this node's own log is durable.</summary>
     public long DurableIndex => _tickets.DurableIndex;
@@ -49,6 +46,14 @@ public sealed partial class RaftNode
 
     /// <summary>When the disk was given what it has not done yet; null when it has done everything, or only has no room.</summary>
     private TimeSpan? DiskBusySince => IsStorageFull || _tickets.PendingSince is not { } since ? null : since > _roomSince ? since : _roomSince;
+
+    /// <summary>A wait for the disk counts only from when the disk has room again, or has finished a save.</summary>
+    internal void OnResources(in NodeResources resources, TimeSpan now)
+    {
+        if (Resources.IsStorageFull && !resources.IsStorageFull) _roomSince = _now;
+        if (Resources.IsSaving && !resources.IsSaving) _sender.OnReadGoesOn(now);
+        Resources = resources;
+    }
 
     /// <summary>Gives the batch of this pass its ticket. Call only when the batch is not empty, and submit it right after.</summary>
     public void SealPersist()

@@ -22,6 +22,9 @@ public sealed partial class RaftNode
     /// <summary>Whether this leader has committed an entry of its own term: only then does it know what is committed.</summary>
     public bool HasCommittedInTerm => Role == Role.Leader && _commitment.HasCommittedInTerm;
 
+    /// <inheritdoc cref="Commitment.TermStartIndex"/>
+    internal long TermStartIndex => _commitment.TermStartIndex;
+
     internal bool TakesProposals => Role == Role.Leader && !_transfer.IsUnderWay;
 
     /// <inheritdoc cref="WriteGathering.Deadline"/>

@@ -20,9 +20,6 @@ public sealed partial class RaftNode
     /// <summary>The slowest that a sound node reads or builds a state.</summary>
     private const long StateBytesPerSecondMin = 10 << 20;
 
-    /// <summary>On a short disk, a backlog of up to one part in so many of the reserve is kept for any peer.</summary>
-    private const int SmallBacklogShare = 6;
-
     /// <summary>For so many election timeouts a short disk keeps a larger backlog for a peer that makes no progress.</summary>
     private const int ShortDiskStallTimeouts = 2;
 
@@ -36,15 +33,15 @@ public sealed partial class RaftNode
     public SnapshotId Snapshot { get; private set; }
 
     /// <summary><see cref="Snapshot"/> names this node's pages, so peers get one of <see cref="Offers"/> in its place.</summary>
-    internal bool HasCheckpoint { get; set; }
+    internal bool HasCheckpoint { get; private set; }
 
-    /// <summary>A value of the state cannot be read any more, so a snapshot is taken even if the log reaches it (K6).</summary>
-    internal bool IsStateDamaged { get; set; }
+    internal LogBacklog Backlog { get; private init; }
 
-    /// <summary>About what a transfer of the state would send.</summary>
-    internal long StateBytes { get; set; }
-
-    internal LogBacklog Backlog { get; }
+    /// <summary>Where the <see cref="Backlog"/> is kept; null: there is none.</summary>
+    internal IBacklogFiles? BacklogFiles
+    {
+        init => Backlog = new LogBacklog(Log, value, () => Effects.Snapshots);
+    }
 
     internal OfferedState Offers { get; }
 
@@ -59,7 +56,7 @@ public sealed partial class RaftNode
     }
 
     /// <summary>Bytes of entries that the log may hold now, before everything that a snapshot covers is dropped.</summary>
-    public long LogBytesMax => _compaction.BytesMax(Snapshot.Bytes, IsLeader && Backlog.Files is null && (_progress.IsSendingSnapshot(_now) || HasCatchUp));
+    public long LogBytesMax => _compaction.BytesMax(Snapshot.Bytes, IsLeader && !Backlog.HasFiles && (_progress.IsSendingSnapshot(_now) || HasCatchUp));
 
     /// <summary>A save would make a peer begin again: see <see cref="CatchUp"/>.</summary>
     internal bool HasCatchUp => IsLeader && _progress.HasCatchUp;
@@ -67,18 +64,26 @@ public sealed partial class RaftNode
     /// <summary>So long a sound peer may show no progress with a state. One of release 0.3.0 reports nothing while it builds the state.</summary>
     private TimeSpan TransferPatience => (_options.ElectionTimeoutMax * OfferSilenceTimeouts) + StateBuildTime;
 
-    private TimeSpan StateBuildTime => TimeSpan.FromSeconds(StateBytes / StateBytesPerSecondMin);
+    private TimeSpan StateBuildTime => TimeSpan.FromSeconds(Resources.StateBytes / StateBytesPerSecondMin);
 
-    /// <summary>Whether the backlog, with all that the log may add to it, costs no room that new data needs.</summary>
-    private bool IsBacklogHarmless => !IsRoomShort || (!IsStorageFull && Backlog.Bytes + Log.Bytes <= _snapshots.ReserveBytes / SmallBacklogShare);
+    private bool IsBacklogHarmless => Resources.BacklogRoom == BacklogRoom.ForAll;
+
+    /// <summary>Before the first input: what kind of snapshot the node has started from.</summary>
+    internal void OnStateOpened(bool isCheckpoint, bool lacksData) => (HasCheckpoint, LacksData) = (isCheckpoint, LacksData || lacksData);
+
+    /// <summary>See <see cref="DropDue"/>.</summary>
+    internal void OnLogDamaged(long throughIndex) => DropDue = Math.Max(DropDue, throughIndex);
 
     /// <summary>A snapshot of this node's own state is durable: what it covers need not be kept.</summary>
-    public void OnSnapshotSaved(SnapshotId snapshot, TimeSpan now)
+    public void OnSnapshotSaved(SnapshotId snapshot, TimeSpan now) => OnSaved(snapshot, isCheckpoint: false, now);
+
+    /// <summary>The same for a snapshot or a checkpoint.</summary>
+    internal void OnSaved(SnapshotId snapshot, bool isCheckpoint, TimeSpan now)
     {
         AdvanceTo(now);
         Invariant.Holds(snapshot.Last.Index <= CommitIndex, "only what is committed is in a snapshot (K1)", snapshot.Last, CommitIndex);
         if (snapshot.Last.Index < Snapshot.Last.Index) return;
-        Snapshot = snapshot;
+        (Snapshot, HasCheckpoint) = (snapshot, isCheckpoint);
         _memberships.ForgetBefore(snapshot.Last.Index);
     }
 
@@ -99,7 +104,7 @@ public sealed partial class RaftNode
         Backlog.DropThrough(BacklogNeededAfter());
 
         // Beyond the state's size a transfer is cheaper, unless a peer is getting on, for which a transfer would only begin the race anew.
-        Backlog.Limit(_progress.IsCatchingUp(Log.FirstIndex, _now) ? Math.Max(StateBytes, _snapshots.LogBytesMax) * LogCompaction.GrowthForTransfer : StateBytes);
+        Backlog.Limit(_progress.IsCatchingUp(Log.FirstIndex, _now) ? Math.Max(Resources.StateBytes, _snapshots.LogBytesMax) * LogCompaction.GrowthForTransfer : Resources.StateBytes);
     }
 
     /// <summary>
@@ -108,7 +113,7 @@ public sealed partial class RaftNode
     /// </summary>
     private long BacklogNeededAfter()
     {
-        if (!IsLeader || !HasRoomForBacklog || Backlog.Files is null) return long.MaxValue;
+        if (!IsLeader || Resources.BacklogRoom == BacklogRoom.None || !Backlog.HasFiles) return long.MaxValue;
         long offered = Offers.Current?.Last.Index ?? long.MaxValue;
         long needed = IsBacklogHarmless ? offered : long.MaxValue;
         foreach (PeerProgress peer in Peers)
@@ -145,7 +150,7 @@ public sealed partial class RaftNode
     /// <summary>A peer answers no heartbeat until it has stored this term, which on a full disk may have to wait for a state to replace the log.</summary>
     private void OnWaitingPeerHeard(PeerProgress peer, bool needsState)
     {
-        if (!HasCommittedInTerm || IsStateDamaged || peer.IsWitness) return;
+        if (!HasCommittedInTerm || Resources.IsStateDamaged || peer.IsWitness) return;
         peer.HeardAt = _now;
         if (peer.Transfer is { } transfer) transfer.AskIfSilent(_now, _snapshots.Patience);
         else if (needsState && MayPause(peer.Id)) peer.Owed.Begin(CommitIndex, _now);
@@ -157,7 +162,7 @@ public sealed partial class RaftNode
 
     private void GiveUpMendingIfHopeless(PeerProgress peer)
     {
-        if (!IsStateDamaged && MayPause(peer.Id) && !peer.Owed.HasStalled(peer.TransferProgress, TransferPatience, _now)) return;
+        if (!Resources.IsStateDamaged && MayPause(peer.Id) && !peer.Owed.HasStalled(peer.TransferProgress, TransferPatience, _now)) return;
         peer.Owed.End();
         peer.GiveUpTransfer();
     }
@@ -239,7 +244,7 @@ public sealed partial class RaftNode
         if (Snapshot == received) (Snapshot, HasCheckpoint) = (checkpoint, true);
     }
 
-    private bool MendsState(LogPosition last) => IsStateDamaged && !IsLeader && last.Index >= CommitIndex;
+    private bool MendsState(LogPosition last) => Resources.IsStateDamaged && !IsLeader && last.Index >= CommitIndex;
 
     /// <summary>A snapshot without data has been thrown away. If this node has learned meanwhile that it is a witness, the leader sends it again.</summary>
     internal void OnSnapshotNotAgreed(SnapshotId snapshot, TimeSpan now)
@@ -339,12 +344,12 @@ public sealed partial class RaftNode
 
     private void RenewStateIfStalled(PeerProgress peer, bool isAnswering)
     {
-        peer.Renewal.Watch(peer.Transfer, isAnswering, StateBytes, TransferPatience, _now);
+        peer.Renewal.Watch(peer.Transfer, isAnswering, Resources.StateBytes, TransferPatience, _now);
         if (peer.IsWitness || peer.Owed.Index > 0 || peer.Transfer is not { } transfer || transfer.Snapshot.Last.Index >= CommitIndex) return;
 
         // A newer state may take a save, which would make another peer begin again.
         if (_progress.HasCatchUpBeside(peer)) return;
-        TimeSpan since = _now - peer.Renewal.StallMax(StateBytes, _options.ElectionTimeoutMax * ShrunkStallTimeouts, TransferPatience);
+        TimeSpan since = _now - peer.Renewal.StallMax(Resources.StateBytes, _options.ElectionTimeoutMax * ShrunkStallTimeouts, TransferPatience);
         if (!peer.Renewal.HasStalledSince(since)) return;
 
         // All peers share one offer. So it stays while any of them gets on, and is then replaced for all.
@@ -354,7 +359,7 @@ public sealed partial class RaftNode
             Offers.Close();
         }
 
-        peer.Renewal.Renew(CommitIndex, StateBytes, _now);
+        peer.Renewal.Renew(CommitIndex, Resources.StateBytes, _now);
     }
 
     /// <summary>The index that a snapshot has to reach, so that the peer can go on from it.</summary>

@@ -42,7 +42,7 @@ public sealed partial class RaftNode
     /// <summary>
     /// A leader that cannot give a peer the state that it needs makes way even for a node that it does not hear (two-nodes-lose-two-values.scenario).
     /// </summary>
-    private bool HasSuccessors() => Membership.IsQuorum(voter => voter != Id && IsAlive(voter)) || (IsStateDamaged && Offers.WantedIndex > 0);
+    private bool HasSuccessors() => Membership.IsQuorum(voter => voter != Id && IsAlive(voter)) || (Resources.IsStateDamaged && Offers.WantedIndex > 0);
 
     private CommitStall.Progress MeasureProgress()
     {

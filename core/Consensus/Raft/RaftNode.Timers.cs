@@ -12,7 +12,6 @@ public sealed partial class RaftNode
     private const int TimeoutsBehindSave = 100;
 
     private readonly HeartbeatTimer _heartbeat;
-    private bool _isSaving;
     private TimeSpan _nextHandOverForRoomAt;
 
     /// <summary>When <see cref="Tick"/> next has something to do, which lies ahead when a pass is over (S4). Calling it earlier does no harm.</summary>
@@ -72,13 +71,6 @@ public sealed partial class RaftNode
         if (Counts && Log.Last >= RequiredLast) StartPreVote();
     }
 
-    /// <summary>Before each <see cref="Tick"/>: whether a snapshot of the node's own state is being written.</summary>
-    internal void SetSaving(bool isSaving, TimeSpan now)
-    {
-        if (_isSaving && !isSaving) _sender.OnReadGoesOn(now);
-        _isSaving = isSaving;
-    }
-
     private void TickLeader()
     {
         if (_now - _progress.QuorumContact(Membership, _now) >= _options.ElectionTimeoutMax && !IsAlone)
@@ -109,7 +101,7 @@ public sealed partial class RaftNode
     /// The thread that reads snapshots also saves them, and runs the state machine's code for that. Such a wait counts only much later, so it may begin in
     /// the future.
     /// </summary>
-    private TimeSpan? ReadingSince => _sender.ReadingSince + (_isSaving ? _options.ElectionTimeoutMax * TimeoutsBehindSave : TimeSpan.Zero);
+    private TimeSpan? ReadingSince => _sender.ReadingSince + (Resources.IsSaving ? _options.ElectionTimeoutMax * TimeoutsBehindSave : TimeSpan.Zero);
 
     /// <summary>
     /// A leader whose disk hangs can commit by the others, but neither vote nor read what it has stored. It hands leadership over; if no node takes it in time,
@@ -136,7 +128,8 @@ public sealed partial class RaftNode
     /// </summary>
     private void HandOverIfOthersHaveRoom()
     {
-        if (!IsStorageFull || (CommitIndex <= DurableIndex && !HaveOthersRoom) || _now < _nextHandOverForRoomAt) return;
+        bool haveOthersRoom = CommitIndex > DurableIndex || Resources.HaveOthersRoom;
+        if (!IsStorageFull || !haveOthersRoom || _now < _nextHandOverForRoomAt) return;
         if (_tickets.PendingSince is { } since && _now - since < _options.ElectionTimeoutMax) return;
         if (TryHandOver(LeaderTrouble.DiskFull)) _nextHandOverForRoomAt = _now + (_options.ElectionTimeoutMax * 10);
     }

@@ -22,7 +22,7 @@ public sealed partial class RaftNode
     public bool ReliesOnWitness => IsLeader && _witnessFeed.IsReliedOn;
 
     /// <summary>An entry or a snapshot without data is in this directory, or has been in this life.</summary>
-    internal bool LacksData { get; set; }
+    internal bool LacksData { get; private set; }
 
     /// <summary>A peer's word alone makes no witness: it may be meant for a node that had this number before.</summary>
     private bool MayLackData => LacksData || Listed.IsWitness(Id) || (Membership.IsWitness(Id) && IsKnownAs(Id, Identity));

@@ -64,7 +64,7 @@ public sealed partial class RaftNode
         Identity = directory.Directory;
         Incarnation = directory.Incarnation.IsNone ? directory.Incarnation : directory.Incarnation with { Level = options.KnownLevel };
         _past = directory.Past;
-        Logins = directory.Logins;
+        OnLoginRule(directory.Logins);
         _historyAtStart = directory.History;
         _gate = new PeerGate(options.ElectionTimeoutMin);
         Listed = listed ?? membership;
@@ -72,7 +72,7 @@ public sealed partial class RaftNode
         _memberships = new MembershipHistory(snapshot.Last.Index, membership);
         HardState = hardState;
         Log = log;
-        Backlog = new LogBacklog(log, () => Effects.Snapshots);
+        Backlog = new LogBacklog(log, files: null, () => Effects.Snapshots);
         Offers = new OfferedState(() => Effects.Snapshots);
         Snapshot = snapshot;
         bool isWhole = recovery is RecoveryReason.None or RecoveryReason.UnsyncedLost;

@@ -25,15 +25,15 @@ internal interface IBacklogFiles
 /// are here. No start reads them: without them the peer gets a snapshot.
 /// </summary>
 /// <param name="log">The leader's.</param>
+/// <param name="files">Null: nothing is kept.</param>
 /// <param name="requests">Where the work on the files is left.</param>
-internal sealed class LogBacklog(RaftLog log, Func<List<SnapshotRequest>> requests)
+internal sealed class LogBacklog(RaftLog log, IBacklogFiles? files, Func<List<SnapshotRequest>> requests)
 {
     /// <summary>Oldest first, and without gaps up to the log. All entries of one have the same term.</summary>
     private readonly List<Block> _blocks = [];
     private long _nextNumber;
 
-    /// <summary>Null: nothing is kept.</summary>
-    public IBacklogFiles? Files { get; set; }
+    public bool HasFiles => files is not null;
 
     public long Bytes { get; private set; }
 
@@ -64,7 +64,7 @@ internal sealed class LogBacklog(RaftLog log, Func<List<SnapshotRequest>> reques
     public void Keep(long neededAfter, long through)
     {
         DropThrough(neededAfter);
-        if (Files is not { } files) return;
+        if (files is null) return;
         for (long previous = Math.Max(neededAfter, log.Base.Index); previous < through;)
         {
             long term = log[previous + 1].Term;
@@ -85,9 +85,9 @@ internal sealed class LogBacklog(RaftLog log, Func<List<SnapshotRequest>> reques
         int count = 0;
         while (count < _blocks.Count && _blocks[count].Last.Index <= index) Bytes -= _blocks[count++].Bytes;
         if (count == 0) return;
-        (IBacklogFiles files, long first) = (Files!, _blocks[count - 1].Number + 1);
+        long first = _blocks[count - 1].Number + 1;
         _blocks.RemoveRange(0, count);
-        Submit(StoreJob.Of(() => files.DropBefore(first)));
+        Submit(StoreJob.Of(() => files!.DropBefore(first)));
     }
 
     /// <summary>Drops the oldest blocks until the rest has at most so many bytes.</summary>
@@ -100,7 +100,7 @@ internal sealed class LogBacklog(RaftLog log, Func<List<SnapshotRequest>> reques
     public void BeginRead(NodeId peer, long next)
     {
         Block block = BlockOf(next);
-        Submit(new BacklogRead(Files!, block.Number, block.Previous, block.Last.Index, peer));
+        Submit(new BacklogRead(files!, block.Number, block.Previous, block.Last.Index, peer));
     }
 
     private void Submit(StoreJob job) => requests().Add(new SnapshotRequest.ForStore(job));

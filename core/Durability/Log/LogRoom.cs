@@ -5,16 +5,16 @@ using DEngine.Protocol.Log;
 namespace DEngine.Core.Persistence;
 
 /// <summary>
-/// The room that the log may take. The next snapshot needs its own, and nothing but a snapshot makes any: a log that took the last of it would stay full for
-/// good. So new data that would leave less has to wait (D7). Deletions may use that room, and so may what a cluster needs to get on by itself.
+/// Keeps the log above the floors that its latest batch has brought (<see cref="DiskFloors"/>), and asks the device for its free space as seldom as that allows.
+/// A command that would go below its floor has to wait (D7). Votes, terms and the leader's own entries never wait for a floor.
 /// </summary>
 internal sealed class LogRoom(ILogStorage storage, LogWorkOptions options)
 {
     private long _leavesFree;
     private long _fullBelow;
+    private long? _deletionsLeaveFree;
     private long _written;
     private bool _isBesideSnapshot;
-    private bool _isOfStore;
     private bool _isStale;
 
     /// <summary>Bytes that the device had free when it was looked at last.</summary>
@@ -36,15 +36,18 @@ internal sealed class LogRoom(ILogStorage storage, LogWorkOptions options)
     public void OnAdded(PersistBatch batch)
     {
         _isStale |= _isBesideSnapshot && !batch.IsBesideSnapshot;
-        (_leavesFree, _fullBelow, _isBesideSnapshot, _isOfStore) = (batch.LeavesFree, batch.FullBelow, batch.IsBesideSnapshot, batch.IsOfStore);
+        (_fullBelow, _leavesFree, _deletionsLeaveFree, _isBesideSnapshot) = (batch.FullBelow, batch.LeavesFree, batch.DeletionsLeaveFree, batch.IsBesideSnapshot);
     }
 
-    /// <summary>Whether a write may be tried. Half of the margin is for what a log takes ahead of use; deletions leave only a sixteenth of it.</summary>
+    /// <summary>Whether a write may be tried.</summary>
     /// <param name="part">What is written at once.</param>
     /// <param name="bytes">Its size.</param>
     /// <param name="makesRoom">See <see cref="PersistBatch.MakesRoom"/> of the whole batch.</param>
-    public bool Admits(PersistBatch part, long bytes, bool makesRoom = false) => !part.HasCommands || Leaves(_leavesFree, bytes + (options.RoomMarginBytes / 2))
-        || (_isOfStore && Leaves(1, bytes + (options.RoomMarginBytes / 16)) && (makesRoom || !AddsData(part)));
+    public bool Admits(PersistBatch part, long bytes, bool makesRoom = false)
+    {
+        if (!part.HasCommands || Leaves(_leavesFree, bytes + (options.RoomMarginBytes / 2))) return true;
+        return _deletionsLeaveFree is { } floor && Leaves(Math.Max(floor, 1), bytes) && (makesRoom || !AddsData(part));
+    }
 
     public void OnWritten(long bytes) => _written += bytes + Entry.HeaderSize;
 
@@ -82,7 +85,7 @@ internal sealed class LogRoom(ILogStorage storage, LogWorkOptions options)
         _isStale = false;
     }
 
-    /// <summary>Whether so much is left when so many bytes more have been taken.</summary>
+    /// <summary>Whether so many bytes are left after a write. If none have to be, the device is not asked.</summary>
     private bool Leaves(long left, long bytes)
     {
         if (left == 0) return true;

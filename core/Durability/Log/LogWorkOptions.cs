@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using DEngine.Core.DiskSpace;
 using DEngine.Core.Scrub;
 
 namespace DEngine.Core.Persistence;
@@ -26,10 +27,10 @@ public sealed record LogWorkOptions
     public long RoomLookBytes { get; init; } = 1 << 20;
 
     /// <summary>
-    /// With so many bytes left beside what the next snapshot needs the log counts as full, and new commands are refused: those that are under way find room in
-    /// the first half, and what a log takes ahead of use in the second. 0 and up.
+    /// Added to <see cref="PersistBatch.FullBelow"/>, and half of it to <see cref="PersistBatch.LeavesFree"/>; 0 and up. The batches of a node need none, because
+    /// their floors include its reserve.
     /// </summary>
-    public long RoomMarginBytes { get; init; } = 8 << 20;
+    public long RoomMarginBytes { get; init; } = DiskFloors.DefaultReserveBytes;
 
     /// <summary>Throws <see cref="ArgumentOutOfRangeException"/> naming the first option that is out of range.</summary>
     public void Validate()

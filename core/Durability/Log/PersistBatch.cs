@@ -46,16 +46,16 @@ public sealed class PersistBatch
     /// <summary>Of a batch with <see cref="Fills"/>: where the log ends with them, less what else is in the batch.</summary>
     public long FilledThrough { get; set; }
 
-    /// <summary>Bytes that its commands leave free on the device, for the next snapshot (D7): as many as the last one took. 0: none.</summary>
+    /// <summary>Bytes that its commands leave free on the device, for the next snapshot (D7). 0: none.</summary>
     public long LeavesFree { get; set; }
 
     /// <summary>
-    /// With fewer bytes free the log counts as full: the next snapshot may take so many, if all that the log holds is new. 0: a write has to fail first.
+    /// With fewer bytes free the log counts as full, and its node refuses new data. 0: a write has to fail first.
     /// </summary>
     public long FullBelow { get; set; }
 
-    /// <summary>The node has a key-value store, so commands that add no data can be recognised, and need not leave <see cref="LeavesFree"/> alone.</summary>
-    internal bool IsOfStore { get; set; }
+    /// <summary>In place of <see cref="LeavesFree"/> for commands that add no data; null: the node has no key-value store, so none is known as such.</summary>
+    internal long? DeletionsLeaveFree { get; set; }
 
     /// <summary>Its commands add no data, by the word of the application's state machines, which the log cannot ask. They pass as deletions do.</summary>
     internal bool MakesRoom { get; set; }
@@ -113,7 +113,7 @@ public sealed class PersistBatch
         LeavesFree = 0;
         FullBelow = 0;
         IsBesideSnapshot = false;
-        IsOfStore = false;
+        DeletionsLeaveFree = null;
         MakesRoom = false;
         HardState = null;
         TruncateFrom = null;

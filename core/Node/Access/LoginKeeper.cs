@@ -29,7 +29,7 @@ internal sealed class LoginKeeper(RaftNode raft, Applier applier)
     public void OnGreeting(in DirectoryStamp sender)
     {
         bool isOurs = raft.History.IsFormed ? sender.Logins.Root == raft.History.Root : raft.History.IsRelatedTo(sender.History);
-        if (isOurs && sender.Logins.At > raft.Logins.At) raft.Logins = sender.Logins;
+        if (isOurs && sender.Logins.At > raft.Logins.At) raft.OnLoginRule(sender.Logins);
     }
 
     /// <summary>At the start, and at the end of each pass.</summary>
@@ -39,10 +39,10 @@ internal sealed class LoginKeeper(RaftNode raft, Applier applier)
     {
         AccessState state = Access.State;
         if (!state.IsEnabled && raft.Logins.Root == 0) return;
-        if (raft.History.IsFormed && raft.Logins.Root != raft.History.Root) raft.Logins = default;
+        if (raft.History.IsFormed && raft.Logins.Root != raft.History.Root) raft.OnLoginRule(default);
         bool isMissing = HasUsers && RootAccount.IsMissing(raft.Logins, state, raft.Membership.Losses);
         if (HasUsers && !isMissing && raft.History.IsFormed && applier.Applied > raft.Logins.At && !IsTrueOf(raft.Logins, state))
-            raft.Logins = new LoginRule(raft.History.Root, applier.Applied, state.IsEnabled);
+            raft.OnLoginRule(new LoginRule(raft.History.Root, applier.Applied, state.IsEnabled));
 
         AccessState? from = isMissing ? state : null;
         if (from != _presumedFrom) Access.Presume((_presumedFrom = from) is null ? null : Presumed(state));

@@ -11,7 +11,7 @@ namespace DEngine.Core.Orders;
 /// Answers requests for orders. A leader decides only when a quorum has confirmed it after the order came, as for a read. Each answer carries a token for the
 /// next request, which is good once, and only while term and members stay the same: a late or doubled request undoes nothing (Z12).
 /// </summary>
-internal sealed class OrderServer(RaftNode raft, AddressBook addresses, MessageSender sender, ulong firstToken)
+internal sealed class OrderServer(RaftNode raft, AddressBook addresses, LeaderServices services, MessageSender sender, ulong firstToken)
 {
     private const int OrdersMax = 256;
 
@@ -39,7 +39,7 @@ internal sealed class OrderServer(RaftNode raft, AddressBook addresses, MessageS
         }
         else
         {
-            served = new ServedOrder(raft, addresses, ++_lastToken);
+            served = new ServedOrder(raft, addresses, services, ++_lastToken);
             answer = new OrderAnswer(request.Token == 0 ? OrderStatus.Confirming : OrderStatus.Expired);
         }
 

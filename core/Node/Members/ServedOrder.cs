@@ -11,8 +11,9 @@ namespace DEngine.Core.Orders;
 /// <summary>An order at the leader: whether it is done, is refused, must wait, or which step is taken for it.</summary>
 /// <param name="raft">Leads.</param>
 /// <param name="addresses">Its links.</param>
+/// <param name="services">They end before an order takes leadership away.</param>
 /// <param name="probeId">For the <see cref="JoinProbe"/> of this order.</param>
-internal sealed class ServedOrder(RaftNode raft, AddressBook addresses, ulong probeId)
+internal sealed class ServedOrder(RaftNode raft, AddressBook addresses, LeaderServices services, ulong probeId)
 {
     private JoinProbe _reached;
     private NodeIdentity _reachedDirectory;
@@ -109,7 +110,7 @@ internal sealed class ServedOrder(RaftNode raft, AddressBook addresses, ulong pr
 
         // The next leader goes on with the order. If no voter stays, this one leads through the change and hands over then.
         if (!order.Removed.Contains(raft.Id)) return Propose(order, [.. changes], now);
-        if (!raft.EndServices(now)) return new OrderAnswer(OrderStatus.Busy);
+        if (!services.EndAll(now)) return new OrderAnswer(OrderStatus.Busy);
         return HandOver(voter => !order.Removed.Contains(voter), now) is { } status ? new OrderAnswer(status) : Propose(order, [.. changes], now);
     }
 
@@ -133,7 +134,7 @@ internal sealed class ServedOrder(RaftNode raft, AddressBook addresses, ulong pr
     private OrderStatus? HandOver(Func<NodeId, bool> mayLead, TimeSpan now)
     {
         if (raft.FindSuccessor(voter => mayLead(voter) && IsHeard(voter)) is not { IsNone: false } successor) return null;
-        if (!raft.EndServices(now)) return OrderStatus.Busy;
+        if (!services.EndAll(now)) return OrderStatus.Busy;
         return raft.TransferLeadership(successor, now) ? OrderStatus.Begun : null;
     }
 

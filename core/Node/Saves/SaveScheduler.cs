@@ -122,8 +122,7 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
         // On a full disk the older snapshot is deleted at once, because it takes the space that is reserved for deletions.
         _nextFullDiskAttemptAt = now;
         if (saved.Snapshot.Last.Index >= _damagedSnapshotIndex) _damagedSnapshotIndex = null;
-        raft.OnSnapshotSaved(saved.Snapshot, now);
-        if (raft.Snapshot == saved.Snapshot) raft.HasCheckpoint = saved.IsCheckpoint;
+        raft.OnSaved(saved.Snapshot, saved.IsCheckpoint, now);
     }
 
     public void OnNotSaved(TimeSpan now)
@@ -174,7 +173,7 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
             if (Pages is not null && BytesSinceSnapshot > raft.LogBytesMax) return SaveReason.UnwrittenValues;
             if (Machines is { WantsSnapshot: true }) return SaveReason.StateMachine;
             if (applier.LacksData && EntriesSinceSnapshot >= options.Limits.Of(StepLimit.WitnessEntries, WitnessEntriesMax)) return SaveReason.WitnessLog;
-            if (raft.IsRoomShort && freeSpace.IsSaveWorthwhile(BytesSinceSnapshot)) return SaveReason.LowFreeSpace;
+            if (freeSpace.IsShort && freeSpace.IsSaveWorthwhile(BytesSinceSnapshot)) return SaveReason.LowFreeSpace;
         }
 
         return freeSpace.IsExhausted && now >= _nextFullDiskAttemptAt ? SaveReason.FullDisk : null;

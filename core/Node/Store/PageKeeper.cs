@@ -60,6 +60,9 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
     /// <summary>Below feature level 0.3 every save is a whole snapshot and pages are scratch files, so that release 0.2.0 can open the directory.</summary>
     public bool WritesCheckpoints => applier.Level >= FeatureLevel.Third;
 
+    /// <summary>A value in the pages could not be read at the end of the last pass.</summary>
+    public bool IsDamaged { get; private set; }
+
     /// <summary>The next entry cannot be applied before values have been read, or the state has been replaced.</summary>
     public bool IsWaiting => _fetch is not null || _fetchAgainAt is not null || _stuckIn == store.Engine.Keys.Values;
 
@@ -161,9 +164,9 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
 
         // The state has been replaced, or the value could be read after all.
         if (damage is null || _stuckIn != store.Engine.Keys.Values) _stuckIn = null;
-        raft.IsStateDamaged = damage is not null;
+        IsDamaged = damage is not null;
         TellWait();
-        bool hasChanged = _toldDamage is not null != raft.IsStateDamaged;
+        bool hasChanged = _toldDamage is not null != IsDamaged;
         if (hasChanged) OnDamageChanged(damage, now);
 
         // When one damaged value has gone, the log names the next, so that an operator can give them up one by one.
@@ -194,13 +197,13 @@ internal sealed class PageKeeper(IPagedStore store, RaftNode raft, Applier appli
         if (!raft.IsLeader) _failedOffers = 0;
         if (!raft.IsLeader || now < _nextHandOverAt) return;
         bool staysUnreadable = (_fetchAgainAt is not null && _failedFetches > RepairTimeouts) || _failedOffers > RepairTimeouts;
-        if (!staysUnreadable && (!raft.IsStateDamaged || store.Damage is null)) return;
+        if (!staysUnreadable && (!IsDamaged || store.Damage is null)) return;
         if (raft.TryHandOver(LeaderTrouble.StateDamaged, now)) _nextHandOverAt = now + (options.ElectionTimeoutMax * HandOverInterval);
     }
 
     private void TellWait()
     {
-        ValueWait wait = !LacksValueForEntry ? ValueWait.None : raft.IsStateDamaged && !HasPeers ? ValueWait.ForOperator : ValueWait.ForRepair;
+        ValueWait wait = !LacksValueForEntry ? ValueWait.None : IsDamaged && !HasPeers ? ValueWait.ForOperator : ValueWait.ForRepair;
 
         // A value that a peer has given back needs no further fetch, which would end the count.
         if (wait == ValueWait.None) _failedFetches = 0;

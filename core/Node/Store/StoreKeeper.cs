@@ -61,6 +61,9 @@ internal sealed class StoreKeeper(IStore store, RaftNode raft, StoreBounds bound
 
     public StoreEngine Engine => store.Engine;
 
+    /// <summary>About what the keys and their history take in a whole snapshot.</summary>
+    public long StateBytes => Engine.Keys.LiveBytes + Engine.Keys.HistoryBytes;
+
     /// <summary>Followers keep them too, for when they lead.</summary>
     public HistoryAges Ages { get; } = new(bounds.HistoryAgeMax, bounds.HistoryAgeMin);
 

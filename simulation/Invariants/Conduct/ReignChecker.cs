@@ -34,7 +34,7 @@ internal sealed class ReignChecker(RaftNode raft, RaftOptions options, DiskWait 
     public void OnPass(in Stance before, TimeSpan now)
     {
         if (before.Role != Role.Leader) return;
-        bool hasDiskTrouble = raft.IsStorageFull || raft.IsStateDamaged || disk.HasWaited(Bounds.TooShort(options), now);
+        bool hasDiskTrouble = raft.IsStorageFull || raft.Resources.IsStateDamaged || disk.HasWaited(Bounds.TooShort(options), now);
         if (!raft.IsLeader)
         {
             bool isVoter = raft.IsMember && raft.Membership.IsVoter(raft.Id);

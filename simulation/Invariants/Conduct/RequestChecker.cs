@@ -36,7 +36,7 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
         if (!isFailed || request.Upsets != _upsets || now - request.Since >= options.ForwardTimeout || !CanServe(request.IsRead)) return;
 
         // The write may compare a value that is lost.
-        if (!request.IsRead && _raft.IsStateDamaged) return;
+        if (!request.IsRead && _raft.Resources.IsStateDamaged) return;
 
         // Room within a budget cannot be judged before the entries of earlier terms are applied.
         if (!request.IsRead && options.Memory is not null && node.AppliedIndex < _raft.Log.LastIndex && _raft.Log[node.AppliedIndex + 1].Term < _raft.Term) return;

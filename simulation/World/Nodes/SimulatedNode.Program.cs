@@ -22,6 +22,7 @@ internal sealed partial class SimulatedNode
             Raft = options.Raft with { KnownLevel = Program.Level },
             Memory = options.Memory is { } budget ? budget with { HasPages = Pages is not null, CountsValues = Pages is null } : null,
             Store = _plan.StoreBounds,
+            Snapshots = options.Snapshots with { LogReserveBytes = _plan.Disk.MarginBytes },
         };
     }
 }

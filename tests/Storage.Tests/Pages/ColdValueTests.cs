@@ -181,7 +181,7 @@ public sealed class ColdValueTests : IDisposable, IPageReads
 
     private void Fill(int portionBytes)
     {
-        var options = new PageOptions { PageBytes = 512 << 10, CacheBytes = 0, ReserveBytes = 0, DeadBytesMin = 0, PortionBytes = portionBytes };
+        var options = new PageOptions { PageBytes = 512 << 10, CacheBytes = 0, Floors = default, DeadBytesMin = 0, PortionBytes = portionBytes };
         _paged = new PagedStore(new PageFiles(_disk, this, options));
         for (int i = 0; i < Keys; i++)
         {

@@ -26,7 +26,7 @@ public sealed class PagedIntakeTests
 {
     private const int PageBytes = 2048;
 
-    private static readonly PageOptions Options = new() { PageBytes = PageBytes, PortionBytes = 4096, ReserveBytes = 0, CacheBytes = 0, PieceBytes = 1024 };
+    private static readonly PageOptions Options = new() { PageBytes = PageBytes, PortionBytes = 4096, Floors = default, CacheBytes = 0, PieceBytes = 1024 };
 
     [Theory]
     [InlineData(3)]

@@ -14,7 +14,7 @@ public sealed class PagedStoreBesideMemoryTests : IDisposable
 {
     private const int Keys = 600;
 
-    private static readonly PageOptions Tiny = new() { PageBytes = 8192, CacheBytes = 2000, DeadBytesMin = 4096, ReserveBytes = 0 };
+    private static readonly PageOptions Tiny = new() { PageBytes = 8192, CacheBytes = 2000, DeadBytesMin = 4096, Floors = default };
 
     private readonly SimulatedDisk _disk = new();
     private readonly KeyValueStore _memory = new();

@@ -305,7 +305,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
     {
         public Storages(SimulatedDisk disk, long cacheBytes = 0)
         {
-            var files = new PageFiles(disk, new DiskPageReads(disk), new PageOptions { PageBytes = 8192, CacheBytes = cacheBytes, ReserveBytes = 0 });
+            var files = new PageFiles(disk, new DiskPageReads(disk), new PageOptions { PageBytes = 8192, CacheBytes = cacheBytes, Floors = default });
             Store = new PagedStore(files);
             Log = new WriteAheadLog(disk, LogHarness.Tiny with { SegmentBytes = 1 << 16 });
             Snapshots = new PagedSnapshots(new SnapshotFiles(disk), files, Store);

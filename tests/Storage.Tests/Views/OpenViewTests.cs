@@ -12,7 +12,7 @@ namespace DEngine.Storage.Tests.Views;
 /// <summary>A view reads what it showed for as long as it is open, and no longer keeps anything afterwards (K7).</summary>
 public sealed class OpenViewTests
 {
-    private static readonly PageOptions Tiny = new() { PageBytes = 16 << 10, CacheBytes = 0, DeadBytesMin = 0, ReserveBytes = 0, PieceBytes = 4096 };
+    private static readonly PageOptions Tiny = new() { PageBytes = 16 << 10, CacheBytes = 0, DeadBytesMin = 0, Floors = default, PieceBytes = 4096 };
 
     [Theory]
     [InlineData(4)]

@@ -30,6 +30,9 @@ internal sealed class FullDisks(RaftNode raft, INetwork network, MessageSender s
     /// <summary>The same at a leader, even if every voter that is away came back with room. Only that is worth giving history up for.</summary>
     public bool BlockGrowthForGood => _full.Count > 0 && raft.IsLeader && !raft.Membership.IsQuorum(node => !IsFull(node));
 
+    /// <inheritdoc cref="NodeResources.HaveOthersRoom"/>
+    public bool HaveOthersRoom { get; private set; }
+
     /// <summary>At a leader: the first voter whose disk is full, if there is one.</summary>
     public NodeId FullVoter => Array.Find(raft.Membership.Voters.ToArray(), IsFull);
 
@@ -59,7 +62,7 @@ internal sealed class FullDisks(RaftNode raft, INetwork network, MessageSender s
 
         // The leader first waits for the notices of followers that are as full.
         _unwritableSince = isUnwritable ? _unwritableSince ?? now : null;
-        raft.HaveOthersRoom = raft.IsLeader && now - _unwritableSince >= electionTimeout && HasQuorumWithoutLeader();
+        HaveOthersRoom = raft.IsLeader && now - _unwritableSince >= electionTimeout && HasQuorumWithoutLeader();
         if (!(isFull || (raft.IsLeader && BlockGrowth)) || now < _nextNoticeAt || raft.Membership.Level < FeatureLevel.Third || !raft.IsMember) return;
         _nextNoticeAt = now + (electionTimeout / 2);
         MemoryNotice notice = (budget ?? Unlimited).ToNotice(raft.Term, isOutgrown: false).OfFullDisk(raft.Membership.Level);

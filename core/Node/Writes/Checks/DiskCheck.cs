@@ -20,7 +20,7 @@ internal sealed class DiskCheck(
         long growthBytes = Math.Max(ledger.Bytes, space.BytesKeptForCuts() + write.Bytes);
         if (!space.BlocksGrowth(growthBytes)) return default;
         NodeId full = space.IsOwnDiskFull(growthBytes) ? raft.Id : peers.FullVoter;
-        if (space.IsReserveUsedUp(ledger.Bytes, now) || !hasStore) return new Refusal(CommandStatus.StorageFull, RefusalCause.DiskExhausted) { Node = full };
+        if (space.BlocksDeletions(ledger.Bytes, now) || !hasStore) return new Refusal(CommandStatus.StorageFull, RefusalCause.DiskExhausted) { Node = full };
         return AddsData(write.Command) ? new Refusal(CommandStatus.StorageFull, RefusalCause.DiskFull) { Node = full } : null;
     }
 

@@ -211,7 +211,7 @@ public sealed class OrderDecisionTests
             (Leader, _order) = (leader, order);
             var addresses = new AddressBook(leader.Raft, leader, guestTime: Ms(20_000));
             addresses.Refresh(leader.Now);
-            Server = new OrderServer(leader.Raft, addresses, new MessageSender(leader.Raft, leader), firstToken: 100);
+            Server = new OrderServer(leader.Raft, addresses, new LeaderServices(leader.Raft, default), new MessageSender(leader.Raft, leader), firstToken: 100);
         }
 
         public ScriptedRaft Leader { get; }

@@ -184,7 +184,7 @@ public sealed class OrderRequestTests
             Own = own;
             var addresses = new AddressBook(own.Raft, own, guestTime: Ms(20_000));
             var sender = new MessageSender(own.Raft, own);
-            var server = new OrderServer(own.Raft, addresses, sender, 0);
+            var server = new OrderServer(own.Raft, addresses, new LeaderServices(own.Raft, default), sender, 0);
             Client = new OrderClient(own.Raft, ScriptedRaft.Options, addresses, (_, request, now) => server.Serve(request, now), sender, firstId: 50);
         }
 

@@ -163,7 +163,8 @@ public sealed class OrderServerTests
             Raft = Cluster.Elect(1).Raft;
             Turn();
             var network = new LoneNode();
-            _server = new OrderServer(Raft, new AddressBook(Raft, network, TimeSpan.FromMinutes(1)), new MessageSender(Raft, network), firstToken: 100);
+            _server = new OrderServer(
+                Raft, new AddressBook(Raft, network, TimeSpan.FromMinutes(1)), new LeaderServices(Raft, default), new MessageSender(Raft, network), firstToken: 100);
         }
 
         public Cluster Cluster { get; }

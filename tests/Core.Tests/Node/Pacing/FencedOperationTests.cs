@@ -58,7 +58,7 @@ public sealed class FencedOperationTests
     public void An_order_that_takes_leadership_away_ends_the_service_and_waits_for_it(string verb)
     {
         (Host leader, Host asked, object service) = (_cluster.Leader, _cluster.Follower, new object());
-        _cluster.RunUntil(() => leader.Node.Raft.RenewService(service, _cluster.Now) is not null);
+        _cluster.RunUntil(() => leader.Node.LeaderServices.Renew(service, _cluster.Now) is not null);
         MemberOrder order = verb switch
         {
             "transfer" => MemberOrder.Transfer(asked.Node.Id),
@@ -68,10 +68,10 @@ public sealed class FencedOperationTests
         PendingOrder pending = asked.Node.SubmitOrder(order, _cluster.Now + RequestTimeout);
         _cluster.Run(seconds: 3);
         Assert.True(leader.Node.Raft.IsLeader);
-        Assert.Null(leader.Node.Raft.RenewService(service, _cluster.Now));
+        Assert.Null(leader.Node.LeaderServices.Renew(service, _cluster.Now));
         Assert.Equal(OperationOutcome.Applied, OutcomeOf(leader.Put(_cluster.Term)));
 
-        leader.Node.Raft.OnServiceEnded(service);
+        leader.Node.LeaderServices.OnEnded(service);
         _cluster.RunUntil(() => pending.Result is not null);
         Assert.Equal(OrderStatus.Done, pending.Result!.Value.Answer.Status);
         Assert.False(leader.Node.Raft.IsLeader);
@@ -81,13 +81,13 @@ public sealed class FencedOperationTests
     public void A_service_may_run_again_when_the_order_has_been_given_up()
     {
         (Host leader, object service) = (_cluster.Leader, new object());
-        _cluster.RunUntil(() => leader.Node.Raft.RenewService(service, _cluster.Now) is not null);
+        _cluster.RunUntil(() => leader.Node.LeaderServices.Renew(service, _cluster.Now) is not null);
         PendingOrder pending = leader.Node.SubmitOrder(MemberOrder.StepDown(NodeId.None), _cluster.Now + TimeSpan.FromSeconds(1));
         _cluster.RunUntil(() => pending.Result is not null);
         Assert.Equal(new OrderResult(new OrderAnswer(OrderStatus.Busy), MayHaveActed: false), pending.Result);
 
         _cluster.Run(seconds: 3);
-        Assert.NotNull(leader.Node.Raft.RenewService(service, _cluster.Now));
+        Assert.NotNull(leader.Node.LeaderServices.Renew(service, _cluster.Now));
     }
 
     private OperationOutcome? OutcomeOf(Call call)

@@ -218,10 +218,10 @@ public sealed class NodeSavingTests
         Assert.False(node.Raft.IsRoomShort);
     }
 
-    /// <summary>The entry that waits counts twice, because a follower may also hold cut entries of earlier leaders.</summary>
+    /// <summary>The entry that waits counts twice, because a follower may also hold cut entries of earlier leaders. Half of the reserve is 333 bytes.</summary>
     [Theory]
-    [InlineData(40, true)]
-    [InlineData(39, false)]
+    [InlineData(333 + 40, true)]
+    [InlineData(333 + 39, false)]
     public void A_command_is_refused_if_with_those_that_wait_it_would_take_the_room_of_the_next_snapshot(long beyondSnapshot, bool isTaken)
     {
         ScriptedNode leader = Leading();
@@ -235,7 +235,7 @@ public sealed class NodeSavingTests
     [Fact]
     public void Every_batch_says_how_much_room_the_next_snapshot_needs()
     {
-        ScriptedNode node = Start(Policy);
+        ScriptedNode node = Start(Policy with { ReserveBytes = 0 });
         Assert.Equal((100L, 50L, false), AppendAndCommit());
         Assert.Equal((200L, 200L, false), AppendAndCommit());
         node.Save(4_000);

@@ -146,7 +146,7 @@ public sealed class NodeNumber
         "page_cache_bytes", "Memory of values that are also in pages", static node => node.Pages?.CacheBytes ?? 0, unit: "By");
 
     internal static readonly NodeNumber PagesDamaged = new(
-        "pages_damaged", "1 while a value in the pages cannot be read", static node => node.Raft.IsStateDamaged ? 1 : 0);
+        "pages_damaged", "1 while a value in the pages cannot be read", static node => node.Raft.Resources.IsStateDamaged ? 1 : 0);
 
     internal static readonly NodeNumber BacklogBytes = new(
         "backlog_bytes", "Entries that this leader keeps on disk for followers that are behind", static node => node.Raft.Backlog.Bytes, unit: "By");

@@ -41,7 +41,8 @@ public sealed class SnapshotDecisionTests
     public void Entries_are_retained_unless_they_are_too_many_bytes_or_lack_data_or_room_is_short(long bytesMax, bool lacksData, bool isShort, long dropped)
     {
         ScriptedRaft node = Start(new() { Committed = 3, Snapshots = new SnapshotPolicy { RetainedEntries = 2, LogBytesMax = bytesMax } });
-        (node.Raft.LacksData, node.Raft.IsRoomShort) = (lacksData, isShort);
+        node.Raft.OnStateOpened(isCheckpoint: false, lacksData);
+        node.Raft.IsRoomShort = isShort;
         node.Raft.OnSnapshotSaved(SnapshotAt(2, 3), node.Now);
         node.Raft.Compact(3);
         Assert.Equal((dropped, dropped + 1), (node.Raft.Log.Base.Index, node.Pass().Written.DropBefore));

@@ -71,7 +71,7 @@ public sealed class StartAndPassTests
     public void A_node_that_turns_out_to_be_a_witness_ends_its_campaign(bool isCandidate)
     {
         ScriptedRaft node = isCandidate ? Start().Stand() : Start().TimeOut();
-        node.Raft.LacksData = true;
+        node.Raft.OnStateOpened(isCheckpoint: false, lacksData: true);
         Assert.Equal(Role.Follower, node.Pass().Raft.Role);
     }
 
@@ -83,7 +83,7 @@ public sealed class StartAndPassTests
         Assert.Equal([new RoleChange(Role.Follower, Role.Follower, 3, N2)], node.HearLeader(3).Events);
         Assert.Empty(node.HearLeader(3).Events);
         Assert.Equal([new RoleChange(Role.Follower, Role.Follower, 4, N2)], node.HearLeader(4).Events);
-        node.Sync().TimeOut().Raft.LacksData = true;
+        node.Sync().TimeOut().Raft.OnStateOpened(isCheckpoint: false, lacksData: true);
         Assert.Equal([new RoleChange(Role.PreCandidate, Role.Follower, 4, NodeId.None)], node.Pass().Events);
     }
 
