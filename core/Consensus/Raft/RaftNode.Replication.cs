@@ -95,8 +95,8 @@ public sealed partial class RaftNode
         peer.RetryProbe(now, _options.HeartbeatInterval);
         peer.Transfer?.AskIfSilent(now, _snapshots.Patience);
         if (response.Round > 0) SendRecoveryTarget(peer);
-        bool unanswered = peer.State == ReplicationState.Replicate && peer.Match < peer.Next - 1 && peer.Next >= FirstIndexFor(peer) && peer.Owed.Index == 0;
-        if (!unanswered) return;
+        bool owesAnswer = peer.State == ReplicationState.Replicate && peer.Match < peer.Next - 1;
+        if (!owesAnswer || NeedsState(peer)) return;
 
         // The peer is alive and has not answered for what was sent: an empty append behind it is refused if something was lost, and
         // acknowledged when the peer's disk is done if not.
@@ -165,16 +165,27 @@ public sealed partial class RaftNode
     private void SendAppends(PeerProgress peer)
     {
         peer.Appends.IsHeld = false;
+        peer.Sync.Watch(peer.Match, IsAnswering(peer), Resources.StateBytes, _now);
         if (peer.IsReplaced || peer.IsAbandoned) return;
-
-        if (peer.Owed.Index > 0) GiveUpMendingIfHopeless(peer);
-        if (peer.Next < FirstIndexFor(peer) || peer.Owed.Index > 0)
+        if (peer.Sync.IsRepair && IsRepairHopeless(peer)) peer.GiveUpRepair(_now);
+        if (NeedsState(peer))
         {
-            SendSnapshot(peer);
+            SendState(peer);
             return;
         }
 
-        peer.Renewal.End();
+        SendEntries(peer);
+
+        // A witness is kept behind on purpose, and another snapshot costs it next to nothing.
+        peer.Sync.OnEntriesSuffice(hasAll: peer.IsWitness || (peer.State == ReplicationState.Replicate && peer.Next > CommitIndex));
+    }
+
+    private bool IsAnswering(PeerProgress peer) => _now - peer.HeardAt < _options.ElectionTimeoutMax;
+
+    private bool NeedsState(PeerProgress peer) => peer.Next < FirstIndexFor(peer) || peer.Sync.IsRepair;
+
+    private void SendEntries(PeerProgress peer)
+    {
         if (peer.Next >= Log.FirstIndex) peer.Block = null;
         if (peer.State == ReplicationState.Probe)
         {
@@ -247,7 +258,7 @@ public sealed partial class RaftNode
     }
 
     /// <summary>Never above what the peer is known to hold as this leader has it: it may still hold a conflicting suffix (C3, BUGS L2).</summary>
-    private long CommitFor(PeerProgress peer) => Math.Min(peer.Owed.Index > 0 ? peer.Owed.Index : CommitIndex, peer.Match);
+    private long CommitFor(PeerProgress peer) => Math.Min(peer.Sync.IsRepair ? peer.Sync.NeededIndex : CommitIndex, peer.Match);
 
     private void SendHeartbeat(PeerProgress peer, long round)
     {

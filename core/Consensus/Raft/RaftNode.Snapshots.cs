@@ -11,18 +11,6 @@ namespace DEngine.Core.Raft;
 /// <summary>Snapshots (paper §7): what of the log is dropped, what a peer is sent that needs what was dropped, and what comes in.</summary>
 public sealed partial class RaftNode
 {
-    /// <summary>For so many election timeouts a pinned state waits for a peer that has gone silent in the middle of its transfer.</summary>
-    private const int OfferSilenceTimeouts = 20;
-
-    /// <summary>For so many election timeouts a transfer may stall, when the store has shrunk since it began.</summary>
-    private const int ShrunkStallTimeouts = 2;
-
-    /// <summary>The slowest that a sound node reads or builds a state.</summary>
-    private const long StateBytesPerSecondMin = 10 << 20;
-
-    /// <summary>For so many election timeouts a short disk keeps a larger backlog for a peer that makes no progress.</summary>
-    private const int ShortDiskStallTimeouts = 2;
-
     private readonly SnapshotPolicy _snapshots;
     private readonly LogCompaction _compaction;
     private readonly SnapshotSender _sender;
@@ -56,17 +44,10 @@ public sealed partial class RaftNode
     }
 
     /// <summary>Bytes of entries that the log may hold now, before everything that a snapshot covers is dropped.</summary>
-    public long LogBytesMax => _compaction.BytesMax(Snapshot.Bytes, IsLeader && !Backlog.HasFiles && (_progress.IsSendingSnapshot(_now) || HasCatchUp));
+    public long LogBytesMax => _compaction.BytesMax(Snapshot.Bytes, isSendingSnapshot: !Backlog.HasFiles && Pin.IsAdvancing);
 
-    /// <summary>A save would make a peer begin again: see <see cref="CatchUp"/>.</summary>
-    internal bool HasCatchUp => IsLeader && _progress.HasCatchUp;
-
-    /// <summary>So long a sound peer may show no progress with a state. One of release 0.3.0 reports nothing while it builds the state.</summary>
-    private TimeSpan TransferPatience => (_options.ElectionTimeoutMax * OfferSilenceTimeouts) + StateBuildTime;
-
-    private TimeSpan StateBuildTime => TimeSpan.FromSeconds(Resources.StateBytes / StateBytesPerSecondMin);
-
-    private bool IsBacklogHarmless => Resources.BacklogRoom == BacklogRoom.ForAll;
+    /// <summary>What saves and the log leave alone for the peers that catch up.</summary>
+    internal SyncPin Pin => IsLeader ? _progress.Pin : SyncPin.None;
 
     /// <summary>Before the first input: what kind of snapshot the node has started from.</summary>
     internal void OnStateOpened(bool isCheckpoint, bool lacksData) => (HasCheckpoint, LacksData) = (isCheckpoint, LacksData || lacksData);
@@ -96,15 +77,15 @@ public sealed partial class RaftNode
     public void Compact(long appliedIndex)
     {
         if (Snapshot.IsNone) return;
-        long transferIndex = Role == Role.Leader ? _progress.OldestTransferIndex : long.MaxValue;
         bool keepsLeast = LacksData || IsRoomShort || Log.Bytes > LogBytesMax;
         _keepInBacklog ??= through => Backlog.Keep(BacklogNeededAfter(), through);
-        if (_compaction.Compact(Log, Snapshot.Last.Index, transferIndex, appliedIndex, keepsLeast, _keepInBacklog)) Effects.Persist.DropBefore = Log.FirstIndex;
+        if (_compaction.Compact(Log, Snapshot.Last.Index, Pin.Index, appliedIndex, keepsLeast, _keepInBacklog)) Effects.Persist.DropBefore = Log.FirstIndex;
         if (Backlog.Bytes == 0) return;
         Backlog.DropThrough(BacklogNeededAfter());
 
         // Beyond the state's size a transfer is cheaper, unless a peer is getting on, for which a transfer would only begin the race anew.
-        Backlog.Limit(_progress.IsCatchingUp(Log.FirstIndex, _now) ? Math.Max(Resources.StateBytes, _snapshots.LogBytesMax) * LogCompaction.GrowthForTransfer : Resources.StateBytes);
+        long stateBytes = Resources.StateBytes;
+        Backlog.Limit(_progress.IsCatchingUp(Log.FirstIndex, _now) ? Math.Max(stateBytes, _snapshots.LogBytesMax) * LogCompaction.GrowthForTransfer : stateBytes);
     }
 
     /// <summary>
@@ -115,22 +96,21 @@ public sealed partial class RaftNode
     {
         if (!IsLeader || Resources.BacklogRoom == BacklogRoom.None || !Backlog.HasFiles) return long.MaxValue;
         long offered = Offers.Current?.Last.Index ?? long.MaxValue;
-        long needed = IsBacklogHarmless ? offered : long.MaxValue;
+        bool isForAll = Resources.BacklogRoom == BacklogRoom.ForAll;
+        long needed = isForAll ? offered : long.MaxValue;
         foreach (PeerProgress peer in Peers)
         {
-            if (peer.IsWitness || peer.IsReplaced || peer.IsAbandoned || !(IsBacklogHarmless || IsMakingProgress(peer))) continue;
+            bool takesData = !peer.IsWitness && !peer.IsReplaced && !peer.IsAbandoned;
+            if (!takesData || !(isForAll || peer.Sync.IsBrisk)) continue;
 
             // Of a peer that this leader has not heard, it knows only that it has nothing of this term.
-            long held = peer.Transfer?.Snapshot.Last.Index ?? (peer.Match > 0 ? peer.Match : peer.Next - 1);
-            if (held >= Backlog.Base.Index) needed = Math.Min(needed, peer.Transfer is null ? peer.Match : held);
-            else needed = Math.Min(needed, offered);
+            long surelyHeld = peer.Transfer is null ? peer.Match : peer.Sync.Pin.Index;
+            long likelyHeld = surelyHeld > 0 ? surelyHeld : peer.Next - 1;
+            needed = Math.Min(needed, likelyHeld >= Backlog.Base.Index ? surelyHeld : offered);
         }
 
         return needed;
     }
-
-    private bool IsMakingProgress(PeerProgress peer) =>
-        _now - peer.CatchUp.AdvancedAt <= (_options.ElectionTimeoutMax * ShortDiskStallTimeouts) + StateBuildTime;
 
     /// <summary>A member's pages are damaged. A leader whose own are cannot help, and goes on sending entries.</summary>
     internal void OnStateWanted(NodeId from, in StateWanted wanted, TimeSpan now)
@@ -144,7 +124,7 @@ public sealed partial class RaftNode
     {
         AdvanceTo(now);
         if (IsLeader && _progress.Find(from) is { IsReplaced: false, IsAbandoned: false } peer)
-            OnWaitingPeerHeard(peer, needsState: now - peer.LastContact > TransferPatience);
+            OnWaitingPeerHeard(peer, needsState: now - peer.LastContact > peer.Sync.Patience);
     }
 
     /// <summary>A peer answers no heartbeat until it has stored this term, which on a full disk may have to wait for a state to replace the log.</summary>
@@ -153,19 +133,14 @@ public sealed partial class RaftNode
         if (!HasCommittedInTerm || Resources.IsStateDamaged || peer.IsWitness) return;
         peer.HeardAt = _now;
         if (peer.Transfer is { } transfer) transfer.AskIfSilent(_now, _snapshots.Patience);
-        else if (needsState && MayPause(peer.Id)) peer.Owed.Begin(CommitIndex, _now);
+        else if (needsState && MayPause(peer.Id)) peer.Sync.BeginRepair(CommitIndex, _now);
     }
 
     /// <summary>Whether commits go on without a peer, or never could: then the pause for its repair cannot be put off to a better time.</summary>
     private bool MayPause(NodeId peer) => !Membership.IsQuorum(voter => voter != peer)
-        || Membership.IsQuorum(voter => voter != peer && IsAlive(voter) && _progress.Find(voter) is not { Owed.Index: > 0 });
+        || Membership.IsQuorum(voter => voter != peer && IsAlive(voter) && _progress.Find(voter) is not { Sync.IsRepair: true });
 
-    private void GiveUpMendingIfHopeless(PeerProgress peer)
-    {
-        if (!Resources.IsStateDamaged && MayPause(peer.Id) && !peer.Owed.HasStalled(peer.TransferProgress, TransferPatience, _now)) return;
-        peer.Owed.End();
-        peer.GiveUpTransfer();
-    }
+    private bool IsRepairHopeless(PeerProgress peer) => Resources.IsStateDamaged || !MayPause(peer.Id) || peer.Sync.HasStalled;
 
     /// <summary>The disk has been asked for something that a leader cannot do without. One that takes too long makes it hand over.</summary>
     internal void OnReadBegun(TimeSpan now) => _sender.BeginRead(now);
@@ -267,7 +242,7 @@ public sealed partial class RaftNode
     public void OnSnapshotProgress(NodeId from, in SnapshotProgress response, TimeSpan now)
     {
         if (!AcceptFromPeer(from, response.Term, round: 0, response.Follower, now, out PeerProgress? peer)) return;
-        if (peer.Transfer is { } transfer && transfer.Snapshot == response.Snapshot) transfer.OnProgress(response.NextOffset, now);
+        if (peer.Transfer?.Snapshot == response.Snapshot) peer.Sync.OnBytesConfirmed(response.NextOffset, now);
     }
 
     /// <summary>The disk has done a part of a long read.</summary>
@@ -317,21 +292,15 @@ public sealed partial class RaftNode
         OnMembershipChanged();
     }
 
-    /// <summary>Asks for the next bytes of a snapshot to be read, and sent then: within the window, no faster than allowed (S3).</summary>
-    private void SendSnapshot(PeerProgress peer)
+    /// <summary>One pass for a peer that needs the state: chooses the state, and asks the disk for as many of its bytes as window and rate allow (S3).</summary>
+    private void SendState(PeerProgress peer)
     {
-        Invariant.Holds(!Snapshot.IsNone || peer.Owed.Index > 0, "what was dropped is in a snapshot (K2)", peer.Next, Log.FirstIndex);
-        bool isAnswering = _now - peer.HeardAt < _options.ElectionTimeoutMax;
-        RenewStateIfStalled(peer, isAnswering);
-        if (IsOutrun(peer) && isAnswering) Effects.Events.Add(new TransferRestarted(peer.Id, IsRoomShort));
-        bool goesOn = peer.Transfer is { } current && current.Snapshot.Last.Index >= StateNeededBy(peer) && (current.Offer is null || current.Offer == Offers.Current);
-        if (!goesOn) BeginTransfer(peer);
-        if (peer.Transfer is not { Offer: null })
-        {
-            Offers.OnNeeded(StateNeededBy(peer), isAnswering, _now);
-            if (isAnswering) peer.OnOfferSteps(Offers.Steps);
-        }
-
+        Invariant.Holds(!Snapshot.IsNone || peer.Sync.IsRepair, "what was dropped is in a snapshot (K2)", peer.Next, Log.FirstIndex);
+        if (IsOutrun(peer) && IsAnswering(peer)) Effects.Events.Add(new TransferRestarted(peer.Id, IsRoomShort));
+        peer.Sync.OnStateNeeded();
+        if (peer.Sync.IsRenewalDue) RenewState(peer);
+        if (!CanGoOn(peer)) BeginTransfer(peer);
+        if (peer.Transfer is not { Offer: null }) ClaimOffer(peer);
         if (peer.Transfer is not { } transfer) return;
         while (_sender.TryBeginRead(transfer, _now, out long offset, out int length))
             Effects.Snapshots.Add(new SnapshotRequest.Read(peer.Id, Term, transfer.Snapshot, offset, length, transfer.InMemory) { Offer = transfer.Offer });
@@ -340,30 +309,35 @@ public sealed partial class RaftNode
     /// <summary>Whether the log no longer goes on from the state that a peer is receiving, or has just received.</summary>
     private bool IsOutrun(PeerProgress peer) => peer.Transfer is { } transfer
         ? transfer.Confirmed > 0 && transfer.Snapshot.Last.Index < FirstIndexFor(peer) - 1
-        : peer.CatchUp.OnStateNeeded() && peer.Next < FirstIndexFor(peer);
+        : peer.Sync.Stage == SyncStage.ReceivesLog;
 
-    private void RenewStateIfStalled(PeerProgress peer, bool isAnswering)
+    /// <summary>Whether the state on its way to a peer is still new enough, and can still be read.</summary>
+    private bool CanGoOn(PeerProgress peer) =>
+        peer.Transfer is { } transfer && transfer.Snapshot.Last.Index >= StateNeededBy(peer) && (transfer.Offer is null || transfer.Offer == Offers.Current);
+
+    private void RenewState(PeerProgress peer)
     {
-        peer.Renewal.Watch(peer.Transfer, isAnswering, Resources.StateBytes, TransferPatience, _now);
-        if (peer.IsWitness || peer.Owed.Index > 0 || peer.Transfer is not { } transfer || transfer.Snapshot.Last.Index >= CommitIndex) return;
-
-        // A newer state may take a save, which would make another peer begin again.
-        if (_progress.HasCatchUpBeside(peer)) return;
-        TimeSpan since = _now - peer.Renewal.StallMax(Resources.StateBytes, _options.ElectionTimeoutMax * ShrunkStallTimeouts, TransferPatience);
-        if (!peer.Renewal.HasStalledSince(since)) return;
-
-        // All peers share one offer. So it stays while any of them gets on, and is then replaced for all.
-        if (transfer.Offer is { } offer && offer == Offers.Current)
+        SnapshotTransfer stalled = peer.Transfer!;
+        if (peer.IsWitness || stalled.Snapshot.Last.Index >= CommitIndex) return;
+        foreach (PeerProgress other in Peers)
         {
-            if (_progress.HasProgressOn(offer, since)) return;
-            Offers.Close();
+            if (peer.Sync.WaitsFor(other.Sync)) return;
         }
 
-        peer.Renewal.Renew(CommitIndex, Resources.StateBytes, _now);
+        if (stalled.Offer == Offers.Current) Offers.Close();
+        peer.Sync.Renew(CommitIndex);
+    }
+
+    /// <summary>The peer waits for an offer, or is being sent one. An offer holds memory and pages, so none is kept for a peer that has long been silent.</summary>
+    private void ClaimOffer(PeerProgress peer)
+    {
+        bool isAnswering = IsAnswering(peer);
+        if (isAnswering || !peer.Sync.HasStalled) Offers.OnNeeded(StateNeededBy(peer), isAnswering);
+        if (isAnswering) peer.Sync.OnOfferSteps(Offers.Steps);
     }
 
     /// <summary>The index that a snapshot has to reach, so that the peer can go on from it.</summary>
-    private long StateNeededBy(PeerProgress peer) => Math.Max(FirstIndexFor(peer) - 1, Math.Max(peer.Owed.Index, peer.Renewal.Index));
+    private long StateNeededBy(PeerProgress peer) => Math.Max(FirstIndexFor(peer) - 1, peer.Sync.NeededIndex);
 
     /// <summary>The peer has no transfer afterwards if a state has to be made for it first.</summary>
     private void BeginTransfer(PeerProgress peer)

@@ -52,7 +52,7 @@ public sealed partial class RaftNode
         {
             if (!Membership.IsVoter(peer.Id)) continue;
             entries += Math.Min(peer.CountedMatch, reached);
-            transfers += peer.TransferProgress;
+            transfers += peer.Sync.Progress;
         }
 
         return new CommitStall.Progress(entries, transfers);

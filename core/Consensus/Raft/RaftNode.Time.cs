@@ -59,7 +59,7 @@ public sealed partial class RaftNode
         _nextDateCheckAt = now + (_options.HeartbeatInterval / 2);
 
         // On a very thin link these entries could outrun a snapshot, and its peer would need one after the other.
-        bool isIdle = whenIdle && CommitIndex == Log.LastIndex && ClusterTime - _lastStamp >= IdleEntryInterval && !_progress.IsSendingSnapshot(now);
+        bool isIdle = whenIdle && CommitIndex == Log.LastIndex && ClusterTime - _lastStamp >= IdleEntryInterval && !Pin.IsAdvancing;
         if (isIdle || DateToRecord() != _recordedDate) Propose(EntryKind.Noop, ReadOnlyMemory<byte>.Empty, now, out _);
     }
 

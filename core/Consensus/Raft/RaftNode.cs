@@ -167,13 +167,12 @@ public sealed partial class RaftNode
             else _gathering.EndPass(Effects.Persist, _now);
             StartRoundForNewReads();
             foreach (PeerProgress peer in Peers) SendAppends(peer);
-            foreach (PeerProgress peer in Peers) peer.CatchUp.Watch(peer, _now - peer.HeardAt < _options.ElectionTimeoutMax, CommitIndex, TransferPatience, _now);
             SendCommitNotices();
             _progress.RemoveDeparted(_now, keepsWitnesses: !Effects.Outbox.IsEmpty);
             StepDownIfRemoved();
         }
 
-        Offers.EndPass(_options.ElectionTimeoutMax * OfferSilenceTimeouts, _now);
+        Offers.EndPass();
         if (!_commitment.IsKnown && HasSeenCommitInTerm()) _commitment.OnCommittedInTerm(Term);
         if (Membership.WasRemoved(Id) || _directoryReports.HasExclusion) TellStanding();
         _rounds.EndPass();

@@ -58,6 +58,6 @@ internal sealed class CommitStall(RaftOptions options)
 
     /// <summary>Two sums that rise while the next commit comes closer.</summary>
     /// <param name="Entries">Of what the voters hold, each up to what a quorum holds.</param>
-    /// <param name="Transfers">Of their <see cref="PeerProgress.TransferProgress"/>.</param>
+    /// <param name="Transfers">Of their <see cref="PeerSync.Progress"/>.</param>
     public readonly record struct Progress(long Entries, long Transfers);
 }

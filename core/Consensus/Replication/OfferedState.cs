@@ -12,7 +12,6 @@ internal sealed class OfferedState(Func<List<SnapshotRequest>> requests)
     private bool _isMeasured;
     private bool _isInUse;
     private bool _hasFailed;
-    private TimeSpan _heardAt;
 
     public StateOffer? Current { get; private set; }
 
@@ -28,28 +27,21 @@ internal sealed class OfferedState(Func<List<SnapshotRequest>> requests)
     public void BeginPass() => (_isInUse, WantedIndex) = (false, 0);
 
     /// <summary>A peer needs a state that reaches an index, or is being sent this one.</summary>
-    public void OnNeeded(long index, bool isAnswering, TimeSpan now)
+    public void OnNeeded(long index, bool isAnswering)
     {
-        if (Current?.Last.Index >= index)
-        {
-            _isInUse = true;
-            if (isAnswering) _heardAt = now;
-        }
-        else if (isAnswering)
-        {
-            WantedIndex = Math.Max(Math.Max(WantedIndex, index), 1);
-        }
+        if (Current?.Last.Index >= index) _isInUse = true;
+        else if (isAnswering) WantedIndex = Math.Max(Math.Max(WantedIndex, index), 1);
     }
 
-    /// <summary>Closes what no peer needs, or only one that has been silent for so long.</summary>
-    public void EndPass(TimeSpan silenceMax, TimeSpan now)
+    /// <summary>Closes an offer that no peer has needed in this pass.</summary>
+    public void EndPass()
     {
-        if (!_isInUse || now - _heardAt > silenceMax) Close();
+        if (!_isInUse) Close();
     }
 
-    public void Begin(StateOffer offer, TimeSpan now)
+    public void Begin(StateOffer offer)
     {
-        (Current, _isMeasured, _heardAt) = (offer, false, now);
+        (Current, _isMeasured) = (offer, false);
         requests().Add(new SnapshotRequest.ForStore(offer));
     }
 

@@ -30,8 +30,6 @@ public enum ReplicationState : byte
 public sealed class PeerProgress(NodeId id, RaftOptions options)
 {
     private long _probedNext;
-    private long _offerSteps;
-    private long _transferSteps;
 
     public NodeId Id { get; } = id;
 
@@ -91,7 +89,7 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
     public TimeSpan? ProbeSentAt { get; private set; }
 
     /// <summary>The snapshot on its way to the peer, in <see cref="ReplicationState.Snapshot"/>; else null.</summary>
-    public SnapshotTransfer? Transfer { get; private set; }
+    public SnapshotTransfer? Transfer => Sync.Transfer;
 
     /// <summary>When the peer was last heard from in this term; for check-quorum.</summary>
     public TimeSpan LastContact { get; set; }
@@ -118,20 +116,11 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
 
     internal PeerPace Rounds { get; } = new();
 
-    internal OwedState Owed { get; } = new();
-
-    internal CatchUp CatchUp { get; } = new();
-
-    internal StateRenewal Renewal { get; } = new();
+    /// <summary>How the peer catches up when the log cannot help it.</summary>
+    internal PeerSync Sync { get; } = new(options.ElectionTimeoutMax);
 
     /// <summary>How fast the peer acknowledges entries.</summary>
     internal RecentBytes AcceptedBytes { get; } = new();
-
-    /// <summary>
-    /// Rises while a state gets closer to the peer: while the leader reads it, while the peer confirms its bytes, and while the peer builds it. Whatever waits
-    /// for a transfer is patient for as long as this rises.
-    /// </summary>
-    internal long TransferProgress => _transferSteps + (Transfer?.Progress ?? 0);
 
     /// <summary>The block of the backlog that was last read for the peer.</summary>
     internal RaftLog? Block { get; set; }
@@ -146,7 +135,6 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
         State = ReplicationState.Probe;
         Inflight.Clear();
         ProbeSentAt = null;
-        Transfer = null;
         LastContact = now;
         ConfirmedRound = 0;
         CommitSent = 0;
@@ -154,7 +142,7 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
         AbandonedAt = null;
         ForkedInRound = -1;
         Block = null;
-        Owed.End();
+        Sync.End();
     }
 
     /// <summary>The peer is known to be a directory.</summary>
@@ -175,16 +163,9 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
         OnForked(next, round);
         IsReplaced = true;
         ReplacedInRound = round;
-        if (State != ReplicationState.Snapshot) return;
         Next = next;
         GiveUpTransfer();
-    }
-
-    /// <summary>The peer waits for a state on which the leader has done so many steps.</summary>
-    internal void OnOfferSteps(long steps)
-    {
-        if (steps > _offerSteps) _transferSteps++;
-        _offerSteps = steps;
+        Sync.End();
     }
 
     internal void GiveUpTransfer()
@@ -192,7 +173,13 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
         if (State != ReplicationState.Snapshot) return;
         State = ReplicationState.Probe;
         ProbeSentAt = null;
-        Transfer = null;
+        Sync.DropTransfer();
+    }
+
+    internal void GiveUpRepair(TimeSpan now)
+    {
+        Sync.GiveUpRepair(now);
+        if (State == ReplicationState.Snapshot) State = ReplicationState.Probe;
     }
 
     /// <summary>Called at the end of every pass of a leader.</summary>
@@ -203,6 +190,7 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
         Invariant.Holds(State == ReplicationState.Replicate || Inflight.Count == 0, "only entries are pipelined", State, Inflight.Count);
         Invariant.Holds(State == ReplicationState.Probe || ProbeSentAt is null, "only a probe waits for its answer", State, ProbeSentAt);
         Invariant.Holds(State == ReplicationState.Snapshot == Transfer is not null, "a transfer is a state of its own", State, Transfer);
+        Sync.CheckInvariants();
     }
 
     /// <summary>
@@ -259,7 +247,11 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
     }
 
     /// <summary>The peer needs a snapshot before anything else.</summary>
-    public void BeginTransfer(SnapshotId snapshot, ReadOnlyMemory<byte> inMemory = default) => BeginTransfer(snapshot, inMemory, offer: null);
+    public void BeginTransfer(SnapshotId snapshot, ReadOnlyMemory<byte> inMemory = default)
+    {
+        Sync.OnStateNeeded();
+        BeginTransfer(snapshot, inMemory, offer: null);
+    }
 
     internal void BeginTransfer(SnapshotId snapshot, ReadOnlyMemory<byte> inMemory, StateOffer? offer)
     {
@@ -267,7 +259,7 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
         State = ReplicationState.Snapshot;
         Inflight.Clear();
         ProbeSentAt = null;
-        Transfer = new SnapshotTransfer(snapshot) { InMemory = inMemory, Offer = offer };
+        Sync.BeginTransfer(new SnapshotTransfer(snapshot) { InMemory = inMemory, Offer = offer });
     }
 
     /// <summary>Records what was sent: <paramref name="lastIndex"/> is the index of the last entry of the message.</summary>
@@ -299,16 +291,11 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
         AcceptedBytes.Add(underWay - Inflight.Bytes);
 
         // Late acknowledgements of entries do not end the transfer to a damaged peer.
-        if (Owed.Index > 0 && Transfer is { } owed)
-        {
-            if (match < owed.Snapshot.Last.Index) return;
-            Owed.End();
-        }
-
+        if (Sync.IsRepair && match < Transfer?.Snapshot.Last.Index) return;
         if (State == ReplicationState.Probe || (State == ReplicationState.Snapshot && Next >= firstIndex))
         {
+            if (State == ReplicationState.Snapshot) Sync.OnStateTaken();
             State = ReplicationState.Replicate;
-            Transfer = null;
             Next = Match + 1;
             ProbeSentAt = null;
         }

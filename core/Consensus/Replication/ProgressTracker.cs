@@ -1,6 +1,5 @@
 using DEngine.Core.Members;
 using DEngine.Core.Raft;
-using DEngine.Core.Snapshots;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Replication;
@@ -19,27 +18,16 @@ internal sealed class ProgressTracker(NodeId self, RaftOptions options)
     /// <summary>The other members, in order of id, and behind them those that have left.</summary>
     public ReadOnlySpan<PeerProgress> Peers => _peers;
 
-    /// <summary>
-    /// What the oldest snapshot covers that is on its way to a peer, or what a peer holds that catches up behind one.
-    /// <see cref="long.MaxValue"/>: there is none.
-    /// </summary>
-    public long OldestTransferIndex
+    /// <summary>The pins of all peers as one.</summary>
+    public SyncPin Pin
     {
         get
         {
-            long oldest = long.MaxValue;
-            foreach (PeerProgress peer in _peers)
-            {
-                if (peer.Transfer is { } transfer) oldest = Math.Min(oldest, transfer.Snapshot.Last.Index);
-                else if (peer.CatchUp.IsUnderWay) oldest = Math.Min(oldest, peer.Match);
-            }
-
-            return oldest;
+            SyncPin pin = SyncPin.None;
+            foreach (PeerProgress peer in _peers) pin = pin.Join(peer.Sync.Pin);
+            return pin;
         }
     }
-
-    /// <summary>Whether a peer makes progress with a snapshot file, or with the entries behind it.</summary>
-    public bool HasCatchUp => Array.Exists(_peers, static peer => peer.CatchUp.IsUnderWay);
 
     public PeerProgress? Find(NodeId id)
     {
@@ -128,39 +116,6 @@ internal sealed class ProgressTracker(NodeId self, RaftOptions options)
         foreach (PeerProgress peer in _peers)
         {
             if (peer.Match < index && now - peer.HeardAt < options.ElectionTimeoutMax) return true;
-        }
-
-        return false;
-    }
-
-    /// <summary><see cref="HasCatchUp"/> for all peers but one.</summary>
-    public bool HasCatchUpBeside(PeerProgress excepted)
-    {
-        foreach (PeerProgress peer in _peers)
-        {
-            if (peer != excepted && peer.CatchUp.IsUnderWay) return true;
-        }
-
-        return false;
-    }
-
-    /// <summary>Whether any peer has got on with an offer since an instant.</summary>
-    public bool HasProgressOn(StateOffer offer, TimeSpan since)
-    {
-        foreach (PeerProgress peer in _peers)
-        {
-            if (peer.Transfer?.Offer == offer && peer.Renewal.HasMovedSince(since)) return true;
-        }
-
-        return false;
-    }
-
-    /// <summary>Whether a peer that is there is taking in a snapshot.</summary>
-    public bool IsSendingSnapshot(TimeSpan now)
-    {
-        foreach (PeerProgress peer in _peers)
-        {
-            if (peer.Transfer is { Confirmed: > 0 } && now - peer.LastContact < options.ElectionTimeoutMax) return true;
         }
 
         return false;

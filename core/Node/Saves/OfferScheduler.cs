@@ -24,7 +24,7 @@ internal sealed class OfferScheduler(RaftNode raft, Applier applier, PageKeeper 
         if (!IsWanted || !pages.WritesCheckpoints || pages.IsDamaged || now < _retryAt || !applier.CanCapture) return;
         using MachineTimer.Scope timed = timer.Time(nameof(IStateMachine.Capture), applier.AppliedIndex);
         raft.OnReadBegun(now);
-        raft.Offers.Begin(pages.Store.BeginOffer(Capture()), now);
+        raft.Offers.Begin(pages.Store.BeginOffer(Capture()));
     }
 
     /// <summary>The snapshot thread has read the offer once to learn its length and checksum. If that has failed, the offer has no id.</summary>

@@ -165,8 +165,9 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
         if (!_policy.IsEnabled) return null;
         if (EntriesSinceSnapshot > 0)
         {
-            // Only this reason can wait for a peer that catches up. The others keep the node within its bounds.
-            if (!raft.HasCatchUp && _policy.IsDueAfter(EntriesSinceSnapshot, BytesSinceSnapshot, raft.Snapshot.Bytes)) return SaveReason.ManyEntries;
+            // Only this reason can wait for a peer that is sent a snapshot's file. The others keep the node within its bounds.
+            bool waitsForPeer = !WritesCheckpoints && raft.Pin.IsAdvancing;
+            if (!waitsForPeer && _policy.IsDueAfter(EntriesSinceSnapshot, BytesSinceSnapshot, raft.Snapshot.Bytes)) return SaveReason.ManyEntries;
 
             // The log may be long because of entries that are not applied yet. Without the second test each applied entry would then cause a save.
             if (raft.Log.Bytes > raft.LogBytesMax && BytesSinceSnapshot >= _policy.LogBytesMax / LongLogShare) return SaveReason.LongLog;

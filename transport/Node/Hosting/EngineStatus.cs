@@ -132,6 +132,12 @@ public sealed record EngineMember
     /// </summary>
     public string? Problem { get; init; }
 
+    /// <summary>
+    /// How far a member has come that needs the leader's whole state: "awaits_state", "receives_state", "builds_state" or "receives_log". Null: it needs
+    /// none, or this node does not lead.
+    /// </summary>
+    public string? CatchUpStage { get; init; }
+
     /// <summary>How long ago the member last answered this leader; null: it has not, or this node does not lead.</summary>
     public TimeSpan? LastHeard { get; init; }
 

@@ -203,6 +203,7 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
             json.WriteString("status"u8, member.Status);
             json.WriteBoolean("voter"u8, member.IsVoter);
             json.WriteString("problem"u8, member.Problem);
+            json.WriteString("catch_up_stage"u8, member.CatchUpStage);
             WriteNumberOrNull(json, "last_heard_ms"u8, (long?)member.LastHeard?.TotalMilliseconds);
             WriteNumberOrNull(json, "round_trip_us"u8, (long?)member.RoundTrip?.TotalMicroseconds);
             WriteNumberOrNull(json, "match_index"u8, member.MatchIndex);

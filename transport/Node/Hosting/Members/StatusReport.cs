@@ -94,6 +94,7 @@ internal sealed class StatusReport(NodeContext context, PeerNetwork network, Mem
                 _ when raft.CommitIndex - progress?.Match > context.Options.Promotion.LearnerCatchupThreshold => "lagging",
                 _ => isSelf && node.IsStorageFull ? "storage_full" : null,
             },
+            CatchUpStage = isHeard && progress is not null ? NameOf(progress.Sync.Stage) : null,
             LastHeard = now - progress?.HeardAt,
             RoundTrip = isHeard ? progress?.RoundTrip : null,
             MatchIndex = match,
@@ -102,6 +103,16 @@ internal sealed class StatusReport(NodeContext context, PeerNetwork network, Mem
             DigestIndex = hasDigest ? digestIndex : null,
         };
     }
+
+    private static string? NameOf(SyncStage stage) => stage switch
+    {
+        SyncStage.Follows => null,
+        SyncStage.AwaitsState => "awaits_state",
+        SyncStage.ReceivesState => "receives_state",
+        SyncStage.BuildsState => "builds_state",
+        SyncStage.ReceivesLog => "receives_log",
+        _ => throw new InvariantViolationException($"unknown stage {stage}"),
+    };
 
     private static string StatusOf(in Member member) =>
         member.Role != MembershipRole.Learner ? "active"

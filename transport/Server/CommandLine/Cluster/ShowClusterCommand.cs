@@ -45,9 +45,24 @@ internal sealed class ShowClusterCommand(Terminal terminal) : ClusterCommand(ter
                 $"{member.Id,-6}{(member.Address ?? "").PadRight(width)}{member.Role,-14}{member.Problem ?? member.Status,-15}{Number(member.MatchIndex),10}{Number(member.Lag),8}"
                 + $"{Time(member.LastHeardMs),12}{Time(member.RoundTripUs / 1000.0),12}  {Digest(member)}");
         }
+
+        foreach (MemberAnswer member in answer.Members)
+        {
+            if (member.CatchUpStage is { } stage) Terminal.Out.WriteLine($"node {member.Id} is catching up: {Describe(stage)}");
+        }
+
         Terminal.Out.Write(_troubles);
         return ExitCode.Done;
     }
+
+    private static string Describe(string stage) => stage switch
+    {
+        "awaits_state" => "the leader prepares a state for it",
+        "receives_state" => "it receives the leader's state",
+        "builds_state" => "it has received the leader's state, and builds it",
+        "receives_log" => "it has the leader's state, and receives the entries since",
+        _ => "in a stage that this release does not know",
+    };
 
     private static string Time(double? milliseconds) => milliseconds switch
     {

@@ -1,0 +1,132 @@
+using DEngine.Core.Replication;
+using DEngine.Protocol.Log;
+using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
+
+namespace DEngine.Core.Tests.Replication;
+
+/// <summary>The leader is patient for 1,000 ms, or 100 ms in a hurry. Its store has 800 bytes, and it has sent the first 100 bytes of the state at entry 9.</summary>
+public sealed class PeerSyncTests
+{
+    private const long CommitIndex = 20;
+
+    private readonly PeerSync _sync = new(electionTimeout: Ms(50));
+
+    public PeerSyncTests()
+    {
+        Pass(0);
+        BeginTransfer(atMs: 0, index: 9);
+    }
+
+    [Fact]
+    public void The_leader_keeps_its_log_for_a_peer_until_that_has_the_state_and_the_entries_behind_it()
+    {
+        Assert.Equal((SyncStage.ReceivesState, new SyncPin(9, IsAdvancing: true)), (_sync.Stage, _sync.Pin));
+        _sync.OnBytesConfirmed(1000, Ms(10));
+        Assert.Equal(SyncStage.BuildsState, _sync.Stage);
+        _sync.OnStateTaken();
+        _sync.Watch(match: 12, isAnswering: true, storeBytes: 800, Ms(20));
+        _sync.OnEntriesSuffice(hasAll: false);
+        Assert.Equal((SyncStage.ReceivesLog, new SyncPin(12, IsAdvancing: true)), (_sync.Stage, _sync.Pin));
+        _sync.OnEntriesSuffice(hasAll: true);
+        Assert.Equal((SyncStage.Follows, SyncPin.None), (_sync.Stage, _sync.Pin));
+    }
+
+    [Fact]
+    public void A_peer_that_stays_away_holds_up_saves_only_once()
+    {
+        Pass(1000, isAnswering: false);
+        Assert.True(_sync.Pin.IsAdvancing);
+        Pass(1001, isAnswering: false);
+        _sync.DropTransfer();
+        _sync.BeginTransfer(new SnapshotTransfer(new SnapshotId(At(1, 15), 1000, 1)));
+        Assert.False(_sync.Pin.IsAdvancing);
+    }
+
+    [Theory]
+    [InlineData(674, 100)]
+    [InlineData(675, 1000)]
+    [InlineData(900, 1000)]
+    public void A_stalled_transfer_is_renewed_sooner_if_the_store_has_lost_an_eighth_of_the_whole_state(long storeBytes, int patienceMs)
+    {
+        Assert.Equal(0, Pass(patienceMs, storeBytes));
+        Assert.Equal(CommitIndex, Pass(patienceMs + 1, storeBytes));
+    }
+
+    [Fact]
+    public void A_transfer_that_makes_progress_is_kept_even_if_the_store_is_emptied()
+    {
+        _sync.OnBytesConfirmed(50, Ms(5000));
+        Assert.Equal(0, Pass(5000, storeBytes: 0));
+    }
+
+    [Fact]
+    public void A_transfer_that_waits_for_the_leader_does_not_stall()
+    {
+        _sync.OnBytesConfirmed(100, Ms(0));
+        Pass(0);
+        Assert.Equal((0, true), (Pass(5000), _sync.Pin.IsAdvancing));
+    }
+
+    [Fact]
+    public void A_peer_that_was_silent_goes_on_where_it_stopped()
+    {
+        Pass(5000, isAnswering: false);
+        Assert.Equal(0, Pass(5001));
+    }
+
+    [Fact]
+    public void A_slow_peer_gets_twice_the_time_after_each_renewal()
+    {
+        Pass(1001);
+        BeginTransfer(atMs: 2000, CommitIndex);
+        Assert.Equal(CommitIndex, Pass(4000, commitIndex: 30));
+        Assert.Equal(30, Pass(4001, commitIndex: 30));
+    }
+
+    [Fact]
+    public void A_peer_does_not_wait_for_ever_for_a_state_that_the_leader_cannot_make()
+    {
+        Pass(1001);
+        Assert.Equal(CommitIndex, Pass(2001));
+        Assert.Equal(0, Pass(2002));
+    }
+
+    [Fact]
+    public void After_a_repair_that_has_stalled_the_peer_gets_entries_for_a_while()
+    {
+        _sync.End();
+        _sync.BeginRepair(CommitIndex, Ms(0));
+        Pass(1001);
+        _sync.GiveUpRepair(Ms(1001));
+        _sync.BeginRepair(CommitIndex, Ms(2000));
+        Assert.Equal(SyncStage.Follows, _sync.Stage);
+        _sync.BeginRepair(CommitIndex, Ms(2001));
+        Assert.Equal(SyncStage.AwaitsState, _sync.Stage);
+    }
+
+    private void BeginTransfer(int atMs, long index)
+    {
+        Pass(atMs);
+        var transfer = new SnapshotTransfer(new SnapshotId(At(1, index), 1000, 1));
+        _sync.BeginTransfer(transfer);
+        transfer.OnAsked(Ms(atMs));
+        _sync.OnBytesConfirmed(0, Ms(atMs));
+        transfer.OnSent(100);
+        transfer.OnRead(100);
+    }
+
+    /// <returns>The index that the peer's state has to reach.</returns>
+    private long Pass(int atMs, long storeBytes = 800, bool isAnswering = true, long commitIndex = CommitIndex)
+    {
+        _sync.Watch(match: 0, isAnswering, storeBytes, Ms(atMs));
+        _sync.OnStateNeeded();
+        if (_sync.IsRenewalDue)
+        {
+            _sync.Renew(commitIndex);
+            _sync.DropTransfer();
+        }
+
+        _sync.CheckInvariants();
+        return _sync.NeededIndex;
+    }
+}
