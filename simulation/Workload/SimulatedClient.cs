@@ -283,6 +283,9 @@ internal sealed class SimulatedClient : ISessionPort
     {
         if (!_waiting.TryDequeue(out OperationStep? step)) return;
         TimeSpan now = _world.Queue.Now;
+
+        // A shrunk scenario may hold operations of the liveness phase, and its own liveness phase must not use their numbers again.
+        if (step.Number > FirstOwed) _drawn = Math.Max(_drawn, step.Number);
         _routing = _draws.Of(Concern.Routing, Index, step.Number);
         var operation = new ClientOperation(_book.AnswerQuery(step), now) { GiveUpAt = now + PatienceWith(step), Acknowledged = _world.Reads.Acknowledged };
         _current = Latest = operation;
