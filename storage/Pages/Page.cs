@@ -1,5 +1,6 @@
 using System.Collections;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Storage.Pages;
 
@@ -57,6 +58,7 @@ internal sealed class Page(long number, int slots)
     public void Add(in Row record, bool isAlive = true)
     {
         int slot = _filled++;
+        Invariant.Holds(slot < slots, "a page holds as many versions as it was made for (K7)", number, slots);
         if (slot == 0) FirstAddress = record.Address;
         if (_addresses is null && record.Address != FirstAddress + slot) _addresses = [.. Enumerable.Range(0, slots).Select(at => FirstAddress + at)];
         _addresses?[slot] = record.Address;
@@ -69,7 +71,12 @@ internal sealed class Page(long number, int slots)
 
     /// <param name="slot">Of a version that has died.</param>
     /// <param name="bytes">Its <see cref="BytesOf(in Row)"/>.</param>
-    public void Remove(int slot, long bytes) => (_alive[slot], LiveCount, LiveBytes) = (false, LiveCount - 1, LiveBytes - bytes);
+    public void Remove(int slot, long bytes)
+    {
+        Invariant.Holds(_alive[slot], "a version dies once (K7)", number, slot);
+        (_alive[slot], LiveCount, LiveBytes) = (false, LiveCount - 1, LiveBytes - bytes);
+        Invariant.Holds(LiveCount == 0 ? LiveBytes == 0 : LiveBytes > 0, "a page's live bytes are those of its live versions (K7)", LiveCount, LiveBytes);
+    }
 
     public bool IsAlive(int slot) => _alive[slot];
 

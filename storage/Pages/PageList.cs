@@ -1,3 +1,5 @@
+using DEngine.Protocol.Primitives;
+
 namespace DEngine.Storage.Pages;
 
 /// <summary>
@@ -38,6 +40,8 @@ internal sealed class PageList(PageFiles files)
 
     public void Add(Page page)
     {
+        long lastAddress = _pages is [.., var last] ? last.AddressOf(last.Slots - 1) : 0;
+        Invariant.Holds(page.FirstAddress > lastAddress, "pages are in order of address (K7)", page.FirstAddress, lastAddress);
         files.Hold(page);
         _pages = [.. _pages, page];
     }
@@ -48,6 +52,10 @@ internal sealed class PageList(PageFiles files)
     {
         files.Hold(page);
         int first = Array.IndexOf(_pages, neighbours[0]);
+        bool areNeighbours = first >= 0 && _pages.Skip(first).Take(neighbours.Count).SequenceEqual(neighbours);
+        Invariant.Holds(areNeighbours, "only neighbours are merged (K7)", first, neighbours.Count);
+        long liveBytes = neighbours.Sum(static merged => merged.LiveBytes);
+        Invariant.Holds(page.LiveBytes == liveBytes, "cleaning moves all that is alive (K7)", page.LiveBytes, liveBytes);
         Retire(neighbours, [.. _pages[..first], page, .. _pages[(first + neighbours.Count)..]]);
     }
 

@@ -1,5 +1,6 @@
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Storage.Pages;
 
@@ -19,6 +20,8 @@ internal sealed class UnwrittenVersions
     public void Add(VersionNotes notes, SlabTable rows)
     {
         if (_versions.Count == 0) _firstAddress = notes.FirstAddress;
+        long nextAddress = _firstAddress + _versions.Count;
+        Invariant.Holds(notes.Kept.Count == 0 || notes.FirstAddress == nextAddress, "no capture's notes are skipped (K7)", notes.FirstAddress, nextAddress);
         _versions.AddRange(notes.Kept);
         (Bytes, _rows) = (Bytes + notes.KeptBytes, rows);
     }
@@ -69,6 +72,7 @@ internal sealed class UnwrittenVersions
     {
         _versions.RemoveRange(0, (int)(endAddress - _firstAddress));
         (_firstAddress, Bytes) = (endAddress, Bytes - bytes);
+        Invariant.Holds(_versions.Count > 0 || Bytes == 0, "each unwritten version has died or is in a page (K7)", Bytes, endAddress);
         if (_versions.Count == 0) _rows = SlabTable.Empty;
     }
 }
