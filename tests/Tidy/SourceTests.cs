@@ -71,10 +71,36 @@ public sealed partial class SourceTests
             new Excepted("bench/Etcd/Measuring/MachineLimit.cs", "times the device with a file that is thrown away"));
     }
 
+    [Theory]
+    [InlineData("Node", "PeerHandler Pump Snapshots")]
+    [InlineData("RaftNode", "Abandoned CommitNotices Election FeatureLevel Filling Following Forming Identity Membership Persistence Reads Recovery Refusals "
+        + "Replication Snapshots Stalls Suspicion Time Timers Transfer Witness")]
+    public void The_two_classes_at_the_heart_get_no_new_partial_file(string type, string parts)
+    {
+        string[] known = [$"{type}.cs", .. parts.Split(' ').Select(part => $"{type}.{part}.cs")];
+        Findings.MustBeExcepted(
+            from file in Repository.Sources
+            where Regex.IsMatch(file.Only(Part.Code), $@"\bpartial class {type}\b") && !known.Contains(Path.GetFileName(file.Path))
+            select new Finding(file.Path, $"is a new part of {type}"),
+            "A new concern is a type with its own fields.");
+    }
+
+    [Fact]
+    public void The_table_of_rules_names_only_methods_that_RaftNode_has()
+    {
+        string code = string.Concat(Repository.Sources.Where(file => file.Path.StartsWith("core/Consensus/Raft/", StringComparison.Ordinal)).Select(file => file.Only(Part.Code)));
+        string[] methods = [.. RuleRow().Matches(Repository.Read("core/Consensus/Raft/RaftNode.cs")).SelectMany(row => row.Groups[1].Value.Split(", "))];
+        Assert.NotEmpty(methods);
+        Assert.All(methods, method => Assert.Contains($" {method}(", code, StringComparison.Ordinal));
+    }
+
     private static IEnumerable<Finding> Matches(Regex pattern, Part part) =>
         from file in Repository.Sources
         from match in pattern.Matches(file.Only(part))
         select new Finding(file.Path, $"line {file.LineOf(match.Index)}: {match.Value.Trim()}");
+
+    [GeneratedRegex(@"^///   .*  ([A-Z]\w+(?:, \w+)*)$", RegexOptions.Multiline)]
+    private static partial Regex RuleRow();
 
     [GeneratedRegex(@"\[LoggerMessage\((\d+),")]
     private static partial Regex EventNumber();

@@ -20,8 +20,44 @@ namespace DEngine.Core.Raft;
 /// The Raft state machine of one node: pure, single-threaded, without I/O, clock or randomness of its own. Inputs are the <c>On…</c> methods,
 /// <see cref="Tick"/>, <see cref="Propose"/> and <see cref="TransferLeadership"/>; each takes the monotonic instant
 /// at which it happens. What is to be done about them gathers in <see cref="Effects"/> until <see cref="FinishPass"/>.
-/// Sources: Ongaro and Ousterhout 2014 ("the paper"), Ongaro's dissertation ("thesis").
+/// Of its node's disk and state it knows one value, <see cref="NodeResources"/>.
 /// </summary>
+/// <remarks>
+/// Where each rule is. The paper is Ongaro and Ousterhout 2014, and the thesis is Ongaro's dissertation.
+/// <code>
+/// The paper's figure 2
+///   State        term, vote and log are durable before an answer      SetHardState, SealPersist, OnPersisted
+///   All servers  a higher term makes the node a follower              BecomeFollower
+///   Append 1     refuse an older term                                 FollowLeader
+///   Append 2     refuse if the previous entry is not there            OnAppendRequest
+///   Append 3, 4  cut at a conflict, and add what is missing           AppendMissing
+///   Append 5     follow the leader's commit index                     OnAppendRequest, OnHeartbeat
+///   Vote 1, 2    one vote in a term, for a log that is up to date     OnVoteRequest, MayVoteFor, IsUpToDate
+///   Followers    campaign after an election timeout                   Tick
+///   Candidates   raise the term, and ask all voters                   StartElection
+///                a majority of the votes elects                       OnVoteResponse, BecomeLeader
+///   Leaders      send heartbeats                                      BroadcastHeartbeat
+///                append a client's command                            Propose
+///                send each peer the entries from its next index       SendAppends
+///                move that index on, or back                          OnAppendAccepted, OnAppendRejected
+///                commit an entry of this term that a majority has     AdvanceCommit
+///
+/// The thesis
+///   3.10         hand leadership over                                 TransferLeadership, OnTimeoutNow
+///   4.2.1        a new member catches up before it votes              HasCaughtUp
+///   4.2.2        a leader that is removed steps down                  StepDownIfRemoved
+///   4.2.3        a live leader is protected from other candidates     ProtectsLeader
+///   4.3          change the members by joint consensus                ChangeMembership, OnLeaderCommitted
+///   5.1          drop the log behind a snapshot, and send that        Compact, SendState, OnSnapshotChunk, OnSnapshotReceived
+///   6.2          a leader without a majority steps down               TickLeader
+///   6.4          a new leader commits an entry first                  BecomeLeader
+///                reads by a confirmed index, or by a lease            RequestRead, ConfirmReads, TryLeaseRead
+///   9.6          ask before raising the term                          StartPreVote, OnPreVoteRequest
+///   10.2.1       the leader writes its log while it sends             AdvanceCommit
+/// </code>
+/// The node applies what is committed. Beyond both texts are the files Identity, Forming, Recovery, Filling, Abandoned and Witness, which decide whose vote
+/// counts; Suspicion and Stalls, which replace a failed leader sooner; and Time, FeatureLevel, CommitNotices and Refusals.
+/// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class RaftNode
 {
