@@ -158,6 +158,7 @@ public sealed partial class Node
     {
         _proposed.Answer(now);
         Gate.AfterApplying(_raft, AppliedIndex, !_condition.MayShow, now);
+        _reader.Answer(now);
     }
 
     /// <summary>Gives each part its turn to act on the new state: to propose entries of its own, to begin a save, or to let go of what is no longer needed.</summary>
@@ -169,7 +170,6 @@ public sealed partial class Node
         TendStore(now);
         if (!_gaps.KeepsAllFiles) SaveIfDue(now);
         TellResources(now);
-        _reader.Answer(now);
         Archive?.Tick(AppliedIndex, isTrusted: !_condition.IsInDoubt && !_applier.LacksData, now);
         if (!_gaps.KeepsAllFiles) _raft.Compact(Archive?.DroppableThrough(AppliedIndex, now) ?? AppliedIndex);
         SettledIndex = AppliedIndex;
