@@ -22,6 +22,9 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
     private int _version;
     private TimeSpan? _waitsUntil;
 
+    /// <summary>Up to here the log of that term has no announcement that <see cref="FindOlderMemberInLog"/> looks for.</summary>
+    private (long Term, long Index) _searched;
+
     private string Name => replica.Name;
 
     /// <param name="command">Without its prefix.</param>
@@ -42,7 +45,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
         if (isOfCaller && _room.RefusalOfGrowth(now) is { } ofGrowth && !code.Shrinks(command, isOfService)) return ofGrowth;
         if (isOfCaller && isOfService && OfKeys(code.Service, command, user, now) is { } ofKeys) return ofKeys;
         if (_changes != set.Changes) Refresh(code);
-        if (!replica.Record.IsUsed && FindOlderMemberInLog() is { } older) return Refuse(RefusalCause.MachinesUnannounced, mayPass: true).At(older);
+        if (raft.IsLeader && !replica.Record.IsUsed && FindOlderMemberInLog() is { } older) return Refuse(RefusalCause.MachinesUnannounced, mayPass: true).At(older);
         if (_unknown.Count > 0 && UnknownWordIn(code.Commands!, command, isOfService) is { } word) return _unknown[word];
         if (code.Commands is null && !isOfService && code.Version > _version && code.CanApply(command, out int needed) && needed > _version)
             return Refuse(RefusalCause.VersionNotRaised) with { Amount = needed, Limit = _version };
@@ -126,15 +129,17 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
     }
 
     /// <summary>
-    /// The first command fixes the version: that of the oldest program announced before it. So it waits for an announcement of an older one that is in the
-    /// log and not applied yet (U7).
+    /// The first command fixes the version: that of the oldest program announced before it. So it waits while the log has an unapplied announcement
+    /// of an older program, or of one without this state machine (U7).
     /// </summary>
     private NodeId? FindOlderMemberInLog()
     {
-        for (long index = Math.Max(set.PublishedIndex + 1, raft.Log.FirstIndex); index <= raft.Log.LastIndex; index++)
+        long searched = Math.Max(_searched.Term == raft.Term ? _searched.Index : 0, Math.Max(set.PublishedIndex, raft.Log.Base.Index));
+        for (long index = searched + 1; index <= raft.Log.LastIndex; index++)
         {
-            if (MachineControl.TryRead(new UnwrappedCommand(raft.Log[index]).Marked) is not MachineControl.Announce announce) continue;
-            if (announce.Program.Machines.GetValueOrDefault(Name)?.Version < _version) return announce.Node;
+            if (MachineControl.TryRead(new UnwrappedCommand(raft.Log[index]).Marked) is MachineControl.Announce announce
+                && !(announce.Program.Machines.GetValueOrDefault(Name)?.Version >= _version)) return announce.Node;
+            _searched = (raft.Term, index);
         }
 
         return null;
@@ -142,7 +147,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
 
     private void Refresh(NamedStateMachine code)
     {
-        _changes = set.Changes;
+        (_changes, _searched) = (set.Changes, default);
         MachineCode cluster = replica.Record.IsUsed ? replica.Record.Code : set.Registry.OldestOf(Name);
         _version = cluster.Version;
         _unknown.Clear();
