@@ -3,12 +3,17 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Replication;
 
 /// <summary>
-/// How a leader brings one peer up to date that its log cannot help: a new or wiped peer, one that was away for long, or one whose state is damaged.
+/// How a leader brings one peer up to date that its log cannot help: a new peer, one that was away for long, or one whose state is damaged. The peer gets the
+/// leader's whole state as a snapshot: the leader's file, or an <see cref="OfferedState"/>, which the leader generates if its own file is a checkpoint.
 /// <code>
 /// Follows → AwaitsState → ReceivesState → BuildsState → ReceivesLog → Follows
 /// </code>
-/// The peer goes back to <see cref="SyncStage.AwaitsState"/> if the leader has to drop its state or the entries behind it, or if a newer state replaces a
-/// stalled one. One clock, <see cref="Stall"/>, decides for how long the leader is patient.
+/// <c>RaftNode.SendState</c> drives the stages. The peer goes back to <see cref="SyncStage.AwaitsState"/> if the leader has to drop the snapshot or the entries
+/// behind it, or if a newer snapshot replaces a stalled one. One clock, <see cref="Stall"/>, decides for how long the leader is patient.
+/// <para>
+/// A wiped peer comes here only as a new one. Until a change of the members has admitted its new directory, it gets nothing but heartbeats. An operator orders
+/// that change (<see cref="Members.Replacement"/>), or the leader makes it after a configured time (<c>EmptyMembers</c>).
+/// </para>
 /// </summary>
 /// <param name="electionTimeout">The longest. It is the unit of all patience.</param>
 internal sealed class PeerSync(TimeSpan electionTimeout)
@@ -16,8 +21,8 @@ internal sealed class PeerSync(TimeSpan electionTimeout)
     /// <summary>For so many election timeouts a sound peer may make no progress. That is enough for a restart, after which it goes on where it stopped.</summary>
     private const int PatienceTimeouts = 20;
 
-    /// <summary>In place of that where the leader has a reason to hurry: its disk is short, or a smaller state is at hand.</summary>
-    private const int ShortPatienceTimeouts = 2;
+    /// <summary>The patience of a leader that has a reason to hurry: its disk is low on space, or a smaller snapshot is at hand.</summary>
+    private const int HurriedTimeouts = 2;
 
     /// <summary>The slowest that a sound node builds a state. A peer of release 0.3.0 reports no progress meanwhile.</summary>
     private const long BuiltBytesPerSecondMin = 10 << 20;
@@ -52,7 +57,7 @@ internal sealed class PeerSync(TimeSpan electionTimeout)
 
     /// <summary>
     /// The peer's log is sound, but its state is damaged (K6), or its full disk keeps it from answering. It gets no entries until it has the state, and is
-    /// told no commit index beyond <see cref="NeededIndex"/>, so that the state does not take it back (K3).
+    /// told no commit index beyond <see cref="NeededIndex"/>, so that the snapshot is not older than its commit index (K3).
     /// </summary>
     public bool IsRepair { get; private set; }
 
@@ -67,8 +72,8 @@ internal sealed class PeerSync(TimeSpan electionTimeout)
 
     public bool HasStalled => Stall > Patience;
 
-    /// <summary>The peer has made progress so lately that even a short disk keeps a backlog for it.</summary>
-    public bool IsBrisk => Stall <= (electionTimeout * ShortPatienceTimeouts) + BuildTime;
+    /// <summary>The peer has made progress so lately that even a disk that is low on space keeps a backlog for it.</summary>
+    public bool IsBrisk => Stall <= (electionTimeout * HurriedTimeouts) + BuildTime;
 
     /// <summary>
     /// The peer answers and takes no bytes, so most likely it has no room for them, and a newer state may fit. The peer need not say why it stalls, so this
@@ -76,7 +81,7 @@ internal sealed class PeerSync(TimeSpan electionTimeout)
     /// </summary>
     public bool IsRenewalDue => !IsRepair && _seen.IsAnswering && Transfer is { WaitsForPeer: true } && Stall > RenewalPatience;
 
-    private TimeSpan RenewalPatience => HasStoreShrunk ? electionTimeout * ShortPatienceTimeouts : Patience * _patienceGrowth;
+    private TimeSpan RenewalPatience => HasStoreShrunk ? electionTimeout * HurriedTimeouts : Patience * _patienceGrowth;
 
     private TimeSpan BuildTime => TimeSpan.FromSeconds(_seen.StoreBytes / BuiltBytesPerSecondMin);
 
@@ -84,7 +89,15 @@ internal sealed class PeerSync(TimeSpan electionTimeout)
     private bool HasStoreShrunk => _capturedStoreBytes - _seen.StoreBytes > Math.Max(_capturedStoreBytes, Transfer?.Snapshot.Bytes ?? 0) / ShrunkShare;
 
     /// <summary>What the leader has to keep, so that the peer need not begin again.</summary>
-    public SyncPin Pin => Stage is SyncStage.Follows or SyncStage.AwaitsState ? SyncPin.None : new(Transfer?.Snapshot.Last.Index ?? _seen.Match, !HasStalled);
+    public SyncPin Pin
+    {
+        get
+        {
+            if (Stage is SyncStage.Follows or SyncStage.AwaitsState) return SyncPin.None;
+            bool hasNeverCome = !_seen.IsAnswering && Transfer is { Confirmed: 0 };
+            return new SyncPin(Transfer?.Snapshot.Last.Index ?? _seen.Match, IsAdvancing: !HasStalled && !hasNeverCome);
+        }
+    }
 
     /// <summary>Moves the clock. Called in every pass of a leader, before it sends to the peer.</summary>
     /// <param name="match">See <see cref="PeerProgress.Match"/>.</param>
@@ -93,22 +106,27 @@ internal sealed class PeerSync(TimeSpan electionTimeout)
     /// <param name="now">The instant of the pass.</param>
     public void Watch(long match, bool isAnswering, long storeBytes, TimeSpan now)
     {
+        // A peer under repair gets no entries meanwhile. So nothing stops or restarts its clock but progress beyond all that it has reached before.
         bool hasAdvanced = match > _seen.Match || Progress > _seen.Progress;
-        bool isBack = isAnswering && !_seen.IsAnswering;
-        bool waitsForLeader = isAnswering && Transfer is { IsAsking: false, WaitsForPeer: false };
+        bool isBack = !IsRepair && isAnswering && !_seen.IsAnswering;
+        bool waitsForLeader = !IsRepair && isAnswering && Transfer is { IsAsking: false, WaitsForPeer: false };
         if (hasAdvanced || isBack) Stall = TimeSpan.Zero;
         else if (!waitsForLeader) Stall += now - _seen.At;
-        _seen = (now, match, Progress, isAnswering, storeBytes);
+        _seen = (now, match, IsRepair ? Math.Max(Progress, _seen.Progress) : Progress, isAnswering, storeBytes);
 
         // A leader that cannot make a newer state, as on a full disk, sends the one that it has.
         if (Stage == SyncStage.AwaitsState && !IsRepair && HasStalled) NeededIndex = 0;
     }
 
     /// <summary>
-    /// Whether this peer's renewal has to wait for another peer that still makes progress. A newer state takes a save, or replaces the one offer that all
-    /// peers share, and either would make the other peer begin again.
+    /// Whether this peer's renewal has to wait for another peer that still makes progress, and would have to begin again. A new offer harms only the peers
+    /// that share the old one. A new snapshot file may harm any, because its save deletes old files and entries.
     /// </summary>
-    public bool WaitsFor(PeerSync other) => other != this && other.Pin.IsAdvancing && other.Stall <= RenewalPatience;
+    public bool WaitsFor(PeerSync other)
+    {
+        bool wouldHarm = Transfer?.Offer is not { } offer || other.Transfer?.Offer == offer;
+        return other != this && wouldHarm && other.Pin.IsAdvancing && other.Stall <= RenewalPatience;
+    }
 
     /// <summary>Called in every pass in which the leader's log cannot help the peer.</summary>
     public void OnStateNeeded()
@@ -131,7 +149,7 @@ internal sealed class PeerSync(TimeSpan electionTimeout)
         Invariant.Holds(Transfer is null && commitIndex > 0, "a repair begins with a committed state of its own (K6)", Stage, commitIndex);
         if (IsRepair || now < _nextRepairAt) return;
         OnStateNeeded();
-        (IsRepair, NeededIndex, Stall) = (true, commitIndex, TimeSpan.Zero);
+        (IsRepair, NeededIndex, Stall, _seen.Progress) = (true, commitIndex, TimeSpan.Zero, Progress);
     }
 
     /// <summary>After a repair that has stalled, as at a full disk, the peer gets entries for as long before the next attempt.</summary>
@@ -203,10 +221,10 @@ internal sealed class PeerSync(TimeSpan electionTimeout)
 
     private void ForgetState() => (Transfer, NeededIndex, IsRepair, _capturedStoreBytes, _patienceGrowth) = (null, 0, false, 0, 1);
 
-    /// <summary>Each stage has the whole patience, unless the peer is away: a dead peer must not hold up a save each time that the leader tries anew.</summary>
+    /// <summary>Each stage has the whole patience, unless the peer is away or under repair.</summary>
     private void Enter(SyncStage next)
     {
-        if (next != Stage && _seen.IsAnswering) Stall = TimeSpan.Zero;
+        if (next != Stage && _seen.IsAnswering && !IsRepair) Stall = TimeSpan.Zero;
         Stage = next;
     }
 }

@@ -32,14 +32,32 @@ public sealed class PeerSyncTests
     }
 
     [Fact]
-    public void A_peer_that_stays_away_holds_up_saves_only_once()
+    public void A_silent_peer_holds_up_saves_only_if_it_has_bytes_to_lose_and_only_for_a_while()
     {
-        Pass(1000, isAnswering: false);
-        Assert.True(_sync.Pin.IsAdvancing);
-        Pass(1001, isAnswering: false);
-        _sync.DropTransfer();
-        _sync.BeginTransfer(new SnapshotTransfer(new SnapshotId(At(1, 15), 1000, 1)));
+        Pass(1, isAnswering: false);
         Assert.False(_sync.Pin.IsAdvancing);
+        _sync.OnBytesConfirmed(50, Ms(1));
+        Pass(1);
+        Pass(1001, isAnswering: false);
+        Assert.True(_sync.Pin.IsAdvancing);
+        Pass(1002, isAnswering: false);
+        Assert.False(_sync.Pin.IsAdvancing);
+    }
+
+    [Fact]
+    public void A_repair_stalls_if_the_peer_takes_the_same_bytes_again_and_again()
+    {
+        _sync.End();
+        _sync.BeginRepair(CommitIndex, Ms(0));
+        for (int atMs = 0; atMs <= 1200; atMs += 100)
+        {
+            BeginTransfer(atMs, CommitIndex);
+            Pass(atMs);
+            _sync.OnBytesConfirmed(1000, Ms(atMs));
+            Pass(atMs);
+        }
+
+        Assert.True(_sync.HasStalled);
     }
 
     [Theory]
