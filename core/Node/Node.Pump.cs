@@ -52,7 +52,7 @@ public sealed partial class Node
         if (mayPropose) _raft.RecordTimes(whenIdle: RunsOwnStateMachine && !_freeSpace.BlocksGrowth(0), now);
         _proposer.DecideWaiting(now);
         _ownSession.Tick(now);
-        _readings.Submit();
+        _jsonChecks.Submit();
         _forwarder.Expire(now);
         _reader.Expire(now);
         _orderClient.Tick(now);
@@ -107,7 +107,7 @@ public sealed partial class Node
         {
             _gaps.StopIfReplaced();
             _freeSpace.SetFloors(batch, _saves.IsSaving);
-            batch.MakesRoom = _freeSpace.IsShort && Machines is { Set.Replicas.IsEmpty: false } && !_diskCheck.AddsData(batch);
+            batch.AddsNoData = _freeSpace.WasLow && Machines is { Set.Replicas.IsEmpty: false } && !_diskCheck.AddsData(batch);
             _persister.Submit();
         }
 
@@ -212,8 +212,8 @@ public sealed partial class Node
         {
             IsStorageFull = _freeSpace.IsLogFull,
             HaveOthersRoom = _fullDisks.HaveOthersRoom,
-            IsRoomShort = _freeSpace.IsShort,
-            BacklogRoom = _freeSpace.BacklogRoom,
+            IsRoomShort = _freeSpace.WasLow,
+            BacklogRule = _freeSpace.BacklogRule,
             IsSaving = _saves.IsSaving,
             IsStateDamaged = _pages is { IsDamaged: true },
             StateBytes = _storeKeeper?.StateBytes ?? 0,

@@ -37,8 +37,9 @@ namespace DEngine.Core.Nodes;
 /// <summary>
 /// One node of the cluster: the body of its event loop, the same under sockets and under the simulator. A pass is any number of inputs
 /// (<see cref="Deliver"/>, <c>Submit…</c>, <see cref="OnPersisted"/>, <see cref="Tick"/>) and one <see cref="Pump"/>, all on one thread, all with the
-/// monotonic instant handed in. Never waits: a disk write is a ticket, an answer is a call of a port.
+/// monotonic instant handed in. Never waits: a disk write is a ticket, and an answer goes to a port.
 /// <para>The node connects its parts, gives each input to the part that it concerns, and does the pass. The parts have the state.</para>
+/// <para>Marks such as (D7) in comments name the rules of docs/internals/invariants.md.</para>
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class Node
@@ -77,7 +78,7 @@ public sealed partial class Node
     private readonly WriteLedger _ledger;
     private readonly WriteAnswers _answers;
     private readonly RefusalCount _refusals;
-    private readonly CommandChecks _readings;
+    private readonly CommandChecks _jsonChecks;
     private readonly DiskCheck _diskCheck;
     private readonly MemoryCheck _memoryCheck;
     private readonly QuorumCheck _quorum;
@@ -208,7 +209,7 @@ public sealed partial class Node
                 _quotas = new QuotaKeeper(_raft, _applier, Memory, _storeKeeper),
             ],
             Values = values,
-            Readings = _readings = new CommandChecks(_machineHolder, ports.SubmitCheck, patience: _options.Raft.HeartbeatInterval),
+            JsonChecks = _jsonChecks = new CommandChecks(_machineHolder, ports.SubmitCheck, patience: _options.Raft.HeartbeatInterval),
             Timer = _timer,
             Store = _storeKeeper,
         };
@@ -265,11 +266,7 @@ public sealed partial class Node
     public bool IsStorageFull
     {
         get => _freeSpace.IsLogFull;
-        set
-        {
-            _freeSpace.OnLogFull(value);
-            TellResources(_now);
-        }
+        set => _raft.OnResources(_raft.Resources with { IsStorageFull = value }, _now);
     }
 
     /// <summary>See <see cref="BeginStopping"/>.</summary>
@@ -409,7 +406,7 @@ public sealed partial class Node
         _orderClient.Add(new PendingOrder(order, deadline) { Caller = caller, HasCaughtUp = hasCaughtUp });
 
     /// <summary>A job of <see cref="NodePorts.SubmitCheck"/> has run.</summary>
-    internal void OnChecked(CheckJob job) => _readings.OnDone(job);
+    internal void OnChecked(CheckJob job) => _jsonChecks.OnDone(job);
 
     /// <summary>Whether this node has applied a command before: in its session, or under its idempotency key.</summary>
     /// <param name="payload">The command behind its session's header, which is zero if it has no session yet.</param>

@@ -14,7 +14,7 @@ internal sealed class Persister(RaftNode raft, IPersistence disk, MessageSender 
     /// <summary>Messages that wait for the disk.</summary>
     public int HeldCount => _held.Count;
 
-    /// <summary>Submits the batch that Raft has gathered, which is not empty.</summary>
+    /// <summary>Submits Raft's batch, which is not empty. <see cref="LogWork"/> writes it, and its ticket returns through <see cref="Node.OnPersisted"/>.</summary>
     public void Submit()
     {
         raft.SealPersist();

@@ -72,7 +72,7 @@ public sealed class RawNode : IDisposable
 
             // The longer promise of an earlier start may not be over yet (R3).
             DirectoryIdentity.OnLogOpened(disk, Math.Max(life.ProtectedMs, (uint)options.ElectionTimeout.TotalMilliseconds));
-            _logWork = new LogWork(_log, new LogWorkOptions { RoomMarginBytes = 0 }, now);
+            _logWork = new LogWork(_log, new LogWorkOptions(), now);
             _snapshotWork = new SnapshotWork(_snapshots, SnapshotWork.RetainCount, () => _node!.BeginRestore());
             _ports = new RawPorts(options, _logWork, _snapshotWork);
             var voters = new Membership(options.Voters.Select(voter => new Member(new NodeId(voter), MembershipRole.Voter)), isInitial: true);

@@ -12,7 +12,7 @@ internal readonly record struct NodeResources
     /// <summary>Free space is low, so the log keeps nothing that the newest snapshot covers.</summary>
     public bool IsRoomShort { get; init; }
 
-    public BacklogRoom BacklogRoom { get; init; }
+    public BacklogRule BacklogRule { get; init; }
 
     /// <summary>The node is saving its state, so reads of a snapshot may have to wait.</summary>
     public bool IsSaving { get; init; }
@@ -25,7 +25,7 @@ internal readonly record struct NodeResources
 }
 
 /// <summary>For which peers a leader's disk has room to keep the entries that have left its log.</summary>
-internal enum BacklogRoom : byte
+internal enum BacklogRule : byte
 {
     ForAll,
 

@@ -298,8 +298,8 @@ public sealed partial class RaftNode
     }
 
     /// <summary>
-    /// Whether an answer is of the directory that the members know. Of a member whose directory is not known yet the first that answers a round of now is
-    /// taken: a late copy may be of one that had the number before.
+    /// Whether an answer is of the directory that the members know. If they know none yet, the first directory that answers a current heartbeat round is
+    /// taken. An answer to an older round may come from a node that had this id before.
     /// </summary>
     private bool IsThatMember(PeerProgress peer, NodeIdentity identity, long round)
     {

@@ -124,6 +124,8 @@ public sealed partial class RaftNode
         var entry = new Entry(new LogPosition(Term, Log.LastIndex + 1), kind, Log.Keep(kind, WithDate(kind, payload, level)), new EntryStamp(ClusterTime, level));
         bool isLater = Log.LastIndex == Log.Base.Index || entry.Stamp.Time >= Log[Log.LastIndex].Stamp.Time;
         Invariant.Holds(isLater, "time never goes back along a log (L1)", entry.Stamp, Log.Last);
+
+        // This appends to the log in memory at once. Storing and sending may wait a little for further writes.
         _gathering.Append(entry, Effects.Persist, _now);
         OnAppended(entry);
         return entry.Position;

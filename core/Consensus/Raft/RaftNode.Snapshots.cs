@@ -83,7 +83,7 @@ public sealed partial class RaftNode
         if (Backlog.Bytes == 0) return;
         Backlog.DropThrough(BacklogNeededAfter());
 
-        // Beyond the state's size a transfer is cheaper, unless a peer is getting on, for which a transfer would only begin the race anew.
+        // A backlog larger than the state costs more than a snapshot. It still grows for a peer that is reading it, because a snapshot would make that begin again.
         long stateBytes = Resources.StateBytes;
         Backlog.Limit(_progress.IsCatchingUp(Log.FirstIndex, _now) ? Math.Max(stateBytes, _snapshots.LogBytesMax) * LogCompaction.GrowthForTransfer : stateBytes);
     }
@@ -94,9 +94,9 @@ public sealed partial class RaftNode
     /// </summary>
     private long BacklogNeededAfter()
     {
-        if (!IsLeader || Resources.BacklogRoom == BacklogRoom.None || !Backlog.HasFiles) return long.MaxValue;
+        if (!IsLeader || Resources.BacklogRule == BacklogRule.None || !Backlog.HasFiles) return long.MaxValue;
         long offered = Offers.Current?.Last.Index ?? long.MaxValue;
-        bool isForAll = Resources.BacklogRoom == BacklogRoom.ForAll;
+        bool isForAll = Resources.BacklogRule == BacklogRule.ForAll;
         long needed = isForAll ? offered : long.MaxValue;
         foreach (PeerProgress peer in Peers)
         {

@@ -50,7 +50,7 @@ public sealed record RaftOptions
     /// </summary>
     public FeatureLevel KnownLevel { get; init; } = FeatureLevel.Newest;
 
-    /// <summary>A leader replaces a member that has answered with an empty directory for so long (Z15); zero: never.</summary>
+    /// <summary>A leader replaces a member that has answered with an empty directory for so long (Z15): the setting <c>replace_empty_after_secs</c>. Zero: only an operator does.</summary>
     internal TimeSpan ReplaceEmptyAfter { get; init; }
 
     /// <summary>How long a new commit index may wait for the next append while writes follow each other closely; zero: it never waits.</summary>

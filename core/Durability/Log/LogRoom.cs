@@ -20,8 +20,8 @@ internal sealed class LogRoom(ILogStorage storage, LogWorkOptions options)
     /// <summary>Bytes that the device had free when it was looked at last.</summary>
     public long FreeBytes { get; private set; } = long.MaxValue;
 
-    /// <summary>What is under way still fits, and nothing new should be taken in.</summary>
-    public bool IsShort
+    /// <summary>The free space is below <see cref="DiskFloors.NewData"/>: the writes under way still fit, and the node should admit no more data.</summary>
+    public bool IsFull
     {
         get
         {
@@ -42,23 +42,23 @@ internal sealed class LogRoom(ILogStorage storage, LogWorkOptions options)
     /// <summary>Whether a write may be tried.</summary>
     /// <param name="part">What is written at once.</param>
     /// <param name="bytes">Its size.</param>
-    /// <param name="makesRoom">See <see cref="PersistBatch.MakesRoom"/> of the whole batch.</param>
-    public bool Admits(PersistBatch part, long bytes, bool makesRoom = false)
+    /// <param name="addsNoData">See <see cref="PersistBatch.AddsNoData"/> of the whole batch.</param>
+    public bool Admits(PersistBatch part, long bytes, bool addsNoData = false)
     {
         if (!part.HasCommands || Leaves(_leavesFree, bytes + (options.RoomMarginBytes / 2))) return true;
-        return _deletionsLeaveFree is { } floor && Leaves(Math.Max(floor, 1), bytes) && (makesRoom || !AddsData(part));
+        return _deletionsLeaveFree is { } floor && Leaves(Math.Max(floor, 1), bytes) && (addsNoData || !AddsData(part));
     }
 
     public void OnWritten(long bytes) => _written += bytes + Entry.HeaderSize;
 
-    /// <summary>Now and then, for it is a call of the system.</summary>
+    /// <summary>Measures the free space only now and then, because that asks the operating system.</summary>
     public void LookIfDue()
     {
         if (FreeBytes == long.MaxValue || (_written >= options.RoomLookBytes && !_isBesideSnapshot)) Look();
     }
 
     /// <summary>
-    /// As some time has passed. What a snapshot that is being written has taken is of the room that is kept for it, and does not count twice.
+    /// Measures the free space after some time. A running save uses the space that is kept for it, so what it has taken is not subtracted again.
     /// </summary>
     public void LookAgain()
     {

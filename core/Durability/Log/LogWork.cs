@@ -242,7 +242,7 @@ public sealed class LogWork
         _room.LookIfDue();
 
         // In this order: a log that has been refused is asked to give back what it can, too.
-        IsFull = _room.IsShort || _isRefused;
+        IsFull = _room.IsFull || _isRefused;
         if (IsFull) _retryAt = now + _options.FullRetryInterval;
     }
 
@@ -254,7 +254,7 @@ public sealed class LogWork
             PersistBatch part = _parts.Current;
             while (true)
             {
-                bool isAdmitted = _room.Admits(part, _parts.CurrentBytes, batch.MakesRoom);
+                bool isAdmitted = _room.Admits(part, _parts.CurrentBytes, batch.AddsNoData);
                 if (isAdmitted && TryWritePart(part)) break;
                 _isRefusedDespiteRoom = isAdmitted && _storage.FreeBytes - _parts.CurrentBytes > AmpleBytes;
                 if (!TryMakeRoom()) return false;

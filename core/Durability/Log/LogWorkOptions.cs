@@ -27,8 +27,8 @@ public sealed record LogWorkOptions
     public long RoomLookBytes { get; init; } = 1 << 20;
 
     /// <summary>
-    /// Added to <see cref="PersistBatch.FullBelow"/>, and half of it to <see cref="PersistBatch.LeavesFree"/>; 0 and up. The batches of a node need none, because
-    /// their floors include its reserve.
+    /// Added to <see cref="PersistBatch.FullBelow"/>, and half of it to <see cref="PersistBatch.LeavesFree"/>; 0 and up. It is the reserve that the log leaves
+    /// free beside the next snapshot.
     /// </summary>
     public long RoomMarginBytes { get; init; } = DiskFloors.DefaultReserveBytes;
 

@@ -58,7 +58,7 @@ public sealed class PersistBatch
     internal long? DeletionsLeaveFree { get; set; }
 
     /// <summary>Its commands add no data, by the word of the application's state machines, which the log cannot ask. They pass as deletions do.</summary>
-    internal bool MakesRoom { get; set; }
+    internal bool AddsNoData { get; set; }
 
     /// <summary>A snapshot is being written meanwhile, and takes of what is left free.</summary>
     public bool IsBesideSnapshot { get; set; }
@@ -114,7 +114,7 @@ public sealed class PersistBatch
         FullBelow = 0;
         IsBesideSnapshot = false;
         DeletionsLeaveFree = null;
-        MakesRoom = false;
+        AddsNoData = false;
         HardState = null;
         TruncateFrom = null;
         RestartsBehind = 0;

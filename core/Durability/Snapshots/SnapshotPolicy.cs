@@ -57,13 +57,14 @@ public sealed record SnapshotPolicy
     /// <summary>Bytes that a snapshot needs free beside itself to begin (the log's reserve, and the first portion); 0 and up.</summary>
     public long ReserveBytes { get; init; } = DiskFloors.DefaultReserveBytes / 2 * 3;
 
-    /// <summary>See <see cref="DiskFloors.ReserveBytes"/>; null: two thirds of <see cref="ReserveBytes"/>.</summary>
+    /// <summary>See <see cref="DiskFloors.ReserveBytes"/>; null: its default, or two thirds of a smaller <see cref="ReserveBytes"/>.</summary>
     internal long? LogReserveBytes { get; init; }
 
     /// <summary>How long after a snapshot that found no room the next one is tried.</summary>
     public TimeSpan RetryInterval { get; init; } = TimeSpan.FromSeconds(10);
 
-    internal DiskFloors FloorsFor(in DiskUse use) => new(LogReserveBytes ?? (ReserveBytes / 3 * 2), use, LowMarginBytes: ReserveBytes);
+    internal DiskFloors FloorsFor(in DiskUse use) =>
+        new(LogReserveBytes ?? Math.Min(DiskFloors.DefaultReserveBytes, ReserveBytes / 3 * 2), use, LowMarginBytes: ReserveBytes);
 
     /// <summary>Whether the entries that were applied since the last snapshot are enough for the next.</summary>
     internal bool IsDueAfter(long entries, long entryBytes, long snapshotBytes) =>

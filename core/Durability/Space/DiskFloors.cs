@@ -1,16 +1,19 @@
 namespace DEngine.Core.DiskSpace;
 
 /// <summary>
-/// The plan for a node's disk (D7): a ladder of floors. A floor is the number of bytes that one kind of write has to leave free. Only a save gives space
-/// back, and a save needs space first. So each remedy has a lower floor than the writes that it remedies, and a full disk never blocks its own way out:
+/// The plan for a node's disk (D7): a ladder of floors. A floor is the number of bytes that one kind of write has to leave free. Space comes back only with a
+/// save, which writes a snapshot or checkpoint and drops the log before it, and a save needs space first. So each remedy has a lower floor than the writes that
+/// it remedies. The node never blocks its own way out, although another program's files can.
 /// <code>
 /// Low                  the node saves early, and keeps less history and log
-/// NewData              the leader refuses puts
-/// Deletions            the leader refuses deletions and compactions too
+/// NewData              the node reports a full disk, and a leader refuses all puts
+/// WaitingData          a leader refuses a put that would go below this, with the writes before it
+/// Deletions            a leader refuses deletions and compactions too
 /// LastSaves            a save stops writing pages
 /// AdmittedDeletions    the log stops writing deletions
-/// 0                    votes, terms, members and a leader's state have no floor
+/// 0                    votes, terms, members and a snapshot from the leader have no floor
 /// </code>
+/// The log stops writing puts at <see cref="AdmittedData"/>, which lies between WaitingData and AdmittedDeletions.
 /// The floors are a pure function of these arguments. Those of saves and scratch files depend on the reserve alone, so their writers get them at the start.
 /// </summary>
 /// <param name="ReserveBytes">What new data leaves free beside the next save. Every fixed part of a floor is a share of it.</param>
@@ -44,7 +47,7 @@ internal readonly record struct DiskFloors(long ReserveBytes, DiskUse Use = defa
         (ReserveBytes / 2) + (Use.CanDropLog ? NextSaveBytes + (EmptyingBytes / 2) : Use.SnapshotBytes > 0 ? Use.SnapshotBytes : NextSaveBytes / 2);
 
     /// <summary>A leader keeps old entries for a peer only while its own checkpoint and one step of cleaning still fit.</summary>
-    public long Backlog => Use.SnapshotBytes + Use.UnwrittenBytes + (Use.CleaningBytes ?? 0) + BacklogFiles;
+    public long Backlog => Use.SnapshotBytes + Use.UnwrittenBytes + (Use.CleaningBytes ?? 0) + LastSaves;
 
     /// <summary>Room for the save that follows the deletions. Their tombstones do not count, because a compaction can drop those unwritten.</summary>
     public long Deletions => Use.SnapshotBytes + Use.LogBytes + LastSaves;

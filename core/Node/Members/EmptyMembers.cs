@@ -19,7 +19,7 @@ internal sealed class EmptyMembers(RaftNode raft, RaftOptions options, INetwork 
     /// <summary>A node has answered a heartbeat from a directory that does not count, be it only to name a later term.</summary>
     /// <param name="from">The node.</param>
     /// <param name="said">What it says of its directory.</param>
-    /// <param name="answering">The life that this node is connected to under that number.</param>
+    /// <param name="answering">The run of the process that is connected under that id at present.</param>
     /// <param name="now">The instant of arrival.</param>
     public void OnRefusedAnswer(NodeId from, in DirectoryStamp said, Incarnation answering, TimeSpan now)
     {

@@ -174,10 +174,10 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
             if (Pages is not null && BytesSinceSnapshot > raft.LogBytesMax) return SaveReason.UnwrittenValues;
             if (Machines is { WantsSnapshot: true }) return SaveReason.StateMachine;
             if (applier.LacksData && EntriesSinceSnapshot >= options.Limits.Of(StepLimit.WitnessEntries, WitnessEntriesMax)) return SaveReason.WitnessLog;
-            if (freeSpace.IsShort && freeSpace.IsSaveWorthwhile(BytesSinceSnapshot)) return SaveReason.LowFreeSpace;
+            if (freeSpace.WasLow && freeSpace.IsSaveWorthwhile(BytesSinceSnapshot)) return SaveReason.LowFreeSpace;
         }
 
-        return freeSpace.IsExhausted && now >= _nextFullDiskAttemptAt ? SaveReason.FullDisk : null;
+        return freeSpace.HasRefusedData && now >= _nextFullDiskAttemptAt ? SaveReason.FullDisk : null;
     }
 
     private void Begin(SaveReason reason, TimeSpan now)

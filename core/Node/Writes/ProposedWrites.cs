@@ -35,10 +35,10 @@ internal sealed class ProposedWrites(RaftNode raft, ServingCondition condition, 
     }
 
     /// <summary>
-    /// Whether a member's control command is in the log already. Members repeat it until they have applied it, and each copy of a check calls for new
+    /// Whether a member's control command is in the log already. Members repeat it until they have applied it, and each copy of a check asks for new
     /// answers, so the copies would fill a slow log faster than it commits.
     /// </summary>
-    public bool HasControl(in UnwrappedCommand command)
+    public bool HasSameControlCommand(in UnwrappedCommand command)
     {
         if (!command.HasEnvelope || command.Envelope.SessionId != 0 || !MachineControl.IsIn(command.Marked)) return false;
         foreach (Proposal proposal in _proposals)

@@ -11,8 +11,11 @@ namespace DEngine.Core.Writes;
 
 /// <summary>
 /// The one way for a caller's write into a leader's log. The write is entered in the <see cref="WriteLedger"/>, and each <see cref="IWriteCheck"/> judges it.
-/// Then it is refused, or proposed and handed to <see cref="ProposedWrites"/>, or it waits in line. Writes never overtake each other, so all that come later
-/// wait behind it.
+/// Then it is refused, or proposed, or it waits in line. Writes never overtake each other, so all that come later wait behind it.
+/// <para>
+/// <see cref="RaftNode.Propose"/> appends a proposed write to the log in memory, and <see cref="Persister"/> gives it to the disk at the end of the pass.
+/// <see cref="ProposedWrites"/> answers the caller when the entry is applied.
+/// </para>
 /// </summary>
 internal sealed class Proposer(
     RaftNode raft, ServingCondition condition, WriteLedger ledger, WriteAnswers answers, ProposedWrites proposed, ForwardedCopies copies, NodeOptions options)
@@ -31,7 +34,8 @@ internal sealed class Proposer(
     /// <summary>The one of the checks that can make a write wait.</summary>
     public required ValueCheck Values { private get; init; }
 
-    public required CommandChecks Readings { private get; init; }
+    /// <summary>Has the JSON of services' commands parsed on another thread.</summary>
+    public required CommandChecks JsonChecks { private get; init; }
 
     public required MachineTimer Timer { private get; init; }
 
@@ -42,7 +46,7 @@ internal sealed class Proposer(
     public int Count => _line.Count;
 
     /// <summary>When <see cref="DecideWaiting"/> next has something to do; null: not before another thread has answered, or an entry is applied.</summary>
-    public TimeSpan? NextDeadline(TimeSpan now) => IsFirstReady(now) || Readings.IsGathering ? TimeSpan.Zero : AwaitedReading(now)?.DueAt;
+    public TimeSpan? NextDeadline(TimeSpan now) => IsFirstReady(now) || JsonChecks.IsGathering ? TimeSpan.Zero : AwaitedJsonCheck(now)?.DueAt;
 
     /// <summary>Takes a write of this leader's own callers, or one that a follower has forwarded. That is never forwarded again, even if this node does not lead.</summary>
     public void Submit(in Write write, TimeSpan now)
@@ -53,16 +57,16 @@ internal sealed class Proposer(
             return;
         }
 
-        CommandCheck? reading = raft.IsLeader ? Readings.Begin(write.Command, now) : null;
-        bool isBehind = raft.IsLeader && (_line.Count > 0 || !Timer.MayCheck || reading is not null);
-        if (!isBehind && Judge(write, now) is { Wait: GateWait.None } verdict)
+        CommandCheck? jsonCheck = raft.IsLeader ? JsonChecks.Begin(write.Command, now) : null;
+        bool mustQueue = raft.IsLeader && (_line.Count > 0 || !Timer.MayCheck || jsonCheck is not null);
+        if (!mustQueue && Judge(write, now) is { Wait: GateWait.None } verdict)
         {
             CarryOut(write, verdict, now);
             return;
         }
 
-        _line.Enqueue(write with { Reading = reading });
-        if (AwaitedReading(now) is not null) _resumedAt = null;
+        _line.Enqueue(write with { JsonCheck = jsonCheck });
+        if (AwaitedJsonCheck(now) is not null) _resumedAt = null;
     }
 
     /// <summary>Decides the writes in line, until one has to wait or the pass has no more time for state machines.</summary>
@@ -84,20 +88,20 @@ internal sealed class Proposer(
             Values.OnDecided();
             _resumedAt = resumedAt;
             CarryOut(write, verdict, now);
-            if (AwaitedReading(now) is not null) _resumedAt = null;
+            if (AwaitedJsonCheck(now) is not null) _resumedAt = null;
         }
     }
 
-    /// <summary>A write that waits for the log goes first when that is applied. Otherwise it would wait again, for the entries that the node proposes by itself.</summary>
+    /// <summary>Decides a write that has waited for earlier entries to be applied, before the node proposes entries of its own. It would wait for those too.</summary>
     public void OnApplied(TimeSpan now)
     {
         if (Values.WaitsForLog) DecideWaiting(now);
     }
 
-    private bool IsFirstReady(TimeSpan now) => _line.Count > 0 && AwaitedReading(now) is null && !Values.IsClosed;
+    private bool IsFirstReady(TimeSpan now) => _line.Count > 0 && AwaitedJsonCheck(now) is null && !Values.IsClosed;
 
     /// <summary>The job on another thread that the first write in line waits for; null: there is none.</summary>
-    private CheckJob? AwaitedReading(TimeSpan now) => _line.TryPeek(out Write first) && first.Reading?.Job is { } job && job.IsAwaited(now) ? job : null;
+    private CheckJob? AwaitedJsonCheck(TimeSpan now) => _line.TryPeek(out Write first) && first.JsonCheck?.Job is { } job && job.IsAwaited(now) ? job : null;
 
     /// <summary>The first check that does not take the write decides. If all take it, the verdict has the sum of their costs.</summary>
     private Verdict Judge(in Write write, TimeSpan now)
@@ -132,7 +136,7 @@ internal sealed class Proposer(
 
     private void Propose(in Write write, in WriteCost cost, TimeSpan now)
     {
-        if (proposed.HasControl(write.Command))
+        if (proposed.HasSameControlCommand(write.Command))
         {
             ledger.Remove(write.Bytes);
             answers.AnswerUnknown(write.Target, now);

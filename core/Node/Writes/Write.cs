@@ -12,7 +12,7 @@ namespace DEngine.Core.Writes;
 internal readonly record struct Write(ReplyTarget Target, UnwrappedCommand Command, MachineCost? Machine, long Term, TimeSpan ArrivedAt)
 {
     /// <summary>Another thread reads its JSON while it waits in line; null: the loop reads it.</summary>
-    public CommandCheck? Reading { get; init; }
+    public CommandCheck? JsonCheck { get; init; }
 
     /// <summary>How long slow state machines have kept it in line.</summary>
     public TimeSpan Delay { get; init; }

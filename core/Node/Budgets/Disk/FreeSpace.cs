@@ -20,7 +20,7 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
     /// <summary>The cut entries of so many leaders in a row fit on a disk.</summary>
     private const int CutTermsMax = 2;
 
-    /// <summary>A save on a low disk waits until it frees one part in so many of the space that is left for new data.</summary>
+    /// <summary>A save on a low disk waits until it frees one part in so many of the space that is left for new data and the reserve.</summary>
     private const int FreedShareMin = 32;
 
     private const long HistoryShareOfLowDisk = 16, HistoryShareOfDisk = 4;
@@ -45,19 +45,19 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
     public long? Bytes => _freeBytes == long.MaxValue ? null : _freeBytes;
 
     /// <summary>The log's thread has reached <see cref="DiskFloors.NewData"/>, or the device has refused a write.</summary>
-    public bool IsLogFull { get; private set; }
+    public bool IsLogFull => raft.Resources.IsStorageFull;
 
     /// <summary>The log, or the snapshot that the leader sends, does not fit.</summary>
-    public bool IsExhausted => IsLogFull || IsIncomingRefused;
+    public bool HasRefusedData => IsLogFull || IsIncomingRefused;
 
     /// <inheritdoc cref="DiskFloors.Low"/>
-    public bool IsLow => IsExhausted || _freeBytes < Floors.Low;
+    public bool IsLow => HasRefusedData || _freeBytes < Floors.Low;
 
-    /// <summary>The disk was low at the end of the last pass, and the node keeps as little log and history as it can.</summary>
-    public bool IsShort { get; private set; }
+    /// <summary><see cref="IsLow"/> as of the end of the last pass. The node then keeps as little log and history as it can.</summary>
+    public bool WasLow { get; private set; }
 
     /// <summary>For which peers a leader has room to keep old entries, as of the end of the last pass.</summary>
-    public BacklogRoom BacklogRoom { get; private set; }
+    public BacklogRule BacklogRule { get; private set; }
 
     /// <summary>The most history that the disk allows. Snapshots hold history too, so without this limit a small store could fill its disk for good.</summary>
     public long HistoryBytesMax
@@ -66,7 +66,7 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
         {
             if (IsOwnDiskFull(0) || peers.BlockGrowthForGood) return Floors.HistoryBytesMin;
             if (!options.Store.YieldsToBudget) return long.MaxValue;
-            if (IsShort) return Math.Max(Floors.HistoryBytesMin, _freeBytes / HistoryShareOfLowDisk);
+            if (WasLow) return Math.Max(Floors.HistoryBytesMin, _freeBytes / HistoryShareOfLowDisk);
             return Math.Max(options.Store.HistoryBytesMax, (_freeBytes / HistoryShareOfDisk) + (store?.Engine.Keys.HistoryBytes / HistoryShareOfDisk ?? 0));
         }
     }
@@ -104,7 +104,7 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
     /// <summary>
     /// What a leader keeps free beside its uncommitted entries; 0 while the disk is far from that limit. Entries that the next leader cuts stay on disk until
     /// a save, and no save is possible before that leader's own uncommitted entries have been written too. With 100 bytes free, a leader takes about 25
-    /// in advance. A follower then has space for those, for their save, and for the cut entries of two earlier leaders.
+    /// in advance: a follower needs 25 for those entries, 25 for their save, and 50 for the cut entries of two earlier leaders.
     /// </summary>
     public long BytesKeptForCuts()
     {
@@ -120,7 +120,7 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
     public bool IsSaveWorthwhile(long freedBytes)
     {
         DiskFloors floors = Floors;
-        bool freesNoticeably = IsExhausted || freedBytes * FreedShareMin > _freeBytes - floors.NewData;
+        bool freesNoticeably = HasRefusedData || freedBytes * FreedShareMin > _freeBytes - (floors.NewData - floors.ReserveBytes);
         bool paysForItself = freedBytes * 4 > raft.Snapshot.Bytes;
         bool cannotWait = _freeBytes - freedBytes < floors.Urgent;
         return freesNoticeably && (paysForItself || cannotWait);
@@ -133,7 +133,10 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
         DiskFloors floors = Floors;
         Invariant.Holds(floors.AdmittedData <= floors.WaitingData, "the log takes a put that its node has admitted (D7)", floors.AdmittedData, floors.WaitingData);
         Invariant.Holds(floors.Deletions <= floors.WaitingData, "a disk that takes a put takes a deletion (D7)", floors.Deletions, floors.WaitingData);
-        (batch.FullBelow, batch.LeavesFree, batch.IsBesideSnapshot) = (floors.NewData, floors.AdmittedData, isSaving);
+
+        // The log adds the reserve to these two by itself, as LogWorkOptions.RoomMarginBytes.
+        (batch.FullBelow, batch.LeavesFree) = (floors.NewData - floors.ReserveBytes, floors.AdmittedData - (floors.ReserveBytes / 2));
+        batch.IsBesideSnapshot = isSaving;
         batch.DeletionsLeaveFree = store is null ? null : floors.AdmittedDeletions;
     }
 
@@ -142,13 +145,11 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
     {
         // Once the room is kept it stays so, because the state itself takes it as it arrives.
         _keepsRoomForState = pages is { LacksValueForEntry: true } && (_keepsRoomForState || _freeBytes > store!.StateBytes);
-        IsShort = _hasFloors && IsLow;
-        BacklogRoom = IsShort ? BacklogRoomOnShortDisk(now) : BacklogRoom.ForAll;
+        WasLow = _hasFloors && IsLow;
+        BacklogRule = WasLow ? BacklogRuleOnLowDisk(now) : BacklogRule.ForAll;
     }
 
     public void OnMeasured(long freeBytes) => _freeBytes = freeBytes;
-
-    public void OnLogFull(bool isFull) => IsLogFull = isFull;
 
     public void OnSaveBegun(TimeSpan now) => _beforeSave = (BytesWithoutSave(now), TimeSpan.MaxValue);
 
@@ -165,12 +166,12 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
 
     public void OnTransferEnded() => _refusedPart = null;
 
-    private BacklogRoom BacklogRoomOnShortDisk(TimeSpan now)
+    private BacklogRule BacklogRuleOnLowDisk(TimeSpan now)
     {
         DiskFloors floors = Floors;
-        if (pages is not { WritesCheckpoints: true } || BytesWithoutSave(now) < floors.Backlog) return BacklogRoom.None;
+        if (pages is not { WritesCheckpoints: true } || BytesWithoutSave(now) < floors.Backlog) return BacklogRule.None;
         bool staysSmall = raft.Backlog.Bytes + raft.Log.Bytes <= floors.SmallBacklogBytes;
-        return staysSmall && !IsLogFull ? BacklogRoom.ForAll : BacklogRoom.ForAdvancingPeers;
+        return staysSmall && !IsLogFull ? BacklogRule.ForAll : BacklogRule.ForAdvancingPeers;
     }
 
     /// <summary>The free space, counting as free what the last save has taken: the save returns that space when it replaces the older snapshot.</summary>

@@ -36,6 +36,7 @@ internal sealed class FullDisks(RaftNode raft, INetwork network, MessageSender s
     /// <summary>At a leader: the first voter whose disk is full, if there is one.</summary>
     public NodeId FullVoter => Array.Find(raft.Membership.Voters.ToArray(), IsFull);
 
+    /// <summary>A peer reports a full disk. The report travels in a <see cref="MemoryNotice"/>, which earlier releases know.</summary>
     public void OnNotice(NodeId from, in MemoryNotice notice, TimeSpan now)
     {
         if (notice.Term != raft.Term) return;

@@ -10,7 +10,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Writes;
 
-/// <summary>A disk that is nearly full takes no new data, and keeps its last room for the writes that free it (D7).</summary>
+/// <summary>A disk that is nearly full takes no new data, and keeps its last space for the writes that free it: see <see cref="DiskFloors"/>.</summary>
 internal sealed class DiskCheck(
     RaftNode raft, FreeSpace space, FullDisks peers, WriteLedger ledger, bool hasStore, IMachineSetHolder? holder, MachineKeeper? machines) : IWriteCheck
 {
@@ -24,7 +24,7 @@ internal sealed class DiskCheck(
         return AddsData(write.Command) ? new Refusal(CommandStatus.StorageFull, RefusalCause.DiskFull) { Node = full } : null;
     }
 
-    /// <summary>Every log writes by the rule by which the leader admits. Otherwise an admitted command could block the log of a full follower.</summary>
+    /// <summary>A follower tells new data from deletions exactly as its leader does. Otherwise an admitted deletion could wait in the queue of a full log.</summary>
     public bool AddsData(PersistBatch batch)
     {
         foreach (ref readonly Entry entry in batch.Entries)

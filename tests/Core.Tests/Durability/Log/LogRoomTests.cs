@@ -32,14 +32,14 @@ public sealed class LogRoomTests : IDisposable
     {
         (_log.Room, _log.RoomHeldBack) = (free, heldBack);
         Add();
-        Assert.Equal((isShort, heldBackAfter), (_room.IsShort, _log.RoomHeldBack));
+        Assert.Equal((isShort, heldBackAfter), (_room.IsFull, _log.RoomHeldBack));
     }
 
     [Fact]
     public void Where_no_snapshot_needs_room_the_device_is_not_asked()
     {
         _log.Room = 0;
-        Assert.Equal((true, false, 0), (_room.Admits(Command, 300), _room.IsShort, _log.Looks));
+        Assert.Equal((true, false, 0), (_room.Admits(Command, 300), _room.IsFull, _log.Looks));
     }
 
     /// <summary>The command takes 300 bytes and 100 of the margin.</summary>

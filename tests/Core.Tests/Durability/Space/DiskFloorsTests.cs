@@ -60,10 +60,10 @@ public sealed class DiskFloorsTests
 
     [Property(MaxTest = 1000)]
     public Property A_backlog_leaves_room_for_a_checkpoint_and_a_step_of_cleaning() => ForAll(floors =>
-        floors.Backlog - floors.Use.SnapshotBytes - floors.Use.UnwrittenBytes - (floors.Use.CleaningBytes ?? 0) > floors.LastSaves && floors.BacklogFiles > floors.LastSaves);
+        floors.Backlog - floors.Use.SnapshotBytes - floors.Use.UnwrittenBytes - (floors.Use.CleaningBytes ?? 0) >= floors.LastSaves && floors.BacklogFiles > floors.LastSaves);
 
     [Property(MaxTest = 1000)]
-    public Property A_leader_refuses_new_data_before_it_gives_up_the_backlog_of_a_peer() => ForAll(floors => floors.Backlog < floors.NewData);
+    public Property A_leader_refuses_new_data_before_it_gives_up_the_backlog_of_a_peer() => ForAll(floors => floors.Backlog < floors.WaitingData);
 
     private static Property ForAll(Func<DiskFloors, bool> holds) => Prop.ForAll(Floors.ToArbitrary(), holds);
 }

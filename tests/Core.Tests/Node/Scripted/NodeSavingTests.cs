@@ -150,6 +150,16 @@ public sealed class NodeSavingTests
         Assert.Equal((0, false), (leader.Requests.Count, leader.Raft.IsRoomShort));
     }
 
+    [Fact]
+    public void A_disk_that_just_takes_new_data_is_not_saved_after_every_write()
+    {
+        ScriptedNode node = BehindLargeSnapshot(Policy with { ReserveBytes = 30_000 });
+        node.Apply(size: 100);
+        node.Node.OnRoom(4_100 + 20_000 + 1_000);
+        node.Pump();
+        Assert.Equal((true, 0), (node.Raft.IsRoomShort, node.Requests.Count));
+    }
+
     /// <summary>The next snapshot takes the 4,000 bytes of the last one and those of the log; 1,000 are in reserve.</summary>
     [Theory]
     [InlineData(1_001, 11_002, false, false)]
@@ -218,16 +228,16 @@ public sealed class NodeSavingTests
         Assert.False(node.Raft.IsRoomShort);
     }
 
-    /// <summary>The entry that waits counts twice, because a follower may also hold cut entries of earlier leaders. Half of the reserve is 333 bytes.</summary>
+    /// <summary>The entry that waits counts twice, because a follower may also hold cut entries of earlier leaders. Half of the reserve stays free too.</summary>
     [Theory]
-    [InlineData(333 + 40, true)]
-    [InlineData(333 + 39, false)]
+    [InlineData(40, true)]
+    [InlineData(39, false)]
     public void A_command_is_refused_if_with_those_that_wait_it_would_take_the_room_of_the_next_snapshot(long beyondSnapshot, bool isTaken)
     {
         ScriptedNode leader = Leading();
         leader.Save(4_000);
         leader.Submit(1, bytes: 30);
-        leader.Node.OnRoom(4_000 + leader.Raft.Log.Bytes + (2 * leader.Raft.Log[leader.Raft.Log.LastIndex].Size) + beyondSnapshot);
+        leader.Node.OnRoom(4_000 + leader.Raft.Log.Bytes + (2 * leader.Raft.Log[leader.Raft.Log.LastIndex].Size) + (4 << 20) + beyondSnapshot);
         leader.Submit(2, bytes: 40);
         Assert.Equal(isTaken ? [] : [(2, CommandStatus.StorageFull)], leader.Commands);
     }
@@ -235,7 +245,7 @@ public sealed class NodeSavingTests
     [Fact]
     public void Every_batch_says_how_much_room_the_next_snapshot_needs()
     {
-        ScriptedNode node = Start(Policy with { ReserveBytes = 0 });
+        ScriptedNode node = Start(Policy);
         Assert.Equal((100L, 50L, false), AppendAndCommit());
         Assert.Equal((200L, 200L, false), AppendAndCommit());
         node.Save(4_000);

@@ -70,7 +70,7 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
         _onScrubbed = ports.OnScrubbed;
         OnSynced = ports.OnDiskSync is { } report ? new SyncReports(report).Add : null;
         _disk = new DiskWorker<RealThreads>(
-            ports.Storage, new LogWorkOptions { Flush = options.Flush, Scrub = options.Scrub, RoomMarginBytes = 0 }, $"dengine-disk-{start.Id.Value}",
+            ports.Storage, new LogWorkOptions { Flush = options.Flush, Scrub = options.Scrub }, $"dengine-disk-{start.Id.Value}",
             ticket => _body!.PostDurable(ticket), isFull => _body!.PostDiskFull(isFull), Fail, took => OnSynced?.Invoke(took), OnLogScrubbed,
             freeBytes => _body!.PostRoom(freeBytes), options.SyncsInBackground ? $"dengine-sync-{start.Id.Value}" : null);
         ISnapshotStorage snapshots = ports.Snapshots;
