@@ -428,10 +428,11 @@ internal sealed class SimulatedClient : ISessionPort
     {
         _world.Watcher?.OnEnded(_world.Queue.Now, _current!.Step, outcome);
         _current!.Outcome = outcome;
+        bool hasWaited = _world.Queue.Now - _current.StartedAt >= _patience / 2;
         _current = null;
         _world.Operations++;
         if (succeeded) Succeeded++;
-        else if (_goal is not null) _owedInVain++;
+        else if (_goal is not null && hasWaited) _owedInVain++;
         BeginWaiting();
         if (_current is null) ScheduleBegin(_routing.Between(TimeSpan.Zero, _plan.Workload.ThinkTimeMax));
     }
