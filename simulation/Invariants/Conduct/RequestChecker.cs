@@ -10,7 +10,7 @@ namespace DEngine.Simulation.Invariants.Conduct;
 internal sealed class RequestChecker(Node node, NodeOptions options, INetwork network, ReadIndexChecker reads)
 {
     private readonly RaftNode _raft = node.Raft;
-    private readonly Dictionary<ulong, (bool IsRead, TimeSpan Since, int Upsets)> _open = [];
+    private readonly Dictionary<ulong, (bool IsRead, TimeSpan Since, int Upsets, long Term)> _open = [];
 
     /// <summary>Counts what may fail the requests that wait: another role, term or leader, and refusals of the leader.</summary>
     private int _upsets;
@@ -22,7 +22,7 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
     /// <summary>A write, or a linearizable or lease read, is about to be submitted.</summary>
     public void OnAsked(ulong token, bool isRead, TimeSpan now, bool mayUseLease = false)
     {
-        _open[token] = (isRead, now, _upsets);
+        _open[token] = (isRead, now, _upsets, _raft.Term);
         if (isRead) reads.OnRead(token, mayUseLease);
     }
 
@@ -32,8 +32,11 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
     /// <param name="now">By the node's clock.</param>
     public void OnAnswered(ulong token, bool isFailed, TimeSpan now)
     {
-        if (!_open.Remove(token, out (bool IsRead, TimeSpan Since, int Upsets) request)) return;
-        if (!isFailed || request.Upsets != _upsets || now - request.Since >= options.ForwardTimeout || !CanServe(request.IsRead)) return;
+        if (!_open.Remove(token, out (bool IsRead, TimeSpan Since, int Upsets, long Term) request)) return;
+
+        // A new term is reported only at the end of its pass, and a write in line may be refused before that.
+        bool isUpset = request.Upsets != _upsets || request.Term != _raft.Term;
+        if (!isFailed || isUpset || now - request.Since >= options.ForwardTimeout || !CanServe(request.IsRead)) return;
 
         // The write may compare a value that is lost.
         if (!request.IsRead && _raft.Resources.IsStateDamaged) return;
