@@ -45,7 +45,7 @@ internal sealed class DeadEndExcuses(SimulatedWorld world)
         .All(node => node.Node is { Raft: { IsRecovering: true, Membership.IsInitial: true, Log.LastIndex: 0 } } && node.Durable.Losses > 0);
 
     private bool HasNoSoundState =>
-        Nodes.Where(node => node is { Node.Raft.IsRecovering: false, LacksData: false } && world.TakesPart(node) && world.Members.IsVoter(node.Id)
+        Nodes.Where(node => node is { Node: not null, LacksData: false } && !AwaitsRecovery(node) && world.TakesPart(node) && world.Members.IsVoter(node.Id)
             && !IsTooFarBehind(node)).ToArray() is [_, ..] whole
         && Array.TrueForAll(whole, node => node.HasLostValue && LacksWhatNoPeerHas(node));
 
@@ -84,7 +84,10 @@ internal sealed class DeadEndExcuses(SimulatedWorld world)
 
     /// <summary>No quorum would vote for its log, for one that recovers has no vote. Only a state from the others could bring it on.</summary>
     private bool IsTooFarBehind(SimulatedNode node) => !node.Node!.Raft.Membership.IsQuorum(
-        voter => world.Nodes[(int)voter.Value - 1] is var other && other.Node is not { Raft.IsRecovering: true } && MayVoteFor(other, LastOf(node)));
+        voter => world.Nodes[(int)voter.Value - 1] is var other && !AwaitsRecovery(other) && MayVoteFor(other, LastOf(node)));
+
+    /// <summary>A node whose loss has been accepted votes and campaigns, although it is still recovering.</summary>
+    private static bool AwaitsRecovery(SimulatedNode node) => node.Node is { Raft: { IsRecovering: true, Counts: false } };
 
     private static bool MayVoteFor(SimulatedNode voter, LogPosition last) => voter.Node is null || LastOf(voter) <= last;
 
