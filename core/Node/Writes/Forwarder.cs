@@ -43,7 +43,7 @@ internal sealed class Forwarder(
         ledger.Remove(forwarded.Bytes);
 
         // A frame may arrive twice, and the session speaks of one copy only. Another copy may have been applied before the session expired, or may come when
-        // the session's window has moved on.
+        // the session's window has moved on (X4).
         bool isOfOneCopy = result.Status == CommandStatus.SessionWindowExceeded
             || (result.Status == CommandStatus.SessionExpired && !IsRefusedInEveryCopy(forwarded, reply));
         answers.Answer(forwarded.Target, isOfOneCopy ? CommandStatus.Unknown : result.Status, reply, now);
