@@ -53,6 +53,8 @@ public sealed class RecoveryStageTests
         DEngineException refusal = await Assert.ThrowsAnyAsync<DEngineException>(() => behind.Client.GetAsync("a").AsTask());
 
         Assert.Matches(Builds, refusal.Message);
+        await EngineCluster.UntilAsync(async () => cluster.Running.FirstOrDefault(engine => engine.IsLeader) is { } leader
+            && (await leader.GetStatusAsync()).Members.Single(member => member.Id == node).CatchUpStage == "builds_state");
         mayFinish.Set();
         await behind.WaitReadyAsync().WaitAsync(EngineCluster.Patience);
     }

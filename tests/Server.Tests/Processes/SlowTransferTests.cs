@@ -7,7 +7,7 @@ public sealed class SlowTransferTests
     /// <summary>At this bandwidth the state needs 20 s, twice the default timeout of a command.</summary>
     [Fact]
     [Trait("Size", "Long")]
-    public async Task Replace_waits_for_as_long_as_the_transfer_makes_progress()
+    public async Task Replace_waits_for_as_long_as_the_transfer_makes_progress_and_cluster_shows_it()
     {
         using RealCluster cluster = await RealCluster.StartAsync(3, """
             [raft.snapshot]
@@ -22,7 +22,10 @@ public sealed class SlowTransferTests
         Directory.Delete(cluster.DataOf(lost), recursive: true);
         cluster.Start(lost);
 
-        Session replaced = await Session.Run("replace", $"{lost}", "--endpoints", cluster.Endpoints);
+        Task<Session> replacing = Session.Run("replace", $"{lost}", "--endpoints", cluster.Endpoints);
+        string stage = $"node {lost} is catching up: it receives the leader's state";
+        await RealCluster.UntilAsync(async () => (await cluster.Run("cluster")).Out.Contains(stage, StringComparison.Ordinal));
+        Session replaced = await replacing;
 
         Assert.Equal((0, ""), (replaced.ExitCode, replaced.Error));
     }
