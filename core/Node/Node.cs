@@ -13,7 +13,6 @@ using DEngine.Core.Raft;
 using DEngine.Core.Reads;
 using DEngine.Core.Recovery;
 using DEngine.Core.Replication;
-using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Access;
 using DEngine.Core.StateMachine.KeyValue;

@@ -1,6 +1,5 @@
 using System.ComponentModel;
 using DEngine.Core.Archive;
-using DEngine.Core.Output;
 using DEngine.Core.Pacing;
 using DEngine.Core.Persistence;
 using DEngine.Core.Reads;

@@ -112,7 +112,7 @@ public sealed partial class RaftNode
         return needed;
     }
 
-    /// <summary>A member's pages are damaged. A leader whose own are cannot help, and goes on sending entries.</summary>
+    /// <summary>A member's pages are damaged (K6). A leader whose own are cannot help, and goes on sending entries.</summary>
     internal void OnStateWanted(NodeId from, in StateWanted wanted, TimeSpan now)
     {
         AdvanceTo(now);

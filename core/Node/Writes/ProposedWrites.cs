@@ -6,7 +6,6 @@ using DEngine.Core.StateMachine.Access;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
-using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 

@@ -3,7 +3,6 @@ using DEngine.Core.Pacing;
 using DEngine.Core.Raft;
 using DEngine.Core.Replication;
 using DEngine.Protocol.KeyValue;
-using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 

@@ -3,7 +3,6 @@ using DEngine.Core.Persistence;
 using DEngine.Core.Raft;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
-using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.DiskSpace;

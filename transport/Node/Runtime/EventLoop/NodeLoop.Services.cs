@@ -1,6 +1,5 @@
 using DEngine.Core.EventLoop;
 using DEngine.Core.Nodes;
-using DEngine.Core.Raft;
 using DEngine.Protocol.Client;
 using DEngine.Threads;
 
