@@ -14,10 +14,14 @@ internal static class WrongEffectDraw
         plan = plan with { Node = plan.Node with { DigestInterval = plan.Node.Raft.ElectionTimeoutMin * (0.2 + (1.5 * random.NextDouble())) } };
         if (plan.NodeCount < 3 || !random.Chance(Share) || plan.Faults.SparesProcesses) return plan;
 
+        // Few runs have a wrong state, so by chance alone it would seldom meet a full disk.
+        int weight = 1 + (plan.Faults.TotalWeight / 4);
+        FaultPlan faults = random.Chance(0.3) ? plan.Faults.With(FaultKind.DiskFull, weight) : plan.Faults;
+
         // The node that stops is gone for good, so no other is left broken. Before other losses the nemesis asks the oracle.
         return plan with
         {
-            Faults = plan.Faults.With(FaultKind.WrongEffect, 1 + (plan.Faults.TotalWeight / 4)),
+            Faults = faults.With(FaultKind.WrongEffect, weight),
             Aftermath = new Aftermath[plan.NodeCount],
         };
     }
