@@ -86,6 +86,7 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
     /// <summary>Call it before each pass of a node that has the archive.</summary>
     public void BeforePass(SimulatedNode node)
     {
+        SeenOf(node).PassAt = node.Now;
         RaftNode raft = node.Node!.Raft;
         SeenOf(node).BaseIndex = raft.Log.Base.Index;
         if (raft.IsRoomShort || raft.DropDue > raft.Log.Base.Index) Forfeit(raft.Log.LastIndex);
@@ -187,7 +188,7 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
         while (oldest > 1 && oldest <= applied && branch.EntryAt(oldest).Kind == EntryKind.Noop && branch.EntryAt(oldest).Term == branch.EntryAt(oldest - 1).Term) oldest++;
         if (oldest > applied || world.HasClockFault) return;
         TimeSpan least = branch.EntryAt(applied).Stamp.Time - branch.EntryAt(oldest).Stamp.Time;
-        if (least > node.Now - seen.AppliedAt[(int)oldest - 1]) least = node.Now - seen.AppliedAt[(int)oldest - 1];
+        if (least > seen.PassAt - seen.AppliedAt[(int)oldest - 1]) least = seen.PassAt - seen.AppliedAt[(int)oldest - 1];
 
         // Stamps are of other clocks, and a node works the age out only in its passes, which heartbeats pace.
         if (keeper.Age < (least * (1 - (2 * plan.Clocks.Drift))) - plan.Node.Raft.HeartbeatInterval)
@@ -199,6 +200,9 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
     /// <summary>Of one life of a node.</summary>
     private sealed record Seen(int Life)
     {
+        /// <summary>When the last pass began. The node works with that instant, even if its process is paused in the pass.</summary>
+        public TimeSpan PassAt { get; set; }
+
         /// <summary>When it has applied or restored each entry, from the first on, by its own clock.</summary>
         public List<TimeSpan> AppliedAt { get; } = [];
 
