@@ -52,7 +52,10 @@ public sealed partial class RaftNode
 
         if (now < _election.Deadline) return;
         _election.OnTimeout(now, DrawElectionTimeout());
-        if ((IsWitness || Membership.WasRemoved(Id)) && !Leader.IsNone) BecomeFollower(Term, NodeId.None);
+
+        // Other voters forget a silent leader when they campaign.
+        bool neverCampaigns = IsWitness || Membership.WasRemoved(Id) || !Counts;
+        if (neverCampaigns && !Leader.IsNone) BecomeFollower(Term, NodeId.None);
         if (_election.IsBound(now)) return;
 
         // A witness does not campaign, nor does a node that has not heard of its vote, or of being a member. It may be needed, and an order goes by the

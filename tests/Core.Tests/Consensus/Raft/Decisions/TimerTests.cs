@@ -55,6 +55,11 @@ public sealed class TimerTests
         Assert.Empty(node.Sent);
     }
 
+    /// <summary>Otherwise it would tell its operator to wait for that leader, although a majority is lost.</summary>
+    [Fact]
+    public void A_recovering_node_forgets_a_silent_leader() =>
+        Assert.Equal(NodeId.None, Start(new() { Recovery = RecoveryReason.Damaged }).HearLeader().TimeOut().Raft.Leader);
+
     [Fact]
     public void A_voter_whose_removal_may_not_be_committed_goes_on_campaigning()
     {
