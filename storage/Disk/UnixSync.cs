@@ -11,7 +11,6 @@ internal static partial class UnixSync
 {
     private const int Interrupted = 4; // EINTR, the same number on Linux and macOS
     private const int AdviceDontNeed = 4; // POSIX_FADV_DONTNEED on every Linux that .NET runs on but s390x, where it is another piece of advice
-    private const int OpenReadOnly = 0; // O_RDONLY, likewise
     private const int FullSyncMacOs = 51; // F_FULLFSYNC
     private const int InvalidMacOs = 22; // EINVAL
     private const int NoSuchControlMacOs = 25; // ENOTTY
@@ -21,9 +20,8 @@ internal static partial class UnixSync
     public static void Directory(string path)
     {
         if (OperatingSystem.IsWindows()) return;
-        int descriptor = Open(path, OpenReadOnly);
-        if (descriptor < 0) throw Failed("open", path);
-        using var directory = new SafeFileHandle(descriptor, ownsHandle: true);
+        using SafeFileHandle directory = UnixLock.OpenToRead(path, out _);
+        if (directory.IsInvalid) throw Failed("open", path);
         Whole(directory, path);
     }
 
@@ -69,9 +67,6 @@ internal static partial class UnixSync
         int error = Marshal.GetLastPInvokeError();
         return new IOException($"{call} of {path} failed: {Marshal.GetPInvokeErrorMessage(error)}", error);
     }
-
-    [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int Open(string path, int flags);
 
     [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
     private static partial int FSync(SafeFileHandle file);

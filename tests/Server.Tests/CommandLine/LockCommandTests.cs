@@ -235,13 +235,14 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
     [Fact]
     public async Task The_command_gets_the_callers_open_files_and_no_others()
     {
-        string[] list = ["sh", "-c", "ls /proc/$$/fd; true"];
-        Assert.Equal(0, await ExitCodeAsync(Start(["sh", "-c", "exec \"$@\" 7</dev/null", "sh", .. list])));
-        string withoutLock = Said;
+        // One caller lists both, for a process may inherit whatever another thread of the test host has open as it starts.
+        Write("list.sh", "ls /proc/$$/fd; true");
+        Process caller = Start(["sh", "-c", "exec 7</dev/null; sh list.sh; echo locked; \"$@\" sh list.sh", "sh", .. Lock()]);
 
-        Process holder = Start(["sh", "-c", "exec \"$@\" 7</dev/null", "sh", .. Lock(), .. list]);
-
-        Assert.Equal((0, withoutLock + withoutLock), (await ExitCodeAsync(holder), Said));
+        Assert.True(await ExitCodeAsync(caller) == 0, Said);
+        string[] lists = Said.Split("locked\n");
+        Assert.Contains("7", lists[0].Split('\n'));
+        Assert.Equal(lists[0], lists[1]);
     }
 
     [Fact]
