@@ -79,7 +79,13 @@ internal sealed class PeerSync(TimeSpan electionTimeout)
     /// The peer answers and takes no bytes, so most likely it has no room for them, and a newer state may fit. The peer need not say why it stalls, so this
     /// works with every release. A silent peer is not given a newer state, because it goes on where it stopped when it is back.
     /// </summary>
-    public bool IsRenewalDue => !IsRepair && _seen.IsAnswering && Transfer is { WaitsForPeer: true } && Stall > RenewalPatience;
+    public bool IsRenewalDue => IsExcused && Transfer is { WaitsForPeer: true } && Stall > RenewalPatience;
+
+    /// <summary>
+    /// Whether the clock spares the peer what is not its fault: a restart, a new stage, a wait for the leader. A peer under repair gets no entries meanwhile,
+    /// so only progress beyond all that it has reached before counts for it.
+    /// </summary>
+    private bool IsExcused => _seen.IsAnswering && !IsRepair;
 
     private TimeSpan RenewalPatience => HasStoreShrunk ? electionTimeout * HurriedTimeouts : Patience * _patienceGrowth;
 
@@ -106,13 +112,13 @@ internal sealed class PeerSync(TimeSpan electionTimeout)
     /// <param name="now">The instant of the pass.</param>
     public void Watch(long match, bool isAnswering, long storeBytes, TimeSpan now)
     {
-        // A peer under repair gets no entries meanwhile. So nothing stops or restarts its clock but progress beyond all that it has reached before.
         bool hasAdvanced = match > _seen.Match || Progress > _seen.Progress;
-        bool isBack = !IsRepair && isAnswering && !_seen.IsAnswering;
-        bool waitsForLeader = !IsRepair && isAnswering && Transfer is { IsAsking: false, WaitsForPeer: false };
-        if (hasAdvanced || isBack) Stall = TimeSpan.Zero;
-        else if (!waitsForLeader) Stall += now - _seen.At;
-        _seen = (now, match, IsRepair ? Math.Max(Progress, _seen.Progress) : Progress, isAnswering, storeBytes);
+        bool isBack = isAnswering && !_seen.IsAnswering;
+        bool waitsForLeader = Transfer is { IsAsking: false, WaitsForPeer: false };
+        (TimeSpan elapsed, long progress) = (now - _seen.At, IsRepair ? Math.Max(Progress, _seen.Progress) : Progress);
+        _seen = (now, match, progress, isAnswering, storeBytes);
+        if (hasAdvanced || (IsExcused && isBack)) Stall = TimeSpan.Zero;
+        else if (!(IsExcused && waitsForLeader)) Stall += elapsed;
 
         // A leader that cannot make a newer state, as on a full disk, sends the one that it has.
         if (Stage == SyncStage.AwaitsState && !IsRepair && HasStalled) NeededIndex = 0;
@@ -221,10 +227,9 @@ internal sealed class PeerSync(TimeSpan electionTimeout)
 
     private void ForgetState() => (Transfer, NeededIndex, IsRepair, _capturedStoreBytes, _patienceGrowth) = (null, 0, false, 0, 1);
 
-    /// <summary>Each stage has the whole patience, unless the peer is away or under repair.</summary>
     private void Enter(SyncStage next)
     {
-        if (next != Stage && _seen.IsAnswering && !IsRepair) Stall = TimeSpan.Zero;
+        if (next != Stage && IsExcused) Stall = TimeSpan.Zero;
         Stage = next;
     }
 }

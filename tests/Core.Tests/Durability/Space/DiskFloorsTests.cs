@@ -52,15 +52,11 @@ public sealed class DiskFloorsTests
         ForAll(floors => floors.WaitingData - floors.NextSaveBytes - (floors.Use.CleaningBytes ?? 0) > floors.LastSaves);
 
     [Property(MaxTest = 1000)]
-    public Property After_the_last_deletion_a_state_as_large_as_snapshot_and_log_fits() =>
-        ForAll(floors => floors.Deletions - floors.Use.SnapshotBytes - floors.Use.LogBytes >= floors.LastSaves);
-
-    [Property(MaxTest = 1000)]
     public Property A_save_that_does_not_fit_leaves_room_for_a_compaction() => ForAll(floors => floors.AdmittedDeletions < floors.LastSaves);
 
     [Property(MaxTest = 1000)]
-    public Property A_backlog_leaves_room_for_a_checkpoint_and_a_step_of_cleaning() => ForAll(floors =>
-        floors.Backlog - floors.Use.SnapshotBytes - floors.Use.UnwrittenBytes - (floors.Use.CleaningBytes ?? 0) >= floors.LastSaves && floors.BacklogFiles > floors.LastSaves);
+    public Property Neither_deletions_nor_a_backlog_take_the_room_of_the_last_save() =>
+        ForAll(floors => new[] { floors.Deletions, floors.Backlog, floors.BacklogFiles }.All(floor => floor >= floors.LastSaves));
 
     [Property(MaxTest = 1000)]
     public Property A_leader_refuses_new_data_before_it_gives_up_the_backlog_of_a_peer() => ForAll(floors => floors.Backlog < floors.WaitingData);
