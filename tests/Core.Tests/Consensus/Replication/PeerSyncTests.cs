@@ -1,5 +1,7 @@
 using DEngine.Core.Replication;
+using DEngine.Core.Snapshots;
 using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
 using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 
 namespace DEngine.Core.Tests.Replication;
@@ -122,6 +124,24 @@ public sealed class PeerSyncTests
         Assert.Equal(SyncStage.AwaitsState, _sync.Stage);
     }
 
+    [Fact]
+    public void A_new_offer_waits_only_for_a_peer_that_shares_the_old_one_and_a_new_file_for_any()
+    {
+        static PeerSync Receiving(StateOffer offer)
+        {
+            PeerSync sync = new(electionTimeout: Ms(50));
+            sync.Watch(match: 0, isAnswering: true, storeBytes: 800, Ms(0));
+            sync.OnStateNeeded();
+            sync.BeginTransfer(new SnapshotTransfer(new SnapshotId(At(1, 9), 1000, 1)) { Offer = offer });
+            return sync;
+        }
+
+        EmptyOffer offer = new();
+        Assert.True(Receiving(offer).WaitsFor(Receiving(offer)));
+        Assert.False(Receiving(offer).WaitsFor(Receiving(new EmptyOffer())));
+        Assert.True(_sync.WaitsFor(Receiving(offer)));
+    }
+
     private void BeginTransfer(int atMs, long index)
     {
         Pass(atMs);
@@ -146,5 +166,16 @@ public sealed class PeerSyncTests
 
         _sync.CheckInvariants();
         return _sync.NeededIndex;
+    }
+
+    private sealed class EmptyOffer() : StateOffer(At(1, 9))
+    {
+        public override bool Step() => false;
+
+        public override int Read(NodeId peer, long offset, Span<byte> bytes) => 0;
+
+        public override void Close()
+        {
+        }
     }
 }

@@ -1,0 +1,28 @@
+using DEngine.Core.Identity;
+using DEngine.Core.Nodes;
+
+namespace DEngine.Core.Tests.Nodes;
+
+public sealed class NodeHealthTests
+{
+    [Theory]
+    [InlineData(DirectoryStanding.Replaced)]
+    [InlineData(DirectoryStanding.Removed)]
+    public void A_node_that_is_being_added_with_a_full_disk_is_advised_to_make_room(DirectoryStanding standing)
+    {
+        NodeHealth health = new()
+        {
+            Standing = standing,
+            IsDiskFull = true,
+            IsCatchingUp = true,
+            KnowsLeader = true,
+            IsInDoubt = false,
+            IsRecovering = false,
+            IsMajorityLost = false,
+            LacksRoomForState = false,
+        };
+
+        Assert.Equal(Advice.MakeRoom, health.Advice);
+        Assert.NotEqual(Advice.MakeRoom, (health with { IsCatchingUp = false }).Advice);
+    }
+}
