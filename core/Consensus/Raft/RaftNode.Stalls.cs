@@ -47,7 +47,7 @@ public sealed partial class RaftNode
     private CommitStall.Progress MeasureProgress()
     {
         long reached = _progress.MatchedByQuorum(Membership, own: Counts ? DurableIndex : 0);
-        (long entries, long transfers) = (reached + CommitIndex, 0);
+        (long entries, long transfers) = (reached, 0);
         foreach (PeerProgress peer in Peers)
         {
             if (!Membership.IsVoter(peer.Id)) continue;
@@ -55,7 +55,7 @@ public sealed partial class RaftNode
             transfers += peer.Sync.Progress;
         }
 
-        return new CommitStall.Progress(entries, transfers);
+        return new CommitStall.Progress(CommitIndex, entries, transfers);
     }
 
     private NodeId[] VotersBehind() =>

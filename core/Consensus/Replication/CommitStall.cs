@@ -43,7 +43,7 @@ internal sealed class CommitStall(RaftOptions options)
     /// <returns>Whether the leader gives up.</returns>
     public bool OnHeartbeat(Progress progress, int entryBytes, bool hasSuccessors, TimeSpan now)
     {
-        bool hasMoved = progress.Entries > _seen.Entries || progress.Transfers > _seen.Transfers;
+        bool hasMoved = progress.Committed > _seen.Committed || progress.Entries > _seen.Entries || progress.Transfers > _seen.Transfers;
         _seen = progress;
         Waited = hasMoved ? TimeSpan.Zero : Waited + options.HeartbeatInterval;
         _waitedWithSuccessors = hasMoved || !hasSuccessors ? TimeSpan.Zero : _waitedWithSuccessors + options.HeartbeatInterval;
@@ -56,8 +56,9 @@ internal sealed class CommitStall(RaftOptions options)
         return true;
     }
 
-    /// <summary>Two sums that rise while the next commit comes closer.</summary>
+    /// <summary>The commit index, and two sums that rise while the next commit comes closer. A sum falls when a peer restarts.</summary>
+    /// <param name="Committed">The commit index.</param>
     /// <param name="Entries">Of what the voters hold, each up to what a quorum holds.</param>
     /// <param name="Transfers">Of their <see cref="PeerSync.Progress"/>.</param>
-    public readonly record struct Progress(long Entries, long Transfers);
+    public readonly record struct Progress(long Committed, long Entries, long Transfers);
 }

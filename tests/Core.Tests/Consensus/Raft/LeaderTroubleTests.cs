@@ -37,6 +37,21 @@ public sealed class LeaderTroubleTests
     }
 
     [Fact]
+    public void A_commit_ends_a_stall_although_its_follower_restarts_before_the_next_heartbeat()
+    {
+        _n1.Propose(10);
+        _n1.Acknowledge(2, 3);
+        _n1.Propose(2);
+        Beat(55);
+
+        _n1.AcknowledgeUpTo(2, _n1.Raft.CommitIndex + 1);
+        _n1.Raft.ProgressOf(N2)!.BeginLife(_n1.Raft.Log.LastIndex + 1);
+        Beat(20);
+
+        Assert.True(_n1.Raft.IsLeader);
+    }
+
+    [Fact]
     public void Acknowledgements_that_bring_nothing_new_are_no_progress()
     {
         _n1.Propose();
