@@ -41,8 +41,9 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
         // The write may compare a value that is lost.
         if (!request.IsRead && _raft.Resources.IsStateDamaged) return;
 
-        // Room within a budget cannot be judged before the entries of earlier terms are applied.
-        if (!request.IsRead && options.Memory is not null && node.AppliedIndex < _raft.Log.LastIndex && _raft.Log[node.AppliedIndex + 1].Term < _raft.Term) return;
+        // Room within a budget, and the owner of a login, cannot be judged before the entries of earlier terms are applied.
+        bool needsState = options.Memory is not null || _raft.Logins.IsRequired;
+        if (!request.IsRead && needsState && node.AppliedIndex < _raft.Log.LastIndex && _raft.Log[node.AppliedIndex + 1].Term < _raft.Term) return;
 
         // The own state machine may be waiting for an announcement, or for the end of a halt.
         if (!request.IsRead && node.Machines?.RefusalOf(MachineName.ToPrefix(OwnMachine.Name), now) is { Status: CommandStatus.NoLeader }) return;
