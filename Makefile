@@ -33,7 +33,7 @@ export PATH := $(PATH):$(CURDIR)/artifacts/tools/usr/bin:$(CURDIR)/artifacts/too
 .DEFAULT_GOAL := build
 # Two targets would compile the same libraries at once.
 .NOTPARALLEL:
-.PHONY: build server simulator dist packages test test-unit release-check coverage tidy api format bench bench-etcd bench-check bench-services bench-calls bench-archive bench-large bench-flat bench-tenants sweep bit-flips search mutants torture limits soak fuzz clean help
+.PHONY: build server simulator dist packages test test-unit release-check coverage tidy api format bench bench-etcd bench-distance bench-check bench-services bench-calls bench-archive bench-large bench-flat bench-tenants sweep bit-flips search mutants torture limits soak fuzz clean help
 .PHONY: start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean-log-db perf-cluster console-cluster tokio-console-cluster
 
 build: ## the server and the simulator: dist/dengine, dist/dengine-sim; NATIVE=no is quicker, and needs the runtime
@@ -116,6 +116,9 @@ beside_release = $(if $(2),releases=$$(.ci/build-released.sh --bench $(2)) &&) \
 
 bench-etcd: server ## three nodes beside three of etcd, by turns: artifacts/bench/ratios.json and a page with plots; RELEASE=0.5.0: beside that release
 	@$(call beside_release,etcd,$(RELEASE)) $(ETCD_BENCH)
+
+bench-distance: server ## three nodes 10 ms apart beside three of etcd, and a client 70 ms away; three minutes; DISTANCE="--cases follower"
+	@$(call beside_release,distance,) $(DISTANCE)
 
 bench-check: server ## fails if a figure is worse than that of RELEASE=0.5.0 by more than a twentieth beyond its error
 	@$(call beside_release,etcd,$(or $(RELEASE),0.5.0)) --cases check --etcd none --window 0.9 --warm-up 7 $(ETCD_BENCH)

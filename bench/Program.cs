@@ -3,6 +3,7 @@ using DEngine.Bench.Archives;
 using DEngine.Bench.Budget;
 using DEngine.Bench.Cluster;
 using DEngine.Bench.Commands;
+using DEngine.Bench.Distance;
 using DEngine.Bench.Etcd;
 using DEngine.Bench.Etcd.Systems;
 using DEngine.Bench.Large;
@@ -26,6 +27,8 @@ switch (args)
         return await ClusterCommand.RunStalledAsync(executable, TimeSpan.FromSeconds(duration));
     case ["etcd", string executable, string directory, .. string[] options]:
         return await ClusterCommand.UntilInterruptedAsync(stop => EtcdCommand.RunAsync(executable, directory, options, stop));
+    case ["distance", string executable, string directory, .. string[] options]:
+        return await ClusterCommand.UntilInterruptedAsync(stop => DistanceCommand.RunAsync(executable, directory, options, stop));
     case ["large", string executable, string directory, .. string[] options]:
         return await ClusterCommand.UntilInterruptedAsync(stop => LargeCommand.RunAsync(executable, directory, options, stop));
     case [Worker.Command, string libraries, .. string[] node] when node.Length <= 2:
@@ -66,6 +69,8 @@ switch (args)
             etcd EXECUTABLE DIRECTORY [--rounds N] [--window SECONDS] [--warm-up SECONDS] [--history new|full] [--cases A,B] [--etcd PATH|none]
                  [--release DIRECTORY] [--with NAME=DIRECTORY[,VARIABLE=VALUE]...]... [--set FIELD=VALUE]... [--data DIRECTORY]
                                           three nodes beside three of etcd and of other builds, by turns; writes ratios.json, results.json and index.html
+            distance EXECUTABLE DIRECTORY [--etcd PATH] [--rounds N] [--cases WORDS]
+                                          three nodes 10 ms apart beside three of etcd, and a client 70 ms away, by turns
             large EXECUTABLE DIRECTORY [--data-mb N] [--heap-mib N|none] [--set FIELD=VALUE]... [--etcd PATH|none] [--small-keys N]
                   [--release DIRECTORY] [--with NAME=DIRECTORY[,VARIABLE=VALUE]...]...
                                           single nodes are filled, overwritten, killed and verified by turns: memory, bytes written, disk, start and put rates

@@ -58,9 +58,9 @@ internal sealed class ServerCluster : IDisposable
     }
 
     /// <summary>Writes the configuration of a node, counted from 0, into the directory that gets its data, and returns the file's path.</summary>
-    public static string WriteConfig(string directory, IReadOnlyList<string> endpoints, int node, string settings = "")
+    public static string WriteConfig(string directory, IReadOnlyList<string> endpoints, int node, string settings = "", Func<string, string>? routeTo = null)
     {
-        string members = string.Join(", ", endpoints.Select((endpoint, i) => $$"""{ id = {{i + 1}}, address = "{{endpoint}}" }"""));
+        string members = string.Join(", ", endpoints.Select((endpoint, i) => $$"""{ id = {{i + 1}}, address = "{{routeTo?.Invoke(endpoint) ?? endpoint}}" }"""));
         string path = Path.Combine(directory, $"n{node + 1}.toml");
         File.WriteAllText(path, $"""
             [cluster]

@@ -28,7 +28,8 @@ internal static class Catalog
     [
         ("puts, gRPC, 1,000 callers", new(Api.GrpcTls, Operation.Crowd, 1000)),
         ("events to 1,000 watchers on ten streams", new(Api.GrpcTls, Operation.FanOut, 10)),
-        ("renewals of leases", new(Api.GrpcTls, Operation.Renew, 50)),
+        ("renewals of leases at the leader", new(Api.GrpcTls, Operation.Renew, 50)),
+        ("renewals of leases at a follower", new(Api.GrpcTls, Operation.Renew, 50) { IsAtFollower = true }),
         ("opening and ending a watch", new(Api.GrpcTls, Operation.Subscribe, 10)),
         ("paged list of 20,000 values of 4 KB", new(Api.GrpcTls, Operation.List, 1, ValueBytes: 4096)),
         ("Kubernetes' update of 4 KB, watched", new(Api.GrpcTls, Operation.Update, 50, ValueBytes: 4096)),

@@ -19,6 +19,9 @@ internal sealed record LoadCase(Api Api, Operation Operation, int Callers, int K
 {
     public const int UsualKeys = 20_000, UsualValueBytes = 256, PacedPerSecond = 4000;
 
+    /// <summary>The callers ask the second node, and not the leader.</summary>
+    public bool IsAtFollower { get; init; }
+
     public bool IsEmbedded => Api is Api.DiskFirst or Api.MemFirst or Api.DotNext;
 
     public bool IsLocal => Operation >= Operation.LocalEventual;
@@ -29,7 +32,7 @@ internal sealed record LoadCase(Api Api, Operation Operation, int Callers, int K
 
     /// <summary>Such as native-put-100, grpc-tls-get-10k, local-lease or growth-1m.</summary>
     public string Name => (IsLocal ? $"local-{$"{Operation}"["Local".Length..]}"
-        : IsWorkload ? $"{Way}-{Operation}{(Operation == Operation.Get ? $"-{ValueBytes / 1000}k" : "")}"
+        : IsWorkload ? $"{Way}-{Operation}{(Operation == Operation.Get ? $"-{ValueBytes / 1000}k" : "")}{(IsAtFollower ? "-follower" : "")}"
         : Keys != UsualKeys ? $"growth-{(Keys < 1_000_000 ? $"{Keys / 1000}k" : $"{Keys / 1_000_000}m")}"
         : Operation is Operation.Paced or Operation.Event or Operation.Watches or Operation.Page or Operation.Order ? $"{Api}-{Operation}"
         : $"{Way}-{Operation}-{Callers}").ToLowerInvariant();

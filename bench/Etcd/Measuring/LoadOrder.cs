@@ -4,7 +4,7 @@ namespace DEngine.Bench.Etcd.Measuring;
 
 /// <summary>One turn of load, as a <see cref="Worker"/> runs it.</summary>
 /// <param name="Case">What to run.</param>
-/// <param name="Endpoint">Of the leader.</param>
+/// <param name="Endpoint">Of the node that gets the load.</param>
 /// <param name="Tls">Null: clear text.</param>
 /// <param name="Requests">Of all callers together.</param>
 internal sealed record LoadOrder(LoadCase Case, string Endpoint, TlsFiles? Tls, int Requests)

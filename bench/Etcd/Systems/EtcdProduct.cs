@@ -50,8 +50,10 @@ internal sealed class EtcdProduct(string executable) : Product
         string[] arguments =
         [
             "--name", $"n{node}", "--data-dir", Path.Combine(layout.Directory, $"n{node}"), "--logger", "zap", "--log-level", "error",
-            "--listen-client-urls", client, "--advertise-client-urls", client, "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
-            "--initial-cluster", string.Join(',', layout.PeerEndpoints.Select((endpoint, i) => $"n{i}={Scheme}://{endpoint}")), .. timeouts, .. tls,
+            "--listen-client-urls", client, "--advertise-client-urls", client, "--listen-peer-urls", peer,
+            "--initial-advertise-peer-urls", $"{Scheme}://{layout.RouteTo(layout.PeerEndpoints[node])}",
+            "--initial-cluster", string.Join(',', layout.PeerEndpoints.Select((endpoint, i) => $"n{i}={Scheme}://{layout.RouteTo(endpoint)}")),
+            .. timeouts, .. tls,
             .. Arguments,
         ];
         return new ServerProcess(new ProcessStartInfo(executable, arguments), layout.Endpoints[node]);

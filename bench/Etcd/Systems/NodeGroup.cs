@@ -16,11 +16,12 @@ internal sealed class NodeGroup : IDisposable
     private readonly ClusterLayout _layout;
     private readonly ServerProcess?[] _nodes;
 
-    public NodeGroup(Product product, DirectoryInfo data, int nodes, Timeouts timeouts = Timeouts.Default)
+    public NodeGroup(Product product, DirectoryInfo data, int nodes, Timeouts timeouts = Timeouts.Default, Func<string, string>? routeTo = null)
     {
         Product = product;
         string[] endpoints = [.. FreePorts.Take(2 * nodes).Select(port => $"127.0.0.1:{port}")];
         _layout = new ClusterLayout(data.CreateSubdirectory(Path.GetRandomFileName()).FullName, endpoints[..nodes], endpoints[nodes..], timeouts);
+        if (routeTo is not null) _layout = _layout with { RouteTo = routeTo };
         _nodes = new ServerProcess?[nodes];
     }
 

@@ -70,7 +70,11 @@ internal abstract class Product
 /// <param name="Endpoints">HOST:PORT of each node.</param>
 /// <param name="PeerEndpoints">A second one of each, which only etcd needs.</param>
 /// <param name="Timeouts">Of elections.</param>
-internal sealed record ClusterLayout(string Directory, string[] Endpoints, string[] PeerEndpoints, Timeouts Timeouts);
+internal sealed record ClusterLayout(string Directory, string[] Endpoints, string[] PeerEndpoints, Timeouts Timeouts)
+{
+    /// <summary>Where the other nodes reach an endpoint.</summary>
+    public Func<string, string> RouteTo { get; init; } = endpoint => endpoint;
+}
 
 /// <summary>The failover case has short timeouts, and a cluster that is suspended between its turns has long ones.</summary>
 internal enum Timeouts { Default, Short, Long }

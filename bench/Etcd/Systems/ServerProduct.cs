@@ -41,7 +41,7 @@ internal sealed class ServerProduct(Build build) : Product
             server_certificate_path = '{Tls.NodeCertificate}'
             server_private_key_path = '{Tls.NodeKey}'
             """;
-        string config = ServerCluster.WriteConfig(layout.Directory, layout.Endpoints, node, settings + tls);
+        string config = ServerCluster.WriteConfig(layout.Directory, layout.Endpoints, node, settings + tls, layout.RouteTo);
         return new ServerProcess(Command(layout.Directory, ["start", "--config", config, .. Arguments]), layout.Endpoints[node]);
     }
 

@@ -1,0 +1,128 @@
+using System.ComponentModel;
+using DEngine.Bench.Cluster;
+using DEngine.Bench.Etcd;
+using DEngine.Bench.Etcd.Measuring;
+using DEngine.Bench.Etcd.Systems;
+using DEngine.Bench.Statistics;
+using Grpc.Core;
+
+namespace DEngine.Bench.Distance;
+
+/// <summary>DEngine beside etcd when the nodes are far from each other. docs/reference/benchmarks.md has the method.</summary>
+internal sealed record DistanceCommand(string Etcd = "etcd", int Rounds = 6)
+{
+    private const int CallersPerConnection = 10, WarmUpRounds = 2;
+
+    private IReadOnlyList<DistanceCase> Cases { get; init; } = DistanceCase.All;
+
+    /// <returns>0 if every request succeeded; 1 if the run could not finish; 2 if it could not begin.</returns>
+    public static async Task<int> RunAsync(string executable, string directory, string[] arguments, CancellationToken cancellationToken)
+    {
+        DistanceCommand command;
+        DirectoryInfo data;
+        try
+        {
+            if (!OperatingSystem.IsLinux()) throw new ArgumentException("The bench beside etcd runs on Linux only: it reads /proc.");
+            if (!File.Exists(executable)) throw new ArgumentException($"There is no server at {executable}. `make build` makes dist/dengine.");
+            command = Parse(arguments);
+            string version = EtcdProduct.VersionOf(command.Etcd, "make bench-distance DISTANCE");
+            data = Directory.CreateDirectory(Path.Combine(directory, $"data-{Guid.NewGuid():N}"));
+            Console.WriteLine($"Beside etcd {version}. The nodes are {DistantCluster.PeersMs} ms apart, and afar is {DistantCluster.AfarMs} ms from the leader.");
+        }
+        catch (Exception error) when (error is ArgumentException or IOException or UnauthorizedAccessException)
+        {
+            Console.Error.WriteLine(error.Message);
+            return 2;
+        }
+
+        try
+        {
+            await command.MeasureAsync(new Build(Path.GetFullPath(executable)), data, cancellationToken);
+            return 0;
+        }
+        catch (Exception error) when (error is IOException or TimeoutException or Win32Exception or RpcException)
+        {
+            Console.Error.WriteLine($"The run has failed. {error.Message}");
+            return 1;
+        }
+        finally
+        {
+            data.Delete(recursive: true);
+        }
+    }
+
+    private static DistanceCommand Parse(string[] arguments) => arguments.Chunk(2).Aggregate(new DistanceCommand(), (command, pair) => pair switch
+    {
+        ["--etcd", string path] => command with { Etcd = path },
+        ["--rounds", string value] => command with { Rounds = EtcdOptions.Number(pair[0], value, 1, 100) },
+        ["--cases", string words] => command with { Cases = CasesWith(words) },
+        _ => throw new ArgumentException($"\"{string.Join(' ', pair)}\" is not an option with its value. The options are --etcd PATH, --rounds N and --cases WORDS."),
+    });
+
+    private static DistanceCase[] CasesWith(string words) =>
+        DistanceCase.All.Where(line => line.Name.Contains(words, StringComparison.Ordinal)).ToArray() is { Length: > 0 } cases ? cases
+        : throw new ArgumentException($"No case has \"{words}\" in its name. The cases are: {string.Join(", ", DistanceCase.All.Select(line => line.Name))}.");
+
+    /// <summary>The median in ms of a lone caller, or the requests a second of several.</summary>
+    private static double FigureOf(DistanceCase line, IEnumerable<LoadOutcome> turns) => line.Callers == 1
+        ? LatencyCounts.PercentileMs(turns.Select(turn => turn.Latencies), 50)
+        : line.Requests / turns.Average(turn => turn.Seconds);
+
+    private async Task MeasureAsync(Build build, DirectoryInfo data, CancellationToken cancellationToken)
+    {
+        using DistantCluster etcd = new(new EtcdProduct(Etcd), data), ours = new(new ServerProduct(build), data);
+        foreach (DistantCluster cluster in (DistantCluster[])[etcd, ours])
+        {
+            await cluster.StartAsync(cancellationToken);
+            await using GrpcConnection store = new(cluster.EndpointAt(Place.Leader));
+            await DistanceCase.FillAsync(store);
+        }
+
+        Side[] sides = [new(etcd, at => new GrpcConnection(at)), new(ours, at => new GrpcConnection(at)), new(ours, at => new NativeConnection(at))];
+        List<string[]> rows = [];
+        foreach (DistanceCase line in Cases)
+        {
+            Console.WriteLine($"  {line.Name}");
+            List<LoadOutcome[]> rounds = await TakeTurnsAsync(line, sides, cancellationToken);
+            double Of(IEnumerable<LoadOutcome[]> some, int side) => FigureOf(line, some.Select(round => round[side]));
+            string Value(int side) => $"{Estimate.Text(Of(rounds, side))}{(line.Callers == 1 ? " ms" : "/s")}";
+            string OverEtcd(int side) => $"{Estimate.Of(rounds, some => Of(some, side) / Of(some, 0))}";
+            rows.Add([line.Name, line.LimitMs is { } limit ? $"{limit} ms" : "", Value(0), Value(1), OverEtcd(1), Value(2), OverEtcd(2)]);
+        }
+
+        MarkdownTable.Write(["case", "limit", "etcd", "by gRPC", "over etcd", "native", "over etcd"], rows, textColumns: 1);
+    }
+
+    /// <returns>For each round, the turn of each side.</returns>
+    private async Task<List<LoadOutcome[]>> TakeTurnsAsync(DistanceCase line, Side[] sides, CancellationToken cancellationToken)
+    {
+        int count = (line.Callers + CallersPerConnection - 1) / CallersPerConnection;
+        IStoreConnection[][] stores = [.. sides.Select(side => Enumerable.Range(0, count).Select(_ => side.Connect(side.Cluster.EndpointAt(line.Place))).ToArray())];
+        try
+        {
+            TurnLoad[] loads = [.. stores.Select(own => new TurnLoad(new Scenario(line.Name, line.Callers, caller => _ => line.Send(own[caller % count]))))];
+            List<LoadOutcome[]> rounds = [];
+            while (rounds.Count < WarmUpRounds + Rounds)
+            {
+                rounds.Add(new LoadOutcome[sides.Length]);
+                foreach (int side in Turns.Shuffled(Enumerable.Range(0, sides.Length)))
+                {
+                    LoadOutcome turn = rounds[^1][side] = await loads[side].RunAsync(line.Requests).WaitAsync(cancellationToken);
+                    if (turn.Failed > 0) throw new IOException($"A request has failed in \"{line.Name}\". {turn.Error}");
+
+                    // No cluster is suspended, so what a turn leaves to do must not fall into the next.
+                    if (line.Callers > 1) await sides[side].Cluster.SettleAsync(cancellationToken);
+                }
+            }
+
+            foreach (Side side in sides) await side.Cluster.CheckLeaderAsync(cancellationToken);
+            return rounds[WarmUpRounds..];
+        }
+        finally
+        {
+            foreach (IStoreConnection store in stores.SelectMany(own => own)) await store.DisposeAsync();
+        }
+    }
+
+    private sealed record Side(DistantCluster Cluster, Func<string, IStoreConnection> Connect);
+}
