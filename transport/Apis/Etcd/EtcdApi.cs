@@ -19,7 +19,7 @@ internal sealed class EtcdApi : IEtcdApi
             return new EtcdServices(node);
         });
         _gateway = new(() => new JsonGateway(node, services.Value));
-        _grpc = new(() => Task.Run(() => GrpcServer.StartAsync(node, services.Value)));
+        _grpc = new(() => Task.Run(() => new GrpcServer(node, services.Value)));
     }
 
     /// <inheritdoc cref="EtcdApiFactory"/>

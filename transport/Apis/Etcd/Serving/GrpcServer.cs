@@ -1,83 +1,54 @@
-using System.Net;
-using DEngine.Server.Http;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.Extensions.Options;
 
 namespace DEngine.Etcd.Serving;
 
 /// <summary>
-/// Speaks HTTP/2 on connections that the node's HTTP server has accepted, and goes on owning. It is a second Kestrel because limits belong to a server, and
-/// those of HTTP/1.1 would harm streams.
+/// Serves the connections of HTTP/2. A client sends at most its window in each round trip, so a distant one needs a wide window. But the node has to hold a
+/// whole window if its handlers do not read. So a connection borrows a wide one from the memory budget, and gets a narrow one if that is used up.
 /// </summary>
 internal sealed class GrpcServer : IAsyncDisposable
 {
-    /// <summary>In effect no limit: <see cref="GrpcDispatcher"/> refuses what is too much for the node, where this would make clients wait.</summary>
-    private const int StreamsMax = 1 << 24;
+    /// <summary>From 70 ms away these carry up to 60 MB and 3.7 MB a second.</summary>
+    private const int WideBytes = 4 << 20, NarrowBytes = 256 << 10;
 
-    private readonly KestrelServer _kestrel;
+    private readonly EtcdNode _node;
     private readonly GrpcMethods _methods;
     private readonly SemaphoreSlim _strangerTurns = new(StrangerFrames.TurnsMax);
-    private ConnectionDelegate? _http2;
 
-    private GrpcServer(EtcdNode node, EtcdServices services)
+    /// <summary>Kestrel has one size of window for all connections of a server. Each of the two starts with its first connection.</summary>
+    private readonly Lazy<Task<Http2Server>> _wide, _narrow;
+
+    public GrpcServer(EtcdNode node, EtcdServices services)
     {
-        _methods = new GrpcMethods(node, services);
+        (_node, _methods) = (node, new GrpcMethods(node, services));
+        (GrpcDispatcher dispatcher, CallRoom room) = (new GrpcDispatcher(node, _methods), new CallRoom());
+        _wide = new(() => Http2Server.StartAsync(WideBytes, Around, dispatcher, node.Loggers));
+        _narrow = new(() => Http2Server.StartAsync(NarrowBytes, Around, dispatcher, node.Loggers));
 
-        // TLS ends before Kestrel, which then sees the scheme https on a plain connection.
-        KestrelServerOptions options = new() { AddServerHeader = false, AllowAlternateSchemes = true };
-        options.RequestHeaderEncodingSelector = AuthorityEncoding.Select;
+        ConnectionDelegate Around(ConnectionDelegate http2) =>
+            LingeringClose.Around(StrangerFrames.Around(room.Around(GatheredAnswers.Around(http2)), _strangerTurns));
+    }
 
-        // The HTTP API is served here too, and its URL counts as a header.
-        options.Limits.MaxRequestLineSize = HttpServer.RequestLineBytesMax;
-        options.Limits.MaxRequestHeadersTotalSize = HttpServer.RequestLineBytesMax + HttpServer.HeaderBytesMax;
-
-        // With the default of 100, a unary call waits behind as many watches.
-        options.Limits.Http2.MaxStreamsPerConnection = StreamsMax;
-
-        // What a client may send ahead of the handlers, and so outside of every budget. One stream that is not read leaves room for the others.
-        options.Limits.Http2.InitialStreamWindowSize = 128 << 10;
-        options.Limits.Http2.InitialConnectionWindowSize = 256 << 10;
-
-        // A least rate would reset the whole connection for one stalled watcher.
-        options.Limits.MinResponseDataRate = null;
-
-        // etcd's clients keep an idle connection for good. An infinite timeout overflows in Kestrel, which then closes the connection within a second.
-        options.Limits.KeepAliveTimeout = TimeSpan.FromDays(3650);
-        options.Listen(IPAddress.None, 0, listen =>
+    public async Task ServeAsync(ConnectionContext connection)
+    {
+        long borrowed = 0;
+        bool isWide = _node.Limits.WindowMemory.TryHold(ref borrowed, WideBytes);
+        try
         {
-            listen.Protocols = HttpProtocols.Http2;
-            listen.Use(next => _http2 = LingeringClose.Around(StrangerFrames.Around(new CallRoom().Around(GatheredAnswers.Around(next)), _strangerTurns)));
-        });
-        _kestrel = new KestrelServer(Options.Create(options), new NoListener(), node.Loggers);
+            Http2Server server = await (isWide ? _wide : _narrow).Value.ConfigureAwait(false);
+            await server.ServeAsync(connection).ConfigureAwait(false);
+        }
+        finally
+        {
+            _node.Limits.WindowMemory.Release(ref borrowed);
+        }
     }
 
-    public static async Task<GrpcServer> StartAsync(EtcdNode node, EtcdServices services)
-    {
-        GrpcServer server = new(node, services);
-        await server._kestrel.StartAsync(new GrpcDispatcher(node, server._methods), CancellationToken.None).ConfigureAwait(false);
-        return server;
-    }
-
-    public Task ServeAsync(ConnectionContext connection) => _http2!(connection);
-
+    /// <summary>After the last connection has ended.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _kestrel.StopAsync(CancellationToken.None).ConfigureAwait(false);
-        _kestrel.Dispose();
+        foreach (Lazy<Task<Http2Server>> server in new[] { _wide, _narrow }.Where(static server => server.IsValueCreated))
+            await (await server.Value.ConfigureAwait(false)).DisposeAsync().ConfigureAwait(false);
         _methods.Dispose();
-    }
-
-    private sealed class NoListener : IConnectionListenerFactory, IConnectionListener
-    {
-        public EndPoint EndPoint { get; } = new IPEndPoint(IPAddress.None, 0);
-
-        public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default) => new(this);
-
-        public ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default) => default;
-
-        public ValueTask UnbindAsync(CancellationToken cancellationToken = default) => default;
-
-        public ValueTask DisposeAsync() => default;
     }
 }

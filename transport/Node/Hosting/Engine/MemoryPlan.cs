@@ -20,6 +20,8 @@ internal sealed class MemoryPlan(DEngineOptions options, bool ownsProcess)
     /// <summary>The queues hold some 16 times <see cref="PendingWriteBytesOf"/>, and have a quarter of the budget.</summary>
     private const int PendingWritesShare = 64;
 
+    private const int WindowsShare = 8;
+
     private const int CacheShare = 8, IndexShare = 16, DataShareMin = 8;
 
     /// <summary>What the store of an embedded node may take of the heap while the application takes next to nothing.</summary>
@@ -64,6 +66,9 @@ internal sealed class MemoryPlan(DEngineOptions options, bool ownsProcess)
     /// <summary>How many calls of HTTP/2 may be open: one on each connection, and one for each watch as far as the budget goes. An operator's own values are kept.</summary>
     public static long CallsOf(DEngineOptions options) => ConnectionsOf(options)
         + (options.Watch.HasMaxWatcherCount ? options.Watch.MaxWatcherCount : Math.Min(options.Watch.MaxWatcherCount, ServerBytesOf(options) / CallsShare / CallBytes));
+
+    /// <summary>What the connections of HTTP/2 that have wide windows may send ahead, all together.</summary>
+    public static long WindowBytesOf(DEngineOptions options) => ServerBytesOf(options) / WindowsShare;
 
     /// <summary>The last quarter is for the runtime and for garbage.</summary>
     private static long ServerBytesOf(DEngineOptions options) => options.Memory.MaxBytes > 0 ? Math.Min(options.Memory.MaxBytes, HeapBytes) : HeapBytes / 4 * 3;
