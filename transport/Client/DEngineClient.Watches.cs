@@ -31,6 +31,7 @@ public sealed partial class DEngineClient
 
     private readonly Dictionary<ulong, WatchStream> _streams = [];
     private readonly WatchMoves _watchMoves = new();
+    private readonly WatchCredit.Pool _watchWindows = new();
     private Task? _probing;
 
     private async IAsyncEnumerable<WatchBatch> FollowAsync(WatchRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -58,7 +59,7 @@ public sealed partial class DEngineClient
                     cancellationToken.ThrowIfCancellationRequested();
                     if (!position.Admits(history)) throw StoreErrors.HistoryChanged();
                     if (batch is null) continue;
-                    stream.OnTaken(batch);
+                    stream.OnTaken(batch, _clock.Now);
                     mayLoginAgain = _options.User is not null;
                     if (batch.Events.Count > 0) refusedSince = null;
                     if (position.Advance(batch)) yield return batch;
@@ -109,7 +110,7 @@ public sealed partial class DEngineClient
         {
             if (_isDisposed) throw Disposed();
             ThrowIfOver();
-            var stream = new WatchStream(++_nextId, bytes) { EndsWhenStaleFrom = endsWhenStaleFrom };
+            var stream = new WatchStream(++_nextId, bytes, new WatchCredit(_watchWindows)) { EndsWhenStaleFrom = endsWhenStaleFrom };
             _streams.Add(stream.Id, stream);
             _probing ??= VitalTask.RunAsync(ProbeAsync, Fail);
             if (_wires.GetValueOrDefault(_router.Connection)?.Connection is { } connection) stream.SendOver(connection);
@@ -201,9 +202,8 @@ public sealed partial class DEngineClient
     }
 
     /// <summary>One watch at one node, or waiting for a connection.</summary>
-    private sealed class WatchStream(ulong id, ReadOnlyMemory<byte> request)
+    private sealed class WatchStream(ulong id, ReadOnlyMemory<byte> request, WatchCredit credit)
     {
-        private int _takenWeight;
         private bool _isOver;
 
         public ulong Id => id;
@@ -250,6 +250,7 @@ public sealed partial class DEngineClient
             if (_isOver) return;
             (_isOver, Error, WasRefused) = (true, error, wasRefused);
             Items.Writer.Complete();
+            credit.End();
         }
 
         /// <inheritdoc cref="WatchHandle.RequestProgress"/>
@@ -260,13 +261,10 @@ public sealed partial class DEngineClient
             return true;
         }
 
-        /// <summary>The reader. Credit goes back at half a window, so the node never waits for a reader that keeps up.</summary>
-        public void OnTaken(WatchBatch batch)
+        /// <summary>The reader.</summary>
+        public void OnTaken(WatchBatch batch, TimeSpan now)
         {
-            _takenWeight += WatchWindow.WeightOf(batch);
-            if (_takenWeight < WatchWindow.Weight / 2) return;
-            Connection?.Send(new ClientWatchCredit(id, _takenWeight));
-            _takenWeight = 0;
+            if (credit.OnTaken(WatchWindow.WeightOf(batch), now) is > 0 and var weight) Connection?.Send(new ClientWatchCredit(id, weight));
         }
     }
 

@@ -6,6 +6,9 @@ internal static class WatchWindow
     /// <summary>A node begins no batch while batches of this weight wait for credit.</summary>
     public const int Weight = 256 << 10;
 
+    /// <summary>A client may widen a watch's window up to this, by credit in advance. A node before release 0.6.0 ignores such credit.</summary>
+    public const int WeightMax = 4 << 20;
+
     /// <summary>From wire version 4 on, a credit of this weight asks for a batch of progress. No batch is so light, so it is never meant as credit.</summary>
     public const int ProgressRequest = 1;
 

@@ -65,7 +65,7 @@ internal sealed class ClientWatches(Func<HistoryId> history, int frameBytesMax, 
         Enqueue(new Output(watch, End: new Ending(reason)));
     }
 
-    /// <summary>The reading task. Credit for what has not been sent does not count.</summary>
+    /// <summary>The reading task. Credit in advance widens the window. That costs this node no memory, for its queue has a limit of its own.</summary>
     public void Credit(ulong id, int weight)
     {
         if (!_watches.TryGetValue(id, out Watch? watch)) return;
@@ -75,7 +75,7 @@ internal sealed class ClientWatches(Func<HistoryId> history, int frameBytesMax, 
             return;
         }
 
-        Interlocked.Add(ref watch.SentWeight, -Math.Min(weight, Interlocked.Read(ref watch.SentWeight)));
+        Interlocked.Add(ref watch.SentWeight, -Math.Min(weight, Interlocked.Read(ref watch.SentWeight) + WatchWindow.WeightMax - WatchWindow.Weight));
         watch.Signal.Set();
     }
 
@@ -220,7 +220,7 @@ internal sealed class ClientWatches(Func<HistoryId> history, int frameBytesMax, 
         /// <summary>Of its batches in the queue.</summary>
         public long QueuedWeight;
 
-        /// <summary>Of its batches that have left the queue, and wait for credit.</summary>
+        /// <summary>Of its batches that have left the queue, and wait for credit; below 0: the client has given credit in advance.</summary>
         public long SentWeight;
 
         public ulong Id => id;

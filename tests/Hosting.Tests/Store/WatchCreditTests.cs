@@ -1,0 +1,32 @@
+using DEngine.Connection;
+using DEngine.Protocol.Wire;
+
+namespace DEngine.Hosting.Tests.Store;
+
+/// <summary>A native watch's window is what its node may send beyond what the reader has taken.</summary>
+public sealed class WatchCreditTests
+{
+    private const int Batch = 64 << 10;
+
+    private readonly WatchCredit.Pool _pool = new();
+
+    [Fact]
+    public void The_window_of_a_fast_reader_grows_to_4_MiB() => Assert.Equal(4 << 20, WindowAfter(new WatchCredit(_pool), TimeSpan.FromMilliseconds(1)));
+
+    [Fact]
+    public void The_window_of_a_slow_reader_stays_small() => Assert.Equal(256 << 10, WindowAfter(new WatchCredit(_pool), TimeSpan.FromSeconds(1)));
+
+    [Fact]
+    public void All_windows_of_a_client_grow_by_16_MiB_at_most_and_an_ended_watch_gives_its_part_back()
+    {
+        WatchCredit[] watches = [.. Enumerable.Range(0, 100).Select(_ => new WatchCredit(_pool))];
+        Assert.InRange(watches.Sum(watch => WindowAfter(watch, TimeSpan.Zero) - WatchWindow.Weight), 15 << 20, 16 << 20);
+
+        watches[0].End();
+
+        Assert.Equal(4 << 20, WindowAfter(new WatchCredit(_pool), TimeSpan.Zero));
+    }
+
+    private static int WindowAfter(WatchCredit credit, TimeSpan timeForBatch) =>
+        WatchWindow.Weight + Enumerable.Range(0, 1000).Sum(taken => credit.OnTaken(Batch, taken * timeForBatch) - Batch);
+}
