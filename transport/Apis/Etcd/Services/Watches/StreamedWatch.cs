@@ -65,8 +65,11 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
             WithProgress = true,
             Probe = this,
             LeavesLongUnread = true,
+            EndsQuietly = true,
         };
-        if (call.LagsBehindAnswers) await call.Store.GetRevisionAsync(call.Linearizable, _cancelled.Token).ConfigureAwait(false);
+
+        // The header must not be older than this node's last answer. A watch from now catches up anyway, and must not wait twice.
+        if (request.StartRevision != 0 && call.LagsBehindAnswers) await call.Store.GetRevisionAsync(call.Linearizable, _cancelled.Token).ConfigureAwait(false);
         _batches = call.Store.WatchAsync(keys, options, _cancelled.Token).GetAsyncEnumerator(CancellationToken.None);
         await _batches.MoveNextAsync().ConfigureAwait(false);
         long position = _batches.Current.Revision;
@@ -95,6 +98,7 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
                 while (_unsent.Count > 0) await SendReadAsync().ConfigureAwait(false);
             }
 
+            ending.ThrowIfCancellationRequested();
             return null;
         }
         catch (OperationCanceledException) when (!ending.IsCancellationRequested)

@@ -37,7 +37,7 @@ internal sealed class WatchReader(WatchHub? watches, ByteBudget memory)
             request.Options.Handle?.RequestProgress = watch.RequestProgress;
             var cursor = new WatchCursor(request) { Memory = loan };
             List<WatchBatch> batches = request.Options.WithProgress ? [cursor.Progress()] : [];
-            while (true)
+            while (!(request.Options.EndsQuietly && batches.Count == 0 && cancellationToken.IsCancellationRequested))
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 bool isProgressRequested = watch.TakeProgressRequest();
