@@ -70,6 +70,9 @@ public sealed record RunPlan
 
     internal FeatureLevel OldLevel { get; init; } = FeatureLevel.First;
 
+    /// <summary>So many nodes, the first ones, change between release 0.5.0 and today's program with each start. Both have the same feature level.</summary>
+    internal int Release5Nodes { get; init; }
+
     /// <summary>Programs have pages from feature level 0.3 on.</summary>
     internal PagePlan Pages { get; init; }
 

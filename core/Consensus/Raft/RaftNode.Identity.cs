@@ -56,6 +56,7 @@ public sealed partial class RaftNode
                     logged ?? Listed.Named(Id).Address)
                 {
                     Logins = Logins,
+                    TakesEndorsements = _options.KnowsEndorsements,
                 };
             }
 

@@ -2,6 +2,8 @@ using DEngine.Core.Elections;
 using DEngine.Core.Reads;
 using DEngine.Core.Replication;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Raft;
 
@@ -61,6 +63,28 @@ public sealed partial class RaftNode
         AdvanceTo(now);
         index = CommitIndex;
         return HoldsLeaseAt(_now);
+    }
+
+    /// <summary>A follower's request to its leader for the reads that have arrived so far. It endorses that leader if this node's vote counts (R9).</summary>
+    internal ReadIndexRequest NewReadRequest(ulong id, ReadConsistency consistency)
+    {
+        Invariant.Holds(Role == Role.Follower && !Leader.IsNone, "a follower asks the leader of its own term (R9)", Role, Leader);
+        bool isUnderstood = _options.KnowsEndorsements && SaidBy(Leader).TakesEndorsements;
+        return new ReadIndexRequest(id, consistency) { Endorsement = isUnderstood && Counts && IsMember ? new Endorsement(Term, Identity) : null };
+    }
+
+    /// <summary>
+    /// Whether a follower's reads may be served once <paramref name="index"/> is applied, without a round (R9). The follower was in this term after they had
+    /// arrived, and this leader still is. If the two are a majority, no later leader had been elected by then. That rests on no clock.
+    /// </summary>
+    /// <remarks>The endorsement may be of any age, so it proves nothing about another read, the lease or the tenure.</remarks>
+    internal bool TryEndorsedRead(NodeId from, in ReadIndexRequest request, out long index)
+    {
+        index = CommitIndex;
+        if (!_options.KnowsEndorsements || request.Endorsement is not { } word) return false;
+        if (word.Term != Term || !HasCommittedInTerm) return false;
+        bool counts = _progress.Find(from) is { Counts: true } peer && peer.Identity == word.Directory && !IsOutdated(from);
+        return counts && _progress.IsQuorumWith(from, Membership);
     }
 
     /// <summary>Until when no other node has a <see cref="Tenure"/>, whatever happens; null: this node has none now.</summary>

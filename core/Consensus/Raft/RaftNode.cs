@@ -52,6 +52,7 @@ namespace DEngine.Core.Raft;
 ///   6.2          a leader without a majority steps down               TickLeader
 ///   6.4          a new leader commits an entry first                  BecomeLeader
 ///                reads by a confirmed index, or by a lease            RequestRead, ConfirmReads, TryLeaseRead
+///                a follower asks its leader for that index            NewReadRequest, TryEndorsedRead
 ///   9.6          ask before raising the term                          StartPreVote, OnPreVoteRequest
 ///   10.2.1       the leader writes its log while it sends             AdvanceCommit
 /// </code>

@@ -50,6 +50,11 @@ public sealed record RaftOptions
     /// </summary>
     public FeatureLevel KnownLevel { get; init; } = FeatureLevel.Newest;
 
+    /// <summary>Tests set it to run the node as release 0.5.0, which has the newest feature level and no endorsements.</summary>
+    internal bool IsRelease5 { get; init; }
+
+    internal bool KnowsEndorsements => KnownLevel >= FeatureLevel.Fifth && !IsRelease5;
+
     /// <summary>A leader replaces a member that has answered with an empty directory for so long (Z15): the setting <c>replace_empty_after_secs</c>. Zero: only an operator does.</summary>
     internal TimeSpan ReplaceEmptyAfter { get; init; }
 

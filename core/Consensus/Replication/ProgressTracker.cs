@@ -103,6 +103,10 @@ internal sealed class ProgressTracker(NodeId self, RaftOptions options)
     /// <summary>The latest confirmation round that a quorum has answered.</summary>
     public long ConfirmedByQuorum(Membership membership, long own) => ReachedByQuorum(membership, own, static peer => peer.ConfirmedRound);
 
+    /// <summary>Whether this node and one peer are a quorum by themselves.</summary>
+    public bool IsQuorumWith(NodeId peer, Membership membership) =>
+        membership.ReachedByQuorum((Self: self, Peer: peer), static (pair, voter) => voter == pair.Self || voter == pair.Peer ? 1 : 0) == 1;
+
     /// <summary>
     /// The latest instant by which a quorum, this node included, had been heard from. A recovering peer is no part of it: a leader that has lost its majority
     /// to that must make room, or no node would ever ask what is left.

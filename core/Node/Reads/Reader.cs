@@ -55,7 +55,8 @@ internal sealed class Reader(RaftNode raft, Applier applier, ServingCondition co
     {
         raft.OnForwardedBy(from, now);
         var batch = new ReadBatch(null, from, request.Id);
-        if (raft.IsLeader) ConfirmAsLeader(batch, request.Consistency, now);
+        if (raft.TryEndorsedRead(from, request, out long index)) Finish(batch, index, now);
+        else if (raft.IsLeader) ConfirmAsLeader(batch, request.Consistency, now);
         else Finish(batch, Failed, now);
     }
 
@@ -128,7 +129,7 @@ internal sealed class Reader(RaftNode raft, Applier applier, ServingCondition co
         else
         {
             ulong id = _askedOfLeader.Add(batch with { Peer = raft.Leader }, now + options.ForwardTimeout);
-            sender.Send(raft.Leader, new ReadIndexRequest(id, consistency));
+            sender.Send(raft.Leader, raft.NewReadRequest(id, consistency));
         }
     }
 

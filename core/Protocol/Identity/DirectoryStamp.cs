@@ -22,6 +22,9 @@ public readonly record struct DirectoryStamp(
     /// <summary>What the node knows of logins. Peers take it from greetings only, and a change needs no new one.</summary>
     internal LoginRule Logins { get; init; }
 
+    /// <summary>The node's program reads an <see cref="Messages.Endorsement"/>. Release 0.5.0 has the same feature level, and drops a request with one.</summary>
+    internal bool TakesEndorsements { get; init; }
+
     /// <summary>
     /// Whether the directory is in the known life, or in a later one. If not, the directory is an older image of the known one, or the stamp was made before
     /// the known life began.

@@ -10,20 +10,39 @@ namespace DEngine.Protocol.Messages;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ReadIndexRequest(ulong Id, ReadConsistency Consistency) : IPeerMessage<ReadIndexRequest>
 {
+    private const byte EndorsementTag = 1;
+
     public static MessageKind Kind => MessageKind.ReadIndexRequest;
 
     public TermRule SentIn => TermRule.Any;
+
+    /// <summary>An extension, for a leader that takes it; null: the leader has to ask a quorum.</summary>
+    internal Endorsement? Endorsement { get; init; }
 
     public static ReadIndexRequest Read(ref BodyReader body)
     {
         var message = new ReadIndexRequest(body.UInt64(), body.Enum<ReadConsistency>());
         body.Require(message.Consistency != ReadConsistency.Eventual);
+        var fields = new TaggedFields(body.Rest());
+        while (fields.TryNext(out byte tag, out ReadOnlySpan<byte> value))
+        {
+            if (tag != EndorsementTag) continue;
+            var field = new BodyReader(value);
+            message = message with { Endorsement = new Endorsement(field.Term(), field.Identity()) };
+            body.Require(!field.Failed);
+        }
+
+        if (!fields.IsComplete) body.Fail(DecodeError.TrailingBytes);
         return message;
     }
 
-    public void Write(ref BodyWriter body) => body.UInt64(Id).Byte((byte)Consistency);
+    public void Write(ref BodyWriter body)
+    {
+        body.UInt64(Id).Byte((byte)Consistency);
+        if (Endorsement is { } word) body.Byte(EndorsementTag).UInt16(Messages.Endorsement.Bytes).Int64(word.Term).Identity(word.Directory);
+    }
 
-    public string Describe() => $"{Consistency}";
+    public string Describe() => Endorsement is { } word ? $"{Consistency}, endorses term {word.Term}" : $"{Consistency}";
 }
 
 /// <summary>Answer to <see cref="ReadIndexRequest"/>.</summary>

@@ -9,13 +9,14 @@ using DEngine.Protocol.Wire.Frames;
 namespace DEngine.Simulation.Invariants.Conduct;
 
 /// <summary>
-/// Judges the index under which a linearizable or lease read is served, and the index that a leader gives a follower (R1, R2, R5). It goes by frames and by
+/// Judges the index under which a linearizable or lease read is served, and the index that a leader gives a follower (R1, R2, R5, R9). It goes by frames and by
 /// what the whole cluster has committed, and knows nothing of how the node queues or shares reads.
 /// </summary>
 /// <remarks>
 /// The index covers every entry that was committed anywhere when the read, or the follower's request, arrived. It also rests on news from after that arrival:
-/// the leader's answer to a request sent later, or a quorum's answers to a round first sent later, or a lease if the read allows one. The second rule finds a
-/// wrongly shared request or round even in a run where no entry is committed in between.
+/// the leader's answer to a request sent later, or a quorum's answers to a round first sent later, or a lease if the read allows one. A follower's request
+/// may also rest on its own endorsement, if follower and leader are a quorum. The second rule finds a wrongly shared request, round or endorsement even in a
+/// run where no entry is committed in between.
 /// </remarks>
 /// <param name="node">One life of a node.</param>
 /// <param name="lastCommitted">The newest entry that any node has committed.</param>
@@ -36,6 +37,12 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
 
     /// <summary>For each peer, the arrivals that came before a round which it has answered.</summary>
     private readonly Dictionary<NodeId, long> _answered = [];
+
+    /// <summary>The peers that have said that they read endorsements.</summary>
+    private readonly HashSet<NodeId> _takeEndorsements = [];
+
+    /// <summary>The request that the node is taking in, if its endorsement makes a quorum.</summary>
+    private (NodeId Follower, ulong Id)? _endorsed;
     private Membership _members = node.Raft.Membership;
     private long _arrivals;
 
@@ -55,10 +62,13 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
     /// <summary>Called before the node takes the frame in, for it may answer at once.</summary>
     public void BeforeFrame(in Heard heard)
     {
+        _endorsed = null;
+        if (heard.Sender.TakesEndorsements) _takeEndorsements.Add(heard.From);
         if (heard.Kind == MessageKind.ReadIndexRequest)
         {
             ReadIndexRequest request = heard.As<ReadIndexRequest>();
             _requests.TryAdd((heard.From, request.Id), Arrive(mayUseLease: request.Consistency != ReadConsistency.Linearizable));
+            if (request.Endorsement is { } word && IsQuorum(heard.From, word)) _endorsed = (heard.From, request.Id);
         }
         else if (heard.Kind == MessageKind.ReadIndexResponse)
         {
@@ -83,13 +93,19 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
                 OnRound(Heard.Read<AppendRequest>(frame).Round);
                 break;
             case MessageKind.ReadIndexRequest:
-                _asked.TryAdd((target, Heard.Read<ReadIndexRequest>(frame).Id), _arrivals);
+                ReadIndexRequest question = Heard.Read<ReadIndexRequest>(frame);
+                _asked.TryAdd((target, question.Id), _arrivals);
+                if (question.Endorsement is { } word) JudgeEndorsement(target, word);
                 break;
             case MessageKind.ReadIndexResponse when Heard.Read<ReadIndexResponse>(frame) is { Index: >= 0 } response:
                 string what = $"gives {target} a read index";
                 if (!_requests.TryGetValue((target, response.Id), out Arrival request)) throw Wrong($"{what} that it has not asked for");
-                JudgeIndex(what, response.Index, request);
-                if (!IsConfirmedHere(request)) throw Wrong($"{what}, and no quorum has answered a round that was sent after the request arrived");
+                bool isEndorsed = _endorsed == (target, response.Id);
+
+                // An endorsement speaks of the time when it left. A later leader may have committed since, so the follower's own checker judges that.
+                if (!isEndorsed || request.Committed.Term <= _raft.Term) JudgeIndex(what, response.Index, request);
+                if (!isEndorsed && !IsConfirmedHere(request))
+                    throw Wrong($"{what}, and no quorum has endorsed the request or answered a round that was sent after the request arrived");
                 break;
         }
     }
@@ -142,6 +158,16 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
         {
             if (read.Arrival.Number <= before) read.GivenIndex = Math.Max(read.GivenIndex, response.Index);
         }
+    }
+
+    private bool IsQuorum(NodeId follower, Endorsement word) => word.Term == _raft.Term && Majorities.Agree(
+        _raft.Membership, member => member.Id == node.Id || (member.Id == follower && (member.Identity.IsNone || member.Identity == word.Directory)));
+
+    private void JudgeEndorsement(NodeId leader, Endorsement word)
+    {
+        if (!_takeEndorsements.Contains(leader)) throw Wrong($"endorses {leader}, whose program drops such a request");
+        if (!_raft.Counts) throw Wrong($"endorses {leader}, and may have forgotten a vote");
+        if (word != new Endorsement(_raft.Term, _raft.Identity)) throw Wrong($"endorses {leader} as {word}, which it is not");
     }
 
     private void Confirm(Membership members)

@@ -12,11 +12,18 @@ internal static class ProgramsDraw
     /// <summary>Of the seeds without a profile or a hardship, which makes about a tenth of all.</summary>
     private const double OlderShare = 0.25;
 
+    /// <summary>Of the seeds that form a new cluster.</summary>
+    private const double Release5Share = 0.2;
+
     public static RunPlan Draw(RunPlan plan)
     {
         DeterministicRandom random = new Draws(plan.Seed).Of(Concern.Programs);
         if (!random.Chance(OlderShare) || !plan.Profile.IsNone)
-            return plan with { IsForming = true, Faults = plan.Faults with { SparesForming = !plan.IsForming } };
+        {
+            int release5Nodes = random.Chance(Release5Share) ? (int)random.Between(1, plan.NodeCount) : 0;
+            return plan with { IsForming = true, Release5Nodes = release5Nodes, Faults = plan.Faults with { SparesForming = !plan.IsForming } };
+        }
+
         if (random.Chance(0.75) && !plan.Faults.SparesProcesses)
         {
             int oldNodes = (int)random.Between(1, plan.NodeCount);

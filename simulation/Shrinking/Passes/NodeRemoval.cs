@@ -28,6 +28,7 @@ internal sealed class NodeRemoval
             NodeCount = kept.Length,
             Spares = Math.Min(kept.Count(node => node >= before.NodeCount - before.Spares), kept.Length - 1),
             OldNodes = kept.Count(node => node < before.OldNodes),
+            Release5Nodes = kept.Count(node => node < before.Release5Nodes),
             Aftermath = [.. kept.Select(node => before.Aftermath[node])],
             Faults = before.Faults with { RottingNode = 0 },
         };

@@ -14,12 +14,12 @@ internal sealed partial class SimulatedNode
     /// <summary>The last start has refused the data directory as too new. The node stays down until another program is installed.</summary>
     public bool NeedsNewerProgram { get; set; }
 
-    private NodeOptions OptionsOfProgram()
+    private NodeOptions OptionsOfProgram(uint starts)
     {
         NodeOptions options = _plan.OptionsOf(Position);
         return options with
         {
-            Raft = options.Raft with { KnownLevel = Program.Level },
+            Raft = options.Raft with { KnownLevel = Program.Level, IsRelease5 = Position < _plan.Release5Nodes && starts % 2 == 1 },
             Memory = options.Memory is { } budget ? budget with { HasPages = Pages is not null, CountsValues = Pages is null } : null,
             Store = _plan.StoreBounds,
             Snapshots = options.Snapshots with { LogReserveBytes = _plan.Disk.MarginBytes },

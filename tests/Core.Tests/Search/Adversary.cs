@@ -16,6 +16,7 @@ internal sealed class Adversary(BareCluster cluster)
         StepKind kind = cluster.Plan.DrawKind(ref _random);
         int node = kind switch
         {
+            StepKind.Read when _random.Chance(0.6) => DrawNode(static (node, _) => !node.Raft.Leader.IsNone && !node.Raft.IsLeader),
             StepKind.Propose or StepKind.Read or StepKind.ChangeMembers or StepKind.Transfer => DrawNode(static (node, _) => node.Raft.IsLeader),
             StepKind.FinishWrite => DrawNode(static (node, _) => node.IsWriting),
             StepKind.FinishSnapshotJob => DrawNode(static (node, _) => node.NextJob is not null),

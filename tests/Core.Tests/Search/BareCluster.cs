@@ -113,6 +113,10 @@ internal sealed class BareCluster
                 _story?.Add($"{raft.Id} is asked for a read");
                 if (Plan.HasOneClock && raft.TryLeaseRead(node.Now, out long index)) RaftProperties.OnRead(raft, index, Properties.Committed.Index);
                 return raft.RequestRead(new ReadBatch(null, raft.Id, (ulong)Properties.Committed.Index), TimeSpan.MaxValue, node.Now);
+            case StepKind.Read when !raft.Leader.IsNone:
+                _story?.Add($"{raft.Id} asks {raft.Leader} for a read");
+                node.AskForRead(Properties.Committed.Index);
+                return true;
             case StepKind.FinishWrite when node.IsWriting:
                 FinishWrite(node);
                 return true;
@@ -154,8 +158,9 @@ internal sealed class BareCluster
     {
         (BareNode node, NodeId from) = (_nodes[parcel.To], IdOf(parcel.From));
         _story?.Add($"{node.Raft.Id} gets from {from}: {$"{parcel.Message}".Split(", SentIn")[0]} }}");
-        if (node.Raft.Admits(from, parcel.Sender, _nodes[parcel.From].Raft.Incarnation, parcel.Kind, node.Now))
-            RaftInput.Dispatch(node.Raft, from, parcel.Message, parcel.Entries, new byte[parcel.Bytes], node.Now);
+        if (!node.Raft.Admits(from, parcel.Sender, _nodes[parcel.From].Raft.Incarnation, parcel.Kind, node.Now)) return;
+        if (parcel.Message is ReadIndexRequest read) node.OnReadRequest(from, read);
+        else RaftInput.Dispatch(node.Raft, from, parcel.Message, parcel.Entries, new byte[parcel.Bytes], node.Now);
     }
 
     private void FinishWrite(BareNode node)

@@ -39,8 +39,9 @@ internal sealed class BareNode : INetwork
         if (disk.HardState.Term < _applied.Term) disk.HardState = new HardState(_applied.Term, NodeId.None);
         SearchPlan plan = cluster.Plan;
         DirectoryStamp directory = disk.BeginLife() with { ProtectsMs = (uint)plan.Options.ElectionTimeoutMin.TotalMilliseconds };
+        RaftOptions options = plan.Options with { IsRelease5 = plan.HasRelease5 && cluster.Starts % 3 == 0 };
         Raft = new RaftNode(
-            id, snapshot?.Members ?? plan.Founders, plan.Options, disk.HardState, log, DeterministicRandom.For(plan.Seed, 1 + (ulong)++cluster.Starts), now,
+            id, snapshot?.Members ?? plan.Founders, options, disk.HardState, log, DeterministicRandom.For(plan.Seed, 1 + (ulong)++cluster.Starts), now,
             snapshot?.Id ?? default, plan.Snapshots, disk.Recovery, directory, plan.Founders, Math.Min(disk.Committed, log.LastIndex));
         _sender = new MessageSender(Raft, this);
         if (snapshot is not null) Restore(snapshot);
@@ -58,6 +59,15 @@ internal sealed class BareNode : INetwork
     public string? NextJob => _jobs.TryPeek(out (string Name, Action) job) ? job.Name : null;
 
     public void Send(NodeId target, ReadOnlySpan<byte> frame) => _cluster.Post(this, target, frame);
+
+    /// <summary>The request's id is the index that its answer has to reach.</summary>
+    public void AskForRead(long committed) => _sender.Send(Raft.Leader, Raft.NewReadRequest((ulong)committed, ReadConsistency.Linearizable));
+
+    public void OnReadRequest(NodeId from, in ReadIndexRequest request)
+    {
+        if (Raft.TryEndorsedRead(from, request, out long index)) RaftProperties.OnRead(Raft, index, committedBefore: (long)request.Id);
+        else Raft.RequestRead(new ReadBatch(null, from, request.Id), TimeSpan.MaxValue, Now);
+    }
 
     public void FinishWrite()
     {

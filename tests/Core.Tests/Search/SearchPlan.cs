@@ -30,8 +30,10 @@ internal sealed class SearchPlan
             StepKind.Propose or StepKind.BeginSnapshot or StepKind.ChangeMembers => Pick(0, 4, 8, 16),
             StepKind.Wipe => Pick(0, 0, 0, 1),
             StepKind.LoseTail or StepKind.Transfer => Pick(0, 0, 1, 2),
+            StepKind.Read => Pick(0, 2, 4, 16),
             _ => Pick(0, 1, 2, 4),
         })];
+        HasRelease5 = random.Chance(0.2);
     }
 
     public ulong Seed { get; }
@@ -49,6 +51,9 @@ internal sealed class SearchPlan
 
     /// <summary>All clocks move together, so leases must hold. Otherwise each clock moves only when the adversary says so.</summary>
     public bool HasOneClock { get; }
+
+    /// <summary>Every third start is one of release 0.5.0, which knows no endorsement.</summary>
+    public bool HasRelease5 { get; }
 
     public StepKind DrawKind(ref DeterministicRandom random)
     {

@@ -74,6 +74,34 @@ public sealed class ReadIndexTests
     }
 
     [Fact]
+    public void An_endorsement_of_the_leaders_term_by_a_known_directory_confirms_its_own_request_and_no_other_read()
+    {
+        ReadIndexChecker checker = _stage.ReadIndexes(1);
+        void Give(ulong id, long term)
+        {
+            checker.BeforeFrame(_stage.From(3, new ReadIndexRequest(id, ReadConsistency.Linearizable) { Endorsement = new(term, _stage[3].Identity) }));
+            checker.OnSent(N3, Frame(new ReadIndexResponse(id, 5)));
+        }
+
+        checker.OnRead(token: 1, mayUseLease: false);
+        Red("RIDX", Unconfirmed, () => Give(id: 8, term: 2));
+        Give(id: 9, term: 1);
+        Red("RIDX", Unconfirmed, () => checker.OnSent(N3, Frame(new ReadIndexResponse(8, 5))));
+        Red("RIDX", Unconfirmed, () => checker.OnAnswered(token: 1, isServed: true));
+    }
+
+    [Fact]
+    public void A_follower_endorses_only_a_leader_that_reads_it_and_only_in_its_own_term()
+    {
+        ReadIndexChecker checker = _stage.ReadIndexes(2);
+        void Endorse(long term) => checker.OnSent(N1, Frame(new ReadIndexRequest(9, ReadConsistency.Linearizable) { Endorsement = new(term, _stage[2].Identity) }));
+        Red("RIDX", "drops such a request", () => Endorse(term: 1));
+        checker.BeforeFrame(_stage.From(1, new Heartbeat(1, 5, 0)));
+        Endorse(term: 1);
+        Red("RIDX", "which it is not", () => Endorse(term: 2));
+    }
+
+    [Fact]
     public void A_lease_read_covers_its_own_term_and_leaves_a_later_one_to_the_checkers_of_leases()
     {
         void Serve(long term)

@@ -181,8 +181,12 @@ public static class Handshake
         fields.Bytes(past);
         stamp.Losses.Write(ref fields);
         fields.UInt32(stamp.ProtectsMs);
-        if (stamp.Address is not null || stamp.Logins != default) fields.Address(stamp.Address);
-        if (stamp.Logins != default) stamp.Logins.Write(ref fields);
+
+        // The hello ends behind the last field that has something to say.
+        bool hasLogins = stamp.Logins != default || stamp.TakesEndorsements;
+        if (stamp.Address is not null || hasLogins) fields.Address(stamp.Address);
+        if (hasLogins) stamp.Logins.Write(ref fields);
+        if (stamp.TakesEndorsements) fields.Boolean(true);
     }
 
     private static int End(Span<byte> destination, BodyWriter fields)
@@ -221,12 +225,14 @@ public static class Handshake
         return fields.Failed ? "" : Encoding.UTF8.GetString(bytes);
     }
 
-    private static DirectoryStamp Directory(ref BodyReader fields) => new(
-        fields.Identity(), fields.Incarnation(), new HistoryId(fields.UInt64(), fields.UInt64(), fields.UInt64()),
-        PastLives.Read(fields.Bytes(PastLives.Bytes)), AcceptedLosses.Read(ref fields), fields.UInt32(), fields.Remaining > 0 ? fields.Address() : null)
+    private static DirectoryStamp Directory(ref BodyReader fields)
     {
-        Logins = fields.Remaining >= LoginRule.Bytes ? LoginRule.Read(ref fields) : default,
-    };
+        var stamp = new DirectoryStamp(
+            fields.Identity(), fields.Incarnation(), new HistoryId(fields.UInt64(), fields.UInt64(), fields.UInt64()),
+            PastLives.Read(fields.Bytes(PastLives.Bytes)), AcceptedLosses.Read(ref fields), fields.UInt32(), fields.Remaining > 0 ? fields.Address() : null);
+        if (fields.Remaining < LoginRule.Bytes) return stamp;
+        return stamp with { Logins = LoginRule.Read(ref fields), TakesEndorsements = fields.Remaining > 0 && fields.Boolean() };
+    }
 
     private static HelloStatus Refuse(out int length)
     {

@@ -64,6 +64,7 @@ public sealed class GoldenFramesTests
         Sample.Of(new ValueAnswer(0xFEDCBA9876543210), [4, 5]),
         Sample.Of(new ArchiveNotice(3, new(1, 2, 7), new(new LogPosition(2, 40), TimeSpan.FromSeconds(5), 1_800_000_000_000, 0xFEDCBA9876543210), 30)),
         Sample.Of(new ReadIndexRequest(0xFEDCBA9876543210, ReadConsistency.Lease)),
+        Sample.Of(new ReadIndexRequest(0xFEDCBA9876543210, ReadConsistency.Linearizable) { Endorsement = new(7, One) }),
         Sample.Of(new ReadIndexResponse(0xFEDCBA9876543210, -1)),
         Sample.Of(new ForwardedCommand(77, EntryKind.Command, 5), [1, 2, 3]),
         Sample.Of(new ForwardedResult(77, CommandStatus.Unknown), [4, 5]),

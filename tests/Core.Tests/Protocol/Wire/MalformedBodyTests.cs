@@ -80,7 +80,13 @@ public sealed class MalformedBodyTests
         foreach (Sample sample in GoldenFramesTests.Samples.Where(sample => sample.Expected.Beside.Length == 0 || HasCounts(sample.Kind)))
         {
             byte[] body = sample.ToFrame()[FrameFormat.BodyOffset..];
-            int required = sample.Kind switch { MessageKind.ClientScan => 8 + 1 + 4 + 1 + 4 + 3, MessageKind.MemoryNotice => (3 * 8) + 3, _ => body.Length };
+            int required = sample.Kind switch
+            {
+                MessageKind.ClientScan => 8 + 1 + 4 + 1 + 4 + 3,
+                MessageKind.MemoryNotice => (3 * 8) + 3,
+                MessageKind.ReadIndexRequest => 8 + 1,
+                _ => body.Length,
+            };
             for (int length = 0; length < required; length++)
             {
                 Assert.Equal(DecodeError.Truncated, Decode(RawFrame.Of((byte)sample.Kind, body.AsSpan(0, length))));

@@ -224,7 +224,7 @@ internal static class SampleGenerators
         [MessageKind.ReadIndexRequest] =
             from id in Id
             from consistency in Gen.Elements(ReadConsistency.Linearizable, ReadConsistency.Lease)
-            select Sample.Of(new ReadIndexRequest(id, consistency)),
+            select Sample.Of(new ReadIndexRequest(id, consistency) { Endorsement = id % 2 == 0 ? null : new(3, new NodeIdentity(id)) }),
         [MessageKind.ReadIndexResponse] =
             from id in Id from index in Gen.OneOf(Number, Gen.Constant(-1L)) select Sample.Of(new ReadIndexResponse(id, index)),
         [MessageKind.ForwardedCommand] =
