@@ -122,6 +122,26 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
         Assert.Equal(last, Assert.Single((await NextAsync(stream.ResponseStream)).Events).Kv.ModRevision);
     }
 
+    [Fact]
+    public async Task A_watch_that_is_cancelled_within_a_large_revision_sends_all_of_it_or_nothing()
+    {
+        RangeRequest keys = Prefix("cut/");
+        for (int i = 0; i < 12; i++) await node.PutAsync($"cut/{i}", new string('v', 1 << 20));
+        using WatchCall stream = node.OpenStream();
+        foreach (long id in (long[])[1, 2]) await CreateAsync(stream, new() { Key = keys.Key, RangeEnd = keys.RangeEnd, PrevKv = true, WatchId = id });
+        await node.Keys.DeleteRangeAsync(new DeleteRangeRequest { Key = keys.Key, RangeEnd = keys.RangeEnd });
+
+        // Nobody reads yet, so one watch stalls in its answer, and the other waits for its turn with the first part of the revision.
+        foreach (long id in (long[])[2, 1]) await stream.RequestStream.WriteAsync(new WatchRequest { CancelRequest = new() { WatchId = id } });
+
+        for (int ended = 0; ended < 2;)
+        {
+            WatchResponse response = await NextAsync(stream.ResponseStream);
+            if (response.Canceled) ended++;
+            else Assert.Equal(12, response.Events.Count);
+        }
+    }
+
     [Theory]
     [InlineData(false, 1)]
     [InlineData(true, 5)]

@@ -37,7 +37,7 @@ internal sealed class WatchReader(WatchHub? watches, ByteBudget memory)
             request.Options.Handle?.RequestProgress = watch.RequestProgress;
             var cursor = new WatchCursor(request) { Memory = loan };
             List<WatchBatch> batches = request.Options.WithProgress ? [cursor.Progress()] : [];
-            while (!(request.Options.EndsQuietly && batches.Count == 0 && cancellationToken.IsCancellationRequested))
+            while (true)
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 bool isProgressRequested = watch.TakeProgressRequest();
@@ -58,6 +58,9 @@ internal sealed class WatchReader(WatchHub? watches, ByteBudget memory)
                 if (isBehind) continue;
                 request.Options.Probe?.OnCaughtUp(cursor.NextRevision - 1);
                 await watch.WaitAsync().ConfigureAwait(false);
+
+                // Only here, for an end within a revision would pass a part of it off as the whole.
+                if (request.Options.EndsQuietly && cancellationToken.IsCancellationRequested) yield break;
             }
         }
         finally
