@@ -49,6 +49,7 @@ public sealed partial class DEngineClient
         {
             TimeSpan openedAt = _clock.Now;
             WatchStream stream = OpenStream(position.Next, endsWhenStaleFrom);
+            var credit = new WatchCredit(_watchWindows);
             request.Options.Handle?.RequestProgress = stream.RequestProgress;
             try
             {
@@ -59,7 +60,7 @@ public sealed partial class DEngineClient
                     cancellationToken.ThrowIfCancellationRequested();
                     if (!position.Admits(history)) throw StoreErrors.HistoryChanged();
                     if (batch is null) continue;
-                    stream.OnTaken(batch, _clock.Now);
+                    if (credit.OnTaken(WatchWindow.WeightOf(batch), _clock.Now) is > 0 and var weight) stream.GiveCredit(weight);
                     mayLoginAgain = _options.User is not null;
                     if (batch.Events.Count > 0) refusedSince = null;
                     if (position.Advance(batch)) yield return batch;
@@ -68,6 +69,7 @@ public sealed partial class DEngineClient
             finally
             {
                 CloseStream(stream);
+                credit.End();
             }
 
             cancellationToken.ThrowIfCancellationRequested();
@@ -110,7 +112,7 @@ public sealed partial class DEngineClient
         {
             if (_isDisposed) throw Disposed();
             ThrowIfOver();
-            var stream = new WatchStream(++_nextId, bytes, new WatchCredit(_watchWindows)) { EndsWhenStaleFrom = endsWhenStaleFrom };
+            var stream = new WatchStream(++_nextId, bytes) { EndsWhenStaleFrom = endsWhenStaleFrom };
             _streams.Add(stream.Id, stream);
             _probing ??= VitalTask.RunAsync(ProbeAsync, Fail);
             if (_wires.GetValueOrDefault(_router.Connection)?.Connection is { } connection) stream.SendOver(connection);
@@ -202,7 +204,7 @@ public sealed partial class DEngineClient
     }
 
     /// <summary>One watch at one node, or waiting for a connection.</summary>
-    private sealed class WatchStream(ulong id, ReadOnlyMemory<byte> request, WatchCredit credit)
+    private sealed class WatchStream(ulong id, ReadOnlyMemory<byte> request)
     {
         private bool _isOver;
 
@@ -250,7 +252,6 @@ public sealed partial class DEngineClient
             if (_isOver) return;
             (_isOver, Error, WasRefused) = (true, error, wasRefused);
             Items.Writer.Complete();
-            credit.End();
         }
 
         /// <inheritdoc cref="WatchHandle.RequestProgress"/>
@@ -262,10 +263,7 @@ public sealed partial class DEngineClient
         }
 
         /// <summary>The reader.</summary>
-        public void OnTaken(WatchBatch batch, TimeSpan now)
-        {
-            if (credit.OnTaken(WatchWindow.WeightOf(batch), now) is > 0 and var weight) Connection?.Send(new ClientWatchCredit(id, weight));
-        }
+        public void GiveCredit(int weight) => Connection?.Send(new ClientWatchCredit(id, weight));
     }
 
     /// <content>What nodes send of watches. A stream that has ended takes nothing more.</content>

@@ -77,6 +77,32 @@ public sealed class RemoteStoreTests
     }
 
     [Fact]
+    public async Task A_node_sends_a_watch_as_much_as_its_client_has_given_credit_for_in_advance()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1);
+        await Task.WhenAll(Enumerable.Range(0, 200).Select(_ => cluster.Any.Client.PutAsync("a", new string('v', 5000)).AsTask()));
+        var hello = new ClientHello
+        {
+            VersionMin = 1,
+            VersionMax = 3,
+            Role = ConnectionRole.Client,
+            ClusterId = "",
+            Sender = NodeId.None,
+            Target = NodeId.None,
+            FrameBytesMax = 8 << 20,
+        };
+        using Socket socket = (await TcpSockets.ConnectAsync("127.0.0.1", cluster.PortOf(1), hello, new ConnectionOptions(), CancellationToken.None)).Socket;
+        var frames = new FrameBuffer();
+        MessageEncoder.Write(frames, new ClientWatch(1), new(StoreCodec.Encode(new WatchRequest(KeyRange.Key("a"), new() { FromRevision = 1 })).Span));
+        MessageEncoder.Write(frames, new ClientWatchCredit(1, 3 << 20));
+
+        await socket.SendAsync(frames.WrittenMemory);
+
+        await using var stream = new NetworkStream(socket);
+        await stream.ReadExactlyAsync(new byte[200 * 5000]).AsTask().WaitAsync(EngineCluster.Patience);
+    }
+
+    [Fact]
     public async Task A_node_of_wire_version_2_is_not_asked_what_it_cannot_read()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);

@@ -3,18 +3,17 @@ using DEngine.Protocol.Wire;
 namespace DEngine.Connection;
 
 /// <summary>
-/// Decides when a watch gives its node credit. A node sends at most one window in each round trip, so the window doubles whenever the reader has taken all of it
-/// within a second. A reader that stalls leaves a whole window in this process, so the watches of a client share a limit on that growth.
+/// Decides when a watch gives its node credit. A node sends at most one window in each round trip, so the window grows fourfold whenever the reader has taken
+/// all of it within a second. A reader that stalls leaves a whole window in this process, so the watches of a client share a limit on that growth.
+/// The reader's thread.
 /// </summary>
 internal sealed class WatchCredit(WatchCredit.Pool pool)
 {
     private static readonly TimeSpan BriskTime = TimeSpan.FromSeconds(1);
 
-    private readonly Lock _gate = new();
     private int _window = WatchWindow.Weight;
     private int _owed;
     private (TimeSpan BeganAt, int Taken) _lap;
-    private bool _isOver;
 
     /// <summary>The reader has taken a batch.</summary>
     /// <returns>The credit to send now; 0: none yet. It goes back at half of the first window, so the node never waits for a near reader that keeps up.</returns>
@@ -33,26 +32,16 @@ internal sealed class WatchCredit(WatchCredit.Pool pool)
         return credit;
     }
 
-    /// <summary>The watch has ended at its node. Any thread.</summary>
-    public void End()
-    {
-        lock (_gate)
-        {
-            if (!_isOver) pool.Return(_window - WatchWindow.Weight);
-            _isOver = true;
-        }
-    }
+    /// <summary>The reader has left the stream, so nothing of it is in memory any more.</summary>
+    public void End() => pool.Return(_window - WatchWindow.Weight);
 
     /// <returns>By how much.</returns>
     private int Widen()
     {
-        lock (_gate)
-        {
-            int added = _window;
-            if (_isOver || _window + added > WatchWindow.WeightMax || !pool.TryTake(added)) return 0;
-            _window += added;
-            return added;
-        }
+        int added = 3 * _window;
+        if (_window + added > WatchWindow.WeightMax || !pool.TryTake(added)) return 0;
+        _window += added;
+        return added;
     }
 
     /// <summary>What the windows of one client may have beyond their first size. Any thread.</summary>
