@@ -4,25 +4,30 @@ using System.Net.Sockets;
 
 namespace DEngine.Server.Tests.Etcd.Services;
 
-/// <summary>What a client of HTTP/2 may send ahead. A budget of 64 MiB has two wide windows.</summary>
+/// <summary>What a client of HTTP/2 may send ahead. A budget of 128 MiB has 16 wide windows of 1 MiB, and a stream may take half of one.</summary>
 public sealed class WindowTests : IAsyncLifetime
 {
-    private const int Wide = 2 << 20, Narrow = 128 << 10;
+    private const int Wide = 512 << 10, Narrow = 128 << 10;
 
-    private readonly GrpcNode _node = new() { Configure = options => options.Memory.MaxBytes = 64 << 20 };
+    private readonly GrpcNode _node = new() { Configure = options => options.Memory.MaxBytes = 128 << 20 };
+
+    private readonly TcpClient[] _clients = [.. Enumerable.Range(0, 17).Select(_ => new TcpClient())];
 
     public Task InitializeAsync() => _node.InitializeAsync();
 
-    public Task DisposeAsync() => _node.DisposeAsync();
+    public Task DisposeAsync()
+    {
+        foreach (TcpClient client in _clients) client.Dispose();
+        return _node.DisposeAsync();
+    }
 
     [Fact]
     public async Task Connections_get_wide_windows_while_the_budget_lasts_and_give_them_back()
     {
-        using TcpClient first = new(), second = new(), third = new();
-        Assert.Equal((Wide, Wide, Narrow), (await StreamWindowAsync(first), await StreamWindowAsync(second), await StreamWindowAsync(third)));
+        foreach (TcpClient client in _clients) Assert.Equal(client == _clients[16] ? Narrow : Wide, await StreamWindowAsync(client));
         await _node.PutAsync("on a narrow window", new string('x', 500_000));
 
-        first.Close();
+        _clients[0].Close();
 
         await Waiting.UntilAsync(async () =>
         {

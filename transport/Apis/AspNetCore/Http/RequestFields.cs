@@ -107,8 +107,8 @@ internal sealed record RequestLimits(int KeyBytesMax, int ValueBytesMax, ByteBud
     /// <summary>Of one such answer.</summary>
     public long GatheredBytesMax { get; init; } = AnswerLimit.MessageBytesMax;
 
-    /// <summary>Lends connections of HTTP/2 their wide windows.</summary>
-    public ByteBudget WindowMemory { get; init; } = new(0);
+    /// <inheritdoc cref="MemoryPlan.WindowBytesOf"/>
+    public long WindowBytes { get; init; }
 
     public HeldConnections Held { get; } = new();
 
@@ -118,7 +118,7 @@ internal sealed record RequestLimits(int KeyBytesMax, int ValueBytesMax, ByteBud
             Transactions = new TxnRules(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, options.Limits.MaxTxnOps),
             Room = new AnswerRoom(6 * MemoryPlan.PendingWriteBytesOf(options)),
             GatheredMemory = new ByteBudget(2 * MemoryPlan.PendingWriteBytesOf(options)),
-            WindowMemory = new ByteBudget(MemoryPlan.WindowBytesOf(options)),
+            WindowBytes = MemoryPlan.WindowBytesOf(options),
             GatheredBytesMax = AnswerLimit.BytesOf(options),
         };
 

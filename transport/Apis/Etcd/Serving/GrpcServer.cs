@@ -1,3 +1,4 @@
+using DEngine.Network.Limits;
 using Microsoft.AspNetCore.Connections;
 
 namespace DEngine.Etcd.Serving;
@@ -8,10 +9,14 @@ namespace DEngine.Etcd.Serving;
 /// </summary>
 internal sealed class GrpcServer : IAsyncDisposable
 {
-    /// <summary>From 70 ms away these carry up to 60 MB and 3.7 MB a second.</summary>
-    private const int WideBytes = 4 << 20, NarrowBytes = 256 << 10;
+    /// <summary>Kestrel gives a window back when half of it is read. So from 70 ms away these carry about 60 MB and 2 MB a second.</summary>
+    private const int WideBytesMax = 8 << 20, NarrowBytes = 256 << 10;
 
-    private readonly EtcdNode _node;
+    /// <summary>A small node makes its wide windows smaller, so that it has this many.</summary>
+    private const int WideWindowsMin = 16;
+
+    private readonly ByteBudget _windows;
+    private readonly int _wideBytes;
     private readonly GrpcMethods _methods;
     private readonly SemaphoreSlim _strangerTurns = new(StrangerFrames.TurnsMax);
 
@@ -20,9 +25,11 @@ internal sealed class GrpcServer : IAsyncDisposable
 
     public GrpcServer(EtcdNode node, EtcdServices services)
     {
-        (_node, _methods) = (node, new GrpcMethods(node, services));
+        _methods = new GrpcMethods(node, services);
+        _windows = new ByteBudget(node.Limits.WindowBytes);
+        _wideBytes = (int)Math.Clamp(node.Limits.WindowBytes / WideWindowsMin, NarrowBytes, WideBytesMax);
         (GrpcDispatcher dispatcher, CallRoom room) = (new GrpcDispatcher(node, _methods), new CallRoom());
-        _wide = new(() => Http2Server.StartAsync(WideBytes, Around, dispatcher, node.Loggers));
+        _wide = new(() => Http2Server.StartAsync(_wideBytes, Around, dispatcher, node.Loggers));
         _narrow = new(() => Http2Server.StartAsync(NarrowBytes, Around, dispatcher, node.Loggers));
 
         ConnectionDelegate Around(ConnectionDelegate http2) =>
@@ -32,7 +39,7 @@ internal sealed class GrpcServer : IAsyncDisposable
     public async Task ServeAsync(ConnectionContext connection)
     {
         long borrowed = 0;
-        bool isWide = _node.Limits.WindowMemory.TryHold(ref borrowed, WideBytes);
+        bool isWide = _windows.TryHold(ref borrowed, _wideBytes);
         try
         {
             Http2Server server = await (isWide ? _wide : _narrow).Value.ConfigureAwait(false);
@@ -40,7 +47,7 @@ internal sealed class GrpcServer : IAsyncDisposable
         }
         finally
         {
-            _node.Limits.WindowMemory.Release(ref borrowed);
+            _windows.Release(ref borrowed);
         }
     }
 
