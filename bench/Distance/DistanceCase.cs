@@ -18,6 +18,8 @@ internal sealed record DistanceCase(string Name, Place Place, int Callers, int R
 
     public static IReadOnlyList<DistanceCase> All { get; } =
     [
+        // First, because etcd reads the later history of all keys for it.
+        new("watch of 2 MB of history from afar", Place.Afar, 1, 2, store => store.WatchAsync(History, fromRevision: 1, HistoryEvents), AfarMs),
         new("put at the leader", Place.Leader, 1, 20, Put, PeersMs),
         new("put at a follower", Place.Follower, 1, 15, Put, 2 * PeersMs),
         new("read at the leader", Place.Leader, 1, 20, Get, PeersMs),
@@ -31,7 +33,6 @@ internal sealed record DistanceCase(string Name, Place Place, int Callers, int R
         new("put of 1 MB from afar", Place.Afar, 1, 3, store => store.PutAsync(Written, Large), AfarMs + PeersMs),
         new("read of 1 MB from afar", Place.Afar, 1, 3, store => store.GetAsync(ReadLarge, Large.Length), AfarMs + PeersMs),
         new("puts of 1 MB by 8 callers from afar", Place.Afar, 8, 24, store => store.PutAsync(Written, Large)),
-        new("watch of 2 MB of history from afar", Place.Afar, 1, 2, store => store.WatchAsync(History, fromRevision: 1, HistoryEvents), AfarMs),
     ];
 
     /// <summary>Writes what the cases read.</summary>
