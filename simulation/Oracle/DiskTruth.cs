@@ -11,6 +11,7 @@ namespace DEngine.Simulation.Oracle;
 internal sealed class DiskTruth
 {
     private const int SectorBytes = 512, RecordHeaderBytes = 48, SnapshotHeaderBytes = 36, ChunkHeaderBytes = 12, EndSection = 3, ShortChunkBytes = 4096;
+    private const int CopyCheckedBytes = 52;
 
     private readonly List<(WrittenFile File, long Address)> _segments = [];
 
@@ -78,7 +79,7 @@ internal sealed class DiskTruth
     /// <summary>Null: the copy of term and vote is not as it was written.</summary>
     public VoteCopy? Copy { get; }
 
-    /// <summary>Both halves of a place of the copy are hit. It may have said that the log went further.</summary>
+    /// <summary>One half of a place of the copy is hit, and the other is hit too, or torn by a refused write. It may have said that the log went further.</summary>
     public bool IsReachLost { get; private set; }
 
     public IEnumerable<DiskPlace> Places => Log.Concat(Copies).Concat(Snapshots.SelectMany(places => places));
@@ -146,10 +147,12 @@ internal sealed class DiskTruth
         for (int at = 0; at + SectorBytes <= file.Bytes.Length; at += SectorBytes)
         {
             Copies.Add(file.Place(at, SectorBytes, PlaceRole.Copy, default));
-            IsReachLost |= IsHalfHit(at) && IsHalfHit(at + (SectorBytes / 2));
+            int second = at + (SectorBytes / 2);
+            IsReachLost |= (IsHalfHit(at) && (IsHalfHit(second) || IsHalfTorn(second))) || (IsHalfTorn(at) && IsHalfHit(second));
         }
 
         bool IsHalfHit(int at) => file.Place(at, SectorBytes / 2, PlaceRole.Copy, default).WrongBits > 0;
+        bool IsHalfTorn(int at) => file.U32(at + CopyCheckedBytes) != Crc32C.Compute(file.Bytes.AsSpan(at, CopyCheckedBytes));
     }
 
     private bool IsReadable(List<DiskPlace> snapshot) => snapshot[^1].Role == PlaceRole.SnapshotEnd && !snapshot.Exists(IsBeyondRepair) && _pages.AreReadable(snapshot[0].File);
