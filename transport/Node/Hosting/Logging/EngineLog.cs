@@ -117,7 +117,7 @@ internal static partial class EngineLog
     public static partial void PeerOlderImage(ILogger logger, uint node, uint peer);
 
     [LoggerMessage(52, LogLevel.Warning, "[Node {Node}] The replacement of node {Peer} is not over: {Reason}. The cluster has {Voters} voters until that node votes. "
-        + "Say `dengine replace {Peer}` to go on")]
+        + "Say `dengine replace {Peer}` to go on, unless that command still runs")]
     public static partial void ReplacementLeft(ILogger logger, uint node, uint peer, string reason, int voters);
 
     [LoggerMessage(42, LogLevel.Warning, "[Node {Node}] A new cluster of {Members} is formed when every voter has been heard from: start them all, or correct initial_cluster")]
