@@ -16,7 +16,7 @@ internal sealed class Adversary(BareCluster cluster)
         StepKind kind = cluster.Plan.DrawKind(ref _random);
         int node = kind switch
         {
-            StepKind.Read when _random.Chance(0.6) => DrawNode(static (node, _) => !node.Raft.Leader.IsNone && !node.Raft.IsLeader),
+            StepKind.Read when _random.Chance(0.6) => DrawFollower(),
             StepKind.Propose or StepKind.Read or StepKind.ChangeMembers or StepKind.Transfer => DrawNode(static (node, _) => node.Raft.IsLeader),
             StepKind.FinishWrite => DrawNode(static (node, _) => node.IsWriting),
             StepKind.FinishSnapshotJob => DrawNode(static (node, _) => node.NextJob is not null),
@@ -31,6 +31,14 @@ internal sealed class Adversary(BareCluster cluster)
         if (kind is not (StepKind.Deliver or StepKind.Repeat or StepKind.Drop) || cluster.Mail.Count == 0) return step;
         Parcel parcel = cluster.Mail[Draw(cluster.Mail.Count)];
         return step with { Node = parcel.To, Peer = parcel.From, Choice = _random.Chance(0.6) ? 0 : step.Choice };
+    }
+
+    /// <summary>A read can only be stale in a term that has passed, so a follower that is left in one comes first.</summary>
+    private int DrawFollower()
+    {
+        static bool Follows(BareNode node) => !node.Raft.Leader.IsNone && !node.Raft.IsLeader;
+        bool IsLeftBehind(BareNode node) => Follows(node) && node.Raft.Term < cluster.Properties.Committed.Term;
+        return cluster.Nodes.Any(IsLeftBehind) ? DrawNode((node, _) => IsLeftBehind(node)) : DrawNode((node, _) => Follows(node));
     }
 
     private bool IsOnSide(int node) => ((_side >> node) & 1) == 1;

@@ -76,6 +76,15 @@ internal sealed class BareCluster
         if (step.Kind == StepKind.Campaign) Campaign(step);
         else if (step.Kind == StepKind.Exchange) Exchange(step);
         else if (Input(step, _nodes[step.Node])) AfterInput(step.Node, step.EndsPass);
+
+        // Most requests for a read arrive at once, also across a partition: a leader that is cut off soon steps down.
+        if (step is { Kind: StepKind.Read, Choice: < 12 } && _mail.Count > mail && _mail[^1] is { Message: ReadIndexRequest } request)
+        {
+            _mail.Remove(request);
+            Deliver(request);
+            AfterInput(request.To, endsPass: true);
+        }
+
         return _inputs != inputs || _mail.Count != mail;
     }
 
