@@ -33,7 +33,14 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
     public void Look(SimulatedNode node, TimeSpan at)
     {
         RaftNode raft = node.Node!.Raft;
-        if (!raft.IsLeader) return;
+        if (raft.IsLeader) JudgeReign(node, raft, at);
+
+        // A node follows only the leader with whose entry its log ends, and does not find an earlier one's time again if that entry is cut.
+        if (_heard[node.Position].Term != raft.Log.Last.Term) _heard[node.Position] = default;
+    }
+
+    private void JudgeReign(SimulatedNode node, RaftNode raft, TimeSpan at)
+    {
         if (!_reigns.TryGetValue(raft.Term, out Reign? reign) || reign.Leader != (node.Position, node.Life))
         {
             long first = raft.Log.LastIndex;
