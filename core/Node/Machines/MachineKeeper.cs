@@ -378,7 +378,8 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     /// <summary>The leader answers all commands, so one with a halted replica gives way to a voter on which more of them run.</summary>
     public void HandOverIfHalted(TimeSpan now)
     {
-        if (!raft.IsLeader || !HasFault)
+        // The others report their halts through the log. Until it commits, two halted nodes would hand over to each other, and restart a transfer each time.
+        if (!raft.HasCommittedInTerm || !HasFault)
         {
             _handOverAt = TimeSpan.MaxValue;
             return;

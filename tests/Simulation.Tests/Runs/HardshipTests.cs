@@ -33,6 +33,11 @@ public sealed class HardshipTests
     [Fact]
     public void A_full_follower_that_has_missed_the_deletions_comes_back_by_a_replacement() => Assert.Equal("passed", Simulator.Run(10123).Describe());
 
+    /// <summary>Two voters have halted on one command, a third is wiped, and the fourth needs many election timeouts to receive the state.</summary>
+    [Fact]
+    public void Halted_nodes_keep_their_leader_until_the_member_that_a_commit_needs_has_its_state() =>
+        Assert.Equal("passed", Simulator.Run(RunPlan.Draw(51963)).Describe());
+
     /// <summary>The leader saves twice before the first chunk is confirmed.</summary>
     [Fact]
     public void A_transfer_on_a_thin_link_is_sent_once_though_saves_are_due_from_its_beginning() =>
