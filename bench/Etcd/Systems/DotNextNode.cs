@@ -35,14 +35,8 @@ internal static class DotNextNode
         foreach (string member in members) initial.Add(IPEndPoint.Parse(member));
         initial.Build();
 
-        // Its default chunk has 4 KiB, which costs a new file for every few puts.
-        var options = new WriteAheadLog.Options
-        {
-            Location = Path.Combine(directory, "log"),
-            ConcurrencyLevel = CallersMax,
-            ChunkSize = int.Parse(Environment.GetEnvironmentVariable("DN_CHUNK") ?? "1048576"),
-            MemoryManagement = Environment.GetEnvironmentVariable("DN_SHARED") is null ? WriteAheadLog.MemoryManagementStrategy.PrivateMemory : WriteAheadLog.MemoryManagementStrategy.SharedMemory,
-        };
+        // Its default chunk has 4 KiB, which costs a new file for every few puts. Its log in private memory is no faster than this mapped one.
+        var options = new WriteAheadLog.Options { Location = Path.Combine(directory, "log"), ConcurrencyLevel = CallersMax, ChunkSize = 1 << 20 };
         var store = new Store(Directory.CreateDirectory(Path.Combine(directory, "snapshots")));
         store.RestoreAsync().AsTask().GetAwaiter().GetResult();
         using var log = new WriteAheadLog(options, store);
