@@ -378,7 +378,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     /// <summary>The leader answers all commands, so one with a halted replica gives way to a voter on which more of them run.</summary>
     public void HandOverIfHalted(TimeSpan now)
     {
-        // The others report their halts through the log. Until it commits, two halted nodes would hand over to each other, and restart a transfer each time.
+        // Only committed entries tell which other nodes have halted. Without them, two halted nodes would hand over to each other without end.
         if (!raft.HasCommittedInTerm || !HasFault)
         {
             _handOverAt = TimeSpan.MaxValue;

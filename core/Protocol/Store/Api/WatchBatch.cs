@@ -36,7 +36,7 @@ public sealed record KeyWatchOptions
     /// <summary>Its reader is a face of the node, which can send batches from history: see <see cref="WatchBatch.Unread"/>. Not on the wire.</summary>
     internal bool LeavesLongUnread { get; init; }
 
-    /// <summary>A cancellation ends a watch that waits for events without an exception, which would cost as much as the rest of a short watch.</summary>
+    /// <summary>A watch that is cancelled while it waits for events just ends, and throws no exception.</summary>
     internal bool EndsQuietly { get; init; }
 }
 
