@@ -44,8 +44,9 @@ internal sealed class DeadEndExcuses(SimulatedWorld world)
     private bool HaveAllLostTheirLogs => Nodes.Any(node => !world.TakesPart(node)) && Nodes.Where(world.TakesPart)
         .All(node => node.Node is { Raft: { IsRecovering: true, Membership.IsInitial: true, Log.LastIndex: 0 } } && node.Durable.Losses > 0);
 
+    /// <summary>A node that has lost its whole log has no state, even if an operator has accepted that loss.</summary>
     private bool HasNoSoundState =>
-        Nodes.Where(node => node is { Node: not null, LacksData: false } && !AwaitsRecovery(node) && world.TakesPart(node) && world.Members.IsVoter(node.Id)
+        Nodes.Where(node => node is { Node.Raft.Log.LastIndex: > 0, LacksData: false } && !AwaitsRecovery(node) && world.TakesPart(node) && world.Members.IsVoter(node.Id)
             && !IsTooFarBehind(node)).ToArray() is [_, ..] whole
         && Array.TrueForAll(whole, node => node.HasLostValue && LacksWhatNoPeerHas(node));
 
