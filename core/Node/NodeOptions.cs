@@ -53,6 +53,9 @@ public sealed record NodeOptions
     /// <summary>How often a leader compares what has been applied with the others (S2); above 0. Some 100 bytes to each of them.</summary>
     public TimeSpan DigestInterval { get; init; } = TimeSpan.FromSeconds(1);
 
+    /// <summary>A node that its file lists as a learner asks the leader to add it. False: it waits for an order.</summary>
+    internal bool JoinsByItself { get; init; } = true;
+
     internal StoreBounds Store { get; init; } = new();
 
     /// <summary>In effect only where the node has <see cref="NodePorts.Archive"/>.</summary>

@@ -3,7 +3,7 @@ using DEngine.Storage.Disk;
 
 namespace OwnIo;
 
-/// <summary>The I/O of three nodes on one thread: a queue is the network, and a variable is the clock.</summary>
+/// <summary>The I/O of several nodes on one thread: a queue is the network, and a variable is the clock.</summary>
 internal sealed class LocalCluster(Func<uint, IDisk> diskOf, Random random) : IDisposable
 {
     private readonly SortedDictionary<uint, (RawNode Node, Counter Counter)> _running = [];
@@ -16,9 +16,11 @@ internal sealed class LocalCluster(Func<uint, IDisk> diskOf, Random random) : ID
     public RawNode this[uint id] => _running[id].Node;
 
     /// <summary>The first start and a restart are the same call: the node reads what its disk holds.</summary>
-    public void Start(uint id)
+    /// <param name="id">Nodes 1 to 3 form the cluster.</param>
+    /// <param name="isJoining">The node is new to a cluster that runs, or has lost its disk.</param>
+    public void Start(uint id, bool isJoining = false)
     {
-        RawNodeOptions options = new() { NodeId = id, Voters = [1, 2, 3], EntriesPerSnapshot = 20 };
+        RawNodeOptions options = new() { NodeId = id, Voters = [1, 2, 3], IsJoining = isJoining || id > 3, EntriesPerSnapshot = 20 };
         Counter counter = new();
         _running.Add(id, (new RawNode(options, diskOf(id), counter, (ulong)random.NextInt64(), _now), counter));
     }
@@ -43,10 +45,24 @@ internal sealed class LocalCluster(Func<uint, IDisk> diskOf, Random random) : ID
         return _running[id].Counter.State;
     }
 
+    /// <summary>Gives an order about the members to the leader, until it is done. Unlike a command, an order may be repeated after an unknown outcome.</summary>
+    public void Order(Func<RawNode, TimeSpan, RawRequest> order)
+    {
+        for (int attempt = 0; attempt < 10; attempt++)
+        {
+            if (Await(() => order(Leader(), _now)).Outcome == RawOutcome.Done) return;
+        }
+
+        throw new TimeoutException("The order has not been carried out.");
+    }
+
     public void Dispose()
     {
         foreach (uint id in _running.Keys.ToArray()) Stop(id);
     }
+
+    /// <summary>Any node if none leads. That node then refuses the order, or carries it to the next leader.</summary>
+    private RawNode Leader() => _running.OrderByDescending(running => running.Value.Node.LeaderId == running.Key).First().Value.Node;
 
     /// <summary>Runs the nodes until a request has its answer. A refused request has had no effect, so it is made again.</summary>
     private RawRequest Await(Func<RawRequest> ask)

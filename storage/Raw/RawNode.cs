@@ -6,6 +6,7 @@ using DEngine.Core.Recovery;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Protocol.Client;
+using DEngine.Protocol.Members;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire.Frames;
@@ -35,6 +36,7 @@ public sealed class RawNode : IDisposable
     private readonly SnapshotWork _snapshotWork;
     private readonly RawPorts _ports;
     private readonly Node _node;
+    private readonly RawOrders _orders;
     private bool _hasInput = true;
     private bool _hasFailed;
     private bool _isDisposed;
@@ -54,7 +56,7 @@ public sealed class RawNode : IDisposable
         NodeOptions settings = ToSettings(_options = options);
         var id = new NodeId(options.NodeId);
         var random = new DeterministicRandom(seed);
-        bool isOnlyVoter = options.Voters.Count == 1;
+        bool isOnlyVoter = options.Voters.Count == 1 && !options.IsJoining;
         bool hasOwnLog = options.LogStorage is not null;
         if (hasOwnLog ? WriteAheadLog.IsIn(disk) : OwnLog.IsIn(disk))
             throw new IOException($"This disk was used {(hasOwnLog ? "without" : "with")} RawNodeOptions.LogStorage. Nothing has been changed. Start the node as before.");
@@ -75,9 +77,11 @@ public sealed class RawNode : IDisposable
             _logWork = new LogWork(_log, new LogWorkOptions(), now);
             _snapshotWork = new SnapshotWork(_snapshots, SnapshotWork.RetainCount, () => _node!.BeginRestore());
             _ports = new RawPorts(options, _logWork, _snapshotWork);
-            var voters = new Membership(options.Voters.Select(voter => new Member(new NodeId(voter), MembershipRole.Voter)), isInitial: true);
+            Warnings = [.. ContradictionsOf(options, found.Members)];
             var ports = new NodePorts(_ports, _ports, _ports, _ports, _ports) { DateMsAt = options.DateMsAt };
-            _node = new Node(found.Begin(id, voters, settings, stateMachine, life.Stamp), ports, random, now);
+            _node = new Node(found.Begin(id, ListedIn(options), settings, stateMachine, life.Stamp), ports, random, now);
+            _orders = new RawOrders(_node, options.RequestTimeout);
+            foreach (string warning in Warnings) options.OnEvent?.Invoke(warning);
         }
         catch
         {
@@ -88,6 +92,16 @@ public sealed class RawNode : IDisposable
 
     /// <summary>The leader as this node knows it, or null.</summary>
     public uint? LeaderId => _node.Raft.Leader.IsNone ? null : _node.Raft.Leader.Value;
+
+    /// <summary>
+    /// The members as of the last entry that this node has applied, in order of id; empty until it has applied one. They are current after a <see cref="Read"/>.
+    /// </summary>
+    public IReadOnlyList<RawMember> Members => _node.Raft.MembershipAt(AppliedIndex) is { IsInitial: false } members
+        ? Array.ConvertAll(members.Members.ToArray(), static member => new RawMember(member.Id.Value, member.Role != MembershipRole.Learner))
+        : [];
+
+    /// <summary>Where the options contradict what the disk held at the start, as text for a log. <see cref="RawNodeOptions.OnEvent"/> is told each too.</summary>
+    public IReadOnlyList<string> Warnings { get; }
 
     /// <summary>The last entry that the state machine has applied.</summary>
     public long AppliedIndex => _node.AppliedIndex;
@@ -138,6 +152,38 @@ public sealed class RawNode : IDisposable
     }
 
     /// <summary>
+    /// Adds a running node that <see cref="RawNodeOptions.IsJoining"/> as a learner. Any member takes this order and the next three, and carries it to the
+    /// leader. An order names a state and not a step, so it may be given again.
+    /// </summary>
+    /// <param name="nodeId">1 and up.</param>
+    /// <param name="now">The present instant.</param>
+    public RawRequest AddLearner(uint nodeId, TimeSpan now) => Order(MemberOrder.Join(Checked(nodeId), address: null), now);
+
+    /// <summary>Makes a learner a voter, as soon as it has caught up.</summary>
+    /// <inheritdoc cref="AddLearner" path="/param"/>
+    public RawRequest Promote(uint nodeId, TimeSpan now) => Order(MemberOrder.Change([Checked(nodeId)], []), now);
+
+    /// <summary>Removes a member, if a majority of the remaining voters answers. A leader hands over first. Stop the removed node afterwards.</summary>
+    /// <inheritdoc cref="AddLearner" path="/param"/>
+    public RawRequest Remove(uint nodeId, TimeSpan now) => Order(MemberOrder.Change([], [Checked(nodeId)]), now);
+
+    /// <summary>Has a voter lead.</summary>
+    /// <inheritdoc cref="AddLearner" path="/param"/>
+    public RawRequest TransferLeadership(uint nodeId, TimeSpan now) => Order(MemberOrder.Transfer(Checked(nodeId)), now);
+
+    /// <summary>
+    /// Lets a voter that has lost its disk vote again. Start it on an empty disk with <see cref="RawNodeOptions.IsJoining"/>, and give this order to the leader:
+    /// the old member leaves, and the node joins, catches up and is promoted. After <see cref="RawOutcome.Unknown"/> ask again, and it goes on where it was.
+    /// </summary>
+    /// <inheritdoc cref="AddLearner" path="/param"/>
+    public RawRequest Replace(uint nodeId, TimeSpan now)
+    {
+        ThrowIfEnded();
+        _hasInput = true;
+        return _orders.Replace(Checked(nodeId), now);
+    }
+
+    /// <summary>
     /// Writes and syncs what the last step left for the disk, lets time pass, applies what is committed and answers requests. Blocks on the disk. After any
     /// exception the node must be disposed of, and may be started again from its disk.
     /// </summary>
@@ -162,7 +208,9 @@ public sealed class RawNode : IDisposable
         }
 
         _node.Tick(now);
+        _orders.AdvanceReplacements(now);
         _node.Pump(now);
+        _orders.AnswerOrders();
         _hasFailed = false;
         return _ports.TakeMessages();
     }
@@ -173,12 +221,14 @@ public sealed class RawNode : IDisposable
         if (_isDisposed) return;
         _isDisposed = true;
         _ports.AbandonRequests();
+        _orders.Abandon();
         CloseStorage();
     }
 
     private static NodeOptions ToSettings(RawNodeOptions options)
     {
-        Check(options.Voters.Contains(options.NodeId), "Voters must contain NodeId");
+        Check(options.IsJoining || options.Voters.Contains(options.NodeId), "Voters must contain NodeId, unless the node IsJoining");
+        Check(!options.IsJoining || (options.NodeId != 0 && options.Voters.Any(voter => voter != options.NodeId)), "A joining node needs a NodeId from 1 on, and another node in Voters");
         Check(!options.Voters.Contains(0u) && options.Voters.Distinct().Count() == options.Voters.Count, "Voters must be different numbers from 1 on");
         Check(Handshake.IsClusterId(options.ClusterId), "ClusterId must have 1 to 255 bytes of UTF-8");
         Check(options.ElectionTimeout > TimeSpan.Zero && options.RequestTimeout > TimeSpan.Zero, "ElectionTimeout and RequestTimeout must be above 0");
@@ -188,6 +238,7 @@ public sealed class RawNode : IDisposable
         {
             Raft = new RaftOptions { ElectionTimeoutMin = election, ElectionTimeoutMax = election * 2, HeartbeatInterval = election / 10, LeaseDuration = election / 2 },
             Snapshots = new SnapshotPolicy { EntriesMax = options.EntriesPerSnapshot, RetainedEntries = options.EntriesPerSnapshot / 20, Patience = election },
+            JoinsByItself = false,
         };
 
         void Check(bool isFine, string rule)
@@ -196,8 +247,46 @@ public sealed class RawNode : IDisposable
         }
     }
 
+    /// <summary>The members that a node goes by until its log names them.</summary>
+    private static Membership ListedIn(RawNodeOptions options)
+    {
+        var self = new NodeId(options.NodeId);
+        IEnumerable<Member> voters = options.Voters.Select(static voter => new Member(new NodeId(voter), MembershipRole.Voter));
+        if (options.IsJoining) voters = voters.Where(voter => voter.Id != self).Append(new Member(self, MembershipRole.Learner, Address: RawPorts.AddressOf(self)));
+        return new Membership(voters, isInitial: true);
+    }
+
+    /// <summary>The node starts all the same: its disk may be behind a change of the members that the options know already.</summary>
+    private static IEnumerable<string> ContradictionsOf(RawNodeOptions options, Membership? stored)
+    {
+        if (stored is null) yield break;
+        uint[] voters = [.. stored.Voters.ToArray().Select(static voter => voter.Value)];
+        bool agrees = options.IsJoining ? options.Voters.All(voter => voter == options.NodeId || voters.Contains(voter)) : options.Voters.Order().SequenceEqual(voters.Order());
+        if (!agrees)
+        {
+            yield return $"RawNodeOptions.Voters is [{string.Join(", ", options.Voters)}], and the disk of node {options.NodeId} has the voters [{string.Join(", ", voters)}]. "
+                + "The disk counts. To change the members, call AddLearner, Promote or Remove.";
+        }
+
+        if (stored.WasRemoved(new NodeId(options.NodeId))) yield return $"Node {options.NodeId} has been removed from its cluster. Start it on an empty disk with IsJoining, and call AddLearner.";
+    }
+
+    private static NodeId Checked(uint nodeId)
+    {
+        ArgumentOutOfRangeException.ThrowIfZero(nodeId);
+        return new NodeId(nodeId);
+    }
+
+    private RawRequest Order(MemberOrder order, TimeSpan now)
+    {
+        ThrowIfEnded();
+        _hasInput = true;
+        return _orders.Submit(order, now);
+    }
+
+    /// <summary>The sender need not be a member: this node's log may not name its leader yet.</summary>
     private bool IsForThisNode(ClientHello hello) =>
-        hello.ClusterId == _options.ClusterId && hello.Target == _node.Id && hello.Sender != _node.Id && _options.Voters.Contains(hello.Sender.Value)
+        hello.ClusterId == _options.ClusterId && hello.Target == _node.Id && hello.Sender != _node.Id && !hello.Sender.IsNone
         && hello.VersionMin <= Handshake.WireVersion && hello.VersionMax >= Handshake.WireVersion;
 
     private void ThrowIfEnded()

@@ -42,6 +42,11 @@ internal sealed class RawPorts(RawNodeOptions options, LogWork log, SnapshotWork
         _requests.Clear();
     }
 
+    /// <summary>The host routes by number, but a leader adds only a node that has an address. So a node's address is its number.</summary>
+    public static string AddressOf(NodeId node) => $"node:{node.Value}";
+
+    public string ConnectedAt(NodeId peer) => AddressOf(peer);
+
     public void SetDirectory(in DirectoryStamp stamp) => _stamp = stamp;
 
     /// <summary>There are no connections, so each frame follows a hello of its own, which names the sender and its directory (Z6).</summary>

@@ -1,6 +1,6 @@
 namespace DEngine;
 
-/// <summary>A proposal or a read at a <see cref="RawNode"/>. Look at it after each step.</summary>
+/// <summary>A proposal, a read or an order about the members at a <see cref="RawNode"/>. Look at it after each step.</summary>
 public sealed class RawRequest
 {
     internal RawRequest()
@@ -13,7 +13,7 @@ public sealed class RawRequest
     /// <summary>The state machine's reply to a proposal that is <see cref="RawOutcome.Done"/>.</summary>
     public ReadOnlyMemory<byte> Reply { get; internal set; }
 
-    /// <summary>Why it was <see cref="RawOutcome.Refused"/>, such as "NoLeader", "Overloaded" or "Malformed"; otherwise null.</summary>
+    /// <summary>Why it was <see cref="RawOutcome.Refused"/>, such as "NoLeader", "Overloaded" or "Malformed"; or what an order was last waiting for; otherwise null.</summary>
     public string? Reason { get; internal set; }
 }
 
@@ -23,12 +23,12 @@ public enum RawOutcome
     /// <summary>It has no answer yet.</summary>
     Pending,
 
-    /// <summary>The command was applied, exactly once; or the state machine may be read now.</summary>
+    /// <summary>The command was applied, exactly once; the state machine may be read now; or the members are as ordered.</summary>
     Done,
 
     /// <summary>Nothing has happened, and nothing will.</summary>
     Refused,
 
-    /// <summary>The command may have been applied, or may still be, at most once.</summary>
+    /// <summary>The command may have been applied, or may still be, at most once. An order may be given again.</summary>
     Unknown,
 }

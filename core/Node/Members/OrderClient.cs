@@ -30,7 +30,10 @@ internal sealed class OrderClient(RaftNode raft, RaftOptions options, AddressBoo
     /// <summary>When <see cref="Tick"/> next has something to do; null: not before an election timeout.</summary>
     public TimeSpan? NextDeadline => _orders.Count > 0 ? _orders.Min(static order => order.NextAt) : WantsToJoin ? _nextJoinAt : null;
 
-    private bool WantsToJoin => _ownOrder is not null && _joining is null && !raft.ProtectsLeader() && !raft.Membership.IsVoter(raft.Id);
+    /// <inheritdoc cref="Nodes.NodeOptions.JoinsByItself"/>
+    public bool JoinsByItself { private get; init; } = true;
+
+    private bool WantsToJoin => JoinsByItself && _ownOrder is not null && _joining is null && !raft.ProtectsLeader() && !raft.Membership.IsVoter(raft.Id);
 
     public PendingOrder Add(PendingOrder order)
     {

@@ -1,0 +1,61 @@
+using DEngine.Core.Members;
+using DEngine.Core.Nodes;
+using DEngine.Core.Orders;
+using DEngine.Protocol.Members;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Storage.Raw;
+
+/// <summary>Follows the orders about members that a <see cref="RawNode"/> was given, and turns the end of each into the outcome of its request.</summary>
+/// <param name="node">Carries them out, as it does for an engine.</param>
+/// <param name="timeout">Of each order.</param>
+internal sealed class RawOrders(Node node, TimeSpan timeout)
+{
+    private readonly List<(RawRequest Request, PendingOrder Order)> _orders = [];
+    private readonly List<(RawRequest Request, Replacement Replacement, TimeSpan Deadline)> _replacements = [];
+
+    public RawRequest Submit(MemberOrder order, TimeSpan now)
+    {
+        _orders.Add((new RawRequest(), node.SubmitOrder(order, now + timeout)));
+        return _orders[^1].Request;
+    }
+
+    public RawRequest Replace(NodeId member, TimeSpan now)
+    {
+        _replacements.Add((new RawRequest(), Replacement.Of(member, node.Raft), now + timeout));
+        return _replacements[^1].Request;
+    }
+
+    /// <summary>Takes the next step of each replacement. Call it before the node's pass, which then sends what they have changed.</summary>
+    public void AdvanceReplacements(TimeSpan now)
+    {
+        foreach ((RawRequest request, Replacement replacement, TimeSpan deadline) in _replacements)
+        {
+            ReplacementStep step = node.Advance(replacement, now);
+            if (step.Stage != ReplacementStage.Waits || now >= deadline) End(request, step.Stage == ReplacementStage.Done, replacement.HasBegun, step.Reason);
+        }
+
+        _replacements.RemoveAll(static pending => pending.Request.Outcome != RawOutcome.Pending);
+    }
+
+    /// <summary>Call it after the node's pass.</summary>
+    public void AnswerOrders()
+    {
+        foreach ((RawRequest request, PendingOrder order) in _orders)
+        {
+            if (order.Result is var (answer, mayHaveActed)) End(request, answer.Status == OrderStatus.Done, mayHaveActed, answer.Status);
+        }
+
+        _orders.RemoveAll(static pending => pending.Request.Outcome != RawOutcome.Pending);
+    }
+
+    /// <summary>No answer comes any more.</summary>
+    public void Abandon()
+    {
+        foreach (RawRequest request in _orders.Select(static pending => pending.Request).Concat(_replacements.Select(static pending => pending.Request)))
+            request.Outcome = RawOutcome.Unknown;
+    }
+
+    private static void End(RawRequest request, bool isDone, bool mayHaveActed, Enum reason) =>
+        (request.Outcome, request.Reason) = isDone ? (RawOutcome.Done, null) : (mayHaveActed ? RawOutcome.Unknown : RawOutcome.Refused, reason.ToString());
+}
