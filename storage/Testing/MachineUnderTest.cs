@@ -7,7 +7,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Testing;
 
 /// <summary>A state machine driven by the fixture's commands: one index after the other, replies kept.</summary>
-internal sealed class MachineUnderTest(StateMachineFixture fixture, ulong seed = 1) : IDisposable
+internal sealed class MachineUnderTest(StateMachineFixture fixture, ulong seed = 1, IStateMachine? machine = null) : IDisposable
 {
     private const byte Untouched = 0xA5;
 
@@ -21,7 +21,7 @@ internal sealed class MachineUnderTest(StateMachineFixture fixture, ulong seed =
     private readonly CommandScope _scope = new(service: null);
     private DeterministicRandom _random = new(seed);
 
-    public IStateMachine Machine { get; } = Adopted(fixture.Create());
+    public IStateMachine Machine { get; } = Adopted(machine ?? fixture.Create());
 
     public List<byte[]> Replies { get; } = [];
 
@@ -102,7 +102,7 @@ internal sealed class MachineUnderTest(StateMachineFixture fixture, ulong seed =
     {
         output.ResetWrittenCount();
         bool wrote = capture.WriteNext(output);
-        if (!wrote) Expect.That(output.WrittenCount == 0, $"WriteNext returned false, but wrote {output.WrittenCount} bytes.");
+        if (!wrote) Expect.That(output.WrittenCount == 0, $"WriteNext returned false, but wrote {output.WrittenCount} bytes. Return true with every piece, and false in one more call.");
         if (wrote) pieces.Add(output.WrittenSpan.ToArray());
         Expect.That(pieces.Count <= PiecesMax, $"A capture does not end: it has given more than {PiecesMax} pieces.");
         return wrote;
@@ -123,7 +123,10 @@ internal sealed class MachineUnderTest(StateMachineFixture fixture, ulong seed =
     /// <summary>Takes another's state: the rest of the stream is the other's from here on, so that both go on alike.</summary>
     public void RestoreFrom(MachineUnderTest other, List<byte[]> pieces)
     {
-        Machine.Restore(Build(pieces), other.Index);
+        IStateRestore restore = Build(pieces);
+        (ulong saved, ulong read) = (other.Machine.StateDigest, restore.StateDigest);
+        Machine.Restore(restore, other.Index);
+        Expect.That(read == saved, $"A state with the StateDigest {saved:x16} gives its restore the StateDigest {read:x16}. A node would refuse its own snapshot.");
         Index = other.Index;
         _random = other._random;
     }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Runtime.ExceptionServices;
+using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Protocol.Primitives;
 
@@ -17,6 +18,11 @@ namespace DEngine.Testing;
 public static class StateMachineConformance
 {
     private const int Many = 400;
+
+    /// <summary>A node warns from here on, and halts a state machine at four times as much.</summary>
+    private const int PieceBytesMax = SnapshotFormat.ChunkBytesMax / 4;
+
+    private const int GrowingCommandsMax = 4_000_000;
 
     /// <summary>Every promise.</summary>
     public static IReadOnlyList<StateMachineCase> Cases { get; } =
@@ -40,6 +46,8 @@ public static class StateMachineConformance
         new("A state is built aside by another thread while commands go on", RestoreOnAnotherThread),
         new("A capture outlives a restore", CaptureOutlivesRestore),
         new("A restore that is given up leaves no trace", RestoreMayBeAbandoned),
+        new("The pieces of a snapshot stay small while the state grows", PiecesStaySmall),
+        new("A new instance begins with the initial state, whatever the one before has left", StartsAnew),
     ];
 
     /// <summary>Runs every case, each on a fixture of its own.</summary>
@@ -296,6 +304,35 @@ public static class StateMachineConformance
         machine.Run(100);
         undisturbed.Run(100);
         MustBeAlike(machine, undisturbed, "one of which had given up restores");
+    }
+
+    /// <summary>Doubles the number of commands for as long as the longest piece grows with it.</summary>
+    private static void PiecesStaySmall(StateMachineFixture fixture)
+    {
+        using MachineUnderTest machine = New(fixture).Run(Many);
+        for (int before = 0, longest; (longest = machine.Snapshot().Append([]).Max(piece => piece.Length)) > before + (before / 4); before = longest)
+        {
+            Expect.That(
+                longest < PieceBytesMax && machine.Index < GrowingCommandsMax,
+                $"A piece grows with the state, and has {longest} bytes after {machine.Index} commands. Write about 64 KiB in each call of WriteNext, and return true.");
+            machine.Run((int)machine.Index, runLength: Many).Replies.Clear();
+        }
+    }
+
+    private static void StartsAnew(StateMachineFixture fixture)
+    {
+        List<byte[]> initial;
+        IStateMachine stopped;
+        using (MachineUnderTest first = New(fixture))
+        {
+            (initial, stopped) = (first.Snapshot(), first.Machine);
+            first.Run(50);
+        }
+
+        using var next = new MachineUnderTest(fixture, machine: fixture.Restart(stopped));
+        Expect.That(
+            AreSame(initial, next.Snapshot()),
+            "A new instance has what the one before had applied. A start applies those commands again, so begin with the initial state, and delete your files.");
     }
 
     private static MachineUnderTest New(StateMachineFixture fixture, ulong seed = 1) => new(fixture, seed);

@@ -11,6 +11,10 @@ public abstract class StateMachineFixture : IDisposable
     /// </summary>
     public abstract IStateMachine Create();
 
+    /// <summary>Makes the instance of the next start. If the state machine has files, override this to give it the directory of the stopped one.</summary>
+    /// <param name="stopped">Has been disposed of.</param>
+    public virtual IStateMachine Restart(IStateMachine stopped) => Create();
+
     /// <summary>
     /// Makes the next command, as a client would send it: mostly ones that change something, some that fail (a condition that does not hold, a thing that is
     /// not there). The same stream of numbers gives the same commands. A few hundred of them should touch the same things again and again.

@@ -45,6 +45,8 @@ public sealed class StateMachineConformanceTests
     {
         private readonly IStateMachine _store = new KeyValueStore();
 
+        public ulong StateDigest => _store.StateDigest;
+
         public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
         {
             byte[] stamp = [.. context.NewGuid().ToByteArray(), (byte)context.NextRandom(256), (byte)context.UtcNow.Second];
