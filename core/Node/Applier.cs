@@ -191,9 +191,6 @@ public sealed class Applier
         }
     }
 
-    /// <summary>False for a moment after a state machine has halted, until it has read its last good state.</summary>
-    internal bool CanCapture => _machines?.CanCapture ?? true;
-
     /// <summary>Ends a run: readers may see everything applied so far.</summary>
     public void Publish()
     {

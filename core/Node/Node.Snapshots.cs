@@ -12,9 +12,6 @@ namespace DEngine.Core.Nodes;
 /// <summary>Snapshots: passes each result of the snapshot thread to its owner, and installs a snapshot that has come from the leader.</summary>
 public sealed partial class Node
 {
-    /// <inheritdoc cref="Applier.CanCapture"/>
-    internal bool CanCapture => _applier.CanCapture;
-
     /// <summary>Writers have outrun the running save (<see cref="SaveScheduler.IsOutgrown"/>). A leader holds puts back until the save ends.</summary>
     internal bool IsOutgrown => _saves.IsOutgrown(Memory.Budget);
 

@@ -124,6 +124,7 @@ public sealed partial class Node
         _timer = new MachineTimer(_options, ports.Clock, ports.CallWatcher);
         _machineHolder = start.StateMachine as IMachineSetHolder;
         _machineHolder?.Set.Node = start.Id;
+        _machineHolder?.Set.Images = new(start.ImageFiles, _options.Limits);
         _applier = new Applier(start.StateMachine, start.Options.Sessions, start.Options.DigestSpacing);
         if (start.Restore is { } restore) _applier.Restore(restore, start.Snapshot.Last);
         _raft = new RaftNode(
@@ -146,7 +147,7 @@ public sealed partial class Node
         LeaderServices = new LeaderServices(_raft, barredTime: _options.Raft.ElectionTimeoutMax);
         _orderServer = new OrderServer(_raft, _addresses, LeaderServices, _sender, firstOrderId);
         _orderRights = new OrderRights(_raft, _applier, _orderServer);
-        _orderClient = new OrderClient(_raft, _options.Raft, _addresses, _orderRights.Serve, _sender, firstOrderId);
+        _orderClient = new OrderClient(_raft, _options.Raft, _addresses, _orderRights.Serve, _sender, firstOrderId) { JoinsByItself = _options.JoinsByItself };
         _promotion = new LearnerPromotion(_raft, _options.Raft);
         _emptyMembers = new EmptyMembers(_raft, _options.Raft, ports.Network);
         Lag = new LagTracker(_raft);

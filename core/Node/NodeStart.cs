@@ -4,6 +4,7 @@ using DEngine.Core.Members;
 using DEngine.Core.Persistence;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
@@ -37,4 +38,7 @@ public readonly record struct NodeStart(
 {
     /// <summary>Told how many of the committed entries after the snapshot the start has applied, and how many there are.</summary>
     internal Action<long, long>? OnApplying { get; init; }
+
+    /// <summary>Null: the storage of snapshots cannot keep the images of state machines.</summary>
+    internal IImageFiles? ImageFiles { get; init; }
 }

@@ -28,7 +28,7 @@ internal static class LeftoverJudge
             if (left.Length == 0) left = FindUnsynced(node, plan, world.Queue.Now);
             if (left.Length == 0) left = FindOldSnapshots(world, node, plan.Disk.SnapshotsRetained);
             if (left.Length == 0) left = FindOldSegments(node, running.Raft.Log.FirstIndex);
-            if (left.Length == 0 && running.Raft.Offers.Current is null) left = node.Pages?.FindLeftovers(running.Raft.IsLeader) ?? "";
+            if (left.Length == 0 && running.Raft.Offers.Current is null) left = node.Pages?.FindLeftovers(running.Raft.IsLeader, ImagesOf(running)) ?? "";
             if (left.Length > 0) return $"LEFT {node.Id} {left}";
         }
 
@@ -45,6 +45,9 @@ internal static class LeftoverJudge
 
         return false;
     }
+
+    /// <summary>An offer stays for a while after its last request, and a peer's state until the next snapshot.</summary>
+    private static int ImagesOf(Node node) => node.Machines?.Set.Replicas.ToArray().Sum(replica => (replica.Offer is null ? 0 : 1) + (replica.LastGoodState is null ? 0 : 1)) ?? 0;
 
     /// <summary>A node that does not hear the leader does not learn how far the archive reaches, and keeps its log within the bound in bytes.</summary>
     private static bool IsUntold(SimulatedWorld world, SimulatedNode node) =>

@@ -1,9 +1,12 @@
+using System.Collections.Immutable;
+
 namespace DEngine.Storage.Disk;
 
 /// <summary>A directory that ends with the process: for an engine that keeps nothing on disk. Nothing has to be synced, and nothing goes wrong.</summary>
 public sealed class MemoryDisk : IDisk
 {
-    private readonly SortedDictionary<string, Content> _files = new(StringComparer.Ordinal);
+    /// <summary>Immutable, because a backup may open a snapshot on another thread than the one that writes.</summary>
+    private ImmutableSortedDictionary<string, Content> _files = ImmutableSortedDictionary.Create<string, Content>(StringComparer.Ordinal);
 
     public long FreeBytes => long.MaxValue;
 
@@ -11,7 +14,8 @@ public sealed class MemoryDisk : IDisk
     {
         DiskName.Check(name);
         var content = new Content();
-        if (!_files.TryAdd(name, content)) throw new IOException($"{name} is there already.");
+        if (_files.ContainsKey(name)) throw new IOException($"{name} is there already.");
+        _files = _files.Add(name, content);
         return new MemoryFile(content);
     }
 
@@ -23,11 +27,10 @@ public sealed class MemoryDisk : IDisk
     {
         DiskName.Check(newName);
         Content content = Find(oldName);
-        _files.Remove(oldName);
-        _files[newName] = content;
+        _files = _files.Remove(oldName).SetItem(newName, content);
     }
 
-    public void Delete(string name) => _files.Remove(name);
+    public void Delete(string name) => _files = _files.Remove(name);
 
     public IReadOnlyList<string> List() => [.. _files.Keys];
 

@@ -93,9 +93,11 @@ internal sealed class PagedOffer(PageFiles files, SnapshotCapture capture, Store
 
     private bool KeepParts(SnapshotCapture rest)
     {
+        if (rest.ReadAhead()) return true;
         using IDiskFile file = _parts.Count == 0 ? files.Disk.Create(name) : files.Disk.Open(name);
         for (long end = _scratchBytes + files.Options.PortionBytes; _scratchBytes < end; _scratchBytes += _piece.WrittenCount)
         {
+            if (_parts.Count > 0 && rest.ReadAhead()) break;
             _piece.ResetWrittenCount();
             if (!rest.WriteNext(_piece, out SnapshotSection section))
             {

@@ -1,6 +1,7 @@
 using DEngine.Core.Persistence;
 using DEngine.Core.Scrub;
 using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
@@ -16,7 +17,7 @@ namespace DEngine.Storage.Pages;
 /// <param name="snapshots">Of the same directory; this disposes of them.</param>
 /// <param name="files">The pages.</param>
 /// <param name="store">Null: the node's store has no pages.</param>
-internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, PagedStore? store) : ISnapshotStorage, ISetAsideSnapshots
+internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, PagedStore? store) : ISnapshotStorage, ISetAsideSnapshots, IKeepsImages
 {
     /// <summary>What only older snapshots need may be this share of the newest one's pages.</summary>
     private const int OlderShare = 8;
@@ -36,6 +37,8 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
     }
 
     public int Repairs => snapshots.Repairs;
+
+    public IImageFiles ImageFiles => ((IKeepsImages)snapshots).ImageFiles;
 
     public bool AreOlderCostly
     {
@@ -73,8 +76,7 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
         return newest;
     }
 
-    public SnapshotId Load(SnapshotId snapshot, SnapshotRestore restore) =>
-        restore.IsStateOnly ? snapshots.Load(snapshot, restore) : LoadWithPages(snapshots.Load, SnapshotName.Of(snapshot.Last), snapshot, restore);
+    public SnapshotId Load(SnapshotId snapshot, SnapshotRestore restore) => LoadWithPages(snapshots.Load, SnapshotName.Of(snapshot.Last), snapshot, restore);
 
     public IReadOnlyList<SnapshotId> ListSetAside() => SetAsideFiles.ListSetAside();
 

@@ -3,6 +3,7 @@ using System.ComponentModel;
 using DEngine.Core.DiskSpace;
 using DEngine.Core.Persistence;
 using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
@@ -16,7 +17,7 @@ namespace DEngine.Storage.Snapshots;
 /// only (K5). One thread at a time; on a <see cref="RealDisk"/> another thread may keep the log there meanwhile.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
+public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots, IKeepsImages
 {
     private readonly IDisk _disk;
     private IDiskFile? _new;
@@ -50,6 +51,8 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
 
     /// <inheritdoc/>
     public int Repairs { get; private set; }
+
+    IImageFiles IKeepsImages.ImageFiles => field ??= new ImageFiles(_disk, ReserveBytes, PortionBytes);
 
     /// <inheritdoc/>
     public SnapshotId Open()

@@ -122,6 +122,9 @@ public sealed class SnapshotCapture : IDisposable
         return true;
     }
 
+    /// <inheritdoc cref="IReadsAhead.ReadAhead"/>
+    internal bool ReadAhead() => _state is IReadsAhead ahead && ahead.ReadAhead();
+
     /// <summary>Lets go of the state.</summary>
     public void Dispose() => _state?.Dispose();
 

@@ -72,9 +72,6 @@ public sealed class SnapshotRestore : IDisposable
     /// <summary>A witness's snapshot is of no use here (W1).</summary>
     internal bool NeedsData { get; set; }
 
-    /// <summary>Only the state's pieces are wanted, and not all of them are kept, so the digests do not apply.</summary>
-    internal bool IsStateOnly { get; init; }
-
     /// <summary>Reads the pages that a checkpoint names; null: a checkpoint is of no use here, as in a transfer or a backup.</summary>
     internal IPageReading? Pages { get; set; }
 
@@ -99,7 +96,6 @@ public sealed class SnapshotRestore : IDisposable
     {
         OnProgress?.Invoke(_readBytes);
         _readBytes += piece.Length;
-        if (IsStateOnly && section != SnapshotSection.State) return;
         switch (section)
         {
             case SnapshotSection.Sessions:

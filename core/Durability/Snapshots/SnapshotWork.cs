@@ -180,7 +180,7 @@ public sealed class SnapshotWork(
     private SnapshotResult.ForMachine? StepMachineJob()
     {
         MachineJob job = _machineJobs.Dequeue();
-        if (!job.Step(storage)) return new SnapshotResult.ForMachine(job);
+        if (!job.Step()) return new SnapshotResult.ForMachine(job);
         _machineJobs.Enqueue(job);
         return null;
     }
@@ -230,6 +230,7 @@ public sealed class SnapshotWork(
                 return null;
             }
 
+            if (_saving.Capture.ReadAhead()) return null;
             _piece.ResetWrittenCount();
             if (_saving.Capture.WriteNext(_piece, out SnapshotSection section))
             {

@@ -14,5 +14,5 @@ internal interface ICapturesForPurpose
     /// not see that store, and so asks for no checkpoint and no offer.
     /// </summary>
     static IStateCapture Capture(IStateMachine machine, CapturePurpose purpose) =>
-        machine is ICapturesForPurpose aware ? aware.CaptureFor(purpose) : machine.Capture();
+        machine is ICapturesForPurpose aware ? aware.CaptureFor(purpose) : new CheckedCapture(machine.Capture());
 }

@@ -4,7 +4,8 @@ namespace DEngine.Core.StateMachine;
 
 /// <summary>
 /// The user's seam: what the replicated log is applied to. Deterministic: the same entries in the same order give the same state and the same
-/// replies on every node; no clock, no randomness, no I/O in <see cref="Apply"/>. Called by the loop thread only.
+/// replies on every node; no clock and no randomness in <see cref="Apply"/>, and no I/O but on scratch files that each start begins anew.
+/// Called by the loop thread only. See docs/guides/own-state-machine.md.
 /// </summary>
 public interface IStateMachine
 {

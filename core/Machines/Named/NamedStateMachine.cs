@@ -38,9 +38,16 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
 
     private readonly EventBuffer? _events = observer is null ? null : new EventBuffer(observer);
     private readonly CommandScope _scope = new(service: null);
+    private readonly ICallObserver? _calls = observer as ICallObserver;
     private ArrayBufferWriter<byte> _reply = new();
+
+    /// <summary>The state before the first command; null: it has not been kept, for the reason below.</summary>
     private List<byte[]>? _initial;
+    private string? _whyInitialIsNotKept;
     private bool _isUsed;
+
+    /// <summary>A command or a restore has reached the instance, so its state may not be the initial one any more.</summary>
+    private bool _isTouched;
 
     internal string Name => name;
 
@@ -67,8 +74,13 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     /// <summary>The bytes of its state when that was last saved, hashed or restored, timers and events included. Any thread may read it.</summary>
     internal long Bytes { get; set; }
 
-    /// <summary>The state before the first command; no pieces: what an empty restore gives.</summary>
-    internal IReadOnlyList<byte[]> InitialPieces => _initial ?? [];
+    /// <summary>The state before the first command. An empty restore gives that of a JSON state machine, but nothing stands in for that of an own one (U5).</summary>
+    /// <exception cref="InvalidOperationException">It has not been kept.</exception>
+    internal IReadOnlyList<byte[]> InitialPieces => _initial ?? (machine is IDescribedStateMachine ? [] : throw new InvalidOperationException(
+        $"The engine has no copy of the initial state, because {_whyInitialIsNotKept}. Restart this node: a new instance has that state."));
+
+    /// <summary>The engine has no copy of the initial state, but the instance itself still is in that state.</summary>
+    internal bool IsOnlyInitialState => _initial is null && machine is not IDescribedStateMachine && !_isTouched;
 
     /// <summary>The published state holds the effect of a command.</summary>
     internal bool IsInSnapshots { get; private set; }
@@ -108,35 +120,61 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     /// <summary>What this program announces of it. Call it before the first command or restore.</summary>
     internal MachineCode Describe()
     {
-        if (Version > 0) KeepInitial();
+        if (Version > 0 || machine is not IDescribedStateMachine) KeepInitial();
         Defaults = (machine as IDescribedStateMachine)?.FindDefaults();
-        List<byte[]> initial = InitialPieces.Sum(piece => piece.Length) <= AnnouncedBytesMax ? [.. InitialPieces] : [];
+        List<byte[]> initial = Version > 0 && _initial?.Sum(piece => piece.Length) <= AnnouncedBytesMax ? [.. _initial] : [];
         return new MachineCode(Version, [.. (Commands?.Words ?? []).Select(Vocabulary.HashOf).Distinct().Order()], initial);
     }
 
     /// <summary>Notes the state before anything changes it, for a replica that has to begin again before its first snapshot.</summary>
     [SuppressMessage("Design", "CA1031", Justification = "A state that cannot be saved halts the state machine at its first snapshot.")]
-    internal void KeepInitial()
+    private void KeepInitial()
     {
-        if (_initial is not null || _isUsed) return;
-        _initial = [];
+        if (_isTouched) return;
         try
         {
             List<byte[]> pieces = [];
             var piece = new ArrayBufferWriter<byte>();
-            using IStateCapture capture = machine.Capture();
+            using IStateCapture capture = Capture();
             for (long bytes = 0; capture.WriteNext(piece); piece.ResetWrittenCount())
             {
-                if ((bytes += piece.WrittenCount + 1) > InitialBytesMax) return;
+                if ((bytes += piece.WrittenCount + 1) > InitialBytesMax)
+                {
+                    _whyInitialIsNotKept = $"it has more than {InitialBytesMax >> 20} MiB";
+                    return;
+                }
+
                 pieces.Add(piece.WrittenSpan.ToArray());
             }
 
             _initial = pieces;
         }
-        catch (Exception)
+        catch (Exception failure)
         {
-            // An empty restore stands in for it.
+            _whyInitialIsNotKept = $"its capture has failed ({MachineFault.Quote(failure)})";
         }
+    }
+
+    internal IStateCapture Capture()
+    {
+        using (_calls?.Enter(nameof(IStateMachine.Capture))) return new CheckedCapture(machine.Capture(), Prefix.Length, _calls);
+    }
+
+    /// <summary>Any thread.</summary>
+    internal IStateRestore BeginRestore()
+    {
+        using (_calls?.Enter(nameof(IStateMachine.BeginRestore))) return machine.BeginRestore() ?? throw new InvalidOperationException("BeginRestore has returned null.");
+    }
+
+    /// <summary>Any thread.</summary>
+    internal void Read(IStateRestore restore, ReadOnlySpan<byte> piece)
+    {
+        using (_calls?.Enter("The restore's Read")) restore.Read(piece);
+    }
+
+    internal void DisposeMachine()
+    {
+        using (_calls?.Enter(nameof(IDisposable.Dispose))) (machine as IDisposable)?.Dispose();
     }
 
     /// <summary>Whether a failure to save would come again. An own state machine may give a snapshot up for a passing reason.</summary>
@@ -200,7 +238,8 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     /// <returns>The state machine's reply, valid until <see cref="WriteReply"/>.</returns>
     internal ReadOnlySpan<byte> Apply(in MachineStep step, bool isReplay)
     {
-        _isUsed = true;
+        using IDisposable? call = _calls?.Enter(nameof(IStateMachine.Apply), step.Index);
+        _isUsed = _isTouched = true;
         _reply.ResetWrittenCount();
         _events?.OnApplying();
         ApplyContext context = ContextOf(step, isReplay);
@@ -212,7 +251,8 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     /// <summary>Runs the application's hook.</summary>
     internal void OnVersionRaised(in MachineStep step, bool isReplay)
     {
-        _isUsed = true;
+        using IDisposable? call = _calls?.Enter(nameof(IVersionedStateMachine.OnVersionRaised), step.Index);
+        _isUsed = _isTouched = true;
         (machine as IVersionedStateMachine)?.OnVersionRaised(step.PreviousVersion, ContextOf(step, isReplay));
     }
 
@@ -240,7 +280,7 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
 
     internal void Publish(long appliedIndex)
     {
-        machine.Publish(appliedIndex);
+        using (_calls?.Enter(nameof(IStateMachine.Publish), appliedIndex)) machine.Publish(appliedIndex);
         IsInSnapshots = _isUsed;
     }
 
@@ -249,27 +289,18 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     /// <summary>Begins with the initial state that the log names, if that is not this program's.</summary>
     internal void Begin(List<byte[]> pieces, long appliedIndex)
     {
-        if (pieces.Count == InitialPieces.Count && pieces.Zip(InitialPieces).All(pair => pair.First.AsSpan().SequenceEqual(pair.Second))) return;
-        IStateRestore restore = machine.BeginRestore();
-        try
-        {
-            foreach (byte[] piece in pieces) restore.Read(piece);
-        }
-        catch
-        {
-            Quietly.Dispose(restore);
-            throw;
-        }
-
-        Restore(restore, appliedIndex);
+        bool isOwnInitial = pieces.Count == _initial?.Count && pieces.Zip(_initial).All(pair => pair.First.AsSpan().SequenceEqual(pair.Second));
+        if (!isOwnInitial) Restore(Build(pieces), appliedIndex);
     }
 
-    /// <param name="restore">Null: the snapshot holds nothing of this machine.</param>
+    /// <param name="restore">Null: the state is the initial one.</param>
     /// <param name="appliedIndex">Where the snapshot ends.</param>
     internal void Restore(IStateRestore? restore, long appliedIndex)
     {
-        if (restore is null && !_isUsed) machine.Publish(appliedIndex);
-        else machine.Restore(restore ?? machine.BeginRestore(), appliedIndex);
+        using IDisposable? call = _calls?.Enter(nameof(IStateMachine.Restore), appliedIndex);
+        _isTouched |= restore is not null;
+        if (_isTouched) machine.Restore(restore ?? Build(InitialPieces), appliedIndex);
+        else machine.Publish(appliedIndex);
         IsInSnapshots = _isUsed = restore is not null;
     }
 
@@ -296,6 +327,21 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     }
 
     internal void OnOutage(string? reason) => (observer as IOutageObserver)?.OnOutage(reason);
+
+    private IStateRestore Build(IReadOnlyList<byte[]> pieces)
+    {
+        IStateRestore restore = BeginRestore();
+        try
+        {
+            foreach (byte[] piece in pieces) restore.Read(piece);
+            return restore;
+        }
+        catch
+        {
+            Quietly.Dispose(restore);
+            throw;
+        }
+    }
 
     private ApplyContext ContextOf(in MachineStep step, bool isReplay) => step.Context with { Events = isReplay ? null : _events, Scope = _scope.Begin(ServiceData.Blank) };
 

@@ -10,8 +10,8 @@ namespace DEngine.Core.StateMachine.Named;
 /// <content>Snapshots: the store's pieces as they are, from feature level 0.2 on the registry, then the part of each machine in use.</content>
 public sealed partial class StateMachineSet
 {
-    /// <summary>False while a halted state machine reads its last good state.</summary>
-    internal bool CanCapture => Array.TrueForAll(_replicas, replica => replica.CanCapture);
+    /// <summary>Its node or tool sets this before the first capture.</summary>
+    internal ImageSpace Images { get; set; }
 
     /// <inheritdoc/>
     public IStateCapture Capture() => ICapturesForPurpose.Capture(this, new CapturePurpose.Backup());
@@ -21,7 +21,7 @@ public sealed partial class StateMachineSet
         List<IStateCapture> parts = _store is null ? [] : [ICapturesForPurpose.Capture(_store, purpose)];
         if (!IsIsolating)
         {
-            parts.AddRange(_named.Where(named => named.IsInSnapshots).Select(named => new FirstLevelCapture(named.Prefix, named.Machine.Capture())));
+            parts.AddRange(_named.Where(named => named.IsInSnapshots).Select(named => new FirstLevelCapture(named.Prefix, named.Capture())));
         }
         else if (!Registry.IsBlank)
         {
@@ -44,7 +44,6 @@ public sealed partial class StateMachineSet
         (Registry, IsIsolating, PublishedIndex, HasNews) = (built.Registry ?? new MachineRegistry(), built.Registry is not null, appliedIndex, true);
         _level = default;
         Changes++;
-        if (IsIsolating) KeepInitialStates();
         foreach (string name in built.Parts.Keys) Registry.RecordOf(name).IsUsed = true;
         foreach (string name in Registry.Records.Keys) _ = ReplicaOf(name);
         foreach (Replica replica in _replicas)
@@ -57,11 +56,12 @@ public sealed partial class StateMachineSet
     /// <summary>For a tool without a loop: halts the state machines that cannot be saved, and has all halted ones read their last good states.</summary>
     internal void PrepareCapture(ISnapshotStorage storage, SnapshotId snapshot)
     {
-        foreach (Replica replica in _replicas.Where(replica => IsIsolating && replica is { IsRunning: true, Record.IsUsed: true })) replica.TrySave(storage);
-        foreach (Replica replica in _replicas.Where(replica => !replica.CanCapture))
+        Images = new ImageSpace((storage as IKeepsImages)?.ImageFiles);
+        foreach (Replica replica in _replicas.Where(replica => IsIsolating && replica is { IsRunning: true, Record.IsUsed: true })) replica.TrySave();
+        foreach (Replica replica in _replicas.Where(replica => replica is { IsRunning: false, LastGoodState: null, Record.IsUsed: true }))
         {
             using MachineJob? job = replica.BeginJob(snapshot);
-            job?.Finish(storage);
+            job?.Finish();
             if (job is not null) replica.OnJobDone(job);
         }
     }
@@ -69,9 +69,11 @@ public sealed partial class StateMachineSet
     /// <inheritdoc cref="Replica.EndArchive"/>
     internal void EndArchive() => Array.ForEach(_replicas, static replica => replica.EndArchive());
 
-    private sealed class SetCapture(List<IStateCapture> parts) : IStateCapture
+    private sealed class SetCapture(List<IStateCapture> parts) : IStateCapture, IReadsAhead
     {
         private int _current;
+
+        public bool ReadAhead() => parts.Exists(static part => part is IReadsAhead ahead && ahead.ReadAhead());
 
         public bool WriteNext(IBufferWriter<byte> output)
         {
@@ -133,10 +135,10 @@ public sealed partial class StateMachineSet
         private void BeginPart(string name, ReadOnlySpan<byte> piece)
         {
             EndPart();
-            IStateMachine? machine = Array.Find(set._named, named => named.Name == name)?.Machine;
-            if (Registry is null ? machine is null : !NamePrefix.IsValid(name)) throw Missing("A snapshot holds", piece);
+            NamedStateMachine? code = Array.Find(set._named, named => named.Name == name);
+            if (Registry is null ? code is null : !NamePrefix.IsValid(name)) throw Missing("A snapshot holds", piece);
             (ImageHeader header, bool hasSteps) = Registry is null ? default : SetPieces.ReadHeader(piece[NamePrefix.LengthOf(name)..]);
-            Parts[name] = _current = new PartRestore(machine, header, hasSteps, isIsolated: Registry is not null);
+            Parts[name] = _current = new PartRestore(code, header, hasSteps, isIsolated: Registry is not null);
             _current.Begin();
         }
     }

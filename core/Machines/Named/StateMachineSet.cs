@@ -165,7 +165,7 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
     {
         using (_store as IDisposable)
         {
-            foreach (NamedStateMachine named in _named) (named.Machine as IDisposable)?.Dispose();
+            foreach (NamedStateMachine named in _named) named.DisposeMachine();
         }
     }
 
@@ -174,9 +174,7 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
         if (level <= _level) return;
         _level = level;
         foreach (NamedStateMachine named in _named) (named.Machine as IJsonStateMachine)?.Level = level;
-        if (level < FeatureLevel.Second) return;
-        IsIsolating = HasNews = true;
-        KeepInitialStates();
+        if (level >= FeatureLevel.Second) IsIsolating = HasNews = true;
     }
 
     internal void OnMembers(Membership membership)
@@ -205,12 +203,6 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
     {
         _events.ForEach(observer);
         _events.Clear();
-    }
-
-    /// <summary>An empty restore of a JSON state machine gives its initial state anyway.</summary>
-    private void KeepInitialStates()
-    {
-        foreach (NamedStateMachine named in _named.Where(named => named.Commands is null)) named.KeepInitial();
     }
 
     private Replica ReplicaOf(string name)

@@ -1,4 +1,6 @@
 using DEngine.Core.Output;
+using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine.Control;
 
 namespace DEngine.Core.StateMachine.Replicas;
 
@@ -10,6 +12,20 @@ internal sealed record MachineHalted(string Name, string Reason, Exception? Fail
 
 /// <summary>A state machine that had halted serves again, as of an entry.</summary>
 internal sealed record MachineResumed(string Name, long Index) : NodeEvent;
+
+/// <summary>Something about a state machine that an operator should look at. Nothing has halted for it.</summary>
+internal sealed record MachineWarning(string Text) : NodeEvent
+{
+    public static MachineWarning OfLongPiece(string name, int bytes) => new(
+        $"The state machine \"{name}\" has written {bytes >> 20} MiB in one call of WriteNext. It halts when a piece reaches {SnapshotFormat.ChunkBytesMax >> 20} MiB. "
+        + "Write about 64 KiB in each call.");
+
+    /// <param name="name">Of the state machine.</param>
+    /// <param name="work">What this node could not do with its state, such as "receive".</param>
+    /// <param name="failure">Why.</param>
+    public static MachineWarning OfFailedRepair(string name, string work, Exception failure) =>
+        new($"This node could not {work} the state of the state machine \"{name}\" ({MachineFault.Quote(failure)}). The halted replica tries again.");
+}
 
 /// <summary>Told, on the loop, when a state machine stops serving reads and when it serves them again.</summary>
 internal interface IOutageObserver

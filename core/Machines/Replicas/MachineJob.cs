@@ -1,26 +1,31 @@
 using System.Buffers;
-using DEngine.Core.Snapshots;
+using DEngine.Core.Persistence;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Named;
-using DEngine.Core.StateMachine.Sessions;
-using DEngine.Protocol.Log;
 
 namespace DEngine.Core.StateMachine.Replicas;
 
-/// <summary>Work on a whole state, which the snapshots' thread does for a replica, piece by piece. The loop looks at it again when it is done.</summary>
+/// <summary>Work on a state, which the snapshots' thread does for a replica, piece by piece. The loop looks at the job again when it is done.</summary>
 internal abstract class MachineJob : IDisposable
 {
     /// <summary>Why it has failed; null: it has not.</summary>
     public Exception? Failure { get; private set; }
 
+    /// <summary>The image that the job adds pieces to; null: there is none.</summary>
+    public virtual CopiedImage? Written => null;
+
+    /// <summary>Whatever that code throws concerns its state machine alone.</summary>
+    protected bool IsInApplicationCode { get; set; }
+
     /// <returns>False: it is done, or has failed.</returns>
-    public bool Step(ISnapshotStorage storage)
+    /// <exception cref="IOException">A write to the node's own device failed, which ends the node.</exception>
+    public bool Step()
     {
         try
         {
-            return StepOnce(storage);
+            return StepOnce();
         }
-        catch (Exception failure) when (IsOwn(failure))
+        catch (Exception failure) when (IsInApplicationCode || failure is ImageLostException or DiskFullException or InvalidDataException or OutOfMemoryException)
         {
             Failure = failure;
             return false;
@@ -28,42 +33,43 @@ internal abstract class MachineJob : IDisposable
     }
 
     /// <summary>Takes all its steps at once.</summary>
-    public void Finish(ISnapshotStorage storage)
+    public void Finish()
     {
-        for (bool goesOn = true; goesOn;) goesOn = Step(storage);
+        for (bool goesOn = true; goesOn;) goesOn = Step();
     }
 
     /// <summary>Lets go of what the replica has not taken.</summary>
-    public abstract void Dispose();
+    public void Dispose() => Release();
 
-    protected abstract bool StepOnce(ISnapshotStorage storage);
+    protected virtual void Release()
+    {
+    }
 
-    /// <summary>Whether a failure concerns this state machine alone: all that its code throws does.</summary>
-    protected virtual bool IsOwn(Exception failure) => true;
+    protected abstract bool StepOnce();
 
-    /// <summary>Hashes a state, and keeps its pieces if a peer is to get them.</summary>
-    internal sealed class Read(IStateCapture capture, ImageHeader header, bool keepsPieces) : MachineJob
+    /// <summary>Hashes a state, and copies its pieces into an image if there is one.</summary>
+    internal sealed class Read(IStateCapture capture, CopiedImage? copy = null) : MachineJob
     {
         private readonly ArrayBufferWriter<byte> _piece = new();
         private StateHash _hash;
 
-        public MachineImage Image { get; } = new(header, []);
-
-        public bool KeepsPieces => keepsPieces;
+        public override CopiedImage? Written => copy;
 
         public ulong Hash => _hash.Value();
 
         public long Bytes { get; private set; }
 
-        public override void Dispose() => Quietly.Dispose(capture);
+        protected override void Release() => Quietly.Dispose(capture);
 
-        protected override bool StepOnce(ISnapshotStorage storage)
+        protected override bool StepOnce()
         {
             _piece.ResetWrittenCount();
+            IsInApplicationCode = true;
             if (!capture.WriteNext(_piece)) return false;
+            IsInApplicationCode = false;
             _hash.Add(_piece.WrittenSpan);
             Bytes += _piece.WrittenCount;
-            if (keepsPieces) Image.Pieces.Add(_piece.WrittenSpan.ToArray());
+            copy?.Add(_piece.WrittenSpan);
             return true;
         }
     }
@@ -71,90 +77,114 @@ internal abstract class MachineJob : IDisposable
     /// <summary>Builds a state from an image, aside from the one in use.</summary>
     internal sealed class Build(NamedStateMachine code, MachineImage image) : MachineJob
     {
-        private readonly IReadOnlyList<byte[]> _pieces = image.Header.IsInitial ? code.InitialPieces : image.Pieces;
+        private readonly bool _needsNoRestore = image.Header.IsInitial && code.IsOnlyInitialState;
+        private IEnumerator<byte[]?>? _pieces;
         private IStateRestore? _restore;
-        private int _next;
 
         public MachineImage Image => image;
 
-        public IStateRestore Take()
+        /// <returns>Null: the state machine has the wanted state already.</returns>
+        public IStateRestore? Take()
         {
-            IStateRestore built = _restore!;
-            _restore = null;
+            (IStateRestore? built, _restore) = (_restore, null);
             return built;
         }
 
-        public override void Dispose() => Quietly.Dispose(_restore);
-
-        protected override bool StepOnce(ISnapshotStorage storage)
+        protected override void Release()
         {
-            _restore ??= code.Machine.BeginRestore();
-            if (_next == _pieces.Count)
+            _pieces?.Dispose();
+            Quietly.Dispose(_restore);
+        }
+
+        protected override bool StepOnce()
+        {
+            if (_needsNoRestore) return false;
+            IsInApplicationCode = true;
+            _pieces ??= (image.Header.IsInitial ? code.InitialPieces : image.ReadInSteps()).GetEnumerator();
+            _restore ??= code.BeginRestore();
+            if (!_pieces.MoveNext())
             {
                 image.Header.Verify(_restore);
                 return false;
             }
 
-            _restore.Read(_pieces[_next++]);
+            if (_pieces.Current is { } piece) code.Read(_restore, piece);
             return true;
         }
     }
 
-    /// <summary>Reads one state machine's part of a snapshot, as bytes.</summary>
-    internal sealed class Recall(byte[] prefix, SnapshotId snapshot) : MachineJob, IStateRestore
+    /// <summary>Finds a state machine's image and steps in a snapshot. A small image is copied into memory, and a large one stays where it is.</summary>
+    internal sealed class Recall(ImageSpace space, byte[] prefix, long snapshotIndex) : MachineJob
     {
-        private bool _isInPart;
+        /// <summary>What a read is taken to cost that has found no piece.</summary>
+        private const int ChunkBytes = 64 << 10;
 
-        public long SnapshotIndex => snapshot.Last.Index;
+        private readonly SavedPart _part = new(space.Files, prefix, snapshotIndex);
+        private IEnumerator<byte[]?>? _pieces;
 
-        public MachineImage Image { get; private set; } = MachineImage.Initial(snapshot.Last.Index);
+        public long SnapshotIndex => snapshotIndex;
+
+        /// <summary>Null before the first piece.</summary>
+        public MachineImage? Image { get; private set; }
 
         /// <summary>From the image to the snapshot's end.</summary>
-        public List<MachineStep> Steps { get; } = [];
+        public List<MachineStep> Steps => _part.Steps;
 
-        public override void Dispose()
-        {
-        }
+        protected override void Release() => _pieces?.Dispose();
 
-        void IStateRestore.Read(ReadOnlySpan<byte> piece)
+        protected override bool StepOnce()
         {
-            if (piece.StartsWith(SetPieces.Steps))
+            _pieces ??= _part.ReadInSteps().GetEnumerator();
+            for (long bytes = 0; bytes <= space.HeldBytesMax; bytes += (_pieces.Current?.Length ?? ChunkBytes) + 1)
             {
-                if (_isInPart) Steps.AddRange(Fields.Read(piece[SetPieces.Steps.Length..], reader => reader.ReadList(() => MachineStep.Read(reader))));
-                return;
+                bool goesOn = _pieces.MoveNext();
+                if (_part.Header is { } header) Image ??= new CopiedImage(header, space);
+                if (!goesOn) return false;
+                if (_pieces.Current is not { } piece || Image is not CopiedImage copy) continue;
+                if (copy.WouldHold(piece.Length)) copy.Add(piece);
+                else Image = new SavedImage(copy.Header, space.Files, prefix, snapshotIndex);
             }
 
-            bool isFirst = !_isInPart;
-            _isInPart = piece.StartsWith(prefix);
-            if (!_isInPart) return;
-            if (!isFirst) Image.Pieces.Add(piece[prefix.Length..].ToArray());
-            else Image = new MachineImage(piece.Length == prefix.Length ? new ImageHeader(SnapshotIndex) : SetPieces.ReadHeader(piece[prefix.Length..]).Header, []);
+            return true;
         }
+    }
 
-        protected override bool StepOnce(ISnapshotStorage storage)
+    /// <summary>Adds a piece from a peer to an image's file.</summary>
+    internal sealed class Append(CopiedImage image, byte[] piece) : MachineJob
+    {
+        public override CopiedImage Written => image;
+
+        protected override bool StepOnce()
         {
-            _ = storage.Load(snapshot, new SnapshotRestore(new SessionTable(new SessionOptions()), this) { IsStateOnly = true });
+            image.Add(piece);
             return false;
         }
-
-        /// <summary>The file may have given way to a newer one, or be damaged. The node learns of a failed device by its next write.</summary>
-        protected override bool IsOwn(Exception failure) => failure is IOException or InvalidDataException or OutOfMemoryException;
     }
-}
 
-/// <summary>The application's captures and restores are disposed of after a failure too, and may fail again then.</summary>
-internal static class Quietly
-{
-    [System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1031", Justification = "No fault of the application's code may end the node.")]
-    public static void Dispose(IDisposable? disposable)
+    /// <summary>Reads a piece for a peer from an image's file.</summary>
+    internal sealed class Load(CopiedImage image, int number) : MachineJob
     {
-        try
+        public CopiedImage Image => image;
+
+        public int Number => number;
+
+        /// <summary>Null until the job is done.</summary>
+        public byte[]? Piece { get; private set; }
+
+        protected override bool StepOnce()
         {
-            disposable?.Dispose();
+            Piece = image.ReadPiece(number);
+            return false;
         }
-        catch (Exception)
+    }
+
+    /// <summary>Deletes an image's file.</summary>
+    internal sealed class Delete(CopiedImage image) : MachineJob
+    {
+        protected override bool StepOnce()
         {
-            // Nothing depends on it any more.
+            image.DeleteFile();
+            return false;
         }
     }
 }

@@ -1,11 +1,13 @@
+using DEngine.Core.StateMachine.Named;
+
 namespace DEngine.Core.StateMachine.Replicas;
 
 /// <summary>One state machine's part of a snapshot that is being read. What its code cannot take stays in the file, from which the replica recalls it.</summary>
-/// <param name="machine">Null: this program lacks it.</param>
+/// <param name="code">Null: this program lacks it.</param>
 /// <param name="header">From the part's first piece.</param>
 /// <param name="hasSteps">The writer's replica was halted.</param>
 /// <param name="isIsolated">A failure of the code is kept, not thrown.</param>
-internal sealed class PartRestore(IStateMachine? machine, ImageHeader header, bool hasSteps, bool isIsolated) : IDisposable
+internal sealed class PartRestore(NamedStateMachine? code, ImageHeader header, bool hasSteps, bool isIsolated) : IDisposable
 {
     public ImageHeader Header => header;
 
@@ -22,7 +24,7 @@ internal sealed class PartRestore(IStateMachine? machine, ImageHeader header, bo
     {
         try
         {
-            if (!hasSteps) State = machine?.BeginRestore();
+            if (!hasSteps) State = code?.BeginRestore();
         }
         catch (Exception failure) when (isIsolated)
         {
@@ -35,7 +37,7 @@ internal sealed class PartRestore(IStateMachine? machine, ImageHeader header, bo
         Bytes += piece.Length;
         try
         {
-            State?.Read(piece);
+            if (State is not null) code!.Read(State, piece);
         }
         catch (Exception failure) when (isIsolated)
         {

@@ -35,7 +35,7 @@ internal sealed partial class Replica
         _newest = new OwnCheck(step.Index) { Result = new CheckResult(_replies, 0, 0) };
         if (step.Subject == 0 || !HasShape) return;
         code!.Publish(step.Index);
-        _newest.Capture = code.Machine.Capture();
+        _newest.Capture = code.Capture();
     }
 
     private void OnAgreed(in MachineStep step)
@@ -74,7 +74,7 @@ internal sealed partial class Replica
     {
         if ((_agreed ?? (IsRunning ? _newest : null)) is not { Capture: { } capture } check) return null;
         (_hashing, _agreed, check.Capture) = (check, null, null);
-        return new MachineJob.Read(capture, new ImageHeader(check.Index), keepsPieces: false);
+        return new MachineJob.Read(capture);
     }
 
     [SuppressMessage("Design", "CA1031", Justification = "A state that cannot be captured halts the state machine at its next snapshot.")]
@@ -84,7 +84,7 @@ internal sealed partial class Replica
         WantsSize = false;
         try
         {
-            return _sizing = new MachineJob.Read(code!.Machine.Capture(), default, keepsPieces: false);
+            return _sizing = new MachineJob.Read(code!.Capture());
         }
         catch (Exception)
         {

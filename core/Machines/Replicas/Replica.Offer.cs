@@ -8,7 +8,7 @@ internal sealed partial class Replica
     private bool _isOfferWanted;
 
     /// <summary>Null: none has been asked for, or it is not ready.</summary>
-    public MachineImage? Offer { get; private set; }
+    public CopiedImage? Offer { get; private set; }
 
     /// <summary>Only a state that nothing speaks against is passed on.</summary>
     public bool MayOffer => IsRunning && code is not null && Record is { IsUsed: true, Comparison.DisputedIndex: 0 };
@@ -19,15 +19,17 @@ internal sealed partial class Replica
     public void DropOffer()
     {
         (Offer, _isOfferWanted) = (null, false);
-        if (_job is MachineJob.Read { KeepsPieces: true }) _job = null;
+        if (_job is MachineJob.Read { Written: not null }) _job = null;
     }
 
     public bool IsOfferWanted => _isOfferWanted;
 
-    private MachineJob.Read? BeginOffer() =>
-        _isOfferWanted && MayOffer && TryCapture(out ImageHeader header) is { } capture ? new MachineJob.Read(capture, header, keepsPieces: true) : null;
+    /// <summary>The disk needs room for the offer, and for this node's next snapshot beside it (D7).</summary>
+    private MachineJob.Read? BeginOffer() => _isOfferWanted && MayOffer && TryCapture(out ImageHeader header) is { } capture
+        ? new MachineJob.Read(capture, new CopiedImage(header, set.Images, expectedBytes: 2 * code!.Bytes))
+        : null;
 
-    private void OnOfferRead(MachineJob.Read job) => (Offer, _isOfferWanted) = (job.Failure is null ? job.Image : null, false);
+    private void OnOfferRead(MachineJob.Read job) => (Offer, _isOfferWanted) = (job.Failure is null ? job.Written : null, false);
 
     /// <returns>Null: the code has failed, and the replica has halted.</returns>
     private IStateCapture? TryCapture(out ImageHeader header)
@@ -37,7 +39,7 @@ internal sealed partial class Replica
         try
         {
             header = new ImageHeader(index, _replies, code!.StateDigest);
-            return code.Machine.Capture();
+            return code.Capture();
         }
         catch (Exception failure) when (set.IsIsolating)
         {

@@ -16,6 +16,7 @@ internal sealed partial class Replica
     private ArchivedCommands _archived = new([]);
     private MachineJob? _job;
     private bool _wantsRebuild;
+    private bool _hasFailedToRecall;
     private bool _hasChangedDefault;
     private int _next;
 
@@ -29,7 +30,7 @@ internal sealed partial class Replica
     public bool IsBusy => _job is not null;
 
     /// <summary>It can run the code, and has no state of its own to try.</summary>
-    public bool WantsPeerState => _phase == Phase.Halted && CanRun && !_wantsRebuild && _fetched is null && _job is not MachineJob.Build;
+    public bool WantsPeerState => _phase == Phase.Halted && CanRun && (!_wantsRebuild || IsLastGoodStateLost) && _fetched is null && _job is not MachineJob.Build;
 
     /// <summary>It is building a state, or is about to.</summary>
     public bool IsRecovering => !IsRunning && CanRun && !WantsPeerState;
@@ -40,6 +41,15 @@ internal sealed partial class Replica
     public (int Taken, int Count)? Steps => _phase == Phase.CatchingUp ? (_next, _journal.Count) : null;
 
     private bool CanRun => code is not null && code.Version >= Record.Code.Version && !_hasChangedDefault;
+
+    /// <summary>It cannot read its snapshot back, so it must not wait for a rebuild from that.</summary>
+    private bool IsLastGoodStateLost => _image is null && _hasFailedToRecall;
+
+    /// <summary>No snapshot has a part of it, so its journal begins at the initial state.</summary>
+    private bool WasNeverSaved => !Record.IsUsed || _journalAfter == 0;
+
+    /// <summary>Whether it may still read an image.</summary>
+    public bool Uses(MachineImage image) => image == _image || image == _fetched || image == Offer || image == (_job as MachineJob.Build)?.Image;
 
     /// <summary>Halts it if this program gives a member another default than the cluster. Call it when the cluster's defaults may have grown.</summary>
     public bool HaltsForChangedDefault(long index)
@@ -56,14 +66,14 @@ internal sealed partial class Replica
     {
         if (_job is not null) return null;
         if (_phase != Phase.Halted) return _job = BeginHash() ?? BeginOffer() ?? BeginSizing();
-        if (_image is null && (!Record.IsUsed || _journalAfter == 0)) _image = MachineImage.Initial(_journalAfter);
+        if (_image is null && WasNeverSaved) _image = MachineImage.Initial(_journalAfter);
         if (_fetched is { } fetched && !_hasChangedDefault && fetched.Index <= set.PublishedIndex)
         {
             _fetched = null;
             return _job = new MachineJob.Build(code!, fetched);
         }
 
-        if (_image is null) return snapshot.Last.Index == _journalAfter ? _job = new MachineJob.Recall(Prefix, snapshot) : null;
+        if (_image is null) return snapshot.Last.Index == _journalAfter ? _job = new MachineJob.Recall(set.Images, Prefix, _journalAfter) : null;
         if (!_wantsRebuild || !CanRun) return null;
         _wantsRebuild = false;
         return _job = new MachineJob.Build(code!, _image);
@@ -75,17 +85,21 @@ internal sealed partial class Replica
         if (job != _job) return false;
         _job = _sizing = null;
         if (job is MachineJob.Read { Failure: null } read) code!.Bytes = read.Bytes;
+        if (job is MachineJob.Recall) _hasFailedToRecall = job.Failure is not null;
         switch (job)
         {
-            case MachineJob.Read { KeepsPieces: true } offer:
+            case MachineJob.Read { Written: not null } offer:
                 OnOfferRead(offer);
                 break;
             case MachineJob.Read hash:
                 OnHashed(hash);
                 break;
-            case MachineJob.Recall { Failure: null } recall when _image is null && recall.SnapshotIndex == _journalAfter:
+            case MachineJob.Recall { Failure: null, Image: { } image } recall when _image is null && recall.SnapshotIndex == _journalAfter:
                 _journal.InsertRange(0, recall.Steps);
-                (_image, _journalAfter) = (recall.Image, recall.Image.Index);
+                (_image, _journalAfter) = (image, image.Index);
+                break;
+            case MachineJob.Build { Failure: ImageLostException } lost:
+                _wantsRebuild |= lost.Image == _image;
                 break;
             case MachineJob.Build build when build.Image.Index >= _journalAfter && !_hasChangedDefault:
                 OnBuilt(build);

@@ -132,7 +132,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
     {
         _mergeAt = now + options.Pause;
         bool isKnown = !raft.IsLeader || (IsWriting && _hasSurveyed);
-        return _long is null && isKnown && applier.CanCapture && OwnTip is { } tip ? BeginFull(tip.History, now) : null;
+        return _long is null && isKnown && OwnTip is { } tip ? BeginFull(tip.History, now) : null;
     }
 
     /// <summary>Whether a job has not come back yet.</summary>
@@ -204,7 +204,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
             Submit(_expired, now);
             _expired = null;
         }
-        else if (Progress.Tip is { } tip && IsFullDue && applier.CanCapture)
+        else if (Progress.Tip is { } tip && IsFullDue)
         {
             _ = BeginFull(tip.History, now);
         }

@@ -31,6 +31,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     private readonly Action<NodeEvent> _observer = ports.Observer.OnEvent;
     private readonly Predicate<NodeId> _isConnected = ports.Network.IsConnected;
     private readonly HaltWatch _halts = new(set, options.Raft.ElectionTimeoutMax);
+    private readonly ScratchImages _scratch = new(ports.Snapshots);
     private Announcement _program = new(raft.Incarnation.Starts, set.Program);
     private Announcement? _announced;
     private TimeSpan _announceAt;
@@ -224,6 +225,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
             foreach (Replica replica in set.Replicas) replica.OnSnapshot(raft.Snapshot.Last.Index);
         }
 
+        if (!_scratch.IsEmpty) _scratch.DeleteUnused(IsUsed);
         if (!IsActive || (now < _nextTickAt && !set.HasNews)) return;
         (_nextTickAt, set.HasNews) = (now + options.Raft.HeartbeatInterval, false);
 
@@ -235,6 +237,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         {
             Care care = CareOf(replica);
             RefusesGrowth |= care.Gate.Room.RefusalOfGrowth(now) is { Status: CommandStatus.StorageFull };
+            care.Source.Tick(now);
             care.Transfer.Tick(applied.Index, now);
             BeginJob(replica, care, applied, now);
             if (maySpeak && NextWord(replica, care, now) is { } word && (word != care.Said || now >= care.SayAgainAt))
@@ -252,15 +255,10 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
 
     public void OnJobDone(MachineJob job, TimeSpan now)
     {
+        _scratch.OnJobDone(job);
         using (job)
         {
-            foreach (Replica replica in set.Replicas)
-            {
-                if (!replica.OnJobDone(job)) continue;
-                Care care = CareOf(replica);
-                if (job is MachineJob.Read) care.StateCheckAt = now + ((now - care.JobBegunAt) * StateCheckShare);
-                if (job is MachineJob.Recall { Failure: not null }) care.RecallAt = now + options.Snapshots.RetryInterval;
-            }
+            foreach (Replica replica in set.Replicas) OnJobDone(replica, CareOf(replica), job, now);
         }
 
         set.HasNews = true;
@@ -286,7 +284,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     public void OnStateRequest(NodeId from, in StateRequest request, TimeSpan now)
     {
         if (!IsActive || set.Find(request.Name) is not { } replica) return;
-        CareOf(replica).Transfer.OnRequest(from, request, set.PublishedIndex, now);
+        CareOf(replica).Source.OnRequest(from, request, set.PublishedIndex, now);
         set.HasNews |= replica.IsOfferWanted;
     }
 
@@ -303,7 +301,39 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     private static bool MayBeLarge(Replica replica, long heapBytes) => replica.IsBeingSized || IsLarge(replica, heapBytes);
 
     private Care CareOf(Replica replica) => _cares.TryGetValue(replica, out Care? care) ? care : _cares[replica] = new Care(
-        new MachineGate(set, replica, Feeds, raft, ports.Network, options), new StateTransfer(replica, raft, sender, ports.Network, options));
+        new MachineGate(set, replica, Feeds, raft, ports.Network, options),
+        new StateSource(replica, raft, sender, ports.Snapshots, options),
+        new StateTransfer(replica, set.Images, raft, sender, ports, options));
+
+    private bool IsUsed(MachineImage image)
+    {
+        foreach (Replica replica in set.Replicas)
+        {
+            if (replica.Uses(image) || CareOf(replica).Transfer.Uses(image)) return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>Does nothing if the job was another replica's, or is void.</summary>
+    private void OnJobDone(Replica replica, Care care, MachineJob job, TimeSpan now)
+    {
+        if (job is MachineJob.Load load) care.Source.OnLoaded(load, set.PublishedIndex, now);
+        if (!(job is MachineJob.Append append ? care.Transfer.OnAppended(append, now) : replica.OnJobDone(job))) return;
+        if (job is MachineJob.Read) care.StateCheckAt = now + ((now - care.JobBegunAt) * StateCheckShare);
+        if (job.Failure is not { } failure) return;
+        if (job is MachineJob.Recall) care.RecallAt = now + options.Snapshots.RetryInterval;
+        if (job is MachineJob.Read { Written: not null }) care.Source.OnOfferFailed(failure, now);
+        string? work = job switch
+        {
+            MachineJob.Read { Written: not null } => "offer",
+            MachineJob.Append => "receive",
+            MachineJob.Recall => "read back",
+            MachineJob.Build => "build",
+            _ => null,
+        };
+        if (work is not null) set.Tell(MachineWarning.OfFailedRepair(replica.Name, work, failure));
+    }
 
     /// <summary>It is told before the reads of the pass are answered, so a probe that has caught up finds it.</summary>
     private void TellLoneHalt(TimeSpan now)
@@ -349,7 +379,7 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     private void BeginJob(Replica replica, Care care, LogPosition applied, TimeSpan now)
     {
         if (replica.BeginJob(now >= care.RecallAt ? raft.Snapshot : default) is not { } job) return;
-        if (job is MachineJob.Read { KeepsPieces: true }) care.Transfer.OnOffering(applied);
+        if (job is MachineJob.Read { Written: not null }) care.Source.OnOffering(applied);
         care.JobBegunAt = now;
         ports.Snapshots.Submit(new SnapshotRequest.ForMachine(job));
     }
@@ -399,9 +429,11 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
         _handOverAt = now + (!successor.IsNone && raft.TransferLeadership(successor, now) ? 10 * Patience : options.Raft.HeartbeatInterval);
     }
 
-    private sealed class Care(MachineGate gate, StateTransfer transfer)
+    private sealed class Care(MachineGate gate, StateSource source, StateTransfer transfer)
     {
         public MachineGate Gate => gate;
+
+        public StateSource Source => source;
 
         public StateTransfer Transfer => transfer;
 

@@ -8,13 +8,10 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Nodes.Machines;
 
-/// <summary>Brings one state machine's state from a peer on which it runs to this node, where it has halted; and gives it to a peer that asks.</summary>
-internal sealed class StateTransfer(Replica replica, RaftNode raft, MessageSender sender, INetwork network, NodeOptions options)
+/// <summary>Brings one state machine's state from a peer on which it runs to this node, where it has halted.</summary>
+internal sealed class StateTransfer(Replica replica, ImageSpace space, RaftNode raft, MessageSender sender, NodePorts ports, NodeOptions options)
 {
     private const int PausesDoubledMax = 6;
-
-    /// <summary>Only a whole chunk is a sign of life, so it has to cross a thin link in time.</summary>
-    private const int ChunkBytesMax = 128 << 10;
 
     private readonly TimeSpan _patience = options.Raft.ElectionTimeoutMax;
     private Fetch? _fetch;
@@ -22,18 +19,17 @@ internal sealed class StateTransfer(Replica replica, RaftNode raft, MessageSende
     private TimeSpan _nextFetchAt;
     private int _fetches;
     private int _slowSources;
-    private LogPosition _offered;
-    private TimeSpan _offerEndsAt;
 
     /// <summary>The pieces that have come and their count, which is 0 while the source writes its state out. Null: no peer is being asked.</summary>
-    public (NodeId Source, int Received, int Count)? Progress => _fetch is { } fetch ? (fetch.Source, fetch.Image?.Pieces.Count ?? 0, fetch.PieceCount) : null;
+    public (NodeId Source, int Received, int Count)? Progress => _fetch is { } fetch ? (fetch.Source, fetch.Received, fetch.PieceCount) : null;
 
     /// <summary>A peer that runs is giving its state, or can be asked for it soon.</summary>
     public bool IsPromising(TimeSpan now) => replica.WantsPeerState && (_fetch is not null || (_nextFetchAt <= now + _patience && !NextSource().IsNone));
 
+    public bool Uses(MachineImage image) => image == _fetch?.Image;
+
     public void Tick(long appliedIndex, TimeSpan now)
     {
-        if (now >= _offerEndsAt) replica.DropOffer();
         if (!replica.WantsPeerState || now - _fetch?.HeardAt > 3 * _patience) _fetch = null;
 
         // A peer whose disk hangs answers for ever that it is writing its state out. So does one with a large state for a while, and the next gets twice the time.
@@ -49,34 +45,12 @@ internal sealed class StateTransfer(Replica replica, RaftNode raft, MessageSende
             _nextFetchAt = now + (_patience / 4 * (1 << Math.Min(_fetches++, PausesDoubledMax)));
         }
 
-        if (_fetch is { } fetch && now >= fetch.AskAgainAt) Ask(fetch, now - fetch.AdvancedAt, now);
-    }
-
-    /// <summary>A running replica is about to be written out as of this entry.</summary>
-    public void OnOffering(LogPosition applied) => _offered = applied;
-
-    public void OnRequest(NodeId from, in StateRequest request, long appliedIndex, TimeSpan now)
-    {
-        if (!replica.MayOffer || !raft.Membership.IsMember(from)) return;
-        _offerEndsAt = now + (10 * _patience);
-        if (replica.Offer is not { } offer || offer.Index < request.MinIndex)
-        {
-            if (!replica.IsOfferWanted && appliedIndex >= request.MinIndex) replica.RenewOffer();
-            sender.Send(from, new StateChunk(replica.Name, LogPosition.Origin, 0, 0, 0, 0, 0, EndsPiece: false));
-            return;
-        }
-
-        (int piece, int offset) = request.Index == offer.Index ? (request.Piece, request.Offset) : (0, 0);
-        ReadOnlySpan<byte> rest = piece < offer.Pieces.Count && offset <= offer.Pieces[piece].Length ? offer.Pieces[piece].AsSpan(offset) : [];
-        ReadOnlySpan<byte> bytes = rest[..Math.Min(rest.Length, Math.Min(ChunkBytesMax, options.Snapshots.ChunkBytes))];
-        var chunk = new StateChunk(
-            replica.Name, _offered, offer.Header.Replies, offer.Header.StateDigest ?? 0, offer.Pieces.Count, piece, offset, bytes.Length == rest.Length);
-        sender.Send(from, chunk, new(bytes));
+        if (_fetch is { Appending: null } fetch && now >= fetch.AskAgainAt) Ask(fetch, now - fetch.AdvancedAt, now);
     }
 
     public void OnChunk(NodeId from, in StateChunk chunk, ReadOnlySpan<byte> bytes, TimeSpan now)
     {
-        if (_fetch is not { } fetch || from != fetch.Source) return;
+        if (_fetch is not { Appending: null } fetch || from != fetch.Source) return;
         fetch.HeardAt = now;
 
         // The source is still writing its state out.
@@ -87,28 +61,47 @@ internal sealed class StateTransfer(Replica replica, RaftNode raft, MessageSende
         if (chunk.Last.Index <= raft.CommitIndex && raft.Log.TryTermAt(chunk.Last.Index, out long term) && term != chunk.Last.Term) return;
         if (chunk.Last.Index != fetch.Image?.Index)
         {
-            fetch.Image = new MachineImage(new ImageHeader(chunk.Last.Index, chunk.Replies, chunk.StateDigest), []);
-            fetch.PieceCount = chunk.Pieces;
+            // The protocol does not tell the size, so it is guessed: a transfer that cannot fit should not fill the disk first.
+            long expectedBytes = Math.Min(replica.Code!.Bytes, (long)chunk.Pieces * bytes.Length);
+            fetch.Image = new CopiedImage(new ImageHeader(chunk.Last.Index, chunk.Replies, chunk.StateDigest), space, expectedBytes);
+            (fetch.Received, fetch.PieceCount) = (0, chunk.Pieces);
             fetch.Piece.ResetWrittenCount();
         }
 
-        List<byte[]> pieces = fetch.Image.Pieces;
-        if (chunk.Piece != pieces.Count || chunk.Offset != fetch.Piece.WrittenCount || chunk.Offset > SnapshotFormat.ChunkBytesMax) return;
+        if (chunk.Piece != fetch.Received || chunk.Offset != fetch.Piece.WrittenCount || chunk.Offset > SnapshotFormat.ChunkBytesMax) return;
         fetch.Piece.Write(bytes);
-        if (chunk.EndsPiece && pieces.Count < chunk.Pieces)
+        if (chunk.EndsPiece && fetch.Received < fetch.PieceCount)
         {
-            pieces.Add(fetch.Piece.WrittenSpan.ToArray());
+            if (fetch.Image.WouldHold(fetch.Piece.WrittenCount)) fetch.Image.Add(fetch.Piece.WrittenSpan);
+            else ports.Snapshots.Submit(new SnapshotRequest.ForMachine(fetch.Appending = new(fetch.Image, fetch.Piece.WrittenSpan.ToArray())));
             fetch.Piece.ResetWrittenCount();
+            fetch.Received++;
         }
 
-        if (pieces.Count < chunk.Pieces)
+        if (fetch.Appending is null) GoOn(fetch, now);
+    }
+
+    /// <summary>Goes on after a piece has reached the disk, if the job was for this transfer.</summary>
+    /// <returns>False: it was not.</returns>
+    public bool OnAppended(MachineJob.Append job, TimeSpan now)
+    {
+        if (_fetch is not { } fetch || job != fetch.Appending) return false;
+        (fetch.Appending, fetch.HeardAt) = (null, now);
+        if (job.Failure is null) GoOn(fetch, now);
+        else _fetch = null;
+        return true;
+    }
+
+    private void GoOn(Fetch fetch, TimeSpan now)
+    {
+        if (fetch.Received < fetch.PieceCount)
         {
             Ask(fetch, now - fetch.AdvancedAt, now);
             fetch.AdvancedAt = now;
             return;
         }
 
-        replica.OnFetched(fetch.Image);
+        replica.OnFetched(fetch.Image!);
         _fetch = null;
     }
 
@@ -116,7 +109,7 @@ internal sealed class StateTransfer(Replica replica, RaftNode raft, MessageSende
     private void Ask(Fetch fetch, TimeSpan taken, TimeSpan now)
     {
         fetch.AskAgainAt = now + TimeSpan.FromTicks(Math.Clamp(2 * taken.Ticks, options.Raft.HeartbeatInterval.Ticks, _patience.Ticks));
-        sender.Send(fetch.Source, new StateRequest(replica.Name, fetch.MinIndex, fetch.Image?.Index ?? 0, fetch.Image?.Pieces.Count ?? 0, fetch.Piece.WrittenCount));
+        sender.Send(fetch.Source, new StateRequest(replica.Name, fetch.MinIndex, fetch.Image?.Index ?? 0, fetch.Received, fetch.Piece.WrittenCount));
     }
 
     /// <summary>The peers that have not said that they are halted take turns.</summary>
@@ -124,7 +117,7 @@ internal sealed class StateTransfer(Replica replica, RaftNode raft, MessageSende
     {
         if (replica.Record.Comparison.DisputedIndex > 0) return NodeId.None;
         NodeId[] sources = [.. raft.Membership.Members.ToArray()
-            .Where(member => member.Id != raft.Id && !member.IsWitness && !replica.Record.Halts.ContainsKey(member.Id.Value) && network.IsConnected(member.Id))
+            .Where(member => member.Id != raft.Id && !member.IsWitness && !replica.Record.Halts.ContainsKey(member.Id.Value) && ports.Network.IsConnected(member.Id))
             .Select(member => member.Id)];
         return sources.FirstOrDefault(source => source.Value > _lastAsked.Value, sources.FirstOrDefault());
     }
@@ -135,7 +128,12 @@ internal sealed class StateTransfer(Replica replica, RaftNode raft, MessageSende
 
         public long MinIndex => minIndex;
 
-        public MachineImage? Image { get; set; }
+        public CopiedImage? Image { get; set; }
+
+        /// <summary>The job that writes the last piece to the image's file. No further piece is asked for meanwhile (S3).</summary>
+        public MachineJob.Append? Appending { get; set; }
+
+        public int Received { get; set; }
 
         public int PieceCount { get; set; }
 

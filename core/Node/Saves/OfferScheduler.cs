@@ -21,7 +21,7 @@ internal sealed class OfferScheduler(RaftNode raft, Applier applier, PageKeeper 
 
     public void Tick(TimeSpan now)
     {
-        if (!IsWanted || !pages.WritesCheckpoints || pages.IsDamaged || now < _retryAt || !applier.CanCapture) return;
+        if (!IsWanted || !pages.WritesCheckpoints || pages.IsDamaged || now < _retryAt) return;
         using MachineTimer.Scope timed = timer.Time(nameof(IStateMachine.Capture), applier.AppliedIndex);
         raft.OnReadBegun(now);
         raft.Offers.Begin(pages.Store.BeginOffer(Capture()));

@@ -68,7 +68,7 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
 
     private bool WritesCheckpoints => Pages is { WritesCheckpoints: true };
 
-    private bool CanBegin => !IsSaving && IsClusterNamed && applier.CanCapture;
+    private bool CanBegin => !IsSaving && IsClusterNamed;
 
     /// <summary>
     /// Whether the applied entries name the members and the history of the cluster. A snapshot without these is a backup: a node that starts with one waits to

@@ -5,6 +5,7 @@ using DEngine.Core.Nodes;
 using DEngine.Core.Persistence;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Replicas;
 using DEngine.Core.StateMachine.Sessions;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
@@ -62,6 +63,8 @@ public sealed record NodeRecovery
     /// <summary>What the log's storage has to say; with what a damaged snapshot adds to it.</summary>
     public required LogRecovery Storage { get; init; }
 
+    private IImageFiles? ImageFiles { get; init; }
+
     /// <summary>What a node starts from that goes on with this.</summary>
     /// <param name="id">The node.</param>
     /// <param name="members">The nodes that form the cluster, where neither the log nor the snapshot names the members.</param>
@@ -75,7 +78,8 @@ public sealed record NodeRecovery
         if (needed > options.Raft.KnownLevel) throw new InvalidDataException(needed.Refusal("The data directory", options.Raft.KnownLevel));
         return new(
             id, members, options, HardState, Log, stateMachine, Snapshot, Restore, Storage.Recovery, Storage.Pieces, Storage.MayBeFilled,
-            directory with { History = History }, Storage.Committed);
+            directory with { History = History }, Storage.Committed)
+        { ImageFiles = ImageFiles };
     }
 
     /// <summary>
@@ -120,7 +124,15 @@ public sealed record NodeRecovery
         if (isOnlyVoter && verdict.IsSnapshotLost && verdict.DiscardsEntries) throw Refusal(verdict.SnapshotDamage, reader.Restore);
 
         StartWriter.Write(log, snapshots, facts, verdict);
-        return new NodeRecovery { HardState = verdict.HardState, Log = verdict.Log, Snapshot = facts.Snapshot, Restore = reader.Restore, Storage = verdict.Storage };
+        return new NodeRecovery
+        {
+            HardState = verdict.HardState,
+            Log = verdict.Log,
+            Snapshot = facts.Snapshot,
+            Restore = reader.Restore,
+            Storage = verdict.Storage,
+            ImageFiles = (snapshots as IKeepsImages)?.ImageFiles,
+        };
     }
 
     /// <summary>There may be a sound copy of the file, and a start that went on would cut the log for good (D10).</summary>

@@ -19,15 +19,14 @@ internal sealed class StartReader(ILogStorage log, ISnapshotStorage snapshots, I
     /// <summary>What the facts' snapshot holds; null without one. The caller owns it.</summary>
     public SnapshotRestore? Restore { get; private set; }
 
-    /// <summary>Told the stage, how much of the stage is done, and its total.</summary>
+    /// <summary>Told the stage, how much of the stage is done, and its total. It may end the start by an <see cref="OperationCanceledException"/>.</summary>
     public Action<StartStage, long, long>? OnProgress { get; init; }
 
     public StartFacts Read()
     {
         LoadNewestSound();
         var entries = new List<Entry>();
-        OnProgress?.Invoke(StartStage.ReadsLog, 0, 0);
-        LogRecovery found = log.Open(Add, _snapshot.Last);
+        LogRecovery found = ReadLog(entries);
         long restsOn = StartFacts.SnapshotIndexNeededBy(found, entries);
         bool isSetAside = snapshots is ISetAsideSnapshots aside
             && TryLoadSetAside(aside, [.. aside.ListSetAside().Where(other => ReturnedSnapshot.IsWanted(other.Last, _snapshot.Last, restsOn, entries, found))]);
@@ -50,6 +49,20 @@ internal sealed class StartReader(ILogStorage log, ISnapshotStorage snapshots, I
         SnapshotId older = snapshots.OlderThan(_snapshot);
         if (facts.PrefersOlder(older.Last) && TryLoadOlder(older)) facts = facts with { Snapshot = _snapshot, Contradicted = facts.Snapshot };
         return facts with { SnapshotRepairs = snapshots.Repairs };
+    }
+
+    private LogRecovery ReadLog(List<Entry> entries)
+    {
+        try
+        {
+            OnProgress?.Invoke(StartStage.ReadsLog, 0, 0);
+            return log.Open(Add, _snapshot.Last);
+        }
+        catch (OperationCanceledException)
+        {
+            Restore?.Dispose();
+            throw;
+        }
 
         void Add(Entry entry)
         {
@@ -105,6 +118,11 @@ internal sealed class StartReader(ILogStorage log, ISnapshotStorage snapshots, I
             restore.Dispose();
             problems?.Add(damage.Message);
             return false;
+        }
+        catch (OperationCanceledException)
+        {
+            restore.Dispose();
+            throw;
         }
     }
 

@@ -36,4 +36,7 @@ internal enum StepLimit : byte
     // These tell a thin link from a wide one, and an outage from a few failures.
     UnprovenBytes,
     DownFailures,
+
+    // This tells a small state of a state machine from a large one.
+    HeldImageBytes,
 }

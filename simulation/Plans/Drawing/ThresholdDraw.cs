@@ -39,6 +39,7 @@ internal static class ThresholdDraw
         StepLimit.WatchBytes or StepLimit.SlabCleaningBytes or StepLimit.RunPieceBytes or StepLimit.GateBytes or StepLimit.IdempotencyMsMin => 64,
         StepLimit.IdempotencyBytes or StepLimit.IdempotencyMsMax => 256,
         StepLimit.UnprovenBytes => 512,
+        StepLimit.HeldImageBytes => 24,
         _ => 1,
     };
 

@@ -108,11 +108,13 @@ internal sealed class SimulatedPages : IPageReads
     public string FindRot() => Store.Volume.Pages.FirstOrDefault(page => WrongBitsIn(page) > 0) is { } rotten ? PageName.Of(rotten.Number) : "";
 
     /// <returns>What is on the disk of a node at peace, and of no use; empty: nothing.</returns>
-    public string FindLeftovers(bool isLeader)
+    public string FindLeftovers(bool isLeader, int images)
     {
         HashSet<long> needed = [.. Store.Volume.Pages.Select(page => page.Number), .. new Oracle.NamedPages(_disk).All];
         if (PageCopies.In(_disk).FirstOrDefault(page => !needed.Contains(page)) is > 0 and var unneeded) return $"keeps page {unneeded}, which neither its state nor a checkpoint names";
-        return !isLeader && _disk.Shown().FirstOrDefault(PageName.IsScratch) is { } scratch ? $"keeps {scratch}, and does not lead" : "";
+        ILookup<bool, string> isImage = _disk.Shown().Where(PageName.IsScratch).ToLookup(name => name.Contains("image", StringComparison.Ordinal));
+        if (isImage[true].Count() > images) return $"keeps {string.Join(", ", isImage[true])} for {images} images of its state machines";
+        return !isLeader && isImage[false].FirstOrDefault() is { } scratch ? $"keeps {scratch}, and does not lead" : "";
     }
 
     private static IEnumerable<(long Offset, long Length)> StoredIn(Page page) => Enumerable.Range(0, page.Slots).Where(page.IsAlive)

@@ -193,7 +193,7 @@ public sealed class HaltWatchTests : IDisposable
     {
         _set.Publish(_index);
         using MachineJob build = Replica.BeginJob(snapshot: default)!;
-        build.Finish(storage: null!);
+        build.Finish();
         Replica.OnJobDone(build);
         while (Replica.HasStepsToTake) Replica.CatchUp();
         Assert.True(Replica.IsRunning);

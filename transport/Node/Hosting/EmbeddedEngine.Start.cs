@@ -9,7 +9,7 @@ public sealed partial class EmbeddedEngine
 {
     /// <summary>Starts a node as a file, overridden by environment variables (DENGINE__CLUSTER__NODE_ID=2), says.</summary>
     /// <param name="configPath">A file, a file without its .toml, or a directory with one .toml file in it.</param>
-    /// <param name="cancellationToken">Gives up before the node is started.</param>
+    /// <param name="cancellationToken">Gives the start up, within seconds even if a state machine blocks.</param>
     /// <exception cref="ConfigurationException">Anything is wrong with it; all of it is listed.</exception>
     /// <exception cref="IOException">The data directory is in use by another process, damaged, or cannot be read.</exception>
     public static Task<EmbeddedEngine> StartAsync(string configPath, CancellationToken cancellationToken = default) =>
@@ -18,7 +18,7 @@ public sealed partial class EmbeddedEngine
     /// <inheritdoc cref="StartAsync(string, CancellationToken)"/>
     /// <param name="configPath">A file, a file without its .toml, or a directory with one .toml file in it.</param>
     /// <param name="services">What the application gives beside.</param>
-    /// <param name="cancellationToken">Gives up before the node is started.</param>
+    /// <param name="cancellationToken">Gives the start up, within seconds even if a state machine blocks.</param>
     public static Task<EmbeddedEngine> StartAsync(string configPath, EngineServices? services, CancellationToken cancellationToken = default) =>
         StartAsync(NodeOpener.Load(configPath), services, cancellationToken);
 
@@ -40,7 +40,7 @@ public sealed partial class EmbeddedEngine
     /// <summary>Starts a cluster of one with default options: node 1, on a free loopback port. For a first program, a tool or a test.</summary>
     /// <param name="directory">Where its data is kept; made if it is missing.</param>
     /// <param name="services">What the application gives beside.</param>
-    /// <param name="cancellationToken">Gives up before the node is started.</param>
+    /// <param name="cancellationToken">Gives the start up, within seconds even if a state machine blocks.</param>
     /// <inheritdoc cref="StartAsync(string, EngineServices, CancellationToken)"/>
     public static Task<EmbeddedEngine> StartInDirectoryAsync(string directory, EngineServices? services = null, CancellationToken cancellationToken = default)
     {

@@ -79,8 +79,9 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
     /// leadership over, waits for the disk, closes everything. Safe to call again; later calls wait for the first.
     /// </summary>
     /// <remarks>
-    /// It always ends: after a few hundred milliseconds as a rule, after half a minute at most, each part having a limit of its own. If the disk hangs, its
-    /// threads are left behind, and the data directory stays locked until the disk answers or the process ends. Nothing is acknowledged any more then.
+    /// It always ends: after a few hundred milliseconds as a rule, after half a minute at most, each part having a limit of its own. If the disk or a call of a
+    /// state machine hangs, the log names it, its thread is left behind, and the data directory stays locked until it returns or the process ends. Nothing is
+    /// acknowledged any more then.
     /// </remarks>
     /// <param name="cancellationToken">Stops the waiting, not the stop.</param>
     public Task StopAsync(CancellationToken cancellationToken = default)

@@ -61,6 +61,9 @@ public sealed record EngineServices
     /// <summary>Set with the node's own HTTP API, whose health checks show it; these are then answered on the node's port during the start too.</summary>
     internal StartProgress? Progress { get; init; }
 
+    /// <summary>Null: these are a tool's services, and no node's.</summary>
+    internal DEngine.StateMachines.RunningCalls? RunningCalls { get; init; }
+
     /// <summary>Gets the node before its port takes the connections that have waited for the start.</summary>
     internal Action<Engine.NodeParts>? OnOpened { get; init; }
 

@@ -19,8 +19,6 @@ internal sealed class NodeBackups(NodeContext context, StoreService service, Loo
 
     private const string DamagedBackupAdvice = $"The node's log names the key. If no other node has the data, {Core.Nodes.PageAdvice.ToMendOrRestore}";
 
-    private static readonly TimeSpan BackupPatience = TimeSpan.FromSeconds(30);
-
     private int _backups;
 
     /// <summary>Null: the node has no <c>backup.to</c>.</summary>
@@ -29,6 +27,13 @@ internal sealed class NodeBackups(NodeContext context, StoreService service, Loo
     public async Task<long> WriteSnapshotAsync(Administrator? by, Stream destination, ReadConsistency consistency, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(destination);
+        Task<long> writing = WriteIfRoomAsync(by, destination, consistency, cancellationToken);
+        return await context.Services.RunningCalls!.WaitAsync(writing, "The backup is incomplete.", cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>A backup that its caller has left behind still counts, for it still holds its capture.</summary>
+    private async Task<long> WriteIfRoomAsync(Administrator? by, Stream destination, ReadConsistency consistency, CancellationToken cancellationToken)
+    {
         try
         {
             int backups = Interlocked.Increment(ref _backups);
@@ -61,7 +66,10 @@ internal sealed class NodeBackups(NodeContext context, StoreService service, Loo
         // Once bytes have left, a failure has no status of its own over HTTP.
         if (service.Loop.Counters[NodeNumber.PagesDamaged] != 0)
             throw new NotReadyException("A value in this node's pages is damaged, so it can make no backup. Its log says more. Ask another node.");
-        using SnapshotCapture capture = await CaptureAsync(by, cancellationToken).ConfigureAwait(false);
+
+        // Not cancelled: a capture that no caller takes would keep old values for good. The caller's thread does not write it out, for that may block.
+        using SnapshotCapture capture =
+            await loop.AskAsync(by, static (node, _) => node.Capture(), CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         if (capture.Last.Index == 0)
         {
             throw new NotReadyException(
@@ -72,7 +80,11 @@ internal sealed class NodeBackups(NodeContext context, StoreService service, Loo
         var writer = new BackupWriter(capture);
         try
         {
-            while (NextOf(writer) is { IsEmpty: false } bytes) await destination.WriteAsync(bytes, cancellationToken).ConfigureAwait(false);
+            while (NextOf(writer) is { IsEmpty: false } bytes)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                await destination.WriteAsync(bytes, cancellationToken).ConfigureAwait(false);
+            }
         }
         catch (CaptureFailedException)
         {
@@ -83,18 +95,6 @@ internal sealed class NodeBackups(NodeContext context, StoreService service, Loo
 
         await destination.FlushAsync(cancellationToken).ConfigureAwait(false);
         return capture.Last.Index;
-    }
-
-    private async Task<SnapshotCapture> CaptureAsync(Administrator? by, CancellationToken cancellationToken)
-    {
-        for (TimeSpan began = context.Clock.Now; context.Clock.Now - began < BackupPatience; await Task.Delay(LoopCalls.Pause, cancellationToken).ConfigureAwait(false))
-        {
-            // Not cancelled: a capture that no caller takes would keep old values for good.
-            if (await loop.AskAsync(by, static (node, _) => node.CanCapture ? node.Capture() : null, CancellationToken.None).ConfigureAwait(false) is { } capture)
-                return capture;
-        }
-
-        throw new NotReadyException("A state machine has halted, and this node has not read its last good state from the disk yet. Ask again, or another node.");
     }
 
     private ReadOnlyMemory<byte> NextOf(BackupWriter writer)

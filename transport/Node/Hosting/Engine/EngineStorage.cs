@@ -9,6 +9,7 @@ using DEngine.Core.Recovery;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Core.StateMachine.Replicas;
 using DEngine.Directories;
 using DEngine.Platform;
 using DEngine.Protocol.Access;
@@ -114,7 +115,7 @@ internal sealed class EngineStorage : IDisposable
             storage = options.Storage.Log == LogStorageKind.Memory ? InMemory(options, directory, services, machines) : OnDisk(options, directory, services, machines);
             var reader = new StartReader(storage.Log, storage.Snapshots, storage.StateMachine, EngineSettings.ToNode(options).Sessions)
             {
-                OnProgress = (stage, done, total) => services.Progress?.Report(stage, done, total),
+                OnProgress = (stage, done, total) => services.Progress?.Pass(stage, done, total),
             };
             NodeRecovery found = NodeRecovery.Read(reader, storage.Log, storage.Snapshots, IsOnlyVoter(options.Cluster));
             services.Progress?.Report(StartStage.InstallsState, 0, 0);
@@ -125,6 +126,7 @@ internal sealed class EngineStorage : IDisposable
         catch (Exception error)
         {
             storage?.Dispose();
+            foreach (HostedMachine unused in storage is null ? machines.All : []) Quietly.Dispose(unused.Machine as IDisposable);
             if (error is UnauthorizedAccessException refusal && StartChecks.ExplainRefusal(directory, refusal) is { } explained) throw explained;
             throw;
         }

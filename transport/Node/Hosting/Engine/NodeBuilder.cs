@@ -167,10 +167,9 @@ internal sealed class NodeBuilder
         var ports = new NodeLoopPorts(
             _network.Value, _storage.Log, _storage.Snapshots, observer, _context.Clock, _fatal.Report, disk.OnSyncTimed, disk.OnScrubbed, SetDirectory);
         NodeLoopOptions options = EngineSettings.ToLoop(Options) with { HandOverTimeout = Services.HandOverTimeout, SharesHeap = memory.SharesHeap };
-        var loop = new NodeLoop(start, ports with { Archive = archive?.Archiver }, options, SystemRandom.Next())
-        {
-            OnStall = new StallLog(_context.Log, _context.NodeId, Services.StateMachines.Keys).OnStall,
-        };
+        var stalls = new StallLog(_context.Log, _context.NodeId, Services.StateMachines.Keys);
+        var loop = new NodeLoop(start, ports with { Archive = archive?.Archiver }, options, SystemRandom.Next()) { OnStall = stalls.OnStall };
+        Services.RunningCalls!.OnLoop = () => loop.HangingCall is { } call ? stalls.Describe(call) : null;
         loop.OnSynced += Metrics.CountSync;
         return loop;
     }

@@ -6,6 +6,7 @@ using DEngine.Network.Peers;
 using DEngine.Network.Service;
 using DEngine.Protocol.Primitives;
 using DEngine.Runtime.EventLoop;
+using DEngine.StateMachines;
 using DEngine.Store;
 using DEngine.Threads;
 
@@ -64,6 +65,13 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
         _ = StopWhenAskedAsync();
     }
 
+    /// <summary>Closes the parts of a node that has not been started.</summary>
+    public Task DiscardAsync()
+    {
+        stop.Request();
+        return StopWhenAskedAsync();
+    }
+
     /// <summary>Comes before HTTP is drained: a client that is refused a connection knows that it has sent nothing, and one that is hung up on does not.</summary>
     public Task StopAcceptingAsync() => EndAsync(Port.StopAcceptingAsync, PartPatience);
 
@@ -72,6 +80,7 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
         EngineLog.Starting(context.Log, context.NodeId, context.Options.Cluster.ClusterId ?? EngineSettings.DefaultClusterId, context.Options.Cluster.ListenAddress, storage.Description);
         foreach (string notice in notices) EngineLog.Notice(context.Log, context.NodeId, notice);
         if (context.Metrics.ClientConnectionsMax < context.Options.Limits.MaxConnections) EngineLog.FewerConnections(context.Log, context.NodeId, context.Metrics.ClientConnectionsMax);
+        foreach (HostedMachine machine in storage.Machines.All) machine.WarnIfNotCompared();
         NodeRecovery recovery = storage.Recovery;
         storage.ReleaseRecovery();
         LogPosition last = recovery.Log.Last;
@@ -132,10 +141,16 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
         await EndAsync(Logins.CloseAuditAsync, PartPatience).ConfigureAwait(false);
         Task closing = EndAsync(CloseStorageAsync, Timeout.InfiniteTimeSpan);
         if (await Task.WhenAny(closing, Task.Delay(Loop.StorageReleased.IsCompleted ? PartPatience : TimeSpan.Zero)).ConfigureAwait(false) != closing)
-            EngineLog.DiskHangs(context.Log, context.NodeId, context.DataDirectory);
+            LogLeftBehind();
         EngineLog.Stopped(context.Log, context.NodeId, context.Metrics.LastIndex, context.Metrics.DurableIndex);
         await EndAsync(() => Task.Run(context.Metrics.Dispose), PartPatience).ConfigureAwait(false);
         ForgivingLoggers.Flush(context.Services.LoggerFactory);
+    }
+
+    private void LogLeftBehind()
+    {
+        if (context.Services.RunningCalls?.Blocked is { } call) EngineLog.CallHangs(context.Log, context.NodeId, call, context.DataDirectory);
+        else EngineLog.DiskHangs(context.Log, context.NodeId, context.DataDirectory);
     }
 
     /// <summary>First step of a stop: requests under way are answered while the node still runs.</summary>

@@ -5,7 +5,9 @@ using DEngine.Engine.Texts;
 using DEngine.Network;
 using DEngine.Network.Limits;
 using DEngine.Platform;
+using DEngine.StateMachines;
 using DEngine.Threads;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace DEngine.Engine;
@@ -25,6 +27,31 @@ internal static class NodeOpener
         if (services is { HttpApi: not null, HttpConnections: not null })
             throw new ArgumentException("HttpConnections and the HTTP API both take the HTTP of the node's port. Set one of them.", nameof(services));
         cancellationToken.ThrowIfCancellationRequested();
+        ILogger log = new ForgivingLoggers(services.LoggerFactory ?? NullLoggerFactory.Instance).CreateLogger(EngineLog.EngineCategory);
+        var calls = new RunningCalls(log, options.Cluster.NodeId);
+        Task<NodeParts> opening = OpenPartsAsync(options, services with { RunningCalls = calls }, cancellationToken);
+        try
+        {
+            return await calls.WaitAsync(opening, "The node's port and data directory stay in use until it ends.", cancellationToken).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            _ = DiscardAsync(opening);
+            throw;
+        }
+    }
+
+    public static ConfigurationResult Load(string configPath) => ConfigurationLoader.Load(configPath, EnvironmentVariables(), [], ReadingPurpose.Embedded);
+
+    /// <summary>A start that was left behind may still succeed. Its node is closed without having run.</summary>
+    private static async Task DiscardAsync(Task<NodeParts> opening)
+    {
+        await ((Task)opening).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (opening.IsCompletedSuccessfully) await (await opening.ConfigureAwait(false)).Lifetime.DiscardAsync().ConfigureAwait(false);
+    }
+
+    private static async Task<NodeParts> OpenPartsAsync(DEngineOptions options, EngineServices services, CancellationToken cancellationToken)
+    {
         using PortReservation? reserved = PortReservation.ResolveListenAddress(options.Cluster);
         IHttpApi? http = services.HttpApi is { } startHttp ? await startHttp(options, services.LoggerFactory ?? NullLoggerFactory.Instance).ConfigureAwait(false) : null;
         if (http is not null)
@@ -49,8 +76,6 @@ internal static class NodeOpener
         return parts;
     }
 
-    public static ConfigurationResult Load(string configPath) => ConfigurationLoader.Load(configPath, EnvironmentVariables(), [], ReadingPurpose.Embedded);
-
     private static async Task<NodeParts> OpenStorageAsync(DEngineOptions options, EngineServices services, IHttpApi? http, CancellationToken cancellationToken)
     {
         Listeners listener = services.ClientListeners ?? await NodePorts.ListenAsync(options, monitoringPort: null, cancellationToken).ConfigureAwait(false);
@@ -58,14 +83,15 @@ internal static class NodeOpener
         try
         {
             StartProgress progress = services.Progress ?? new StartProgress();
+            progress.CancellationToken = cancellationToken;
             using IDisposable logging = progress.LogTo(services.LoggerFactory ?? NullLoggerFactory.Instance, options.Cluster.NodeId);
             await using StartingPort? checks =
                 services.Progress is null || options.Tls is { EnableTls: true, AllowClearText: false } ? null : new StartingPort(listener, () => progress.Reason);
             services = services with { Progress = progress };
             LostLogNote.ThrowIfIn(EngineStorage.DirectoryOf(options));
 
-            // Recovery reads the whole log: not on the caller's thread, which may be one that draws windows.
-            storage = await Task.Run(() => EngineStorage.Open(options, services), cancellationToken).ConfigureAwait(false);
+            // Recovery reads and applies the whole log: not on the caller's thread, which may be one that draws windows.
+            storage = await Task.Run(() => EngineStorage.Open(options, services), cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             if (storage.Life.Logins.IsRequired && OpenSsl.IsMissing)
                 throw new ConfigurationException([new ConfigurationMistake("start", null, "logins", $"that {OpenSsl.Needed("checking a login")}", "logins only with OpenSSL")]);
             Archive.NodeEncryption.ThrowIfTooEarly(options.Backup, storage.Recovery.Members);

@@ -15,6 +15,9 @@ internal sealed partial class StartProgress
     private readonly Lock _gate = new();
     private (StartStage Stage, long Done, long Total) _now;
 
+    /// <summary>That of the start.</summary>
+    public CancellationToken CancellationToken { get; set; }
+
     /// <summary>The reason why the node is not ready.</summary>
     public string Reason => $"this node is still starting: {Stage}";
 
@@ -32,7 +35,15 @@ internal sealed partial class StartProgress
         lock (_gate) _now = (stage, done, total);
     }
 
-    public void OnApplying(long applied, long entries) => Report(StartStage.AppliesLog, applied, entries);
+    /// <summary>Reports from the thread of the start, at a point where a cancelled start can end.</summary>
+    /// <exception cref="OperationCanceledException">The start has been cancelled.</exception>
+    public void Pass(StartStage stage, long done, long total)
+    {
+        CancellationToken.ThrowIfCancellationRequested();
+        Report(stage, done, total);
+    }
+
+    public void OnApplying(long applied, long entries) => Pass(StartStage.AppliesLog, applied, entries);
 
     /// <summary>Logs the progress every few seconds, until the result is disposed of.</summary>
     public IDisposable LogTo(ILoggerFactory loggers, uint node) =>

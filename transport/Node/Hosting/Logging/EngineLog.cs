@@ -206,6 +206,10 @@ internal static partial class EngineLog
         + "this process ends")]
     public static partial void DiskHangs(ILogger logger, uint node, string directory);
 
+    [LoggerMessage(269, LogLevel.Error, "[Node {Node}] {Call} has not returned, and this node stops without it. Nothing is acknowledged any more. {Directory} stays locked until the call "
+        + "returns or this process ends")]
+    public static partial void CallHangs(ILogger logger, uint node, string call, string directory);
+
     [LoggerMessage(66, LogLevel.Error, "[Node {Node}] A connection from {Source} was closed by a fault on this side: {Reason}. The node goes on; please report this")]
     public static partial void ConnectionFailed(ILogger logger, Exception error, uint node, string source, string reason);
 

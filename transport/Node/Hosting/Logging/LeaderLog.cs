@@ -59,7 +59,7 @@ internal sealed partial class LeaderLog(NodeId self, ILoggerFactory loggers)
     private static string Describe(LeaderTrouble trouble) => trouble switch
     {
         LeaderTrouble.LogHangs => "its disk has not finished a write within election_timeout_max. Check the disk, or raise the election timeouts",
-        LeaderTrouble.SnapshotHangs => "it has long been unable to read the snapshot that another node needs. Check the disk",
+        LeaderTrouble.SnapshotHangs => "it has long been unable to read the snapshot that another node needs. Check the disk, unless this log names a state machine's call that has not returned",
         LeaderTrouble.StateDamaged => "a value in its pages is damaged or cannot be read. It asks the other members for such a value. Check the disk",
         LeaderTrouble.DiskFull => "its disk is full, and the others have room. Make room in its data directory",
         LeaderTrouble.NoCommit => "the others answer its heartbeats and do not acknowledge its entries. It leaves the next election to them",

@@ -1,6 +1,8 @@
+using DEngine.Core.Pacing;
 using DEngine.Network;
 using DEngine.Protocol.Primitives;
 using DEngine.Runtime.EventLoop;
+using DEngine.StateMachines;
 using DEngine.Threads;
 using Microsoft.Extensions.Logging;
 
@@ -26,6 +28,13 @@ internal sealed partial class StallLog(ILogger log, uint node, ICollection<strin
         else HeldUp(log, node, milliseconds, CauseOf(stall), more == 0 ? "" : $" ({more} more since the last such line)");
     }
 
+    public string Describe(in MachineCall call)
+    {
+        ICollection<string> names = call.Machine is { } name ? [name] : machines;
+        string quoted = string.Join(" or ", names.Select(machine => $"\"{machine}\""));
+        return RunningCalls.Describe(call.Member, names.Count == 0 ? "the key-value store" : $"the state machine {quoted}", call.Index);
+    }
+
     private string CauseOf(in LoopStall stall) => stall.Cause switch
     {
         StallCause.StateMachine or StallCause.StateMachineHangs => $"{CallOf(stall)}. {KeepItShort}",
@@ -35,12 +44,7 @@ internal sealed partial class StallLog(ILogger log, uint node, ICollection<strin
         _ => throw new InvariantViolationException($"unknown cause {stall.Cause}"),
     };
 
-    private string CallOf(in LoopStall stall)
-    {
-        ICollection<string> names = stall.Machine is { } name ? [name] : machines;
-        string quoted = string.Join(" or ", names.Select(machine => $"\"{machine}\""));
-        return $"{stall.Member} of {(names.Count == 0 ? "the key-value store" : $"the state machine {quoted}")}{(stall.Index == 0 ? "" : $" at entry {stall.Index}")}";
-    }
+    private string CallOf(in LoopStall stall) => Describe(new MachineCall(stall.Member!, stall.Machine, stall.Index));
 
     [LoggerMessage(260, LogLevel.Warning, "[Node {Node}] The loop was held up for {Milliseconds} ms by {Cause}{More}")]
     private static partial void HeldUp(ILogger logger, uint node, long milliseconds, string cause, string more);

@@ -1,5 +1,7 @@
+using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
+using DEngine.Core.Pacing;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Replicas;
@@ -9,21 +11,22 @@ using Microsoft.Extensions.Logging;
 namespace DEngine.StateMachines;
 
 /// <summary>One of the application's state machines, and the watchers of its events.</summary>
-internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObserver
+internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObserver, ICallObserver
 {
     private const int EventsWaitingMax = 16_384;
 
     private readonly Lock _gate = new();
     private readonly List<Channel<StateMachineEvent>> _watchers = [];
     private readonly ILogger _log;
+    private readonly RunningCalls? _calls;
     private volatile bool _hasEnded;
     private volatile Standing _standing = new(null);
     private TaskCompletionSource? _nextEvents;
 
-    public HostedMachine(string name, Func<IStateMachine> create, ILogger log)
+    public HostedMachine(string name, Func<IStateMachine> create, ILogger log, RunningCalls? calls)
     {
-        (Name, Prefix, _log) = (name, MachineName.ToPrefix(name), log);
-        Machine = create();
+        (Name, Prefix, _log, _calls) = (name, MachineName.ToPrefix(name), log, calls);
+        using (Enter("The constructor")) Machine = create();
         Service?.Warnings.Listen(warning => Unportable(log, name, warning));
         Service?.HaltWarnings.Listen(warning => MayHalt(log, name, warning));
         Service?.OnEventsPublished += WakeReaders;
@@ -54,6 +57,14 @@ internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObse
 
     /// <summary>Another object after each change, so that a reader sees whether the state machine has served throughout its query.</summary>
     public Standing Now => _standing;
+
+    public IDisposable? Enter(string member, long index = 0) => _calls?.Enter(new MachineCall(member, Name, index));
+
+    /// <summary>Without a version and without a digest only the replies are compared, so states can drift apart unseen.</summary>
+    public void WarnIfNotCompared()
+    {
+        if (Service is null && Machine is not IVersionedStateMachine { Version: > 0 } && !KeepsDigest(Machine)) NotCompared(_log, Name);
+    }
 
     public void OnOutage(string? reason)
     {
@@ -98,6 +109,15 @@ internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObse
         EndWatchers(null);
     }
 
+    /// <summary>The digest of an empty state may well be 0, so the type is asked where it can be.</summary>
+    private static bool KeepsDigest(IStateMachine machine)
+    {
+        if (!RuntimeFeature.IsDynamicCodeSupported) return machine.StateDigest != 0;
+        InterfaceMapping map = machine.GetType().GetInterfaceMap(typeof(IStateMachine));
+        int getter = Array.FindIndex(map.InterfaceMethods, static method => method.Name == $"get_{nameof(IStateMachine.StateDigest)}");
+        return map.TargetMethods[getter].DeclaringType != typeof(IStateMachine);
+    }
+
     private void WakeReaders()
     {
         TaskCompletionSource? waited;
@@ -138,6 +158,10 @@ internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObse
 
     [LoggerMessage(251, LogLevel.Warning, "The state machine {Name} halts if its state cannot be saved. {Warning}")]
     private static partial void MayHalt(ILogger logger, string name, string warning);
+
+    [LoggerMessage(252, LogLevel.Warning, "The replicas of the state machine {Name} are not compared, so they may drift apart unseen: it has no version and no StateDigest. "
+        + "Implement IVersionedStateMachine, and let equal states write equal pieces (docs/guides/own-state-machine.md)")]
+    private static partial void NotCompared(ILogger logger, string name);
 
     [LoggerMessage(87, LogLevel.Warning, "The state machine {Name} has thrown at entry {Index}; that command has changed nothing. A restart that replays the entry says this again")]
     private static partial void Failed(ILogger logger, Exception failure, string name, long index);

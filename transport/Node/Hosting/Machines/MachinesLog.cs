@@ -12,6 +12,7 @@ internal static partial class MachinesLog
     {
         if (happened is MachineHalted halted) Halted(logger, halted.Failure, halted.Reason);
         else if (happened is MachineResumed resumed) Resumed(logger, resumed.Name, node, resumed.Index);
+        else if (happened is MachineWarning warning) Warned(logger, node, warning.Text);
         else if (happened is LoneHaltChanged { Halt: { Fault: not null } lone }) NotReady(logger, node, lone.Describe());
     }
 
@@ -23,4 +24,7 @@ internal static partial class MachinesLog
 
     [LoggerMessage(302, LogLevel.Warning, "Node {Node} is not ready. {Reason}")]
     private static partial void NotReady(ILogger logger, uint node, string reason);
+
+    [LoggerMessage(303, LogLevel.Warning, "[Node {Node}] {Text}")]
+    private static partial void Warned(ILogger logger, uint node, string text);
 }

@@ -109,6 +109,9 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
     /// <summary>Told what has held the loop up for half an election timeout, on the loop or on the pool. Set it before <see cref="Start"/>.</summary>
     internal Action<LoopStall>? OnStall { get; set; }
 
+    /// <inheritdoc cref="StallWatcher.Hanging"/>
+    internal MachineCall? HangingCall => _stalls.Hanging;
+
     /// <summary>Whether it takes no more requests, for good. Any thread.</summary>
     internal bool IsClosed => _refusing;
 

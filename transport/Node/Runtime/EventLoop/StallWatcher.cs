@@ -2,7 +2,7 @@ using DEngine.Core.Pacing;
 
 namespace DEngine.Runtime.EventLoop;
 
-/// <summary>Finds out what has held a loop up. The loop calls all members but <see cref="Look"/>.</summary>
+/// <summary>Finds out what has held a loop up. The loop calls all members but <see cref="Look"/> and <see cref="Hanging"/>.</summary>
 /// <param name="threshold">Shorter delays are not reported.</param>
 /// <param name="gcPauses">How long the garbage collector has paused the process so far.</param>
 /// <param name="report">Called on the loop, and by <see cref="Look"/>.</param>
@@ -14,8 +14,18 @@ internal sealed class StallWatcher(TimeSpan threshold, Func<TimeSpan> gcPauses, 
     /// <summary>Calls and returns so far: odd during a call.</summary>
     private long _steps;
     private (MachineCall Call, TimeSpan Took) _longest;
+    private MachineCall _reported;
     private TimeSpan _gcPausesSeen;
     private (long Steps, TimeSpan At, bool IsReported) _seen;
+
+    /// <summary>The call that has been reported as hanging, and has not returned since; null: there is none. Any thread.</summary>
+    public MachineCall? Hanging
+    {
+        get
+        {
+            lock (_looking) return _seen.IsReported && _seen.Steps == Volatile.Read(ref _steps) ? _reported : null;
+        }
+    }
 
     public void OnCall(in MachineCall call)
     {
@@ -59,7 +69,7 @@ internal sealed class StallWatcher(TimeSpan threshold, Func<TimeSpan> gcPauses, 
             Interlocked.MemoryBarrier();
             if (steps != _seen.Steps || steps != Volatile.Read(ref _steps)) _seen = (steps, now, false);
             if (steps % 2 == 0 || _seen.IsReported || now - _seen.At < threshold) return;
-            _seen.IsReported = true;
+            (_seen.IsReported, _reported) = (true, call);
             report(StallOf(StallCause.StateMachineHangs, now - _seen.At, call));
         }
     }

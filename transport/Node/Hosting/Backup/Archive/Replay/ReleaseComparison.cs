@@ -107,7 +107,7 @@ internal sealed class ReleaseComparison : IDisposable
         $"{(from > 0 ? "…" : "")}{new ByteExcerpt(bytes.Slice(from, Math.Min(ShownBytes, bytes.Length - from)).ToArray(), bytes.Length - from)}";
 
     private static bool AreSame(MachineImage one, MachineImage? other) =>
-        one.Pieces.Count == other?.Pieces.Count && one.Pieces.Zip(other.Pieces).All(static pair => pair.First.AsSpan().SequenceEqual(pair.Second));
+        other is not null && one.Pieces().SequenceEqual(other.Pieces(), EqualityComparer<byte[]>.Create(static (left, right) => left.AsSpan().SequenceEqual(right)));
 
     private ReplayDifference? FindDifference(CancellationToken cancellationToken)
     {

@@ -29,9 +29,9 @@ internal sealed class ReplayedCode : IStateMachineObserver, IDisposable
         _set = new StateMachineSet(store: null, _code = new NamedStateMachine(name, machine, this));
         _set.OnLevel(FeatureLevel.Fourth);
         (_replica, Index) = (_set.Find(name)!, saved.Index);
-        PartRestore? part = saved.Header.IsInitial ? null : new PartRestore(machine, saved.Header, hasSteps: false, isIsolated: true);
+        PartRestore? part = saved.Header.IsInitial ? null : new PartRestore(_code, saved.Header, hasSteps: false, isIsolated: true);
         part?.Begin();
-        foreach (byte[] piece in saved.Pieces) part?.Read(piece);
+        foreach (byte[] piece in saved.Pieces()) part?.Read(piece);
         part?.End();
         _replica.Restore(part, Index);
         NoteHalt();
@@ -95,10 +95,10 @@ internal sealed class ReplayedCode : IStateMachineObserver, IDisposable
     /// <returns>Null: the code cannot save its state, and has halted.</returns>
     public MachineImage? Save()
     {
-        using var job = new MachineJob.Read(Machine.Capture(), new ImageHeader(Index), keepsPieces: true);
-        Finish(job);
+        using var job = new MachineJob.Read(_code.Capture(), new CopiedImage(new ImageHeader(Index)));
+        job.Finish();
         _code.Bytes = job.Bytes;
-        if (job.Failure is not { } failure) return job.Image;
+        if (job.Failure is not { } failure) return job.Written;
         (Halt, Thrown) = ($"the application's code cannot save the state as of entry {Index} ({MachineFault.Quote(failure)})", failure);
         return null;
     }
@@ -107,7 +107,7 @@ internal sealed class ReplayedCode : IStateMachineObserver, IDisposable
     public byte[] DescribeState()
     {
         var text = new ArrayBufferWriter<byte>();
-        foreach (ReadOnlyMemory<byte> part in _code.Service?.CaptureJson() ?? (Save()?.Pieces ?? []).Select(static piece => (ReadOnlyMemory<byte>)piece)) text.Write(part.Span);
+        foreach (ReadOnlyMemory<byte> part in _code.Service?.CaptureJson() ?? (Save()?.Pieces() ?? []).Select(static piece => (ReadOnlyMemory<byte>)piece)) text.Write(part.Span);
         return text.WrittenSpan.ToArray();
     }
 
@@ -140,14 +140,11 @@ internal sealed class ReplayedCode : IStateMachineObserver, IDisposable
 
     private static string Join(IEnumerable<string> parts, string none) => string.Join("; ", parts.DefaultIfEmpty(none));
 
-    /// <summary>These jobs read a state in memory, and use no storage.</summary>
-    private static void Finish(MachineJob job) => job.Finish(storage: null!);
-
     private void HashState()
     {
         using MachineJob? job = _replica.BeginJob(snapshot: default);
         if (job is null) return;
-        Finish(job);
+        job.Finish();
         _ = _replica.OnJobDone(job);
     }
 

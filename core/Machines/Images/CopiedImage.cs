@@ -1,0 +1,56 @@
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.StateMachine.Replicas;
+
+/// <summary>An image that is put together piece by piece. Its first pieces stay in memory, and the rest goes to a scratch file.</summary>
+/// <param name="header">Of the image.</param>
+/// <param name="space">Default: all pieces stay in memory.</param>
+/// <param name="expectedBytes">A file is begun only if the disk has room for so many.</param>
+internal sealed class CopiedImage(ImageHeader header, ImageSpace space = default, long expectedBytes = 0) : MachineImage(header)
+{
+    /// <summary>What an array takes beside its bytes.</summary>
+    private const int PieceOverheadBytes = 32;
+
+    private readonly List<byte[]> _held = [];
+    private long _heldBytes;
+    private IPieceFile? _file;
+
+    public int Count { get; private set; }
+
+    /// <summary>Its owner has to have <see cref="DeleteFile"/> called.</summary>
+    public bool HasFile => _file is not null;
+
+    /// <summary>Whether the next piece would stay in memory. Only such a piece may be added on the loop.</summary>
+    public bool WouldHold(int pieceBytes) => space.Files is null || (_file is null && _heldBytes + pieceBytes + PieceOverheadBytes <= space.HeldBytesMax);
+
+    /// <exception cref="Persistence.DiskFullException">No room.</exception>
+    /// <exception cref="IOException">The device failed.</exception>
+    public void Add(ReadOnlySpan<byte> piece)
+    {
+        if (WouldHold(piece.Length))
+        {
+            _held.Add(piece.ToArray());
+            _heldBytes += piece.Length + PieceOverheadBytes;
+        }
+        else
+        {
+            (_file ??= space.Files!.CreateScratch(expectedBytes)).Append(piece);
+        }
+
+        Count++;
+    }
+
+    /// <returns>Null: the piece is in the file.</returns>
+    public byte[]? HeldPiece(int number) => number < _held.Count ? _held[number] : null;
+
+    /// <exception cref="ImageLostException">The file cannot be read.</exception>
+    public byte[] ReadPiece(int number)
+    {
+        Invariant.Holds(number < Count, "a piece is read after it has been added (U8)", number, Count);
+        return HeldPiece(number) ?? NoteLoss(() => _file!.Read(number - _held.Count));
+    }
+
+    public void DeleteFile() => _file?.Delete();
+
+    protected override IEnumerable<byte[]?> Read() => Enumerable.Range(0, Count).Select(ReadPiece);
+}

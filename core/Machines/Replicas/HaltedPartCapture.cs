@@ -1,0 +1,81 @@
+using System.Buffers;
+using DEngine.Core.StateMachine.Control;
+
+namespace DEngine.Core.StateMachine.Replicas;
+
+/// <summary>A halted replica's part of a snapshot: its last good state, and every step since (U5). It needs none of the application's code.</summary>
+internal sealed class HaltedPartCapture : IStateCapture, IReadsAhead
+{
+    private const int StepBytesInPiece = 64 << 10;
+
+    private readonly string _name;
+    private readonly IEnumerator<byte[]?> _pieces;
+    private byte[]? _next;
+
+    private HaltedPartCapture(string name, IEnumerable<byte[]?> pieces) => (_name, _pieces) = (name, pieces.GetEnumerator());
+
+    /// <param name="replica">Gives its name.</param>
+    /// <param name="image">The last good state.</param>
+    /// <param name="steps">Those after the image.</param>
+    public static HaltedPartCapture OfImage(Replica replica, MachineImage image, MachineStep[] steps) =>
+        new(replica.Name, Write(replica.Prefix, () => image.Header, image.ReadInSteps(), steps));
+
+    /// <summary>For a replica that has not read its last good state yet: the part is copied from the snapshot before, so no save waits for that.</summary>
+    /// <param name="replica">Gives its name.</param>
+    /// <param name="files">Of the node.</param>
+    /// <param name="snapshotIndex">Where that snapshot ends.</param>
+    /// <param name="steps">Those after that snapshot.</param>
+    public static HaltedPartCapture OfSnapshot(Replica replica, IImageFiles? files, long snapshotIndex, MachineStep[] steps)
+    {
+        var part = new SavedPart(files, replica.Prefix, snapshotIndex);
+        return new(replica.Name, Write(replica.Prefix, () => part.Header!.Value, part.ReadInSteps(), part.Steps.Concat(steps)));
+    }
+
+    public bool ReadAhead()
+    {
+        if (_next is not null) return false;
+        try
+        {
+            return _pieces.MoveNext() && (_next = _pieces.Current) is null;
+        }
+        catch (Exception failure) when (failure is ImageLostException or InvalidDataException)
+        {
+            throw new CaptureFailedException(
+                $"The state machine \"{_name}\" has halted, and its last good state cannot be read. {failure.Message} Try again. If a snapshot is damaged and no "
+                + "peer runs the state machine, restart this node: it then recovers as from any damaged file.",
+                failure);
+        }
+    }
+
+    public bool WriteNext(IBufferWriter<byte> output)
+    {
+        for (bool goesOn = true; goesOn;) goesOn = ReadAhead();
+        if (_next is null) return false;
+        output.Write(_next);
+        _next = null;
+        return true;
+    }
+
+    public void Dispose() => _pieces.Dispose();
+
+    /// <summary>Header and steps are asked for as late as possible, because they may come from a snapshot that is being read.</summary>
+    private static IEnumerable<byte[]?> Write(byte[] prefix, Func<ImageHeader> header, IEnumerable<byte[]?> pieces, IEnumerable<MachineStep> laterSteps)
+    {
+        bool hasBegun = false;
+        foreach (byte[]? piece in pieces)
+        {
+            if (piece is not null && !hasBegun) yield return SetPieces.WriteHeader(prefix, header(), hasSteps: true);
+            hasBegun |= piece is not null;
+            yield return piece is null ? null : [.. prefix, .. piece];
+        }
+
+        if (!hasBegun) yield return SetPieces.WriteHeader(prefix, header(), hasSteps: true);
+        MachineStep[] steps = [.. laterSteps];
+        for (int from = 0, to = 0; from < steps.Length; from = to)
+        {
+            for (int bytes = 0; to < steps.Length && bytes < StepBytesInPiece; to++) bytes += steps[to].Bytes.Length + MachineStep.OverheadBytes;
+            MachineStep[] some = steps[from..to];
+            yield return Fields.Write(SetPieces.Steps, writer => writer.WriteList(some, step => step.Write(writer)));
+        }
+    }
+}

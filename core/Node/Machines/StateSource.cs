@@ -1,0 +1,90 @@
+using DEngine.Core.Output;
+using DEngine.Core.Persistence;
+using DEngine.Core.Raft;
+using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine.Replicas;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Core.Nodes.Machines;
+
+/// <summary>Gives the state of a running replica to peers on which that state machine has halted. Each of them asks by a <see cref="StateTransfer"/>.</summary>
+internal sealed class StateSource(Replica replica, RaftNode raft, MessageSender sender, ISnapshotPort port, NodeOptions options)
+{
+    /// <summary>Only a whole chunk is a sign of life, so it has to cross a thin link in time.</summary>
+    private const int ChunkBytesMax = 128 << 10;
+
+    /// <summary>For each peer, the piece that was last read for it from the offer's file.</summary>
+    private readonly List<Loading> _loadings = [];
+    private readonly TimeSpan _offerTime = 10 * options.Raft.ElectionTimeoutMax;
+    private LogPosition _offered;
+    private TimeSpan _offerEndsAt;
+
+    /// <summary>The disk had no room for an offer. A peer that gets no answer asks another member.</summary>
+    private TimeSpan _silentUntil;
+
+    public void Tick(TimeSpan now)
+    {
+        if (now >= _offerEndsAt) replica.DropOffer();
+        if (replica.Offer is null) _loadings.Clear();
+    }
+
+    /// <summary>The replica is about to be written out as of this entry.</summary>
+    public void OnOffering(LogPosition applied) => _offered = applied;
+
+    public void OnRequest(NodeId from, in StateRequest request, long appliedIndex, TimeSpan now)
+    {
+        if (!replica.MayOffer || !raft.Membership.IsMember(from) || now < _silentUntil) return;
+        _offerEndsAt = now + _offerTime;
+        if (replica.Offer is not { } offer || offer.Index < request.MinIndex)
+        {
+            if (!replica.IsOfferWanted && appliedIndex >= request.MinIndex) replica.RenewOffer();
+            sender.Send(from, new StateChunk(replica.Name, LogPosition.Origin, 0, 0, 0, 0, 0, EndsPiece: false));
+            return;
+        }
+
+        (int number, int offset) = request.Index == offer.Index ? (request.Piece, request.Offset) : (0, 0);
+        byte[]? piece = number >= offer.Count ? [] : offer.HeldPiece(number) ?? LoadFor(from, request, offer, number);
+        if (piece is null) return;
+        ReadOnlySpan<byte> rest = offset <= piece.Length ? piece.AsSpan(offset) : [];
+        ReadOnlySpan<byte> bytes = rest[..Math.Min(rest.Length, Math.Min(ChunkBytesMax, options.Snapshots.ChunkBytes))];
+        var chunk = new StateChunk(
+            replica.Name, _offered, offer.Header.Replies, offer.Header.StateDigest ?? 0, offer.Count, number, offset, bytes.Length == rest.Length);
+        sender.Send(from, chunk, new(bytes));
+    }
+
+    /// <summary>The replica's job that writes an offer has failed.</summary>
+    public void OnOfferFailed(Exception failure, TimeSpan now)
+    {
+        if (failure is DiskFullException) _silentUntil = now + _offerTime;
+    }
+
+    /// <summary>Answers the request that has waited for a piece, if the job was for this replica.</summary>
+    public void OnLoaded(MachineJob.Load job, long appliedIndex, TimeSpan now)
+    {
+        if (_loadings.Find(loading => loading.Job == job) is not { } loaded) return;
+        loaded.IsDone = true;
+        if (job.Failure is null) OnRequest(loaded.Peer, loaded.Request, appliedIndex, now);
+        else if (job.Image == replica.Offer) replica.DropOffer();
+    }
+
+    /// <returns>Null: the piece is being read, and the request is answered then.</returns>
+    private byte[]? LoadFor(NodeId peer, in StateRequest request, CopiedImage offer, int number)
+    {
+        if (_loadings.Find(loading => loading.Peer == peer) is { } last)
+        {
+            if (!last.IsDone) return null;
+            if (last.Job.Image == offer && last.Job.Number == number) return last.Job.Piece;
+            _loadings.Remove(last);
+        }
+
+        _loadings.Add(new Loading(peer, request, new MachineJob.Load(offer, number)));
+        port.Submit(new SnapshotRequest.ForMachine(_loadings[^1].Job));
+        return null;
+    }
+
+    private sealed record Loading(NodeId Peer, StateRequest Request, MachineJob.Load Job)
+    {
+        public bool IsDone { get; set; }
+    }
+}

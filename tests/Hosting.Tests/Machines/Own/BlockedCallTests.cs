@@ -1,0 +1,87 @@
+using DEngine.Engine;
+using DEngine.Hosting.Tests.Engine;
+
+namespace DEngine.Hosting.Tests.Machines.Own;
+
+/// <summary>A stop or a cancellation returns although a state machine blocks, and names the call.</summary>
+public sealed class BlockedCallTests
+{
+    private readonly TaskCompletionSource _reached = new(TaskCreationOptions.RunContinuationsAsynchronously), _released = new();
+
+    [Theory]
+    [InlineData("The constructor")]
+    [InlineData("Read")]
+    [InlineData("Apply")]
+    public async Task A_cancelled_start_names_the_call_and_frees_the_directory_when_that_returns(string member)
+    {
+        await using EngineCluster cluster = await LedgerCluster.StartAsync(1, () => new Ledger(), snapshotEntries: 40);
+        await cluster.Any.AddAsync(1);
+        await cluster.Any.SaveAsync();
+        await cluster.Any.AddAsync(1);
+        await cluster.StopNodeAsync(1);
+
+        using var giveUp = new CancellationTokenSource();
+        var services = new EngineServices { MachineRun = cluster.MachineRun, StateMachines = { ["ledger"] = Create } };
+        Task starting = EmbeddedEngine.StartAsync(cluster.OptionsOf(1), services, giveUp.Token);
+        await _reached.Task.WaitAsync(EngineCluster.Patience);
+        await giveUp.CancelAsync();
+        await AssertNamedAsync(starting, member);
+
+        await EngineCluster.UntilAsync(async () => await Record.ExceptionAsync(() => cluster.StartNodeAsync(1)) is null);
+        Assert.Equal(2, await cluster.Any.CountAsync());
+
+        Ledger Create()
+        {
+            Block(member)("The constructor");
+            return new Ledger { OnCall = Block(member) };
+        }
+    }
+
+    [Fact]
+    public async Task A_cancelled_backup_names_the_call()
+    {
+        // Without a version no comparison reads the state, so the backup is the only reader.
+        await using EngineCluster cluster = await LedgerCluster.StartAsync(1, () => new Ledger { Version = 0 }, snapshotEntries: 100_000);
+        await cluster.Any.AddAsync(1);
+        cluster.Any.StateMachine<Ledger>().Local.OnCall = Block("WriteNext");
+        using var giveUp = new CancellationTokenSource();
+        Task backup = cluster.Any.WriteSnapshotAsync(Stream.Null, cancellationToken: giveUp.Token);
+        await cluster.UntilLoggedAsync("WriteNext of the state machine \"ledger\" has not returned for");
+        await giveUp.CancelAsync();
+        await AssertNamedAsync(backup, "WriteNext");
+    }
+
+    [Theory]
+    [InlineData("Apply")]
+    [InlineData("WriteNext")]
+    public async Task A_stop_blames_the_call_and_not_the_disk(string member)
+    {
+        await using var cluster = new EngineCluster(1);
+        var services = new EngineServices { LoggerFactory = cluster.Loggers, StateMachines = { ["ledger"] = () => new Ledger { OnCall = Block(member) } } };
+        EmbeddedEngine engine = await EmbeddedEngine.StartAsync(cluster.OptionsOf(1), services);
+        await engine.WaitReadyAsync();
+        Task adding = engine.AddAsync(1);
+        await _reached.Task.WaitAsync(EngineCluster.Patience);
+        await engine.StopAsync().WaitAsync(EngineCluster.Patience);
+        string[] lines = [.. cluster.Loggers.LinesOf(EngineLog.EngineCategory)];
+        _released.SetResult();
+        Assert.Contains(lines, line => line.Contains($"{member} of the state machine \"ledger\"", StringComparison.Ordinal) && line.Contains("stops without it", StringComparison.Ordinal));
+        Assert.DoesNotContain(lines, line => line.Contains("The disk does not answer", StringComparison.Ordinal));
+        await adding.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await EngineCluster.UntilAsync(async () => await Record.ExceptionAsync(() => cluster.StartNodeAsync(1)) is null);
+    }
+
+    private Action<string> Block(string member) => called =>
+    {
+        if (called != member) return;
+        _reached.TrySetResult();
+        _released.Task.Wait(2 * EngineCluster.Patience);
+    };
+
+    private async Task AssertNamedAsync(Task cancelled, string member)
+    {
+        OperationCanceledException left = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled.WaitAsync(EngineCluster.Patience));
+        _released.SetResult();
+        Assert.Contains($"{member} of the state machine \"ledger\"", left.Message, StringComparison.Ordinal);
+    }
+}

@@ -1,0 +1,110 @@
+using System.Diagnostics;
+using DEngine.Core.Pacing;
+using DEngine.Runtime.Polling;
+using DEngine.Threads;
+using Microsoft.Extensions.Logging;
+
+namespace DEngine.StateMachines;
+
+/// <summary>
+/// The calls of state machines that one node waits for. It logs a call that does not return, and names it to a stop or a cancellation that leaves it behind.
+/// Any thread.
+/// </summary>
+internal sealed partial class RunningCalls(ILogger log, uint node)
+{
+    private static readonly TimeSpan LongCall = TimeSpan.FromSeconds(5), LookInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>How long cancelled work may take to end, and to release its files.</summary>
+    private static readonly TimeSpan CancelPatience = TimeSpan.FromSeconds(3);
+
+    private readonly Lock _gate = new();
+    private readonly List<Running> _running = [];
+    private bool _isLookDue;
+
+    /// <summary>Names the call that the loop is in; null: it is in none, or there is no loop yet.</summary>
+    public Func<string?>? OnLoop { get; set; }
+
+    /// <summary>Names what a wait that has run out of patience is waiting for; null: no call of a state machine has run for long.</summary>
+    public string? Blocked
+    {
+        get
+        {
+            lock (_gate) return OnLoop?.Invoke() ?? _running.Find(static running => running.Time >= LookInterval)?.Name;
+        }
+    }
+
+    public static string Describe(string member, string machine, long index) => $"{member} of {machine}{(index == 0 ? "" : $" at entry {index}")}";
+
+    /// <inheritdoc cref="Core.StateMachine.ICallObserver.Enter"/>
+    public IDisposable? Enter(in MachineCall call)
+    {
+        // The calls about an entry are the frequent ones, and the loop watches those itself.
+        if (call.Index != 0 && Poller.IsOnLoop) return null;
+        var running = new Running(this, call);
+        lock (_gate)
+        {
+            _running.Add(running);
+            LookLater();
+        }
+
+        return running;
+    }
+
+    /// <summary>Waits for work that calls state machines. After a cancellation it waits only a moment longer, because such a call cannot be interrupted.</summary>
+    /// <param name="work">Ends by itself after the cancellation, unless it is blocked.</param>
+    /// <param name="consequence">What the caller has to know if the work is left behind.</param>
+    /// <param name="cancellationToken">The work has it too.</param>
+    /// <exception cref="OperationCanceledException">Names the call if the work is left behind.</exception>
+    public async Task<T> WaitAsync<T>(Task<T> work, string consequence, CancellationToken cancellationToken)
+    {
+        await ((Task)work).WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)work).WaitAsync(CancelPatience, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (work.IsCompleted) return await work.ConfigureAwait(false);
+        string text = $"{(Blocked is { } call ? $"{call} has not returned, and is left behind" : "The cancelled work has not ended yet, and is left behind")}. {consequence}";
+        LeftBehind(log, node, text);
+        throw new OperationCanceledException(text, cancellationToken);
+    }
+
+    private void LookLater()
+    {
+        if (_isLookDue) return;
+        _isLookDue = true;
+        TimerThread.Shared.Once(LookInterval, static calls => ((RunningCalls)calls!).Look(), this);
+    }
+
+    private void Look()
+    {
+        Running[] late;
+        lock (_gate)
+        {
+            late = [.. _running.Where(static running => !running.IsLogged && running.Time >= LongCall)];
+            foreach (Running running in late) running.IsLogged = true;
+            _isLookDue = false;
+            if (_running.Exists(static running => !running.IsLogged)) LookLater();
+        }
+
+        foreach (Running running in late) Hangs(log, node, running.Name, (long)running.Time.TotalMilliseconds);
+    }
+
+    [LoggerMessage(267, LogLevel.Error, "[Node {Node}] {Call} has not returned for {Milliseconds} ms or more. Whatever needs it waits, such as the start, a snapshot or a backup")]
+    private static partial void Hangs(ILogger logger, uint node, string call, long milliseconds);
+
+    [LoggerMessage(268, LogLevel.Error, "[Node {Node}] {Text}")]
+    private static partial void LeftBehind(ILogger logger, uint node, string text);
+
+    private sealed class Running(RunningCalls owner, MachineCall call) : IDisposable
+    {
+        private readonly long _began = Stopwatch.GetTimestamp();
+
+        public string Name => Describe(call.Member, $"the state machine \"{call.Machine}\"", call.Index);
+
+        public TimeSpan Time => Stopwatch.GetElapsedTime(_began);
+
+        public bool IsLogged { get; set; }
+
+        public void Dispose()
+        {
+            lock (owner._gate) owner._running.Remove(this);
+        }
+    }
+}
