@@ -33,7 +33,7 @@ export PATH := $(PATH):$(CURDIR)/artifacts/tools/usr/bin:$(CURDIR)/artifacts/too
 .DEFAULT_GOAL := build
 # Two targets would compile the same libraries at once.
 .NOTPARALLEL:
-.PHONY: build server simulator dist packages test test-unit release-check coverage tidy api format bench bench-etcd bench-distance bench-check bench-services bench-calls bench-archive bench-large bench-flat bench-tenants sweep bit-flips search mutants torture limits soak fuzz clean help
+.PHONY: build server simulator dist packages test test-unit release-check coverage tidy api format bench bench-etcd bench-distance bench-check bench-services bench-sqlite bench-calls bench-archive bench-large bench-flat bench-tenants sweep bit-flips search mutants torture limits soak fuzz clean help
 .PHONY: start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean-log-db perf-cluster console-cluster tokio-console-cluster
 
 build: ## the server and the simulator: dist/dengine, dist/dengine-sim; NATIVE=no is quicker, and needs the runtime
@@ -127,6 +127,10 @@ bench-services: ## a service's commands beside puts, 100,000 timers, and a JsonS
 	@releases=$$(.ci/build-released.sh $(or $(RELEASE),0.5.0)) && \
 	dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- services "$$releases/$(or $(RELEASE),0.5.0)"
 
+bench-sqlite: ## examples/sqlite with 1 GB of rows in heaps of 512 MiB, through a restart, a replacement and a halt; 20 GB of disk; SQLITE_MB=1000
+	@dotnet build examples/sqlite -c $(CONFIGURATION) --nologo -v quiet -p:RunAnalyzers=false >/dev/null
+	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- sqlite examples/sqlite/bin/$(CONFIGURATION)/net10.0/replicated-sqlite $(or $(SQLITE_MB),1000)
+
 bench-calls: ## a service's calls to the outside world: their rate, and 100,000 of them at rest; three minutes
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- calls
 
@@ -168,7 +172,7 @@ clean: ## removes what was built, and the example's logs and data
 	@if [ -f $(EXAMPLE)/Makefile ]; then $(MAKE) --no-print-directory -C $(EXAMPLE) clean-log-db; fi
 	@$(MAKE) --no-print-directory -C examples/single-node-expansion clean-log-db
 	@$(MAKE) --no-print-directory -C examples/three-nodes-embedded clean-log-db
-	rm -rf dist artifacts examples/web-farm/db examples/box-office/db examples/box-office/bank examples/box-office/mail
+	rm -rf dist artifacts examples/web-farm/db examples/sqlite/db examples/box-office/db examples/box-office/bank examples/box-office/mail
 	find . -type d \( -name bin -o -name obj -o -name TestResults \) -not -path './.git/*' -prune -exec rm -rf {} +
 
 help: ## this list
