@@ -179,6 +179,9 @@ says calls 'order 7 is paid, receipt for invoice/7'
 program machine docs/guides/state-machines.md Microsoft.NET.Sdk "DEngine=$version" "Microsoft.Extensions.Hosting=$newest_hosting"
 says machine 'bob: False, seat 7: ada'
 
+types=1 block=2 program own docs/guides/own-state-machine.md Microsoft.NET.Sdk "DEngine=$version" "DEngine.Testing=$version"
+says own 'tea: 1'
+
 # The page's second program tests the state machine of the first. Two seeds show that the package works.
 mkdir "$work/simulated"
 sed -n '/^using \(System\|DEngine.Core\)/p; /^record Book/,$p' "$work/machine/Program.cs" >"$work/simulated/Seats.cs"
