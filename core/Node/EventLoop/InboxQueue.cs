@@ -64,6 +64,8 @@ internal sealed class InboxQueue(int itemsMax, long bytesMax, Func<TimeSpan> clo
         return count;
     }
 
+    public object?[] PeekReceivers() => [.. _items.Select(static item => item.Reference)];
+
     /// <inheritdoc cref="IInbox.Close"/>
     public void Close() => _isClosed = true;
 

@@ -85,6 +85,9 @@ internal sealed class LoopBody : IPassPort, IStopView
         _host.WakeCallers();
     }
 
+    /// <inheritdoc cref="ReplyTable.PeekReceivers"/>
+    public IEnumerable<object?> PeekReceivers() => _replies.PeekReceivers().Concat(_items.Select(static item => item.Reference));
+
     /// <summary>Has an accepted operation answered in the next pass, unless it has been answered.</summary>
     public void PostCancel(IOperationReceiver receiver) => _inbox.Post(InboxItem.Action((node, _) =>
     {

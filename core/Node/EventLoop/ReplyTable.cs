@@ -31,6 +31,9 @@ internal sealed class ReplyTable : IReplySink
 
     public bool IsWaiting(IOperationReceiver receiver) => _waiters[(int)receiver.Token].Receiver == receiver;
 
+    /// <summary>For another thread while the loop is blocked. If the loop goes on meanwhile, the result may lack a receiver, which the loop then answers itself.</summary>
+    public IEnumerable<object?> PeekReceivers() => CollectionsMarshal.AsSpan(_waiters).ToArray().Select(static waiter => waiter.Receiver);
+
     public void OnCommandResult(ulong token, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply)
     {
         Waiter waiter = Remove(token);

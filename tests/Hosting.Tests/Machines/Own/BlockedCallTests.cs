@@ -54,7 +54,7 @@ public sealed class BlockedCallTests
     [Theory]
     [InlineData("Apply")]
     [InlineData("WriteNext")]
-    public async Task A_stop_blames_the_call_and_not_the_disk(string member)
+    public async Task A_stop_blames_the_call_and_not_the_disk_and_releases_the_caller(string member)
     {
         await using var cluster = new EngineCluster(1);
         var services = new EngineServices { LoggerFactory = cluster.Loggers, StateMachines = { ["ledger"] = () => new Ledger { OnCall = Block(member) } } };
@@ -64,10 +64,11 @@ public sealed class BlockedCallTests
         await _reached.Task.WaitAsync(EngineCluster.Patience);
         await engine.StopAsync().WaitAsync(EngineCluster.Patience);
         string[] lines = [.. cluster.Loggers.LinesOf(EngineLog.EngineCategory)];
+        Exception? outcome = await Record.ExceptionAsync(() => adding.WaitAsync(EngineCluster.Patience));
         _released.SetResult();
+        Assert.True(member == "Apply" ? outcome is UnknownOutcomeException : outcome is not TimeoutException, $"{outcome}");
         Assert.Contains(lines, line => line.Contains($"{member} of the state machine \"ledger\"", StringComparison.Ordinal) && line.Contains("stops without it", StringComparison.Ordinal));
         Assert.DoesNotContain(lines, line => line.Contains("The disk does not answer", StringComparison.Ordinal));
-        await adding.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         await EngineCluster.UntilAsync(async () => await Record.ExceptionAsync(() => cluster.StartNodeAsync(1)) is null);
     }
 

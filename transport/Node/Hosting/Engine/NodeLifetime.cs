@@ -1,5 +1,6 @@
 using DEngine.Archive;
 using DEngine.Core.Recovery;
+using DEngine.Core.StateMachine.Named;
 using DEngine.Events;
 using DEngine.Network;
 using DEngine.Network.Peers;
@@ -80,7 +81,7 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
         EngineLog.Starting(context.Log, context.NodeId, context.Options.Cluster.ClusterId ?? EngineSettings.DefaultClusterId, context.Options.Cluster.ListenAddress, storage.Description);
         foreach (string notice in notices) EngineLog.Notice(context.Log, context.NodeId, notice);
         if (context.Metrics.ClientConnectionsMax < context.Options.Limits.MaxConnections) EngineLog.FewerConnections(context.Log, context.NodeId, context.Metrics.ClientConnectionsMax);
-        foreach (HostedMachine machine in storage.Machines.All) machine.WarnIfNotCompared();
+        foreach ((HostedMachine machine, NamedStateMachine named) in storage.Machines.All.Zip(storage.Machines.Named)) machine.WarnIfNotCompared(named.IsInSnapshots);
         NodeRecovery recovery = storage.Recovery;
         storage.ReleaseRecovery();
         LogPosition last = recovery.Log.Last;
@@ -133,6 +134,7 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
         await StopAcceptingAsync().ConfigureAwait(false);
         if (Archive is not null) await EndAsync(Archive.FlushAsync, PartPatience).ConfigureAwait(false);
         await EndAsync(Loop.StopAsync, context.Services.HandOverTimeout + LoopPatience).ConfigureAwait(false);
+        Loop.ReleaseCallers();
         Archive?.WarnOfUnarchivedWrites();
         storage.Machines.EndEvents();
         await EndAsync(CloseHttpAsync, PartPatience).ConfigureAwait(false);

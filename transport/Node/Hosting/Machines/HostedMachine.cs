@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
@@ -61,9 +62,10 @@ internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObse
     public IDisposable? Enter(string member, long index = 0) => _calls?.Enter(new MachineCall(member, Name, index));
 
     /// <summary>Without a version and without a digest only the replies are compared, so states can drift apart unseen.</summary>
-    public void WarnIfNotCompared()
+    /// <param name="hasState">A command has reached it. The loop has not started yet.</param>
+    public void WarnIfNotCompared(bool hasState)
     {
-        if (Service is null && Machine is not IVersionedStateMachine { Version: > 0 } && !KeepsDigest(Machine)) NotCompared(_log, Name);
+        if (Service is null && Machine is not IVersionedStateMachine { Version: > 0 } && !KeepsDigest(hasState)) NotCompared(_log, Name);
     }
 
     public void OnOutage(string? reason)
@@ -109,11 +111,20 @@ internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObse
         EndWatchers(null);
     }
 
-    /// <summary>The digest of an empty state may well be 0, so the type is asked where it can be.</summary>
-    private static bool KeepsDigest(IStateMachine machine)
+    /// <summary>The digest of an empty state may well be 0, so then the type is asked, where it can be.</summary>
+    [SuppressMessage("Design", "CA1031", Justification = "A digest that throws halts the state machine at its next command.")]
+    private bool KeepsDigest(bool hasState)
     {
-        if (!RuntimeFeature.IsDynamicCodeSupported) return machine.StateDigest != 0;
-        InterfaceMapping map = machine.GetType().GetInterfaceMap(typeof(IStateMachine));
+        try
+        {
+            if (hasState || !RuntimeFeature.IsDynamicCodeSupported) return Machine.StateDigest != 0;
+        }
+        catch (Exception)
+        {
+            return true;
+        }
+
+        InterfaceMapping map = Machine.GetType().GetInterfaceMap(typeof(IStateMachine));
         int getter = Array.FindIndex(map.InterfaceMethods, static method => method.Name == $"get_{nameof(IStateMachine.StateDigest)}");
         return map.TargetMethods[getter].DeclaringType != typeof(IStateMachine);
     }

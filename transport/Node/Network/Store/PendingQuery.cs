@@ -54,7 +54,7 @@ internal readonly record struct ReadResult(KeyValueRecord? Record, StoreAnswer? 
 /// <summary>A read whose caller holds a task. It is asked again while there is no leader, until its deadline.</summary>
 internal sealed class PendingQuery<T>(
     StoreService service, Caller caller, StoreRequest request, ReadConsistency consistency, Func<ReadResult, T> resultOf, CancellationToken cancellationToken)
-    : PendingCall<T>(cancellationToken), IPendingRead, IDecidedAnswer
+    : PendingCall<T>(cancellationToken), IPendingRead, IAbandonable, IDecidedAnswer
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(20);
 
@@ -90,6 +90,8 @@ internal sealed class PendingQuery<T>(
         if (!Task.IsCompleted) Listen();
         return Call;
     }
+
+    void IAbandonable.Abandon() => Fail(new NotReadyException("This node has stopped."));
 
     void IReadReceiver.OnReadResult(ReadStatus status)
     {

@@ -33,7 +33,7 @@ internal sealed record ReplyForm<T>(Func<ReadOnlySpan<byte>, T> Read)
 
 /// <summary>A command in the node's own session, from its admission to its answer.</summary>
 internal sealed class PendingWrite<T>(StoreService service, RequestContext context, CommandBuffer command, ReplyForm<T> form, CancellationToken cancellationToken)
-    : PendingCall<T>(cancellationToken), IOperationReceiver, IDecidedAnswer, IRequestSubject
+    : PendingCall<T>(cancellationToken), IOperationReceiver, IAbandonable, IDecidedAnswer, IRequestSubject
 {
     /// <summary>A loop that has not answered a cancellation by then hangs, and the outcome is unknown.</summary>
     private static readonly TimeSpan CancelPatience = TimeSpan.FromSeconds(1);
@@ -81,6 +81,8 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
         _replied = outcome == OperationOutcome.Applied ? RequestOutcomes.OfReply(reply) : RequestOutcome.InvalidRequest;
         service.Answers.Add(this);
     }
+
+    void IAbandonable.Abandon() => GiveUp();
 
     void IDecidedAnswer.Run()
     {

@@ -62,6 +62,12 @@ internal sealed class Inbox<TThreads>(int itemsMax, long bytesMax, Poller? polle
         }
     }
 
+    /// <summary>Of the items that wait, which stay where they are.</summary>
+    public object?[] PeekReceivers()
+    {
+        using (_gate.Hold()) return _queue.PeekReceivers();
+    }
+
     /// <summary>Completes when something has been taken out, or the inbox is closed.</summary>
     public Task WaitForRoomAsync()
     {

@@ -1,3 +1,4 @@
+using DEngine.Core.EventLoop;
 using DEngine.Core.Stopping;
 using DEngine.Runtime.Threads;
 
@@ -43,6 +44,13 @@ public sealed partial class NodeLoop
         }
 
         await Task.WhenAny(ReleaseStorageAsync(), Task.Delay(_options.ThreadsEnd)).ConfigureAwait(false);
+    }
+
+    /// <summary>After a stop that has given up waiting for the loop: no caller is to wait for that either.</summary>
+    internal void ReleaseCallers()
+    {
+        if (_ended.Task.IsCompleted) return;
+        foreach (IAbandonable receiver in _inbox.PeekReceivers().Concat(_body.PeekReceivers()).OfType<IAbandonable>()) receiver.Abandon();
     }
 
     private async Task ReleaseStorageAsync()
