@@ -1,9 +1,14 @@
+using System.Text.Json.Serialization;
 using DEngine;
 using ReplicatedSqlite;
 
 WebApplicationBuilder builder = WebApplication.CreateBuilder(args);
 builder.Logging.AddSimpleConsole(console => console.SingleLine = true).AddFilter("Microsoft.AspNetCore", LogLevel.Warning);
-builder.Services.ConfigureHttpJsonOptions(json => json.SerializerOptions.RespectNullableAnnotations = json.SerializerOptions.RespectRequiredConstructorParameters = true);
+builder.Services.ConfigureHttpJsonOptions(json =>
+{
+    json.SerializerOptions.RespectNullableAnnotations = json.SerializerOptions.RespectRequiredConstructorParameters = true;
+    json.SerializerOptions.UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow;
+});
 builder.Services.AddSingleton(new ScratchFolder(Required("scratch")));
 builder.Services.AddDEngine(Required("config")).AddDEngineHttpApi().AddDEngineStateMachine<Shop>("shop");
 
@@ -41,6 +46,11 @@ try
 catch (OperationCanceledException)
 {
     // Ctrl+C while this instance was still building its database.
+}
+catch (IOException failure)
+{
+    await Console.Error.WriteLineAsync(failure.Message);
+    Environment.ExitCode = 1;
 }
 
 async Task<IResult> SendAsync(ShopCommand command, CancellationToken aborted)

@@ -21,6 +21,9 @@ internal sealed record Query(string Sql, JsonElement[]? Parameters = null)
 
     public Rows Run(SqliteConnection connection, CancellationToken cancellationToken)
     {
+        // SQLite ends a statement there, and the provider would try the rest for ever.
+        if (Sql.Contains('\0', StringComparison.Ordinal)) throw new BadQueryException("The SQL has a NUL character.");
+
         // This loads the schema, which the limits below are not meant for.
         raw.sqlite3_exec(connection.Handle, "SELECT count(*) FROM sqlite_schema");
 
@@ -33,11 +36,12 @@ internal sealed record Query(string Sql, JsonElement[]? Parameters = null)
             connection.Handle, StepsBetweenLooks, _ => cancellationToken.IsCancellationRequested || Stopwatch.GetElapsedTime(began) > TimeMax ? 1 : 0, null);
 
         using var command = new SqliteCommand(Sql, connection);
-        foreach (JsonElement parameter in Parameters ?? []) command.Parameters.AddWithValue($"?{command.Parameters.Count + 1}", ValueOf(parameter));
         try
         {
+            foreach (JsonElement parameter in Parameters ?? []) command.Parameters.AddWithValue($"?{command.Parameters.Count + 1}", ValueOf(parameter));
             using SqliteDataReader reader = command.ExecuteReader();
-            return ReadAll(reader);
+            Rows rows = ReadAll(reader);
+            return reader.NextResult() ? throw new BadQueryException("A query is one statement.") : rows;
         }
         catch (SqliteException failure) when (failure.SqliteErrorCode == raw.SQLITE_INTERRUPT)
         {

@@ -25,9 +25,16 @@ internal abstract class SqliteStateMachine<TCommand> : IVersionedStateMachine, I
     protected SqliteStateMachine(ScratchFolder folder, string schema)
     {
         _files = new ScratchFiles(folder);
-        _database = new Database(_files.NextPath());
-        _database.Run(schema);
-        _database.BeginServing();
+        try
+        {
+            _database = new Database(_files.NextPath());
+            _database.Run(schema);
+            _database.BeginServing();
+        }
+        catch (SqliteException failure)
+        {
+            throw new IOException($"No database can be made in {folder.Path}. {failure.Message}", failure);
+        }
     }
 
     public abstract int Version { get; }

@@ -50,6 +50,8 @@ public sealed class SqliteMachineTests : IDisposable
 
     [Theory]
     [InlineData("DELETE FROM orders", "only SELECT")]
+    [InlineData("SELECT 1; SELECT 2", "one statement")]
+    [InlineData("SELECT 1<NUL>", "NUL")]
     [InlineData("ATTACH ':memory:' AS other", "only SELECT")]
     [InlineData("SELECT * FROM nothing_like_it", "no such table")]
     [InlineData("SELECT ?1", "Must add values")]
@@ -57,7 +59,7 @@ public sealed class SqliteMachineTests : IDisposable
     public void A_wrong_query_is_refused_with_its_cause(string sql, string cause)
     {
         using var shop = new Shop(_fixture.NewFolder());
-        Assert.Contains(cause, Assert.Throws<BadQueryException>(() => shop.Read(new Query(sql))).Message, StringComparison.Ordinal);
+        Assert.Contains(cause, Assert.Throws<BadQueryException>(() => shop.Read(new Query(sql.Replace("<NUL>", "\0", StringComparison.Ordinal)))).Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -8,9 +8,11 @@ namespace DEngine.StateMachines;
 /// <summary>Logs that a state machine halts or runs again.</summary>
 internal static partial class MachinesLog
 {
+    private const string IfCauseIsLocal = "If the cause is this node's own, such as a full disk, only remove it: the node then takes the state from a member that runs.";
+
     public static void OnEvent(ILogger logger, uint node, NodeEvent happened)
     {
-        if (happened is MachineHalted halted) Halted(logger, halted.Failure, halted.Reason);
+        if (happened is MachineHalted halted) Halted(logger, halted.Failure, halted.Failure is null ? halted.Reason : $"{halted.Reason} {IfCauseIsLocal}");
         else if (happened is MachineResumed resumed) Resumed(logger, resumed.Name, node, resumed.Index);
         else if (happened is MachineWarning warning) Warned(logger, node, warning.Text);
         else if (happened is LoneHaltChanged { Halt: { Fault: not null } lone }) NotReady(logger, node, lone.Describe());
