@@ -38,10 +38,10 @@ public sealed class PageCheckerTests
     public void No_page_is_left_that_nothing_names()
     {
         var node = new Stage(Paged, "pages 128")[1];
-        Assert.Empty(node.Pages!.FindLeftovers(isLeader: true));
+        Assert.Empty(node.Pages!.FindLeftovers(isLeader: true, images: 0));
 
         node.Disk.Create(PageName.Of(99)).Dispose();
 
-        Assert.Contains("keeps page 99", node.Pages.FindLeftovers(isLeader: true), StringComparison.Ordinal);
+        Assert.Contains("keeps page 99", node.Pages.FindLeftovers(isLeader: true, images: 0), StringComparison.Ordinal);
     }
 }
