@@ -113,18 +113,18 @@ bench: server ## load on three servers and on three embedded engines; then puts 
 beside_release = $(if $(2),releases=$$(.ci/build-released.sh --bench $(2)) &&) \
 	dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- $(1) dist/dengine artifacts/bench $(if $(2),--release "$$releases/$(2)-bench")
 
-bench-etcd: server ## three nodes beside three of etcd, by turns: artifacts/bench/ratios.json and a page with plots; RELEASE=0.5.0: beside that release
+bench-etcd: server ## three nodes beside three of etcd, by turns: artifacts/bench/ratios.json and a page with plots; RELEASE=0.6.0: beside that release
 	@$(call beside_release,etcd,$(RELEASE)) $(ETCD_BENCH)
 
 bench-distance: server ## three nodes 10 ms apart beside three of etcd, and a client 70 ms away; three minutes; DISTANCE="--cases follower"
 	@$(call beside_release,distance,) $(DISTANCE)
 
-bench-check: server ## fails if a figure is worse than that of RELEASE=0.5.0 by more than a twentieth beyond its error
-	@$(call beside_release,etcd,$(or $(RELEASE),0.5.0)) --cases check --etcd none --window 0.9 --warm-up 7 $(ETCD_BENCH)
+bench-check: server ## fails if a figure is worse than that of RELEASE=0.6.0 by more than a twentieth beyond its error
+	@$(call beside_release,etcd,$(or $(RELEASE),0.6.0)) --cases check --etcd none --window 0.9 --warm-up 7 $(ETCD_BENCH)
 
-bench-services: ## a service's commands beside puts, 100,000 timers, and a JsonStateMachine beside RELEASE=0.5.0; four minutes
-	@releases=$$(.ci/build-released.sh $(or $(RELEASE),0.5.0)) && \
-	dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- services "$$releases/$(or $(RELEASE),0.5.0)"
+bench-services: ## a service's commands beside puts, 100,000 timers, and a JsonStateMachine beside RELEASE=0.6.0; four minutes
+	@releases=$$(.ci/build-released.sh $(or $(RELEASE),0.6.0)) && \
+	dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- services "$$releases/$(or $(RELEASE),0.6.0)"
 
 bench-sqlite: ## examples/sqlite with 1 GB of rows in heaps of 512 MiB, through a restart, a replacement and a halt; 20 GB of disk; SQLITE_MB=1000
 	@dotnet build examples/sqlite -c $(CONFIGURATION) --nologo -v quiet -p:RunAnalyzers=false >/dev/null
@@ -141,7 +141,7 @@ bench-archive: server ## a restore from a distant S3 beside 0.4.0's, listings, a
 		--with "encrypted=,backup.to=$$work/encrypted,backup.encryption_key_path=$$work/key" $(ETCD_BENCH) && \
 	dotnet run --project bench -c $(CONFIGURATION) --no-build -- replay "$$work/clear"
 
-bench-large: server ## 1 GB on one node beside etcd, by turns: memory, disk, start; RELEASE=0.5.0; LARGE="--data-mb 4000 --heap-mib 384" or "--cluster"
+bench-large: server ## 1 GB on one node beside etcd, by turns: memory, disk, start; RELEASE=0.6.0; LARGE="--data-mb 4000 --heap-mib 384" or "--cluster"
 	@$(call beside_release,large,$(RELEASE)) $(LARGE)
 
 bench-flat: server ## puts at full speed over 20,000 keys; fails if memory or disk of a node grows; FLAT_SECONDS=600

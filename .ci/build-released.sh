@@ -17,7 +17,8 @@ releases='0.1.0 dd92420 server
 0.2.0 45b1a9c0 transport/Server
 0.3.0 de48f005 transport/Server
 0.4.0 77064bf7 transport/Server
-0.5.0 0f1bc479 transport/Server'
+0.5.0 0f1bc479 transport/Server
+0.6.0 28137418 transport/Server'
 
 # Outside the repository, so that today's build files do not apply to it.
 work=$(mktemp -d)

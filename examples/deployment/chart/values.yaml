@@ -1,5 +1,5 @@
 # Build ../Dockerfile, and push it to a registry of yours.
-image: dengine:0.6.0
+image: dengine:0.7.0
 # For the Job and a restore, which need DEngine 0.5.0 or later. Empty: the same image.
 toolsImage: ""
 imagePullPolicy: ""
