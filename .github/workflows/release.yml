@@ -52,7 +52,8 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
-      - run: make packages
+      - name: Build the packages, with their repository link and Source Link
+        run: .ci/pack-for-release.sh "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
       - uses: actions/upload-artifact@v6
         with:
           name: packages
