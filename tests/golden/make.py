@@ -11,9 +11,12 @@ import sys
 import tarfile
 import tempfile
 import time
+import urllib.error
 import urllib.request
 from pathlib import Path
 
+GOLDEN = Path(__file__).resolve().parent
+TREE = GOLDEN.parent.parent
 HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 # For each archive: its log, the state of `cluster` and `store`, and the state of `single`.
@@ -239,15 +242,71 @@ def write_set(program, root, kind):
     subprocess.run([program, "snapshot", "restore", "backup.snap", "--data-dir", "restored/1"], cwd=root, check=True)
 
 
-def write_service(release, root, kind):
-    """Compiles the program in the folder of that kind against the release's libraries, outside the tree, and runs it."""
-    shutil.copytree(Path(__file__).parent / kind, root / "writer")
+def compile_writer(release, root, sources, package=""):
+    """Compiles a program against the release's libraries, outside the tree, and returns the command that runs it."""
+    (root / "writer").mkdir()
+    for source in sources:
+        shutil.copy(source, root / "writer")
     (root / "writer" / "writer.csproj").write_text(f"""<Project Sdk="Microsoft.NET.Sdk.Web">
       <PropertyGroup><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><Nullable>enable</Nullable></PropertyGroup>
-      <ItemGroup><Reference Include="{release}/DEngine.*.dll" /></ItemGroup>
+      <ItemGroup><Reference Include="{release}/DEngine.*.dll" />{package}</ItemGroup>
     </Project>""")
     subprocess.run(["dotnet", "build", "writer", "-o", "out", "--nologo", "-v", "quiet", "-p:RunAnalyzers=false"], cwd=root, check=True)
-    assert subprocess.run(["dotnet", "out/writer.dll"], cwd=root).returncode == -signal.SIGKILL
+    return ["dotnet", "out/writer.dll"]
+
+
+def run_writer(release, root, kind, *more_sources):
+    """Runs the program in the folder of that kind, which ends by killing itself."""
+    writer = compile_writer(release, root, [*(GOLDEN / kind).glob("*.cs"), *more_sources])
+    assert subprocess.run(writer, cwd=root).returncode == -signal.SIGKILL
+
+
+class SqliteShop(Cluster):
+    """One instance of examples/sqlite."""
+
+    def __init__(self, release, root):
+        super().__init__(release / "dengine", root, "sqlite", 1, "wal", "paged", snapshots=True)
+        example = TREE / "examples" / "sqlite"
+        version = re.search(r'"Microsoft.Data.Sqlite" Version="([^"]+)"', (TREE / "Directory.Packages.props").read_text())[1]
+        package = f'<PackageReference Include="Microsoft.Data.Sqlite" Version="{version}" />'
+        self.command = compile_writer(release, root, [*example.glob("*.cs"), *example.glob("Replication/*.cs")], package)
+        self.url = f"http://127.0.0.1:{free_port()}"
+
+    def start(self, node):
+        self.processes[node] = subprocess.Popen(
+            [*self.command, "--urls", self.url, "--config", "sqlite-1.toml", "--scratch", "scratch"], cwd=self.root, stdout=subprocess.DEVNULL)
+
+    def call(self, path, body=None, method="POST"):
+        data = None if body is None else json.dumps(body).encode()
+        with HTTP.open(urllib.request.Request(self.url + path, data, self.headers, method=method), timeout=20) as response:
+            return json.load(response)
+
+    def trade(self, note):
+        """Sends each kind of command, and one that a constraint rejects. Returns the id of the last order, which it cancels."""
+        for sku in ("tea", f"coffee {note}"):
+            self.call("/stock", {"sku": sku, "count": 100})
+            for count in (1, 2, 3):
+                last = self.call("/orders", {"sku": sku, "count": count, "note": f"{note}: caf\u00e9 '{count}'"})["result"]
+        try:
+            self.call("/orders", {"sku": "tea", "count": 1_000_000})
+        except urllib.error.HTTPError as rejected:
+            assert rejected.code == 409
+        self.call(f"/orders/{last}", method="DELETE")
+        return last
+
+
+def write_sqlite(release, root):
+    with SqliteShop(release, root) as shop:
+        until(lambda: shop.call("/query", {"sql": "SELECT 1"}))
+        shop.trade("early")
+        traded = shop.ask(1, "/cluster")["applied_index"]
+        until(lambda: shop.call("/stock", {"sku": "filler", "count": 1}) and shop.ask(1, "/cluster")["snapshot_index"] > traded)
+        traded = shop.ask(1, "/cluster")["applied_index"]
+        last = shop.trade("late")
+        queries = {sql: shop.call("/query", {"sql": sql})["values"] for sql in ("SELECT * FROM products ORDER BY sku", "SELECT * FROM orders ORDER BY id")}
+        (root / "sqlite.json").write_text(json.dumps({"queries": queries, "last_order": last}))
+        assert shop.run("snapshot", "save", "sqlite.snap")
+        assert shop.ask(1, "/cluster")["snapshot_index"] <= traded, "the late commands are no longer in the log"
 
 
 def anonymous(member):
@@ -257,7 +316,7 @@ def anonymous(member):
 
 
 def pack(root, title, *names):
-    with tarfile.open(Path(__file__).parent / f"{title}.tar.gz", "w:gz") as archive:
+    with tarfile.open(GOLDEN / f"{title}.tar.gz", "w:gz") as archive:
         for name in names:
             archive.add(root / name, name, filter=anonymous)
 
@@ -266,8 +325,14 @@ def main(folder, version):
     release = Path(folder).resolve()
     for kind, files in SERVICES.items():
         with tempfile.TemporaryDirectory() as work:
-            write_service(release, Path(work), kind)
+            run_writer(release, Path(work), kind)
             pack(Path(work), f"{version}-{kind}", kind, f"{kind}.snap", f"{kind}.txt", "archive", *files)
+    with tempfile.TemporaryDirectory() as work:
+        run_writer(release, Path(work), "raw", *(TREE / "examples" / "own-io" / name for name in ("Counter.cs", "LocalCluster.cs")))
+        pack(Path(work), f"{version}-raw", "raw", "raw.txt")
+    with tempfile.TemporaryDirectory() as work:
+        write_sqlite(release, Path(work))
+        pack(Path(work), f"{version}-sqlite", "sqlite", "sqlite.snap", "sqlite.json")
     for kind in KINDS:
         with tempfile.TemporaryDirectory() as work:
             write_set(release / "dengine", Path(work), kind)

@@ -1,6 +1,4 @@
 using System.Buffers;
-using System.Formats.Tar;
-using System.IO.Compression;
 using System.Text;
 using DEngine.Configuration;
 using DEngine.Core.Members;
@@ -12,25 +10,17 @@ using DEngine.Storage.Snapshots;
 
 namespace DEngine.Hosting.Tests.Releases;
 
-/// <summary>One archive of tests/golden, unpacked into a temporary directory.</summary>
-internal sealed class GoldenSet : IDisposable
+/// <summary>An archive of tests/golden that holds the directories of engines.</summary>
+internal sealed class GoldenSet(string name) : IDisposable
 {
-    private const string Suffix = ".tar.gz";
-
-    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-golden-");
-
-    public GoldenSet(string name)
-    {
-        using var archive = new GZipStream(File.OpenRead(Path.Combine(Folder(), name + Suffix)), CompressionMode.Decompress);
-        TarFile.ExtractToDirectory(archive, _directory.FullName, overwriteFiles: false);
-    }
+    private readonly GoldenArchive _archive = new(name);
 
     /// <summary>Release and kind of the sets with a store, such as 0.2.0-wal.</summary>
-    public static IEnumerable<string> Names => NamesLike("*").Except(ServiceNames).Except(ShopNames);
+    public static IEnumerable<string> Names => GoldenArchive.NamesOf("wal", "faster", "paged");
 
-    public static IEnumerable<string> ServiceNames => NamesLike("*-service");
+    public static IEnumerable<string> ServiceNames => GoldenArchive.NamesOf("service");
 
-    public static IEnumerable<string> ShopNames => NamesLike("*-shop");
+    public static IEnumerable<string> ShopNames => GoldenArchive.NamesOf("shop");
 
     public static bool IsFaster(string name) => name.EndsWith("-faster", StringComparison.Ordinal);
 
@@ -45,7 +35,7 @@ internal sealed class GoldenSet : IDisposable
         options.Storage.StateMachine = IsPaged(name) ? StateMachineKind.Paged : isStateOnFaster ? StateMachineKind.Faster : StateMachineKind.Memory;
     }
 
-    public string PathOf(string name) => Path.Combine(_directory.FullName, name);
+    public string PathOf(string name) => _archive.PathOf(name);
 
     /// <summary>The last index in the directory's newest snapshot, which must be a checkpoint.</summary>
     public long NewestCheckpointOf(string directory)
@@ -76,7 +66,7 @@ internal sealed class GoldenSet : IDisposable
         Assert.Equal(await File.ReadAllLinesAsync(PathOf($"{set}.tsv")), served);
     }
 
-    public void Dispose() => _directory.Delete(recursive: true);
+    public void Dispose() => _archive.Dispose();
 
     /// <summary>
     /// Replaces the stored addresses of the members, whose ports may be anyone's by now. No log of a set names the members behind its snapshot, and no digest
@@ -102,14 +92,4 @@ internal sealed class GoldenSet : IDisposable
     private static byte[] Readdress(Membership stored, EngineCluster cluster) => MembershipFormat.Write(new Membership(
         stored.Members.ToArray().Select(member => member with { Address = cluster.EndpointOf((int)member.Id.Value) }),
         history: stored.History, level: stored.Level, losses: stored.Losses, removed: stored.Removed.ToArray()));
-
-    private static IEnumerable<string> NamesLike(string pattern) =>
-        Directory.GetFiles(Folder(), pattern + Suffix).Select(path => Path.GetFileName(path)[..^Suffix.Length]).Order(StringComparer.Ordinal);
-
-    private static string Folder()
-    {
-        var directory = new DirectoryInfo(AppContext.BaseDirectory);
-        while (directory.GetFiles("DEngine.sln").Length == 0) directory = directory.Parent!;
-        return Path.Combine(directory.FullName, "tests", "golden");
-    }
 }

@@ -1,5 +1,3 @@
-using System.Formats.Tar;
-using System.IO.Compression;
 using DEngine.Server.Tests.CommandLine;
 
 namespace DEngine.Server.Tests.Releases;
@@ -7,18 +5,9 @@ namespace DEngine.Server.Tests.Releases;
 /// <summary>The commands that need no node, on backups and unmigrated directories of release 0.1.0-preview (tests/golden).</summary>
 public sealed class OldDataCommandTests : IDisposable
 {
-    private readonly string _work = Directory.CreateTempSubdirectory("dengine-old-").FullName;
+    private readonly GoldenArchive _golden = new("0.1.0-preview-wal");
 
-    public OldDataCommandTests()
-    {
-        string golden = Path.Combine("tests", "golden", "0.1.0-preview-wal.tar.gz");
-        string from = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(from, golden))) from = Path.GetDirectoryName(from)!;
-        using var tar = new GZipStream(File.OpenRead(Path.Combine(from, golden)), CompressionMode.Decompress);
-        TarFile.ExtractToDirectory(tar, _work, overwriteFiles: true);
-    }
-
-    public void Dispose() => Directory.Delete(_work, recursive: true);
+    public void Dispose() => _golden.Dispose();
 
     [Fact]
     public async Task A_backup_is_inspected_and_restored_with_all_its_keys()
@@ -78,5 +67,5 @@ public sealed class OldDataCommandTests : IDisposable
         Assert.Contains($"\n{(await File.ReadAllLinesAsync(At(keys))).Length} keys,", inspected.Out, StringComparison.Ordinal);
     }
 
-    private string At(string name) => Path.Combine(_work, name);
+    private string At(string name) => _golden.PathOf(name);
 }
