@@ -18,7 +18,7 @@ FUZZ_MINUTES ?= 5
 UNIT_PROJECTS := Core Storage.Faster Storage Interleaving Runtime Network
 
 # Only a name on the command line counts: these are common in an environment.
-$(foreach name,PROJECT TEST MODE RATE RUNS REPEAT,$(if $(filter environment,$(origin $(name))),$(eval $(name) :=)))
+$(foreach name,PROJECT TEST MODE RATE RUNS REPEAT TIER LANE,$(if $(filter environment,$(origin $(name))),$(eval $(name) :=)))
 RUN_TESTS = $(if $(TEST),FILTER='FullyQualifiedName~$(TEST)$(if $(filter test-unit,$@),&Size!=Long)') ANALYZERS=$${ANALYZERS:-false} .ci/test.sh
 
 RELEASE_CHECK = PROPERTY_SEEDS=$(PROPERTY_SEEDS) KILL_SECONDS=$(KILL_SECONDS) ETCD_SEEDS=$(ETCD_SEEDS) SOAK_MINUTES=$(SOAK_MINUTES) \
@@ -33,7 +33,7 @@ export PATH := $(PATH):$(CURDIR)/artifacts/tools/usr/bin:$(CURDIR)/artifacts/too
 .DEFAULT_GOAL := build
 # Two targets would compile the same libraries at once.
 .NOTPARALLEL:
-.PHONY: build server simulator dist packages test test-unit release-check coverage tidy api format bench bench-etcd bench-distance bench-check bench-services bench-sqlite bench-calls bench-archive bench-large bench-flat bench-tenants sweep bit-flips search mutants torture limits soak fuzz clean help
+.PHONY: build server simulator dist packages demo test test-all test-unit release-check coverage tidy api format bench bench-etcd bench-distance bench-check bench-services bench-sqlite bench-calls bench-archive bench-large bench-flat bench-tenants sweep bit-flips search mutants torture limits soak fuzz clean help
 .PHONY: start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean-log-db perf-cluster console-cluster tokio-console-cluster
 
 build: ## the server and the simulator: dist/dengine, dist/dengine-sim; NATIVE=no is quicker, and needs the runtime
@@ -50,10 +50,16 @@ packages: ## the NuGet packages, with their symbols: artifacts/packages
 	@dotnet pack -o $(PACKAGES) --nologo -v quiet
 	@echo "The packages are in $(PACKAGES)"
 
-test: ## the tests; the last line is the total; PROJECT=Core and TEST=part_of_a_name select some; REPEAT=20 repeats them beside a busy core
+demo: ## three nodes in one process elect a leader, lose it and fail over
+	@.ci/demo.sh
+
+test: ## the first tier of tests; PROJECT=Core and TEST=part_of_a_name select from all tiers; REPEAT=20 repeats them next to a busy core
+	@TIER=$(if $(PROJECT)$(TEST)$(FILTER),,first) $(RUN_TESTS) $(PROJECT)
+
+test-all: ## the complete suite, which CI runs; PROJECT=, TEST= and REPEAT= as above
 	@$(RUN_TESTS) $(PROJECT)
 
-test-unit: ## the quick tier, without a node's process or a native file; PROJECT= and TEST= as above
+test-unit: ## the unit tests, which start no server process; PROJECT= and TEST= as above
 	@$(RUN_TESTS) $(or $(PROJECT),$(UNIT_PROJECTS))
 
 release-check: ## every test that CI leaves out; installs what they need, and a skip fails; PARTS="etcd store" runs only those
@@ -75,8 +81,9 @@ tidy: ## the tests of purity, references, links and the public API alone
 api: ## rewrites docs/api from what is compiled
 	@DENGINE_REWRITE=1 .ci/test.sh tests/Tidy/DEngine.Tidy.csproj
 
-format: ## puts the sources into the house's format
-	dotnet format DEngine.sln
+# Code style and analyzer rules are build errors, so `dotnet format` need not load the solution, which takes minutes.
+format: ## fixes the whitespace of the C# sources; CI runs this with FORMAT=--verify-no-changes
+	@dotnet format whitespace --folder $(FORMAT) --include $$(git ls-files --cached --others --exclude-standard '*.cs')
 
 sweep: simulator ## simulated runs under faults; SEEDS=1-1000
 	dist/dengine-sim sweep --seeds $(SEEDS)

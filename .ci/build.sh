@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Builds programs into dist/, unless they are there and their sources have not changed since.
 #     .ci/build.sh server simulator     dist/dengine and dist/dengine-sim, or one of them
+#     .ci/build.sh --is-current         builds nothing, and exits with 0 if dist/dengine is up to date
 #     NATIVE=auto     dist/dengine is one native file if this machine has a C toolchain, and otherwise runs on the .NET runtime
 #     NATIVE=yes, no  only the one, or only the other
 #     NATIVE=any      keeps either kind; a new one runs on the runtime, which spares the minutes of the native compiler
@@ -70,11 +71,15 @@ obstacle() {
   rm -f "$probe"
 }
 
-# The file dist/.server has a line for each value of NATIVE that dist/dengine satisfies.
+# The file dist/.server has a line for each value of NATIVE that dist/dengine satisfies. Sets $sources.
+server_is_current() {
+  sources=$(fingerprint core storage transport)
+  [ -x dist/dengine ] && grep -sqxF "$native $sources" dist/.server
+}
+
 build_server() {
   local sources why="" satisfied
-  sources=$(fingerprint core storage transport)
-  if [ -x dist/dengine ] && grep -sqxF "$native $sources" dist/.server; then return; fi
+  if server_is_current; then return; fi
 
   say "Building dist/dengine"
   say "1 of 3: fetching packages"
@@ -118,6 +123,7 @@ build_simulator() {
   say "dist/dengine-sim is built."
 }
 
+if [ "${1:-}" = --is-current ]; then server_is_current; exit; fi
 [ $# -gt 0 ] || set -- server simulator
 mkdir -p dist
 for program in "$@"; do

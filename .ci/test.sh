@@ -4,7 +4,11 @@
 # which counts what ran. Exit code 0: at least one test ran, none failed, and every project could be built and ran to its end.
 # Output of a project is shown when it fails; otherwise one line for each project. With COVERAGE=DIRECTORY, coverlet writes its results there.
 # Tests with the trait Size=Long are left to `make release-check`, which sets FILTER, and NO_SKIPS=1: then a skipped test fails the run too.
+#     TIER=first        only the first tier: the projects in $first_tier, without their tests that have the trait Size=Medium
+#     TIER=rest         every test that is not in the first tier
+#     LANE=processes    only the projects of one lane (processes, clocks or compute), to spread a run over several machines
 #     REPEAT=N          runs the selection N times, beside a process that keeps one core busy
+#     DURATIONS=FILE    appends the name and duration of each test that passes to that file
 #     HANG_MINUTES=10   a project in which no test ends for so long is stopped, and its running tests are named
 #     NATIVE=any        the kind of dist/dengine, as in build.sh
 #     SOLUTION_BUILT=1  says that the solution has just been built
@@ -18,7 +22,10 @@ export DOTNET_EnableWriteXorExecute=0 DOTNET_TieredPGO=0 DOTNET_TC_CallCountThre
 # Idle threads of the pool would spin on the cores that the other tests need.
 export DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
 export NATIVE=${NATIVE:-any} DENGINE_TEST_LOGS=${DENGINE_TEST_LOGS:-$PWD/artifacts/test-logs/$$}
-repeat=${REPEAT:-1}
+first_tier=(Core Storage Storage.Faster Simulation EndToEnd)
+repeat=${REPEAT:-1} tier=${TIER:-} lane=${LANE:-}
+[[ $tier =~ ^(first|rest|)$ ]] || { echo "TIER is first or rest, not \"$tier\"."; exit 2; }
+[[ $lane =~ ^(processes|clocks|compute|)$ ]] || { echo "LANE is processes, clocks or compute, not \"$lane\"."; exit 2; }
 [[ $repeat =~ ^[1-9][0-9]*$ ]] || { echo "REPEAT is a number of rounds, such as 20, not \"$repeat\"."; exit 2; }
 [[ ${HANG_MINUTES:=10} =~ ^[1-9][0-9]*$ ]] || { echo "HANG_MINUTES is a number of minutes, such as 10, not \"$HANG_MINUTES\"."; exit 2; }
 
@@ -45,11 +52,28 @@ find_project() {
   return 1
 }
 
-options=(--filter "${FILTER:-Size!=Long}" --logger "console;verbosity=normal" --results-directory "${COVERAGE:-$work/results}")
+# Prints the filter for a project's tests. The two tiers' filters are complements, so each test runs in exactly one of them: filter_of PROJECT
+filter_of() {
+  local name filter=${FILTER:-Size!=Long}
+  name=${1#tests/} name=${name%%.Tests/*}
+  if [ "$tier" = first ]; then
+    filter="($filter)&Size!=Medium&Size!=Long"
+  elif [ "$tier" = rest ] && [[ " ${first_tier[*]} " = *" $name "* ]]; then
+    filter="($filter)&(Size=Medium|Size=Long)"
+  fi
+  echo "$filter"
+}
+
+options=(--logger "console;verbosity=normal" --results-directory "${COVERAGE:-$work/results}")
 options+=(--blame-hang-timeout "${HANG_MINUTES}m" --blame-hang-dump-type none)
 [ -z "${COVERAGE:-}" ] || options+=(--settings tests/coverage.runsettings)
 
 tests_dist=""
+if [ "$tier" = first ]; then
+  set -- "${first_tier[@]}"
+  # Publishing the server takes longer than its tests in this tier, so by default they run the ordinary build output.
+  if [ "$NATIVE" = yes ] || .ci/build.sh --is-current; then tests_dist=yes; fi
+fi
 if [ $# -gt 0 ]; then
   projects=()
   for name in "$@"; do
@@ -62,8 +86,10 @@ if [ $# -gt 0 ]; then
   # One build for all of them, so that they share their libraries and both cores.
   mkdir -p artifacts
   printf '{"solution":{"path":"../DEngine.sln","projects":[%s]}}' "$(printf '"%s",' "${projects[@]}" | sed 's/,$//')" >"$selection"
-  echo "Building ..."
-  build dotnet build "$selection" -c Release --nologo -v quiet -p:RunAnalyzers="${ANALYZERS:-true}"
+  if [ -z "${SOLUTION_BUILT:-}" ]; then
+    echo "Building ..."
+    build dotnet build "$selection" -c Release --nologo -v quiet -p:RunAnalyzers="${ANALYZERS:-true}"
+  fi
 else
   if [ -z "${SOLUTION_BUILT:-}" ]; then
     echo "Building ..."
@@ -90,7 +116,7 @@ run_project() {
   local name start=$SECONDS code passed failed skipped
   name=$(basename "$2" .csproj)
   local out=$work/$name.running
-  nice -n "$1" dotnet test "$2" -c Release --no-build --nologo "${options[@]}" >"$out" 2>&1
+  nice -n "$1" dotnet test "$2" -c Release --no-build --nologo --filter "$(filter_of "$2")" "${options[@]}" >"$out" 2>&1
   code=$?
   passed=$(count Passed "$out") failed=$(count Failed "$out") skipped=$(count Skipped "$out")
   if [ "$code" -ne 0 ] || { [ -n "${NO_SKIPS:-}" ] && [ "$skipped" -gt 0 ]; }; then grep -vE '^(  Passed |\[xUnit\.net |Ok, passed |Attachments:|  /.*/Sequence_)' "$out"; fi
@@ -104,6 +130,7 @@ run_project() {
     sed -nE '/^The tests? running when the crash occurred/,/^\r?$/{ /^(The test|\r?$)/!s/^/  Hung or crashed: /p; }' "$out"
   } | cut -c 1-300 >>"$work/failures"
   sed -nE '/^\[xUnit\.net .*\[SKIP\]/{ n; s/^[^]]*\] +//p; }' "$out" >>"$work/skips"
+  if [ -n "${DURATIONS:-}" ]; then grep -E '^  Passed ' "$out" >>"$DURATIONS"; fi
   rm "$out"
   echo "$passed $failed $skipped" >>"$work/counts"
   printf '%-28s %6d passed %4d failed %4d skipped %6ds\n' "$name" "$passed" "$failed" "$skipped" "$((SECONDS - start))"
@@ -135,7 +162,7 @@ computing_niceness=10
 
 # Only these tests need dist/dengine, so the others run while it is compiled. If that fails, their project is missing from the counts, which is a failure.
 run_processes() {
-  if [ -n "$tests_dist" ]; then
+  if [ -n "$tests_dist" ] && [ $# -gt 0 ]; then
     if ! nice -n "$computing_niceness" .ci/build.sh server </dev/null >"$work/server" 2>&1 3>&-; then
       cat "$work/server"
       echo "The build of dist/dengine failed, so the tests of real processes did not run." | tee -a "$work/failures"
@@ -151,14 +178,18 @@ run_processes() {
 processes=() on_clocks=() computing=()
 for project in "${projects[@]}"; do
   case "$project" in
-    *Server.Tests*) processes+=("$project") ;;
+    *Server.Tests* | *EndToEnd.Tests*) processes+=("$project") ;;
     *Aspire.Tests* | *Extensions.Tests* | *Hosting.Tests* | *Network.Tests* | *Runtime.Tests*) on_clocks+=("$project") ;;
     *) computing+=("$project") ;;
   esac
 done
-# Without real processes a core is free, so two projects compute at once.
+[[ $lane =~ ^(processes|)$ ]] || processes=()
+[[ $lane =~ ^(clocks|)$ ]] || on_clocks=()
+[[ $lane =~ ^(compute|)$ ]] || computing=()
+selected=$((${#processes[@]} + ${#on_clocks[@]} + ${#computing[@]}))
+# Without Server.Tests a core is free, so two projects compute at once.
 beside=()
-if [ ${#processes[@]} -eq 0 ] && [ ${#computing[@]} -gt 1 ]; then
+if [[ ${processes[*]-} != *Server.Tests* ]] && [ ${#computing[@]} -gt 1 ]; then
   half=$((${#computing[@]} / 2))
   beside=("${computing[@]:half}") computing=("${computing[@]:0:half}")
 fi
@@ -179,15 +210,19 @@ if [ -s "$work/skips" ]; then
   echo "Tests were skipped for these reasons. \`make release-check\` installs missing programs and releases."
   sort "$work/skips" | uniq -c
 fi
-[ -n "${FILTER:-}" ] || echo "The long tests were left out. \`make release-check\` runs them, and TEST=part_of_a_name runs one."
-if [ -n "$tests_dist" ] && [ -e dist/.server ] && ! grep -q '^yes ' dist/.server; then
+if [ "$tier" = first ]; then
+  echo "This was the first tier of tests. \`make test-all\` runs the complete suite, and \`make release-check\` adds the long tests."
+elif [ -z "${FILTER:-}" ]; then
+  echo "The long tests were left out. \`make release-check\` runs them, and TEST=part_of_a_name runs one."
+fi
+if [ "$tier" != first ] && [ -n "$tests_dist" ] && [ -e dist/.server ] && ! grep -q '^yes ' dist/.server; then
   echo "The real processes ran on the .NET runtime. After \`make build\`, or with NATIVE=yes, they are the native file."
 fi
 # Once more, because the end of the output is what one reads first.
 cat "$work/failures"
 [ ! -d "$DENGINE_TEST_LOGS" ] || find "$DENGINE_TEST_LOGS" -mindepth 1 -maxdepth 1 -exec echo "The logs of a failed test's nodes:" {} \;
-[ -z "$(tr -d '0 \n' <"$work/counts")" ] && echo "No test matches: ${options[1]}"
-awk -v projects=$((${#projects[@]} * repeat)) -v no_skips="${NO_SKIPS:-}" '
+[ -z "$(tr -d '0 \n' <"$work/counts")" ] && echo "No test matches: ${FILTER:-Size!=Long}"
+awk -v projects=$((selected * repeat)) -v no_skips="${NO_SKIPS:-}" '
   { passed += $1; failed += $2; skipped += $3 }
   END {
     failed += projects - NR

@@ -15,7 +15,20 @@ defaults:
     shell: bash
 
 jobs:
+  # Together these jobs run every stage of .ci/run once. Tidy checks that.
   linux:
+    name: ${{ matrix.stages }} ${{ matrix.lane }}
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { stages: build format sweep budget }
+          - { stages: test }
+          - { stages: remainder, lane: processes }
+          - { stages: remainder, lane: clocks }
+          - { stages: remainder, lane: compute }
+          - { stages: packages }
+          - { stages: released smoke }
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
@@ -29,10 +42,13 @@ jobs:
           global-json-file: global.json
       # A release never changes, so it is built only when the list of releases or the SDK does.
       - uses: actions/cache@v5
+        if: matrix.stages == 'remainder' || contains(matrix.stages, 'released')
         with:
           path: ~/.cache/dengine
           key: released-${{ runner.os }}-${{ steps.sdk.outputs.dotnet-version }}-${{ hashFiles('.ci/build-released.sh') }}
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.stages }}
+        env:
+          LANE: ${{ matrix.lane }}
 
   platforms:
     strategy:

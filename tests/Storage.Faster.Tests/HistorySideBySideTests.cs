@@ -10,6 +10,7 @@ using DEngine.Storage.Tests;
 namespace DEngine.Storage.Faster.Tests;
 
 /// <summary>The store on FASTER beside the store in memory at feature level 0.2. FASTER has so little memory that most values are read from its files.</summary>
+[Trait("Size", "Medium")]
 public sealed class HistorySideBySideTests : IDisposable
 {
     private const int Keys = 12;

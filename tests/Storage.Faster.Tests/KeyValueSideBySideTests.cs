@@ -12,6 +12,7 @@ using Xunit.Abstractions;
 namespace DEngine.Storage.Faster.Tests;
 
 /// <summary>The store on FASTER beside the store in memory: the same replies, digests, reads and snapshots for the same commands.</summary>
+[Trait("Size", "Medium")]
 public sealed class KeyValueSideBySideTests(ITestOutputHelper output)
 {
     [Fact]

@@ -25,6 +25,21 @@ public sealed partial class SolutionTests
             "The same tree gives the same build next year; and no application is shut out of a later version, as by a range.");
     }
 
+    [Fact]
+    public void The_jobs_of_the_workflow_run_every_stage_of_CI()
+    {
+        IEnumerable<string> stages = Stage().Matches(Repository.Read(".ci/run")).Select(match => match.Groups["name"].Value);
+        IEnumerable<string> inJobs = StagesOfJob().Matches(Repository.Read(".github/workflows/ci.yml")).SelectMany(match => match.Groups["names"].Value.Trim().Split(' '));
+        Assert.NotEmpty(stages);
+        Assert.Equal(stages.ToHashSet(), inJobs.ToHashSet());
+    }
+
+    [GeneratedRegex(@"^stage_(?<name>\w+)\(\)", RegexOptions.Multiline)]
+    private static partial Regex Stage();
+
+    [GeneratedRegex(@"- \{ stages: (?<names>[a-z ]+)")]
+    private static partial Regex StagesOfJob();
+
     [GeneratedRegex(@" Version=""\d+(\.\d+)+(-[\w.]+)?""")]
     private static partial Regex OneNumber();
 }

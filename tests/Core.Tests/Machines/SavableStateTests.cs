@@ -7,6 +7,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Tests.Machines;
 
 /// <summary>The state after an accepted command can be saved, or the start has warned of its type.</summary>
+[Trait("Size", "Medium")]
 public sealed class SavableStateTests
 {
     private static readonly DateTime Local = new(2030, 1, 2, 3, 4, 5, DateTimeKind.Local);

@@ -11,6 +11,7 @@ using static DEngine.Txn;
 namespace DEngine.Core.Tests.StateMachine.Store;
 
 /// <summary>Memory follows the live data: neither a few survivors nor a caller that keeps an entry hold on to whole slabs.</summary>
+[Trait("Size", "Medium")]
 public sealed class SlabTests
 {
     [Theory]

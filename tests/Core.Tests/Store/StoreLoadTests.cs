@@ -11,6 +11,7 @@ using static DEngine.Txn;
 namespace DEngine.Core.Tests.StateMachine.Store;
 
 /// <summary>A leader under more work for the store than one entry, or one pass, does.</summary>
+[Trait("Size", "Medium")]
 public sealed class StoreLoadTests
 {
     private LoneNode _world;

@@ -5,6 +5,7 @@ using static DEngine.Txn;
 namespace DEngine.Core.Tests.StateMachine.Store;
 
 /// <summary>A watch pays for its own keys, and searching for them loses nothing.</summary>
+[Trait("Size", "Medium")]
 public sealed class WatchCostTests
 {
     private static readonly KeyRange[] Watched = ["k/00300", "k/00300/absent", KeyRange.Prefix("k/0030")];

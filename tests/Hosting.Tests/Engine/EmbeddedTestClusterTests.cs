@@ -1,31 +1,11 @@
 using System.Diagnostics.Metrics;
 using System.Net;
 using DEngine.Engine;
-using DEngine.Protocol.Messages;
-using Jobs;
 
 namespace DEngine.Hosting.Tests.Engine;
 
 public sealed class EmbeddedTestClusterTests
 {
-    [Fact]
-    public async Task An_applications_state_survives_the_stop_and_restart_of_the_leader()
-    {
-        EngineServices services = new() { StateMachines = { ["jobs"] = () => new JobQueue() }, RequestTimeout = EngineCluster.Patience };
-        await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(3, services);
-        EmbeddedEngine first = await cluster.WaitForLeaderAsync();
-        await first.StateMachine<JobQueue>().ProposeAsync(new Enqueue("before"));
-
-        await cluster.StopNodeAsync(first.NodeId);
-        EmbeddedEngine second = await cluster.WaitForLeaderAsync();
-        await second.StateMachine<JobQueue>().ProposeAsync(new Enqueue("after"));
-        EmbeddedEngine back = await cluster.StartNodeAsync(first.NodeId);
-        await cluster.WaitForLeaderAsync();
-
-        Assert.NotEqual(first.NodeId, second.NodeId);
-        Assert.Equal(2, await back.StateMachine<JobQueue>().ReadAsync(ReadConsistency.Linearizable, queue => queue.State.Jobs.Count));
-    }
-
     [Fact]
     public async Task A_node_without_the_http_api_names_the_method_beside_a_command()
     {

@@ -17,7 +17,7 @@ internal sealed class Flood : IAsyncDisposable
     private readonly List<Task> _running = [];
 
     /// <summary>Set by <c>make limits</c>; the suite runs the same with less.</summary>
-    public static bool IsFullSize => Environment.GetEnvironmentVariable("DENGINE_FULL_SIZE") == "1";
+    public static bool IsFullSize => TestSize.IsFull;
 
     /// <summary>Completes when each connection has been made once.</summary>
     public static async Task<Flood> StartAsync(string address, int count, Func<int, byte[]> opening, bool trickles = false)

@@ -11,7 +11,7 @@ namespace DEngine.Server.Tests.Processes;
 /// </summary>
 internal sealed class RealNode : IDisposable
 {
-    /// <summary><c>make test</c> names the published server, which starts in half the time; otherwise it is the one built beside the tests.</summary>
+    /// <summary><c>.ci/test.sh</c> may name the published server, which starts in half the time; otherwise it is the one built beside the tests.</summary>
     public static readonly string Executable =
         Environment.GetEnvironmentVariable("DENGINE_PROGRAM") is { Length: > 0 } published ? published : Path.Combine(AppContext.BaseDirectory, "dengine");
 
@@ -39,7 +39,7 @@ internal sealed class RealNode : IDisposable
         ProcessStartInfo start = new(command[0], command[1..]) { RedirectStandardOutput = true, RedirectStandardError = true };
 
         // Most nodes of a test live for seconds: recompiling their hot methods would be a third of their CPU time.
-        if (!Limits.Flood.IsFullSize) start.Environment["DOTNET_TC_CallCounting"] = "0";
+        if (!TestSize.IsFull) start.Environment["DOTNET_TC_CallCounting"] = "0";
         if (environment is { } variable) start.Environment[variable.Name] = variable.Value;
         _process = Process.Start(start)!;
         _process.OutputDataReceived += (_, line) => Hear(line.Data);

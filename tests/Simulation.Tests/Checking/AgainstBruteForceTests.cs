@@ -6,6 +6,7 @@ using FsCheck.Xunit;
 
 namespace DEngine.Simulation.Tests.Checking;
 
+[Trait("Size", "Medium")]
 public sealed class AgainstBruteForceTests
 {
     private const int OperationsMax = 8;

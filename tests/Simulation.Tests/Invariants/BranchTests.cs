@@ -11,6 +11,7 @@ using DEngine.Simulation.Runs;
 namespace DEngine.Simulation.Tests.Invariants;
 
 /// <summary>Entries 1:1 and 1:2 are committed, then 1:2 is lost, and 2:2 takes its place.</summary>
+[Trait("Size", "Medium")]
 public sealed class BranchTests
 {
     private static readonly LogPosition Kept = new(1, 1), Lost = new(1, 2), New = new(2, 2);

@@ -8,6 +8,7 @@ using Xunit.Abstractions;
 namespace DEngine.Simulation.Tests.Machines;
 
 /// <summary>The example of examples/job-queue, tested as an application would.</summary>
+[Trait("Size", "Medium")]
 public sealed class JobQueueTests(ITestOutputHelper output)
 {
     [Fact]

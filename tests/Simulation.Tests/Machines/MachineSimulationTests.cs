@@ -5,6 +5,7 @@ using DEngine.Simulation.Machines;
 namespace DEngine.Simulation.Tests.Machines;
 
 /// <summary>What an application's workload, model and test get to see of a simulation.</summary>
+[Trait("Size", "Medium")]
 public sealed class MachineSimulationTests
 {
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);

@@ -11,6 +11,7 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 namespace DEngine.Simulation.Tests.Machines;
 
 /// <summary>Two services answer each other, and the outside world is away for a long time.</summary>
+[Trait("Size", "Medium")]
 public sealed class OutageTests
 {
     /// <summary>The seed says whether one handler needs the outside world, the other, or both.</summary>

@@ -6,6 +6,7 @@ using static DEngine.Simulation.Tests.Machines.Shop;
 namespace DEngine.Simulation.Tests.Machines;
 
 /// <summary>With default settings, 20 seeds find the mistakes that services typically have, and a correct service passes.</summary>
+[Trait("Size", "Medium")]
 public sealed class PlantedBugTests(ITestOutputHelper output)
 {
     private const int Seeds = 20;

@@ -3,6 +3,7 @@ using DEngine.Tests.Releases;
 
 namespace DEngine.Simulation.Tests.Machines;
 
+[Trait("Size", "Medium")]
 public sealed class ReleaseSimulationTests
 {
     [Fact]

@@ -18,6 +18,7 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 namespace DEngine.Simulation.Tests.Machines;
 
 /// <summary>The checkers of a service are told of timers, calls and events that no correct cluster has.</summary>
+[Trait("Size", "Medium")]
 public sealed class ServiceCheckerTests
 {
     private static readonly Alarm Bell = new("a", DelayMs: 100, Token: 1);

@@ -9,6 +9,7 @@ using Shelf = System.Collections.Immutable.ImmutableSortedDictionary<int, System
 namespace DEngine.Simulation.Tests.Machines;
 
 /// <summary>What an application sees of timers, typed events, dates and random numbers in a simulation.</summary>
+[Trait("Size", "Medium")]
 public sealed class ServiceSimulationTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan LoanTime = TimeSpan.FromMinutes(20);

@@ -4,6 +4,7 @@ using Xunit.Abstractions;
 namespace DEngine.Simulation.Tests.Machines;
 
 /// <summary>An application's timeouts are reached, however long they are, and are also seen before they expire.</summary>
+[Trait("Size", "Medium")]
 public sealed class SkippedTimeTests(ITestOutputHelper output)
 {
     [Theory]

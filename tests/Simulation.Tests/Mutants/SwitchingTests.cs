@@ -6,6 +6,7 @@ using Microsoft.CodeAnalysis.CSharp;
 
 namespace DEngine.Simulation.Tests.Mutants;
 
+[Trait("Size", "Medium")]
 public sealed class SwitchingTests
 {
     [Fact]

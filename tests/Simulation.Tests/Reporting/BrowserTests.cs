@@ -6,6 +6,7 @@ using DEngine.Simulation.Reporting;
 namespace DEngine.Simulation.Tests.Reporting;
 
 /// <summary>The page in a real browser: it goes through the whole run by itself (Page/check.js), reports no error, and something is to be seen.</summary>
+[Trait("Size", "Medium")]
 public sealed partial class BrowserTests
 {
     /// <summary>A page of this size with nothing on it takes a tenth of that.</summary>

@@ -7,6 +7,7 @@ using DEngine.Simulation.Scenarios;
 
 namespace DEngine.Simulation.Tests.Reporting;
 
+[Trait("Size", "Medium")]
 public sealed partial class ReportPageTests
 {
     internal const string Unmet = "clients 1\nuntil somebody leads within 2s\nc0 put x 1 via n2\nuntil c0 done within 2s\nexpect n1 commit >= 1000\n";

@@ -8,6 +8,7 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Tests.Reporting;
 
+[Trait("Size", "Medium")]
 public sealed class RunRecorderTests
 {
     /// <summary>Among them runs with five nodes, with clogs, wild clocks, rotten disks and nodes that stay broken.</summary>

@@ -3,6 +3,7 @@ using DEngine.Simulation.Runs;
 namespace DEngine.Simulation.Tests.Runs;
 
 /// <summary>One bit of one disk of three turns over, anywhere; five thousand of them are <c>make bit-flips</c>.</summary>
+[Trait("Size", "Medium")]
 public sealed class BitFlipRunTests
 {
     [Fact]

@@ -9,6 +9,7 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Runs;
 
+[Trait("Size", "Medium")]
 public sealed class HardshipTests
 {
     private const string Store = "forming yes, pages 512, keys 40, longest-value 400, snapshot-entries 10, retained-entries 0";

@@ -5,6 +5,7 @@ using DEngine.Tests.Shared;
 
 namespace DEngine.Simulation.Tests.Runs;
 
+[Trait("Size", "Medium")]
 public sealed class QuotaRunTests
 {
     private const int RunsMax = 200;

@@ -4,6 +4,7 @@ using DEngine.Simulation.Tests.Reporting;
 
 namespace DEngine.Simulation.Tests.Runs;
 
+[Trait("Size", "Medium")]
 public sealed class TypedArgumentsTests : IDisposable
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-sim-");

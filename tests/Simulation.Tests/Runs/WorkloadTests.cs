@@ -7,6 +7,7 @@ using DEngine.Tests.Shared;
 
 namespace DEngine.Simulation.Tests.Runs;
 
+[Trait("Size", "Medium")]
 public sealed class WorkloadTests
 {
     [Fact]

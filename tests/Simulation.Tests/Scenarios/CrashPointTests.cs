@@ -9,6 +9,7 @@ namespace DEngine.Simulation.Tests.Scenarios;
 /// operation of its disk, and before each message, submission and answer of its passes; in that instant the power goes everywhere. What clients were told must
 /// be there afterwards.
 /// </summary>
+[Trait("Size", "Medium")]
 public sealed class CrashPointTests(ITestOutputHelper output)
 {
     private static readonly string[] OfDisk = ["ends the process before change", "ends the process after 21 bytes of write", "ends the process after change"];

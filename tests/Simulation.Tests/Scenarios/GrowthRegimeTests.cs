@@ -7,6 +7,7 @@ using DEngine.Tests.Shared;
 namespace DEngine.Simulation.Tests.Scenarios;
 
 /// <summary>From one node to five, under a client that knows node 1 only. Only the kill may fail a write.</summary>
+[Trait("Size", "Medium")]
 public sealed class GrowthRegimeTests
 {
     private int _written;

@@ -9,6 +9,7 @@ using Step = DEngine.Simulation.Scenarios.Steps.Step;
 namespace DEngine.Simulation.Tests.Scenarios;
 
 /// <summary>Each statement and setting that the parser knows is on the page, and has an example in statements.txt or settings.txt that needs it.</summary>
+[Trait("Size", "Medium")]
 public sealed partial class LanguageTests
 {
     private static readonly string[] Statements = ReadExamples("statements.txt");

@@ -14,6 +14,7 @@ using Step = DEngine.Simulation.Scenarios.Steps.Step;
 
 namespace DEngine.Simulation.Tests.Scenarios;
 
+[Trait("Size", "Medium")]
 public sealed class RoundTripTests
 {
     private static readonly Link[] Links = [new(0, 1), new(1, 0), new(2, 0)];

@@ -3,6 +3,7 @@ using DEngine.Simulation.Scenarios;
 namespace DEngine.Simulation.Tests.Scenarios;
 
 /// <summary>The timeouts are a real node's defaults.</summary>
+[Trait("Size", "Medium")]
 public sealed class SlowDiskTests
 {
     [Theory]

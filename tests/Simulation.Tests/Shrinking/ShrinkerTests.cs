@@ -9,6 +9,7 @@ using Step = DEngine.Simulation.Scenarios.Steps.Step;
 
 namespace DEngine.Simulation.Tests.Shrinking;
 
+[Trait("Size", "Medium")]
 public sealed class ShrinkerTests
 {
     private static readonly Lazy<RunPlan> Failing = new(FirstThatFails);

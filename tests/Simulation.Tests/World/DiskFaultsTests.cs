@@ -8,6 +8,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Tests.World;
 
+[Trait("Size", "Medium")]
 public sealed class DiskFaultsTests
 {
     /// <summary>Enough for zeros to be written ahead of use within a group that is settled at the end.</summary>

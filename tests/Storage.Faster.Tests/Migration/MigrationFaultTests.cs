@@ -7,6 +7,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Faster.Tests.Migration;
 
+[Trait("Size", "Medium")]
 public sealed class MigrationFaultTests
 {
     [Theory]

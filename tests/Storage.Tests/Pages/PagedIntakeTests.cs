@@ -22,6 +22,7 @@ using DEngine.Tests.Shared;
 namespace DEngine.Storage.Tests.Pages;
 
 /// <summary>A whole snapshot comes from a leader or a backup to a disk that cannot hold it twice.</summary>
+[Trait("Size", "Medium")]
 public sealed class PagedIntakeTests
 {
     private const int PageBytes = 2048;

@@ -18,6 +18,7 @@ namespace DEngine.Storage.Tests.Snapshots;
 /// A node's whole storage: log with rotation and truncation, snapshots written and received, compaction. It crashes at every disk operation in turn, before, in
 /// the middle and after, then loses power in several ways; what it starts with again always contains everything that was durable (K2, K4, K5).
 /// </summary>
+[Trait("Size", "Medium")]
 public sealed class SnapshotCrashTests(ITestOutputHelper output)
 {
     private static readonly int Entries = TestSize.Of(900, 2000);

@@ -8,6 +8,7 @@ using DEngine.Storage.Archive;
 namespace DEngine.Storage.Tests.Archive;
 
 /// <summary>What merging promises, on an archive that gets one write a second and a run every five.</summary>
+[Trait("Size", "Medium")]
 public sealed class MergeTests : IDisposable
 {
     private const long StartMs = 1_800_000_000_000;

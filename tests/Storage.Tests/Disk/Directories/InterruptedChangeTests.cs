@@ -10,6 +10,7 @@ using DEngine.Testing.Disk;
 namespace DEngine.Storage.Tests.Directories;
 
 /// <summary>Restore, recover and reset under a fault at each operation of the disk, and under a second one while the command is run again.</summary>
+[Trait("Size", "Medium")]
 public sealed class InterruptedChangeTests : SnapshotDirectory
 {
     private const string Kept = "kept-", Note = "the log is cut";

@@ -1,7 +1,8 @@
 using System.Text.Json;
 using DEngine.Server.Tests.CommandLine;
+using DEngine.Server.Tests.Processes;
 
-namespace DEngine.Server.Tests.Processes;
+namespace DEngine.EndToEnd.Tests;
 
 /// <summary>A backup of a running cluster, and a new cluster from it: real processes, from beginning to end.</summary>
 public sealed class BackupTests : IDisposable
@@ -60,6 +61,7 @@ public sealed class BackupTests : IDisposable
 
     /// <summary>Two of three disks are lost: no leader can be elected any more, and the third directory has everything that was acknowledged.</summary>
     [Fact]
+    [Trait("Size", "Medium")]
     public async Task What_the_directory_of_a_stopped_node_holds_begins_a_new_cluster()
     {
         using var old = new RealCluster();
@@ -78,6 +80,7 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
+    [Trait("Size", "Medium")]
     public async Task A_backup_is_not_replaced_unless_asked_and_nothing_is_left_of_one_that_failed()
     {
         using var cluster = new RealCluster();
@@ -103,6 +106,7 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
+    [Trait("Size", "Medium")]
     public async Task A_damaged_backup_is_exit_code_1_and_is_not_restored()
     {
         using (var cluster = new RealCluster())

@@ -1,6 +1,7 @@
 using System.Net;
+using DEngine.Server.Tests.Processes;
 
-namespace DEngine.Server.Tests.Processes;
+namespace DEngine.EndToEnd.Tests;
 
 /// <summary>Nodes come back as a StatefulSet's pods do: with the same file and address, and sometimes with an empty volume. No one types a command.</summary>
 public sealed class LostVolumeTests
@@ -32,6 +33,7 @@ public sealed class LostVolumeTests
     }
 
     [Fact]
+    [Trait("Size", "Medium")]
     public async Task The_metrics_count_no_member_that_has_been_removed()
     {
         const string OfThird = "etcd_network_peer_sent_failures_total{To=\"3\"}";

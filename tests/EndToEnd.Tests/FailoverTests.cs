@@ -1,8 +1,9 @@
 using System.Diagnostics;
 using DEngine.Server.Tests.CommandLine;
+using DEngine.Server.Tests.Processes;
 using Xunit.Abstractions;
 
-namespace DEngine.Server.Tests.Processes;
+namespace DEngine.EndToEnd.Tests;
 
 public sealed class FailoverTests(ITestOutputHelper output)
 {
@@ -35,6 +36,7 @@ public sealed class FailoverTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Size", "Medium")]
     public async Task An_order_for_the_leader_waits_until_there_is_one()
     {
         using RealCluster cluster = new(RealCluster.DefaultTimeouts);
@@ -51,6 +53,7 @@ public sealed class FailoverTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Size", "Medium")]
     public async Task A_node_that_is_asked_to_stop_hands_over_and_ends_with_exit_code_0()
     {
         using RealCluster cluster = new();
@@ -68,6 +71,7 @@ public sealed class FailoverTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Size", "Medium")]
     public async Task While_the_leader_is_asked_to_stop_every_write_at_the_others_succeeds()
     {
         using RealCluster cluster = new();
