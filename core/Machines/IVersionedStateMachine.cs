@@ -1,20 +1,30 @@
 namespace DEngine.Core.StateMachine;
 
 /// <summary>
-/// A state machine whose code changes from release to release. The cluster's version stands in the log, and <see cref="ApplyContext.Version"/> gives it. It
-/// rises only on request, once every member runs the newer code. See docs/guides/releases.md.
+/// A state machine whose behavior changes from one release of the application to the next. The cluster's version is recorded in the log, and is available as
+/// <see cref="ApplyContext.Version"/>. It is upgraded only on request, after every member runs the newer code.
 /// </summary>
+/// <remarks>See docs/guides/releases.md.</remarks>
 public interface IVersionedStateMachine : IStateMachine
 {
-    /// <summary>Of this code, from 1; 0: none is declared. The code applies the entries of every version up to this one.</summary>
+    /// <summary>
+    /// Gets the version of this code, starting at 1, or 0 if no version is declared. The code must be able to apply the log entries of every version up to and
+    /// including this one.
+    /// </summary>
     int Version { get; }
 
-    /// <summary>The first version that can apply a command. A leader refuses it until the cluster's version has risen so far.</summary>
+    /// <summary>
+    /// Returns the first version that can apply a command. The leader rejects the command until the cluster has been upgraded to that version.
+    /// </summary>
+    /// <param name="command">The encoded command.</param>
+    /// <returns>The minimum version. The default implementation returns 0, which allows the command in every version.</returns>
     int VersionOf(ReadOnlySpan<byte> command) => 0;
 
-    /// <summary>Lets the state change when the cluster's version is raised. Called like <c>Apply</c>, once for each raise.</summary>
-    /// <param name="previousVersion">The cluster's version until now.</param>
-    /// <param name="context">Has the new version.</param>
+    /// <summary>
+    /// Migrates the state when the cluster's version is upgraded. It is called once for each version upgrade, under the same rules as <c>Apply</c>.
+    /// </summary>
+    /// <param name="previousVersion">The cluster's version before the upgrade.</param>
+    /// <param name="context">The context of the log entry, which contains the new version.</param>
     void OnVersionRaised(int previousVersion, in ApplyContext context)
     {
     }

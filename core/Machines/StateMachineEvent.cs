@@ -2,11 +2,14 @@ using System.Text;
 
 namespace DEngine.Core.StateMachine;
 
-/// <summary>What a command has emitted: see <see cref="ApplyContext.Emit(ReadOnlySpan{byte})"/>.</summary>
-/// <param name="Index">Of the command's entry.</param>
-/// <param name="Data">Never changed.</param>
+/// <summary>
+/// An event that a command emitted with <see cref="ApplyContext.Emit(ReadOnlySpan{byte})"/>. It is delivered to the watchers on the local node, and is not
+/// stored.
+/// </summary>
+/// <param name="Index">The log index of the command that emitted the event.</param>
+/// <param name="Data">The payload of the event. The bytes are never modified.</param>
 public sealed record StateMachineEvent(long Index, ReadOnlyMemory<byte> Data)
 {
-    /// <summary>The data, read as UTF-8.</summary>
+    /// <summary>Gets the payload of the event, decoded as UTF-8.</summary>
     public string Text => Encoding.UTF8.GetString(Data.Span);
 }

@@ -20,7 +20,8 @@ internal sealed class Comparison(string root, JsonRules? rules, List<Hole>? hole
         + "ImmutableSortedDictionary or ImmutableSortedSet with StringComparer.Ordinal; in place of a tuple, "
         + "use a record whose CompareTo calls string.CompareOrdinal";
 
-    private const string LostOrdinal = "may be restored in the order of the culture under Native AOT. Declare a version, which makes all string keys ordinal";
+    private const string LostOrdinal =
+        "may be restored with a culture-sensitive sort order under Native AOT. Declare a version, which makes all string keys ordinal";
 
     private const string RandomOrder =
         "has another order in each process. Use ImmutableSortedDictionary or ImmutableSortedSet, with StringComparer.Ordinal for strings";
@@ -180,7 +181,7 @@ internal sealed class Comparison(string root, JsonRules? rules, List<Hole>? hole
         if (rules is null) return null;
         if (rules.IsStrict) return At(cause);
         if (rules.Warnings.IsFirst(Member() ?? (object)root, cause))
-            rules.Warnings.Add(rules.IsNative ? $"{At(cause)}." : $"{At(cause)}. A state machine that declares a version refuses this.");
+            rules.Warnings.Add(rules.IsNative ? $"{At(cause)}." : $"{At(cause)}. A state machine that declares a version rejects such a value.");
         return null;
     }
 

@@ -12,11 +12,41 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine;
 
 /// <summary>
-/// A state machine that is one function over an immutable state. Commands, replies and snapshots are JSON. See docs/guides/state-machines.md.
+/// The base class for a replicated state machine that consists of a single function over an immutable state. Commands, replies and snapshots are serialized as
+/// JSON.
 /// </summary>
-/// <typeparam name="TState">Records, immutable collections and plain values, all the way down.</typeparam>
-/// <typeparam name="TCommand">Every later version must be able to read it: it stays in the log.</typeparam>
-/// <typeparam name="TReply">Less than 32 KiB as JSON.</typeparam>
+/// <typeparam name="TState">
+/// The type of the state. At every level of nesting, it must consist of immutable records, ordered immutable collections and plain values.
+/// </typeparam>
+/// <typeparam name="TCommand">
+/// The type of the commands. Commands remain in the log, so every later version of the application must be able to deserialize them.
+/// </typeparam>
+/// <typeparam name="TReply">The type of the replies. A reply must be smaller than 32 KiB as JSON.</typeparam>
+/// <remarks>See docs/guides/state-machines.md.</remarks>
+/// <example>
+/// <code>
+/// using DEngine;
+/// using DEngine.Core.StateMachine;
+///
+/// var builder = Host.CreateApplicationBuilder(args);
+/// builder.Services.AddDEngine(options => options.Cluster = new()
+/// {
+///     NodeId = 1, ListenAddress = "127.0.0.1:9081", InitialCluster = [new() { Id = 1, Address = "127.0.0.1:9081" }],
+/// });
+/// builder.Services.AddDEngineStateMachine&lt;Counter&gt;("counter");
+/// using var host = builder.Build();
+/// await host.StartAsync();
+/// Console.WriteLine(await host.Services.GetRequiredService&lt;IReplicated&lt;Counter&gt;&gt;().ProposeAsync(new Increment(5)));
+/// await host.StopAsync();
+///
+/// sealed record Increment(long Amount);
+/// sealed class Counter() : JsonStateMachine&lt;long, Increment, long&gt;(initial: 0, version: 1)
+/// {
+///     protected override (long State, long Reply) Apply(long total, Increment command, ApplyContext context) =>
+///         (total + command.Amount, total + command.Amount);
+/// }
+/// </code>
+/// </example>
 public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedStateMachine, IJsonStateMachine, IDescribedStateMachine, IServiceHolder
 {
     /// <summary>Begins the reply to a command that has failed. No JSON does.</summary>
@@ -27,18 +57,24 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
     private readonly JsonFormat<TReply> _replyJson;
     private readonly Func<TState, TCommand, ApplyContext, (TState, byte[])> _handler;
 
-    /// <param name="initial">The state before the first command; the same on every node.</param>
-    /// <param name="json">How the three types are written, such as the options of a source-generated context; null: by reflection.</param>
-    /// <exception cref="NotSupportedException">A part of the state can be changed in place, or would be missing from a snapshot.</exception>
+    /// <summary>Initializes a state machine that does not declare a version.</summary>
+    /// <param name="initial">The state before the first command. It must be the same on every node.</param>
+    /// <param name="json">
+    /// The options for serializing the state, commands and replies, such as those of a source-generated context, or null to use reflection.
+    /// </param>
+    /// <exception cref="NotSupportedException">Part of the state is mutable, or would be missing from a snapshot.</exception>
     protected JsonStateMachine(TState initial, JsonSerializerOptions? json = null)
         : this(initial, version: 0, json)
     {
     }
 
-    /// <param name="initial">The state before the first command; the same on every node.</param>
-    /// <param name="version">Of this code, from 1; 0: none is declared. See docs/guides/releases.md.</param>
-    /// <param name="json">How the three types are written, such as the options of a source-generated context; null: by reflection.</param>
-    /// <exception cref="NotSupportedException">A part of the state can be changed in place, or would be missing from a snapshot.</exception>
+    /// <summary>Initializes a state machine that declares the version of its code.</summary>
+    /// <param name="initial">The state before the first command. It must be the same on every node.</param>
+    /// <param name="version">The version of this code, starting at 1, or 0 to declare no version. See docs/guides/releases.md.</param>
+    /// <param name="json">
+    /// The options for serializing the state, commands and replies, such as those of a source-generated context, or null to use reflection.
+    /// </param>
+    /// <exception cref="NotSupportedException">Part of the state is mutable, or would be missing from a snapshot.</exception>
     protected JsonStateMachine(TState initial, int version, JsonSerializerOptions? json = null)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(version);
@@ -53,7 +89,7 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
                 _service.Run(context, _commandJson.Read(command, "The command of a timer", context.Level), _handler));
     }
 
-    /// <summary>The newest published state of this node. Any thread.</summary>
+    /// <summary>Gets the most recently published state on this node, which can lag behind the cluster's state. This property is thread-safe.</summary>
     public TState State => _service.State;
 
     /// <summary>0: none is declared.</summary>
@@ -82,8 +118,12 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
     /// <summary>Bytes of a piece of its snapshots.</summary>
     internal int PieceBytes { get; init; } = 64 << 10;
 
-    /// <summary>A command as it enters the log: its JSON, and the CRC-32C of that. Any thread.</summary>
-    /// <exception cref="NotSupportedException">It would not be applied as it is given. The message names the member.</exception>
+    /// <summary>Encodes a command as it is stored in the log: its JSON, followed by the CRC-32C of the JSON. This method is thread-safe.</summary>
+    /// <param name="command">The command to encode.</param>
+    /// <returns>The encoded command.</returns>
+    /// <exception cref="NotSupportedException">
+    /// The command would not deserialize to the same value on every node. The exception message names the member that causes this.
+    /// </exception>
     public byte[] Encode(TCommand command)
     {
         ArgumentNullException.ThrowIfNull(command);
@@ -93,9 +133,10 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
         return bytes;
     }
 
-    /// <summary>Reads the reply to a command. Any thread.</summary>
-    /// <param name="bytes">As they were written.</param>
-    /// <param name="failure">The name of the exception that the command has thrown; null: it has been applied.</param>
+    /// <summary>Decodes the reply to a command. This method is thread-safe.</summary>
+    /// <param name="bytes">The encoded reply, as the state machine wrote it.</param>
+    /// <param name="failure">The type name of the exception that the command threw, or null if the command succeeded.</param>
+    /// <returns>The reply, or the default value if the command failed.</returns>
     public TReply? DecodeReply(ReadOnlySpan<byte> bytes, out string? failure)
     {
         failure = bytes is [Failed, ..] ? Encoding.UTF8.GetString(bytes[1..]) : null;
@@ -115,8 +156,11 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
         }
     }
 
-    /// <inheritdoc/>
-    /// <exception cref="InvalidDataException">Another version of the application has written the command, and this one cannot read it (U1).</exception>
+    /// <summary>Decodes and applies a committed command, and writes the encoded reply. The engine calls this method on the event loop.</summary>
+    /// <param name="context">The context of the log entry.</param>
+    /// <param name="command">The command, as encoded by <see cref="Encode"/>. It is valid only during the call.</param>
+    /// <param name="reply">The buffer that receives the reply. The caller owns it.</param>
+    /// <exception cref="InvalidDataException">Another version of the application wrote the command, and this version cannot deserialize it.</exception>
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
         if (!IsWhole(command))
@@ -156,21 +200,31 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
         _commandJson.Read(command[..^sizeof(uint)], "A command in the log", level ?? Level);
 
     /// <summary>
-    /// Computes the next state and the reply, from the arguments alone. It runs on the loop thread of every node, and again after a restart. If it throws, the
-    /// state stays as it was and the proposer gets an error.
+    /// Computes the next state and the reply to a command. It runs on the event loop of every node, and again after a restart, so it must depend only on its
+    /// arguments. If it throws, the state is unchanged and the caller that proposed the command gets an error.
     /// </summary>
+    /// <param name="state">The current state.</param>
+    /// <param name="command">The command to apply.</param>
+    /// <param name="context">The context of the log entry, which provides deterministic time, IDs and random numbers, as well as timers and events.</param>
+    /// <returns>The next state and the reply.</returns>
     protected abstract (TState State, TReply Reply) Apply(TState state, TCommand command, ApplyContext context);
 
     /// <summary>
-    /// Changes the state when the cluster's version is raised, on every node at the same entry. It never runs for the version with which a cluster
-    /// began. If it throws, the state machine halts.
+    /// Migrates the state when the cluster's version is upgraded. It runs on every node at the same log entry, and never for the version that the cluster
+    /// started with. If it throws, the state machine halts.
     /// </summary>
-    /// <param name="state">As the previous version has left it.</param>
-    /// <param name="previousVersion">The cluster's version until now. A raise may pass several versions at once.</param>
-    /// <param name="context">Has the new version.</param>
+    /// <param name="state">The state as the previous version left it.</param>
+    /// <param name="previousVersion">The cluster's version before the upgrade. A single upgrade can skip several versions.</param>
+    /// <param name="context">The context of the log entry, which contains the new version.</param>
+    /// <returns>The migrated state. The default implementation returns the state unchanged.</returns>
     protected virtual TState OnVersionRaised(TState state, int previousVersion, ApplyContext context) => state;
 
-    /// <inheritdoc cref="IStateMachine.Shrinks"/>
+    /// <summary>
+    /// Returns whether a command is guaranteed not to grow the state. Such a command is still accepted when other commands are rejected because memory or disk
+    /// space is low. Any node can call this method before the command is committed, so the result must not depend on the state.
+    /// </summary>
+    /// <param name="command">The command to check.</param>
+    /// <returns>True if the command does not grow the state. The default implementation returns false.</returns>
     protected virtual bool Shrinks(TCommand command) => false;
 
     /// <summary>The checksum tells garbage, which is answered, from a command of another version, which must not be skipped.</summary>

@@ -46,14 +46,14 @@ internal sealed class StateShape
         if (shape._computed.Count > 0)
         {
             rules?.Warnings.Add($"Its state has computed properties, which nodes save and compare: {string.Join(", ", shape._computed)}. "
-                + "A property that reads a clock, the culture or anything else outside of its record halts the state machine, even at the restart of a "
-                + "single node: mark it [JsonIgnore]. A property that reads only its record is safe. Read \"Computed properties\" in "
-                + "docs/guides/determinism.md first, because the attribute also changes the replies, events and calls that hold its type.");
+                + "A property that reads a clock, the culture or anything else outside its record halts the state machine, even when a single node restarts, "
+                + "so mark it [JsonIgnore]. A property that reads only its own record is safe. Read \"Computed properties\" in docs/guides/determinism.md "
+                + "first, because the attribute also changes the replies, events and external calls that contain the type.");
         }
 
         if (shape._unseen.Count == 0) return;
         rules?.Warnings.Add($"Native AOT hides the fields of {string.Join(", ", shape._unseen.Select(TypeFacts.NameOf))}, "
-            + "so data that JSON does not write would be missing after a restore, unnoticed. "
+            + "so any data that is not serialized to JSON would be silently lost when a snapshot is restored. "
             + "Once the cluster has feature level 0.5, put [DynamicDependency(DynamicallyAccessedMemberTypes.AllFields, "
             + $"typeof({TypeFacts.NameOf(shape._unseen[0])}))] on the state machine's constructor, for each of these types.");
     }
@@ -64,11 +64,11 @@ internal sealed class StateShape
         if (!_seen.Add(type)) return;
         JsonTypeInfo json = _state.Options.GetTypeInfo(type);
         string name = TypeFacts.NameOf(type);
-        if (type == typeof(object)) throw Refuse(path, "has the type object, which JSON does not give back. Name its type");
+        if (type == typeof(object)) throw Refuse(path, "has the type object, which does not round-trip through JSON. Declare it with a specific type");
         if (TypeFacts.IsHashTable(type) && json.Kind != JsonTypeInfoKind.None)
         {
-            throw Refuse(path, $"has no fixed order: {name} follows hash codes, which may differ in each process, so Apply would go through it differently on each "
-                + "node. Use ImmutableSortedDictionary or ImmutableSortedSet, with StringComparer.Ordinal for strings");
+            throw Refuse(path, $"has no fixed order: {name} is ordered by hash codes, which can differ between processes, so Apply would enumerate it "
+                + "differently on each node. Use ImmutableSortedDictionary or ImmutableSortedSet, with StringComparer.Ordinal for strings");
         }
 
         if (type.IsArray || json.Kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary)
@@ -86,7 +86,7 @@ internal sealed class StateShape
 
         if (json.Kind != JsonTypeInfoKind.Object) return;
         if (type.IsAbstract && json.PolymorphismOptions is null)
-            throw Refuse(path, $"is abstract. Name the types that derive from {name} with [JsonDerivedType] on it");
+            throw Refuse(path, $"is abstract. Add a [JsonDerivedType] attribute to {name} for each type that derives from it");
         foreach (JsonDerivedType derived in json.PolymorphismOptions?.DerivedTypes ?? []) Check(derived.DerivedType, path);
         if (type.IsAbstract) return;
         _computed.AddRange(json.Properties.Where(static property => property.Get is not null && !StoredMembers.IsRestored(property))

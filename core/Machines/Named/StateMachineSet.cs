@@ -258,7 +258,8 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
     }
 
     private static InvalidDataException Missing(string what, ReadOnlySpan<byte> bytes) => new(MachineName.Of(bytes) is { } name
-        ? $"{what} the state machine \"{name}\", which this program does not have. Nothing is lost: use the application that has it, under that name. "
-            + "Its backups and recovery go by SaveDirectoryAsync and RestoreSnapshotAsync of EmbeddedEngine (docs/guides/state-machines.md)."
-        : $"{what} the key-value store, which is left out here. Nothing is lost: set storage.state_machine to \"paged\", \"memory\" or \"faster\".");
+        ? $"{what} the state machine \"{name}\", which this program does not have. "
+            + "No data is lost: run the application that registers it under that name. "
+            + "For backup and recovery, use EmbeddedEngine.SaveDirectoryAsync and EmbeddedEngine.RestoreSnapshotAsync (docs/guides/state-machines.md)."
+        : $"{what} the key-value store, which is disabled on this node. No data is lost: set storage.state_machine to \"paged\", \"memory\" or \"faster\".");
 }

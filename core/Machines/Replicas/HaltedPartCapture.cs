@@ -41,8 +41,9 @@ internal sealed class HaltedPartCapture : IStateCapture, IReadsAhead
         catch (Exception failure) when (failure is ImageLostException or InvalidDataException)
         {
             throw new CaptureFailedException(
-                $"The state machine \"{_name}\" has halted, and its last good state cannot be read. {failure.Message} Try again. If a snapshot is damaged and no "
-                + "peer runs the state machine, restart this node: it then recovers as from any damaged file.",
+                $"The state machine \"{_name}\" has halted, and its last good state cannot be read. {failure.Message} Try again. "
+                + "If a snapshot is corrupted and the state machine is not running on any peer, restart this node. "
+                + "The node then recovers as it does from any corrupted file.",
                 failure);
         }
     }

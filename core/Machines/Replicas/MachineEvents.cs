@@ -17,14 +17,14 @@ internal sealed record MachineResumed(string Name, long Index) : NodeEvent;
 internal sealed record MachineWarning(string Text) : NodeEvent
 {
     public static MachineWarning OfLongPiece(string name, int bytes) => new(
-        $"The state machine \"{name}\" has written {bytes >> 20} MiB in one call of WriteNext. It halts when a piece reaches {SnapshotFormat.ChunkBytesMax >> 20} MiB. "
-        + "Write about 64 KiB in each call.");
+        $"The state machine \"{name}\" has written {bytes >> 20} MiB in one call of WriteNext. "
+        + $"It will halt if a single call writes {SnapshotFormat.ChunkBytesMax >> 20} MiB or more. Write about 64 KiB in each call.");
 
     /// <param name="name">Of the state machine.</param>
     /// <param name="work">What this node could not do with its state, such as "receive".</param>
     /// <param name="failure">Why.</param>
     public static MachineWarning OfFailedRepair(string name, string work, Exception failure) =>
-        new($"This node could not {work} the state of the state machine \"{name}\" ({MachineFault.Quote(failure)}). The halted replica tries again.");
+        new($"This node could not {work} the state of the state machine \"{name}\" ({MachineFault.Quote(failure)}). The halted replica will retry.");
 }
 
 /// <summary>Told, on the loop, when a state machine stops serving reads and when it serves them again.</summary>

@@ -2,14 +2,18 @@ using DEngine.Core.StateMachine.Services;
 
 namespace DEngine;
 
-/// <summary>A query or an event that a <see cref="ReplicatedService{TState}"/> has added.</summary>
+/// <summary>Configures a query or an event that a <see cref="ReplicatedService{TState}"/> has registered.</summary>
 public sealed class MessageRegistration
 {
     private readonly MessageType _type;
 
     internal MessageRegistration(MessageType type) => _type = type;
 
-    /// <summary>Lets other processes use it, through <c>DEngineClient</c> and HTTP. While logins are required, their roles must allow it too.</summary>
+    /// <summary>
+    /// Allows other processes to run the query or read the event, through <c>DEngineClient</c> and HTTP. If authentication is enabled, the caller's roles must
+    /// also permit it.
+    /// </summary>
+    /// <returns>This registration, so that calls can be chained.</returns>
     public MessageRegistration Expose()
     {
         _type.IsExposed = true;
@@ -17,21 +21,27 @@ public sealed class MessageRegistration
     }
 }
 
-/// <summary>A command that a <see cref="ReplicatedService{TState}"/> has added.</summary>
+/// <summary>Configures a command that a <see cref="ReplicatedService{TState}"/> has registered.</summary>
 public sealed class CommandRegistration
 {
     private readonly MessageType _type;
 
     internal CommandRegistration(MessageType type) => _type = type;
 
-    /// <inheritdoc cref="MessageRegistration.Expose"/>
+    /// <summary>
+    /// Allows other processes to send the command, through <c>DEngineClient</c> and HTTP. If authentication is enabled, the caller's roles must also permit it.
+    /// </summary>
+    /// <returns>This registration, so that calls can be chained.</returns>
     public CommandRegistration Expose()
     {
         _type.IsExposed = true;
         return this;
     }
 
-    /// <summary>Declares that it makes the state no larger. It is then accepted when memory is so short that other commands are refused.</summary>
+    /// <summary>
+    /// Declares that the command never grows the state. The command is then still accepted when other commands are rejected because memory is low.
+    /// </summary>
+    /// <returns>This registration, so that calls can be chained.</returns>
     public CommandRegistration Shrinks()
     {
         _type.IsShrinking = true;

@@ -43,6 +43,7 @@ internal sealed class MessageTable
     {
         IEnumerable<string> known = All.Where(type => type.Role is MessageRole.Command or MessageRole.Query && (type.IsExposed || !isRemote)).Select(type => type.Name);
         return $"The service {(isRemote ? "exposes" : "has")} no such message: \"{name}\". It {(isRemote ? "exposes" : "has")}: [{string.Join(", ", known)}]. "
-            + (isRemote ? "A message is exposed by .Expose() after its AddCommand or AddQuery." : "Add it with AddCommand or AddQuery in the service's constructor.");
+            + (isRemote ? "To expose a message, call .Expose() on the result of its AddCommand or AddQuery."
+                : "Add it with AddCommand or AddQuery in the service's constructor.");
     }
 }

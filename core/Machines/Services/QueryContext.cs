@@ -1,19 +1,23 @@
 namespace DEngine;
 
 #pragma warning disable RS0030 // The date comes from the log, and no clock is read.
-/// <summary>What a query knows beside the state: who asks, and when. See docs/guides/services.md.</summary>
+/// <summary>Provides a query handler with the identity of the caller and the current time. See docs/guides/services.md.</summary>
 public readonly record struct QueryContext
 {
-    /// <summary>The user who asks, by the name that a command's context has. Null: logins are off, or the embedding application asks.</summary>
+    /// <summary>
+    /// Gets the name of the user who sent the query, in the same form as in a command's context. The value is null if authentication is disabled, or if the
+    /// application that embeds the node sent the query.
+    /// </summary>
     public string? Caller { get; init; }
 
     /// <summary>
-    /// The time that has elapsed in the cluster, on the scale of a command's <c>Time</c>. It goes on while no command comes, and is never before that of a
-    /// command whose effect the query sees. Each node estimates it, so two queries may differ by a message's delay, also backwards.
+    /// Gets the cluster's elapsed time, on the same scale as a command's <c>Time</c>. It advances even when no commands arrive, and is never earlier than the
+    /// time of a command whose effect the query sees. Each node estimates it, so two queries can disagree by the network delay, and a later query can see an
+    /// earlier time.
     /// </summary>
     public TimeSpan Time { get; init; }
 
-    /// <summary>The date that a command would get at <see cref="Time"/>.</summary>
+    /// <summary>Gets the UTC date and time that a command would see at <see cref="Time"/>.</summary>
     public DateTimeOffset UtcNow { get; init; }
 
     /// <summary>A node may apply a command after the context of a query was made, and before the query reads the state.</summary>

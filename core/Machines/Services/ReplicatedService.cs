@@ -13,10 +13,36 @@ using DEngine.Protocol.Services;
 namespace DEngine;
 
 /// <summary>
-/// A replicated service: an immutable state, and one handler for each command and query. Add the handlers in the constructor. A command's handler runs on every
-/// node, and again after a restart, so it must depend on its arguments alone. See docs/guides/services.md.
+/// The base class for a replicated service, which consists of an immutable state and one handler for each command and query. Register the handlers in the
+/// constructor. A command handler runs on every node, and again after a restart, so it must depend only on its arguments.
 /// </summary>
-/// <typeparam name="TState">Records, immutable collections and plain values, all the way down.</typeparam>
+/// <typeparam name="TState">
+/// The type of the state. At every level of nesting, it must consist of immutable records, ordered immutable collections and plain values.
+/// </typeparam>
+/// <remarks>See docs/guides/services.md.</remarks>
+/// <example>
+/// <code>
+/// using DEngine;
+///
+/// var builder = Host.CreateApplicationBuilder(args);
+/// builder.Services.AddDEngine(options => options.Cluster = new()
+/// {
+///     NodeId = 1, ListenAddress = "127.0.0.1:9081", InitialCluster = [new() { Id = 1, Address = "127.0.0.1:9081" }],
+/// });
+/// builder.Services.AddDEngineService&lt;Counter&gt;("counter");
+/// using var host = builder.Build();
+/// await host.StartAsync();
+/// Console.WriteLine(await host.Services.GetRequiredKeyedService&lt;IServiceClient&gt;("counter").SendAsync(new Increment(5)));
+/// await host.StopAsync();
+///
+/// sealed record Increment(long Amount) : ICommand&lt;long&gt;;
+/// sealed class Counter : ReplicatedService&lt;long&gt;
+/// {
+///     public Counter() : base(initial: 0) =>
+///         AddCommand&lt;Increment, long&gt;((total, command, context) => (total + command.Amount, total + command.Amount));
+/// }
+/// </code>
+/// </example>
 [SuppressMessage("Design", "CA1033", Justification = "Only the engine calls the members of a state machine, and a service has no reason to see them.")]
 public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescribedStateMachine, IServiceHolder
 {
@@ -24,10 +50,11 @@ public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescr
     private readonly int _version;
     private Vocabulary? _commands;
 
-    /// <param name="initial">The state before the first command; the same on every node.</param>
-    /// <param name="version">Of this code, from 1. See docs/guides/releases.md.</param>
-    /// <param name="json">How state and messages are written, such as the options of a source-generated context; null: by reflection.</param>
-    /// <exception cref="NotSupportedException">A part of the state can be changed in place, or would be missing from a snapshot.</exception>
+    /// <summary>Initializes a service with its initial state and the version of its code.</summary>
+    /// <param name="initial">The state before the first command. It must be the same on every node.</param>
+    /// <param name="version">The version of this code, starting at 1. See docs/guides/releases.md.</param>
+    /// <param name="json">The options for serializing the state and messages, such as those of a source-generated context, or null to use reflection.</param>
+    /// <exception cref="NotSupportedException">Part of the state is mutable, or would be missing from a snapshot.</exception>
     protected ReplicatedService(TState initial, int version = 1, JsonSerializerOptions? json = null)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(version, 1);
@@ -35,7 +62,7 @@ public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescr
         _service = new ServiceState<TState>(initial, json, new JsonRules(new JsonWarnings(), IsStrict: true));
     }
 
-    /// <summary>The newest published state of this node, which may be behind the cluster's. Any thread.</summary>
+    /// <summary>Gets the most recently published state on this node, which can lag behind the cluster's state. This property is thread-safe.</summary>
     public TState State => _service.State;
 
     /// <summary>Of its snapshots; the same on every node. The simulator makes it small.</summary>
@@ -72,8 +99,14 @@ public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescr
 
     MemberDefaults IDescribedStateMachine.FindDefaults() => new(_service.Format.First, _service);
 
-    /// <summary>Adds a command. If its handler throws, the command changes, schedules and emits nothing, and its caller gets an error.</summary>
-    /// <param name="handler">Gives the next state and the reply, which has less than 32 KiB as JSON.</param>
+    /// <summary>
+    /// Registers the handler for a command. If the handler throws, the command changes no state, schedules no timers and emits no events, and the caller gets
+    /// an error.
+    /// </summary>
+    /// <typeparam name="TCommand">The type of the command.</typeparam>
+    /// <typeparam name="TReply">The type of the reply.</typeparam>
+    /// <param name="handler">Returns the next state and the reply. The reply must be smaller than 32 KiB as JSON.</param>
+    /// <returns>A registration that can be used to configure the command, for example to expose it to other processes.</returns>
     protected CommandRegistration AddCommand<TCommand, TReply>(Func<TState, TCommand, ApplyContext, (TState State, TReply Reply)> handler)
         where TCommand : ICommand<TReply>
     {
@@ -88,8 +121,12 @@ public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescr
         }));
     }
 
-    /// <summary>Adds a command that only a timer can run. No caller can send it. If its handler throws, the timer is kept for an operator to retry.</summary>
-    /// <param name="handler">Gives the next state.</param>
+    /// <summary>
+    /// Registers the handler for a command that only a timer can run, and that no caller can send. If the handler throws, the failed timer is kept so that an
+    /// operator can retry it.
+    /// </summary>
+    /// <typeparam name="TCommand">The type of the timer's command.</typeparam>
+    /// <param name="handler">Returns the next state.</param>
     protected void AddTimer<TCommand>(Func<TState, TCommand, ApplyContext, TState> handler)
         where TCommand : notnull
     {
@@ -97,8 +134,15 @@ public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescr
         _ = Add<TCommand>(replies: null, (state, command, context) => (handler(state, command, context), []));
     }
 
-    /// <summary>Adds a type of call to the outside world, which commands make with <see cref="ApplyContext.Call"/>. See docs/guides/calls.md.</summary>
-    /// <param name="onResult">Gets the request and how it has ended, once, and gives the next state. If it throws, the result is kept for an operator to retry.</param>
+    /// <summary>
+    /// Registers a type of external call, which commands make with <see cref="ApplyContext.Call"/>, and the handler for its result. See docs/guides/calls.md.
+    /// </summary>
+    /// <typeparam name="TRequest">The type of the request.</typeparam>
+    /// <typeparam name="TAnswer">The type of the response.</typeparam>
+    /// <param name="onResult">
+    /// Receives the request and its result, once for each call, and returns the next state. If it throws, the result is kept so that an operator can retry it.
+    /// </param>
+    /// <returns>A registration that can be used to set a timeout for calls of this type.</returns>
     protected CallRegistration AddCall<TRequest, TAnswer>(Func<TState, TRequest, CallResult<TAnswer>, ApplyContext, TState> onResult)
         where TRequest : ICall<TAnswer>
     {
@@ -118,8 +162,11 @@ public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescr
         }
     }
 
-    /// <summary>Adds a query. Its handler runs on one node, beside the loop thread, and writes nothing to the log.</summary>
-    /// <param name="handler">Gives the result.</param>
+    /// <summary>Registers the handler for a query. The handler runs on a single node, outside the event loop, and writes nothing to the log.</summary>
+    /// <typeparam name="TQuery">The type of the query.</typeparam>
+    /// <typeparam name="TResult">The type of the result.</typeparam>
+    /// <param name="handler">Computes the result from the state and the query.</param>
+    /// <returns>A registration that can be used to expose the query to other processes.</returns>
     protected MessageRegistration AddQuery<TQuery, TResult>(Func<TState, TQuery, TResult> handler)
         where TQuery : IQuery<TResult>
     {
@@ -127,8 +174,14 @@ public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescr
         return AddQuery<TQuery, TResult>((state, query, _) => handler(state, query));
     }
 
-    /// <summary>Adds a query that needs to know its caller or the time.</summary>
-    /// <param name="handler">Gives the result.</param>
+    /// <summary>
+    /// Registers the handler for a query that needs the identity of the caller or the current time. The handler runs on a single node, outside the event loop,
+    /// and writes nothing to the log.
+    /// </summary>
+    /// <typeparam name="TQuery">The type of the query.</typeparam>
+    /// <typeparam name="TResult">The type of the result.</typeparam>
+    /// <param name="handler">Computes the result from the state, the query and the <see cref="QueryContext"/>.</param>
+    /// <returns>A registration that can be used to expose the query to other processes.</returns>
     [OverloadResolutionPriority(-1)]
     protected MessageRegistration AddQuery<TQuery, TResult>(Func<TState, TQuery, QueryContext, TResult> handler)
         where TQuery : IQuery<TResult>
@@ -140,7 +193,12 @@ public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescr
             (query, context) => _service.Query((TQuery)query, context, handler))));
     }
 
-    /// <summary>Adds a type of event, so that it can be exposed. Handlers and readers in the nodes' own processes get all events anyway.</summary>
+    /// <summary>
+    /// Registers a type of event so that it can be exposed to other processes. Event handlers and readers in a node's own process receive all events, whether
+    /// or not they are registered.
+    /// </summary>
+    /// <typeparam name="TEvent">The type of the event.</typeparam>
+    /// <returns>A registration that can be used to expose the event to other processes.</returns>
     protected MessageRegistration AddEvent<TEvent>()
         where TEvent : IEvent
     {

@@ -142,7 +142,7 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
 
     /// <summary>What a caller is told about a message that cannot be read.</summary>
     public static string DescribeUnfit(MessageType type, Exception unfit) =>
-        $"The JSON is no valid {type.Name}: {(unfit is InvalidDataException { InnerException: { } inner } ? inner : unfit).Message}";
+        $"The JSON is not a valid {type.Name}: {(unfit is InvalidDataException { InnerException: { } inner } ? inner : unfit).Message}";
 
     /// <summary>Applies the body of a <see cref="ServiceCommand"/>, and writes a <see cref="ServiceReply"/>.</summary>
     /// <exception cref="InvalidDataException">Another version of the application has written the command, and this one cannot read it (U1).</exception>

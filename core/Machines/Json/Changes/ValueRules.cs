@@ -16,7 +16,7 @@ namespace DEngine.Core.StateMachine.Json;
 /// <param name="rules">Of the state.</param>
 internal sealed class ValueRules(JsonSerializerOptions usual, JsonSerializerOptions exact, JsonRules rules)
 {
-    private const string Converted = "has a JsonConverter of its own, which must give every value back";
+    private const string Converted = "has a custom JsonConverter, which must round-trip every value";
     private const string Computed = "is computed for each snapshot, and must never throw: mark it [JsonIgnore]";
 
     private static readonly Type[] Floats = [typeof(double), typeof(float), typeof(Half)];
@@ -29,9 +29,9 @@ internal sealed class ValueRules(JsonSerializerOptions usual, JsonSerializerOpti
     /// <summary>Null: nothing is checked.</summary>
     public ValueRule? OfState(Type type)
     {
-        if (usual.DictionaryKeyPolicy is not null) Unchecked.Add("the DictionaryKeyPolicy of its options must change no key");
+        if (usual.DictionaryKeyPolicy is not null) Unchecked.Add("the DictionaryKeyPolicy in its JSON options must not change any key");
         if (usual.ReferenceHandler is null) return Of(type);
-        Unchecked.Add("its options have a ReferenceHandler, so nothing in it is checked");
+        Unchecked.Add("its JSON options have a ReferenceHandler, so no part of the state is checked");
         return null;
     }
 
@@ -83,8 +83,8 @@ internal sealed class ValueRules(JsonSerializerOptions usual, JsonSerializerOpti
     {
         Type? sorted = TypeFacts.Is(json.Type, typeof(ImmutableSortedSet<>)) ? json.ElementType : json.KeyType;
         if (sorted is not null && !HasFixedOrder(sorted))
-            Unchecked.Add($"{TypeFacts.NameOf(sorted)} is sorted by its CompareTo, which must give one order on every thread: "
-                + "compare strings by string.CompareOrdinal");
+            Unchecked.Add($"{TypeFacts.NameOf(sorted)} is sorted by its CompareTo, which must give the same order on every thread: "
+                + "compare strings with string.CompareOrdinal");
         ValueRule? keys = json.KeyType is not { } key ? null : Floats.Contains(key) && !IsOpaque(key) ? new FiniteKeyRule() : Of(key);
         return new CollectionRule(exact.GetTypeInfo(json.Type), rules, keys, Of(json.ElementType!), IsSmall(json.ElementType!, []));
     }
@@ -116,7 +116,7 @@ internal sealed class ValueRules(JsonSerializerOptions usual, JsonSerializerOpti
         if (parameters.Length == 0) return null;
         if (json.ConstructorAttributeProvider is ConstructorInfo constructor && constructor.GetParameters().Length == parameters.Length)
             return new(constructor, parameters, rules);
-        Unchecked.Add($"the constructor of {TypeFacts.NameOf(json.Type)} must accept and keep all that the record can hold");
+        Unchecked.Add($"the constructor of {TypeFacts.NameOf(json.Type)} must accept every value that the record can hold, and store it unchanged");
         return null;
     }
 

@@ -1,9 +1,9 @@
 namespace DEngine;
 
 /// <summary>
-/// Thrown by the handler of a call, or by its stand-in in a simulation, to say that a call has certainly not happened, and that no repeat would help.
-/// The service gets <see cref="CallOutcome.Failed"/> with the message.
+/// The exception that a call handler, or its substitute in a simulation, throws to report that an external call definitely did not take effect, and that a
+/// retry would not help. The service receives <see cref="CallOutcome.Failed"/> and the exception message.
 /// </summary>
-/// <param name="message">Its first 1,000 characters go into the log.</param>
-/// <param name="innerException">Stays in this process.</param>
+/// <param name="message">The reason for the failure. Its first 1,000 characters are stored in the replicated log.</param>
+/// <param name="innerException">The exception that caused the failure, or null. It is not replicated.</param>
 public sealed class CallFailedException(string message, Exception? innerException = null) : Exception(message, innerException);

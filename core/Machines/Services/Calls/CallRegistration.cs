@@ -2,7 +2,7 @@ using DEngine.Core.StateMachine.Services;
 
 namespace DEngine;
 
-/// <summary>A type of call that a <see cref="ReplicatedService{TState}"/> has added.</summary>
+/// <summary>Configures a type of external call that a <see cref="ReplicatedService{TState}"/> has registered.</summary>
 public sealed class CallRegistration
 {
     private readonly CallType _type;
@@ -10,11 +10,14 @@ public sealed class CallRegistration
     internal CallRegistration(CallType type) => _type = type;
 
     /// <summary>
-    /// Ends a call as <see cref="CallOutcome.Unknown"/> if it is still pending after so much of the cluster's elapsed time. Without this it is tried for ever. A
-    /// release may change the time, also for the calls that are pending. A call whose answer the leader has is not given up, and a new leader makes one
-    /// attempt before it gives a call up.
+    /// Sets a timeout after which a call that is still pending ends with <see cref="CallOutcome.Unknown"/>. Without a timeout, a call is retried indefinitely.
     /// </summary>
-    /// <param name="time">Above zero, or <see cref="Timeout.InfiniteTimeSpan"/>.</param>
+    /// <param name="time">The timeout, measured in the cluster's elapsed time. It must be greater than zero, or <see cref="Timeout.InfiniteTimeSpan"/>.</param>
+    /// <returns>This registration, so that calls can be chained.</returns>
+    /// <remarks>
+    /// A new release can change the timeout, and the change also applies to pending calls. A call does not time out if the leader already has its response, and
+    /// a new leader makes one attempt before it lets a call time out.
+    /// </remarks>
     public CallRegistration GiveUpAfter(TimeSpan time)
     {
         if (time != CommandScope.Infinite) ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(time, TimeSpan.Zero);

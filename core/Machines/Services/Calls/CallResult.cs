@@ -1,25 +1,27 @@
 namespace DEngine;
 
-/// <summary>How a call to the outside world has ended. The service gets it once for each call. See docs/guides/calls.md.</summary>
-/// <typeparam name="TAnswer">What the call's handler returns.</typeparam>
+/// <summary>The result of an external call. The service receives it once for each call. See docs/guides/calls.md.</summary>
+/// <typeparam name="TAnswer">The type of the response that the call handler returns.</typeparam>
 public sealed class CallResult<TAnswer>
 {
     private readonly TAnswer _answer;
 
     internal CallResult(string key, CallOutcome outcome, TAnswer answer, string? error) => (Key, Outcome, _answer, Error) = (key, outcome, answer, error);
 
-    /// <summary>Under which the service has made the call.</summary>
+    /// <summary>Gets the key that the service specified when it made the call.</summary>
     public string Key { get; }
 
-    /// <summary>Answered, failed for good, or unknown.</summary>
+    /// <summary>Gets the outcome of the call: it returned a response, it failed permanently, or its outcome is unknown.</summary>
     public CallOutcome Outcome { get; }
 
-    /// <summary>What the handler has returned.</summary>
-    /// <exception cref="InvalidOperationException">The call has no answer.</exception>
+    /// <summary>Gets the response that the call handler returned.</summary>
+    /// <exception cref="InvalidOperationException">
+    /// The call has no response, because <see cref="Outcome"/> is not <see cref="CallOutcome.Answered"/>.
+    /// </exception>
     public TAnswer Answer => Outcome == CallOutcome.Answered ? _answer
         : throw new InvalidOperationException($"The call has no answer, because its outcome is {Outcome}. Look at {nameof(Outcome)} first.");
 
-    /// <summary>The first 1,000 characters of the handler's reason if the call has failed for good; else null.</summary>
+    /// <summary>Gets the first 1,000 characters of the call handler's error message if the call failed permanently, or null otherwise.</summary>
     public string? Error { get; }
 
     /// <inheritdoc/>

@@ -4,12 +4,39 @@ using DEngine.Protocol.Services;
 namespace DEngine;
 
 #pragma warning disable RS0030 // The date is the test's own, and no clock is read.
-/// <summary>Begins a unit test of a service. See docs/guides/testing-services.md.</summary>
+/// <summary>Creates unit tests for a <see cref="ReplicatedService{TState}"/>, which run without a cluster. See docs/guides/testing-services.md.</summary>
+/// <example>
+/// <code>
+/// using DEngine;
+///
+/// var test = ServiceTest.Of(new Counter());
+/// Console.WriteLine(test.Send(new Increment(5))); // 5
+/// test.Advance(TimeSpan.FromMinutes(1));          // The timer fires.
+/// Console.WriteLine(test.State);                  // 0
+///
+/// sealed record Increment(long Amount) : ICommand&lt;long&gt;;
+/// sealed record Reset;
+/// sealed class Counter : ReplicatedService&lt;long&gt;
+/// {
+///     public Counter() : base(initial: 0)
+///     {
+///         AddCommand&lt;Increment, long&gt;((total, command, context) =>
+///         {
+///             context.Schedule("reset", TimeSpan.FromMinutes(1), new Reset());
+///             return (total + command.Amount, total + command.Amount);
+///         });
+///         AddTimer&lt;Reset&gt;((total, reset, context) => 0);
+///     }
+/// }
+/// </code>
+/// </example>
 public static class ServiceTest
 {
-    /// <summary>Runs a service without a cluster or a thread, on a clock that only the test moves.</summary>
-    /// <param name="service">New. It belongs to the test from now on.</param>
-    /// <param name="start">The first date; null: the start of the year 2030, UTC.</param>
+    /// <summary>Creates a test that runs a service without a cluster or threads, on a clock that only the test advances.</summary>
+    /// <typeparam name="TState">The type of the service's state.</typeparam>
+    /// <param name="service">A new instance of the service. The test takes ownership of it.</param>
+    /// <param name="start">The initial date and time, or null for the beginning of 2030 (UTC).</param>
+    /// <returns>The test, which is used to send messages to the service and to inspect it.</returns>
     public static ServiceTest<TState> Of<TState>(ReplicatedService<TState> service, DateTimeOffset? start = null)
     {
         ArgumentNullException.ThrowIfNull(service);
@@ -20,10 +47,11 @@ public static class ServiceTest
 }
 
 /// <summary>
-/// One service in a unit test. It runs the code that a node runs, and after each step saves the state and reads it back, as a restart would. What a command, a
-/// timer or a result throws is thrown to the test. One thread at a time.
+/// Runs one service in a unit test, with the same code as a real node. After each step, the state is saved and reloaded, as it would be in a restart.
+/// Exceptions from commands, timers and call results propagate to the test.
 /// </summary>
-/// <typeparam name="TState">Of the service.</typeparam>
+/// <typeparam name="TState">The type of the service's state.</typeparam>
+/// <remarks>This class is not thread-safe.</remarks>
 public sealed class ServiceTest<TState>
 {
     private readonly ReplicatedService<TState> _service;
@@ -31,52 +59,57 @@ public sealed class ServiceTest<TState>
 
     internal ServiceTest(ReplicatedService<TState> service, TestLog log) => (_service, _log) = (service, log);
 
-    /// <summary>As of the last step.</summary>
+    /// <summary>Gets the state of the service after the most recent step.</summary>
     public TState State => _service.State;
 
-    /// <summary>The elapsed time that the next command is told. It begins at zero.</summary>
+    /// <summary>Gets the elapsed time that the next command will see. It starts at zero.</summary>
     public TimeSpan Time => _log.Now.Elapsed;
 
-    /// <summary>The date that the next command is told.</summary>
+    /// <summary>Gets the UTC date and time that the next command will see.</summary>
     public DateTimeOffset UtcNow => DateTimeOffset.FromUnixTimeMilliseconds(_log.Now.DateMs);
 
-    /// <summary>The user who sends the next commands and queries; null: none, as without logins.</summary>
+    /// <summary>Gets or sets the name of the user who sends subsequent commands and queries. The default is null, as when authentication is disabled.</summary>
     public string? Caller { get; set; }
 
-    /// <summary>Default true. Saving costs as much as the state is large, so turn it off while a test builds a large state.</summary>
+    /// <summary>
+    /// Gets or sets whether the state is saved and reloaded after each step. The default is true. The cost is proportional to the size of the state, so set it
+    /// to false while a test builds up a large state.
+    /// </summary>
     public bool ReloadsState { get => _log.ReloadsState; set => _log.ReloadsState = value; }
 
-    /// <summary>All that the service has emitted, in order.</summary>
+    /// <summary>Gets all the stored events that the service has emitted, in order.</summary>
     public IReadOnlyList<IEvent> Events => _log.Events;
 
-    /// <summary>The pending timers, in the order in which they fire.</summary>
+    /// <summary>Gets the pending timers, in the order in which they will fire.</summary>
     public IReadOnlyList<TestTimer> Timers => [.. Core.Applied.Timers.InOrderAt(_log.Now).Select(timer =>
         new TestTimer(timer.Key, timer.IsDated ? timer.LeftAt(_log.Now) : timer.Due - Time, Read(timer.Message, timer.Json)))];
 
-    /// <summary>The pending calls, the oldest first.</summary>
+    /// <summary>Gets the pending external calls, oldest first.</summary>
     public IReadOnlyList<TestCall> Calls =>
         [.. Core.Applied.PendingCalls.All.OrderBy(static call => call.Id.Index).Select(call => new TestCall(call.Id.Key, Read(call.Message, call.Json)))];
 
-    private TestLog Log => _log.Machine == _service ? _log : throw new InvalidOperationException("Other code has been released. Go on with the test that Release has returned.");
+    private TestLog Log => _log.Machine == _service ? _log
+        : throw new InvalidOperationException("This test can no longer be used, because Release was called on it. Use the test that Release returned.");
 
     private ServiceCore Core => Log.Core;
 
-    /// <summary>Applies a command at the present time.</summary>
-    /// <param name="command">It goes through its JSON, and so does its reply.</param>
-    /// <param name="idempotencyKey">A repeat with this key gets the first reply; null: none.</param>
-    /// <exception cref="ArgumentException">The service has no such command, or the key was used for another one.</exception>
+    /// <summary>Applies a command at the current time of the test clock, and returns its reply.</summary>
+    /// <param name="command">The command. Both the command and its reply are serialized to JSON and back.</param>
+    /// <param name="idempotencyKey">An optional idempotency key. A retry with the same key returns the original reply.</param>
+    /// <exception cref="ArgumentException">The service has no such command, or the idempotency key was already used for a different command.</exception>
     public TReply Send<TReply>(ICommand<TReply> command, string? idempotencyKey = null)
     {
         ArgumentNullException.ThrowIfNull(command);
         if (idempotencyKey is not null && !ServiceCommand.IsKey(idempotencyKey))
-            throw new ArgumentException($"An idempotency key is 1 to {ServiceCommand.KeyBytesMax} bytes of valid Unicode.", nameof(idempotencyKey));
+            throw new ArgumentException($"An idempotency key must be 1 to {ServiceCommand.KeyBytesMax} bytes of valid Unicode.", nameof(idempotencyKey));
         MessageType type = TypeOf(command, MessageRole.Command);
         ServiceReply reply = Log.Apply(new ServiceCommand.Call(type.Name, idempotencyKey ?? "", type.Format.Write(command, "command"), IsRemote: false), Caller);
         return reply.Status == ServiceStatus.Ok ? (TReply)type.Answer!.Read(reply.Body.Span)!
-            : throw new ArgumentException("Another command has been applied with this idempotency key.", nameof(idempotencyKey));
+            : throw new ArgumentException("This idempotency key was already used for a different command.", nameof(idempotencyKey));
     }
 
-    /// <summary>Answers a query at the present time.</summary>
+    /// <summary>Runs a query at the current time of the test clock, and returns its result.</summary>
+    /// <param name="query">The query. Both the query and its result are serialized to JSON and back.</param>
     /// <exception cref="ArgumentException">The service has no such query.</exception>
     public TResult Query<TResult>(IQuery<TResult> query)
     {
@@ -86,36 +119,49 @@ public sealed class ServiceTest<TState>
         return (TResult)type.Answer!.ReadPlain(type.Answer.WritePlain(type.Run(asked, new QueryContext { Caller = Caller, Time = Time, UtcNow = UtcNow })))!;
     }
 
-    /// <summary>
-    /// Moves the clock on. Timers fire and calls are given up on the way, each at its own time. A cluster does that 1 ms after a delay has ended, so the clock may
-    /// stand 1 ms further afterwards. The next call makes up for it.
-    /// </summary>
-    /// <param name="time">Zero or more, in whole milliseconds.</param>
+    /// <summary>Advances the test clock. Timers fire and external calls time out along the way, each at its own due time.</summary>
+    /// <param name="time">The amount of time to advance by. It must be zero or more, in whole milliseconds.</param>
+    /// <remarks>
+    /// As in a cluster, a timer or a timeout fires 1 ms after its delay has elapsed, so the clock can end up 1 ms later than requested. The next advance
+    /// compensates for this.
+    /// </remarks>
     public void Advance(TimeSpan time) => Log.Advance(time, withTimers: true);
 
-    /// <summary>The same up to a date.</summary>
+    /// <summary>Advances the test clock to a date and time. Timers fire and external calls time out along the way, each at its own due time.</summary>
+    /// <param name="date">The date and time to advance to. The clock cannot move backward.</param>
     public void AdvanceTo(DateTimeOffset date) => Advance(TimeSpan.FromMilliseconds(date.ToUnixTimeMilliseconds() - _log.Aim.DateMs));
 
-    /// <summary>Moves the clock on while timers are late, as they may be in a cluster. A command can so come at or after a deadline, and before its timer.</summary>
-    /// <param name="time">Zero or more, in whole milliseconds.</param>
+    /// <summary>
+    /// Advances the test clock without firing timers, to simulate timers that are late, as they can be in a cluster. Use it to test a command that arrives at
+    /// or after a deadline, but before the timer has fired.
+    /// </summary>
+    /// <param name="time">The amount of time to advance by. It must be zero or more, in whole milliseconds.</param>
     public void AdvanceWithoutTimers(TimeSpan time) => Log.Advance(time, withTimers: false);
 
-    /// <summary>The whole cluster is away for a while: the date moves on, and the elapsed time does not. Timers whose date has come fire at the next <see cref="Advance"/>.</summary>
-    /// <param name="time">Zero or more, in whole milliseconds.</param>
+    /// <summary>
+    /// Simulates an outage of the whole cluster: <see cref="UtcNow"/> advances, but <see cref="Time"/> does not. Timers whose date has been reached fire at the
+    /// next call to <see cref="Advance"/>.
+    /// </summary>
+    /// <param name="time">The duration of the outage. It must be zero or more, in whole milliseconds.</param>
     public void Outage(TimeSpan time) => Log.MoveDate(time);
 
-    /// <summary>Ends a pending call with an answer.</summary>
-    /// <exception cref="ArgumentException">No call with this key is pending, or it takes another type of answer.</exception>
+    /// <summary>Completes a pending external call with a response.</summary>
+    /// <param name="key">The key of the pending call.</param>
+    /// <param name="answer">The response that the service receives.</param>
+    /// <exception cref="ArgumentException">No call with this key is pending, or the call expects a different type of response.</exception>
     public void Answer(string key, object? answer)
     {
         PendingCall call = CallOf(key);
         var type = (CallType)Added(call.Message);
         Type wanted = type.Answer!.Type;
         bool fits = answer is null ? !wanted.IsValueType || Nullable.GetUnderlyingType(wanted) is not null : wanted.IsInstanceOfType(answer);
-        _ = Log.Apply(fits ? type.Answered(call, answer) : throw new ArgumentException($"The answer to a {call.Message} is a {wanted.Name}.", nameof(answer)));
+        _ = Log.Apply(fits ? type.Answered(call, answer)
+            : throw new ArgumentException($"The response to a {call.Message} call must be of type {wanted.Name}.", nameof(answer)));
     }
 
-    /// <summary>Ends a pending call as failed for good.</summary>
+    /// <summary>Completes a pending external call with a permanent failure, as if its handler had thrown a <see cref="CallFailedException"/>.</summary>
+    /// <param name="key">The key of the pending call.</param>
+    /// <param name="error">The error message. The service receives its first 1,000 characters.</param>
     /// <exception cref="ArgumentException">No call with this key is pending.</exception>
     public void Fail(string key, string error)
     {
@@ -123,14 +169,18 @@ public sealed class ServiceTest<TState>
         _ = Log.Apply(CallType.Failed(CallOf(key), error));
     }
 
-    /// <summary>Ends a pending call as unknown, as an operator can.</summary>
+    /// <summary>Completes a pending external call with an unknown outcome, as when an operator gives up on the call.</summary>
+    /// <param name="key">The key of the pending call.</param>
     /// <exception cref="ArgumentException">No call with this key is pending.</exception>
     public void GiveUp(string key) => _ = Log.Apply(CallOf(key).EndAs(CallOutcome.Unknown));
 
-    /// <summary>Goes on with other code, which reads the saved state with its timers and calls. The version stays until <see cref="RaiseVersion"/>, as in a rollout.</summary>
-    /// <param name="service">New.</param>
-    /// <returns>Takes the place of this test.</returns>
-    /// <exception cref="InvalidOperationException">A node with that code would halt.</exception>
+    /// <summary>
+    /// Continues the test with a new release of the service, which loads the saved state, including its timers and external calls. As in a rolling upgrade, the
+    /// version does not change until you call <see cref="RaiseVersion"/>.
+    /// </summary>
+    /// <param name="service">A new instance of the new release of the service.</param>
+    /// <returns>The test to use from now on, instead of this one.</returns>
+    /// <exception cref="InvalidOperationException">The service would halt on a node that runs the new release.</exception>
     public ServiceTest<TNewState> Release<TNewState>(ReplicatedService<TNewState> service)
     {
         ArgumentNullException.ThrowIfNull(service);
@@ -138,11 +188,15 @@ public sealed class ServiceTest<TState>
         return new ServiceTest<TNewState>(service, _log) { Caller = Caller };
     }
 
-    /// <summary>Raises the version to that of the code, which runs its <c>OnVersionRaised</c>. It does nothing if that is the version already.</summary>
+    /// <summary>
+    /// Performs a version upgrade to the version that the service declares, which runs the service's <c>OnVersionRaised</c>. Does nothing if that version is
+    /// already in effect.
+    /// </summary>
     public void RaiseVersion() => Log.RaiseVersion();
 
     private MessageType Added(string message) =>
-        Core.Messages.Find(message) ?? throw new InvalidDataException($"The state has a {message}, which this code has not added. A node could not run it.");
+        Core.Messages.Find(message) ?? throw new InvalidDataException(
+            $"The saved state contains a message of type {message}, which this release of the service does not register. A node could not run it.");
 
     private object Read(string message, byte[] json) => Added(message).Format.Read(json)!;
 
@@ -150,17 +204,18 @@ public sealed class ServiceTest<TState>
         : throw new ArgumentException(Core.Messages.DescribeUnknown(message.GetType().Name, isRemote: false), nameof(message));
 
     private PendingCall CallOf(string key) => Core.Applied.PendingCalls.Find(key ?? throw new ArgumentNullException(nameof(key))) ?? throw new ArgumentException(
-        $"No call with the key \"{key}\" is pending. These are: [{string.Join(", ", Core.Applied.PendingCalls.All.Take(10).Select(static call => call.Id.Key))}].", nameof(key));
+        $"No call with the key \"{key}\" is pending. "
+        + $"Pending calls (up to 10): [{string.Join(", ", Core.Applied.PendingCalls.All.Take(10).Select(static call => call.Id.Key))}].", nameof(key));
 }
 
 /// <summary>A pending timer in a <see cref="ServiceTest{TState}"/>.</summary>
-/// <param name="Key">By which it is replaced or cancelled.</param>
-/// <param name="TimeLeft">Until its delay ends or its date comes. Negative if it is late.</param>
-/// <param name="Command">What it applies.</param>
+/// <param name="Key">The key that identifies the timer when it is replaced or canceled.</param>
+/// <param name="TimeLeft">The time until the timer's delay elapses or its date is reached. It is negative if the timer is overdue.</param>
+/// <param name="Command">The command that is applied when the timer fires.</param>
 public sealed record TestTimer(string Key, TimeSpan TimeLeft, object Command);
 
-/// <summary>A pending call in a <see cref="ServiceTest{TState}"/>.</summary>
-/// <param name="Key">The service's.</param>
-/// <param name="Request">What it asks.</param>
+/// <summary>A pending external call in a <see cref="ServiceTest{TState}"/>.</summary>
+/// <param name="Key">The key that the service specified when it made the call.</param>
+/// <param name="Request">The request that the service passed to the call.</param>
 public sealed record TestCall(string Key, object Request);
 #pragma warning restore RS0030

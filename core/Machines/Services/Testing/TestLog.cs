@@ -54,7 +54,9 @@ internal sealed class TestLog : IStateMachineObserver
         for (int atOnce = 0; withTimers && NextUpTo(aim) is { } next;)
         {
             atOnce = next == Now ? atOnce + 1 : 0;
-            if (atOnce > EntriesAtOnceMax) throw new InvalidOperationException($"{EntriesAtOnceMax} timers have fired at one instant. Does one set itself for the past for ever?");
+            if (atOnce > EntriesAtOnceMax)
+                throw new InvalidOperationException(
+                    $"{EntriesAtOnceMax} timers fired without the clock advancing. Check for a timer that keeps rescheduling itself for a time in the past.");
             (Now, Aim) = (next, next.Elapsed < aim.Elapsed ? next : aim);
             _ = ApplyOnly(new DueEntries(Core, Now).Take(1).Single(), caller: null);
         }
@@ -72,7 +74,9 @@ internal sealed class TestLog : IStateMachineObserver
     public void Replace(IVersionedStateMachine machine)
     {
         MemberDefaults defaults = ((IDescribedStateMachine)machine).FindDefaults();
-        string? obstacle = machine.Version < _version ? $"the version has been raised to {_version}, and it has version {machine.Version}" : defaults.DifferenceFrom(_defaults.Declared);
+        string? obstacle = machine.Version < _version
+            ? $"the service has been upgraded to version {_version}, but this code has version {machine.Version}"
+            : defaults.DifferenceFrom(_defaults.Declared);
         if (obstacle is not null) throw new InvalidOperationException($"A node with this code would halt: {obstacle}. See docs/guides/releases.md.");
         ServiceCore core = Adopt(machine);
         CopyState(machine);
@@ -101,11 +105,13 @@ internal sealed class TestLog : IStateMachineObserver
     }
 
     private static ServiceCore Adopt(IStateMachine service) => ((IServiceHolder)service).Service.IsAdopted
-        ? throw new ArgumentException("This instance of the service is in use already. Make a new one.", nameof(service)) : ServiceCore.Adopt(service)!;
+        ? throw new ArgumentException("This instance of the service is already in use. Create a new instance.", nameof(service))
+        : ServiceCore.Adopt(service)!;
 
     private TimeSpan Checked(TimeSpan time) =>
         time >= TimeSpan.Zero && time.Ticks % Millisecond.Ticks == 0 && time < EntryStamp.TimeMax - Now.Elapsed && time.TotalMilliseconds < EntryDate.MsMax - Now.DateMs ? time
-        : throw new ArgumentOutOfRangeException(nameof(time), time, "The clock moves forwards, in whole milliseconds, and not beyond what a cluster can reach.");
+        : throw new ArgumentOutOfRangeException(nameof(time), time,
+            "The time must be zero or more, in whole milliseconds, and must not advance the clock beyond the maximum that a cluster supports.");
 
     /// <summary>When the next entry is due; null: after the aim. A delay that ends at the aim is due a millisecond later, and counts.</summary>
     private ServiceTime? NextUpTo(ServiceTime aim)
