@@ -8,23 +8,27 @@ namespace DEngine.Configuration.Loading;
 internal static class ConfigurationReference
 {
     private const string Introduction = """
-        # Configuration
+        # Configuration reference
 
-        *Generated from the table of fields that the node reads.*
+        *This page is generated from the node's configuration schema.*
 
-        A node has one TOML 1.1 file. `--config` or `CONFIG_PATH` names the file, with or without `.toml`, or a directory with exactly one `.toml` file.
+        A node reads its settings from one TOML 1.1 file. Set `--config` or `CONFIG_PATH` to the file's path, with or without `.toml`, or to a directory
+        that contains exactly one `.toml` file.
 
         - Environment variables override the file: `DENGINE__CLUSTER__NODE_ID=2` sets `cluster.node_id`. Strings need no quotes.
-        - Arguments of the command line override both: `dengine start --config n1.toml cluster.node_id=2`.
-        - A node with a mistake in its configuration does not start. It prints file, line, field and allowed values of each mistake, and exits with code 2.
-          Of several syntax errors it prints the first. [`dengine check`](command-line.md#check-a-configuration) does the same without starting.
-        - Where the default is "automatic", the node chooses the value until you set one. Leave such a field out unless you need a fixed value.
-        - Names such as `"LeaseRead"` may be written in any case, with or without `_`.
-        - A directory may begin with `~`, `$NAME` or `%NAME%`. A node that already has files under the unexpanded name keeps using them, and logs that.
-        - Prefer names for `role` and `status`. The numbers are those of d-engine before 0.2.3; its later files count from 1.
-        - An application's `appsettings.json` takes the properties or the fields. Of two spellings, the later source wins.
+        - Command-line arguments override both: `dengine start --config n1.toml cluster.node_id=2`.
+        - A node with an invalid configuration does not start. It prints the file, line, field and allowed values for each error, and exits with code 2.
+          If there are several syntax errors, it prints only the first. [`dengine check`](command-line.md#check-a-configuration) runs the same
+          validation without starting the node.
+        - If the default is "automatic", the node chooses the value unless you set one. Omit such a field unless you need a fixed value.
+        - Named values such as `"LeaseRead"` are case-insensitive, and can be written with or without `_`.
+        - A directory path can begin with `~`, `$NAME` or `%NAME%`, which the node expands. If the node already has files under the unexpanded path, it
+          keeps using them and logs a message.
+        - Use names rather than numbers for `role` and `status`. The numbers match d-engine before 0.2.3; later d-engine versions count from 1.
+        - In an application's `appsettings.json`, you can use either the property names or the field names in the tables below. If a setting appears
+          under both names, the later configuration source wins.
 
-        A complete file for the first of three nodes:
+        This is a complete configuration file for the first of three nodes:
 
         ```toml
         [cluster]
@@ -52,7 +56,7 @@ internal static class ConfigurationReference
                 AppendTable(page, "### Fields of `flush_policy`", ConfigurationSchema.BatchFields, new BatchFlush(), f => f.Path);
         }
 
-        _ = page.Append("\n## Rules\n\n");
+        _ = page.Append("\n## Validation rules\n\n");
         foreach (string rule in ConfigurationChecks.Rules)
             _ = page.Append(CultureInfo.InvariantCulture, $"- {rule}\n");
         return page.ToString();
@@ -61,7 +65,7 @@ internal static class ConfigurationReference
     private static void AppendTable<T>(
         StringBuilder page, string title, IEnumerable<ConfigurationField<T>> fields, T defaults, Func<ConfigurationField<T>, string> name)
     {
-        _ = page.Append(CultureInfo.InvariantCulture, $"\n{title}\n\n| field | property | default | allowed | meaning |\n|---|---|---|---|---|\n");
+        _ = page.Append(CultureInfo.InvariantCulture, $"\n{title}\n\n| field | property | default | allowed values | description |\n|---|---|---|---|---|\n");
         foreach (ConfigurationField<T> field in fields)
         {
             string shownDefault = field.IsRequired ? "required" : field.IsAutomatic ? "automatic"
