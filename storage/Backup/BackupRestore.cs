@@ -15,13 +15,14 @@ namespace DEngine.Storage.Backups;
 /// <summary>Makes the data directory of a new cluster's node from a backup.</summary>
 internal static class BackupRestore
 {
-    public const string OfWitness = "This is of a witness, which keeps no data. Use the directory or a backup of another node.";
+    public const string OfWitness =
+        "This data directory or snapshot belongs to a witness, which stores no data. Use the data directory or a backup of another node.";
 
     private const string OfNode =
-        "This is a node's own snapshot, which names the directories of the old cluster. Make a backup of it first: put it into an empty directory, under its "
-        + "name, and say 'dengine snapshot save FILE --data-dir DIRECTORY'.";
+        "This file is a node's internal snapshot, which refers to the data directories of the old cluster. "
+        + "Convert it to a backup first: put it in an empty directory under its original name, and run 'dengine snapshot save FILE --data-dir DIRECTORY'.";
 
-    private const string Changed = "The backup has changed while it was read.";
+    private const string Changed = "The backup changed while it was being read.";
 
     /// <summary>As a node takes a leader's snapshot in: every byte is checked on its way, and the name comes when all of it is durable. Blocks.</summary>
     /// <param name="source">The backup, at its beginning; seekable. One of release 0.1.0-preview is translated.</param>
@@ -116,7 +117,7 @@ internal static class BackupRestore
         SnapshotCheck check;
         do check = files.FinishReceive(restore);
         while (check == SnapshotCheck.GoesOn);
-        if (restore.HasLackedSpace) throw new DiskFullException("No room for the pages of the backup.");
+        if (restore.HasLackedSpace) throw new DiskFullException("There is not enough disk space for the page files of the backup.");
         return restore.LacksData ? OfWitness : check == SnapshotCheck.Wrong ? restore.Problem ?? Changed : restore.Membership is null ? null : OfNode;
     }
 

@@ -26,9 +26,9 @@ namespace DEngine.Storage.Backups;
 /// <param name="bootId">Names the present run of the machine.</param>
 internal sealed class DirectoryBackup(IDisk copy, long bootId)
 {
-    public const string WaysOut = $"{OtherCopies} Without either, {NodeRecovery.WaysOut}";
+    public const string WaysOut = $"{OtherCopies} If neither is possible, {NodeRecovery.WaysOut}";
 
-    private const string OtherCopies = "Save the directory of another node, or put a sound copy of the file back.";
+    private const string OtherCopies = "Save the data directory of another node, or replace the file with an intact copy.";
 
     /// <summary>Opens the log if it is no write-ahead log, given the life that it must know of and its <see cref="WriteAheadLogOptions.KeepEntry"/>; null: it is one.</summary>
     public Func<uint, Func<Entry, Entry>, ILogStorage>? OtherLog { get; init; }
@@ -156,8 +156,8 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
 
         if (applier.LacksData) throw new IOException(BackupRestore.OfWitness);
         return applier.AppliedIndex > 0 ? applier : throw new IOException(found.Storage.Damage.Length == 0
-            ? "There is no entry in the directory, and nothing to save."
-            : $"Nothing can be saved, for the first entries cannot be read: {found.Storage.Damage}. Keep the directory. "
-                + (Salvage is null ? WaysOut : $"{OtherCopies} Without either, restore from the archive or a backup with 'dengine snapshot restore'."));
+            ? "The data directory has no log entries, so there is nothing to save."
+            : $"Nothing can be saved, because the first log entries cannot be read: {found.Storage.Damage}. Keep the directory. "
+                + (Salvage is null ? WaysOut : $"{OtherCopies} If neither is possible, restore from the archive or a backup with 'dengine snapshot restore'."));
     }
 }

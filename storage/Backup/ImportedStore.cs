@@ -21,7 +21,7 @@ internal sealed class ImportedStore : IDisposable
     public ImportedStore(long sourceRevision, IDisk scratch)
     {
         if (sourceRevision is < 1 or >= RevisionBump.IndexMax)
-            throw new InvalidDataException($"its revision is {sourceRevision}, and a store goes on only from 1 to {RevisionBump.IndexMax - 1}");
+            throw new InvalidDataException($"its revision is {sourceRevision}, but only revisions from 1 to {RevisionBump.IndexMax - 1} can be imported");
 
         _values = new ScratchValues(scratch);
         _engine = new StoreEngine(NodeFill.Default, _values);
@@ -46,7 +46,8 @@ internal sealed class ImportedStore : IDisposable
         if (entry.Key.IsEmpty || entry.Version < 1 || entry.CreateRevision < 1 || entry.Revision < entry.CreateRevision || entry.Revision >= Revision)
         {
             throw new InvalidDataException(
-                $"it has a key of {entry.Key.Length} bytes with version {entry.Version} and revisions {entry.CreateRevision} to {entry.Revision}, which cannot be");
+                $"it has a key of {entry.Key.Length} bytes with version {entry.Version} and revisions {entry.CreateRevision} to {entry.Revision}, "
+                + "which is not valid");
         }
 
         _engine.Keys.RestoreBase(entry.Key.Span, entry.Value.Span, new RecordFacts(entry.CreateRevision, entry.Revision, entry.Version, entry.Lease));

@@ -32,7 +32,8 @@ internal sealed class RevisionBump : IDisposable
 
     /// <summary>Why a backup that ends at an index cannot be bumped by so much; null: it can.</summary>
     public static string? RefusalOf(long bump, long index) => bump == 0 || (bump > 0 && bump <= IndexMax - index) ? null
-        : $"The revision of this backup can be bumped by 0 to {Math.Max(0, IndexMax - index)}, not by {bump}. Nothing was restored. A billion is enough for most clusters.";
+        : $"The revision of this backup cannot be bumped by {bump}: the allowed range is 0 to {Math.Max(0, IndexMax - index)}. Nothing was restored. "
+            + "A billion is enough for most clusters.";
 
     /// <param name="source">The backup, at its beginning. One of release 0.1.0-preview is translated.</param>
     /// <param name="backup">What a first reading has found it to be.</param>

@@ -43,7 +43,8 @@ internal sealed class ScratchPayloads(IDisk disk) : IDisposable
         byte[] payload = new byte[BinaryPrimitives.ReadInt32LittleEndian(reference[LengthAt..])];
         bool isSound = _file.Read(BinaryPrimitives.ReadInt64LittleEndian(reference), payload) == payload.Length
             && Crc32C.Compute(payload) == BinaryPrimitives.ReadUInt32LittleEndian(reference[ChecksumAt..]);
-        return isSound ? entry with { Payload = payload } : throw new IOException($"The temporary file {Name} was damaged while it was in use. Save to another disk.");
+        return isSound ? entry with { Payload = payload } : throw new IOException(
+            $"The temporary file {Name} was corrupted while it was in use. Save to another disk.");
     }
 
     public void Dispose()

@@ -26,7 +26,8 @@ internal sealed class ScratchValues(IDisk disk) : IValueStore, IDisposable
     {
         if (row.TryGetValue(out ReadOnlyMemory<byte> value)) return value;
         byte[] bytes = new byte[row.ValueLength];
-        return _file!.Read(_offsets[row.Digest], bytes) == bytes.Length ? bytes : throw new IOException($"{Name} has been cut while it was in use.");
+        return _file!.Read(_offsets[row.Digest], bytes) == bytes.Length ? bytes : throw new IOException(
+            $"The temporary file {Name} was truncated while it was in use.");
     }
 
     public void Dispose()

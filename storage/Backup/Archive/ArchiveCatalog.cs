@@ -129,7 +129,7 @@ internal readonly record struct ArchiveHole(ArchiveHistory History, long FirstIn
     /// <summary>They followed a monthly backup, and were deleted for their age.</summary>
     public bool IsExpired { get; init; }
 
-    public override string ToString() => IsExpired ? $"The entries behind the monthly backup of revision {FirstIndex - 1} have expired."
+    public override string ToString() => IsExpired ? $"The entries after the monthly backup of revision {FirstIndex - 1} have expired."
         : IsRecorded ? $"Entries {FirstIndex} to {LastIndex} were never archived, because the archive did not keep up."
-        : $"Entries {FirstIndex} to {LastIndex} are missing: the file {History.Folder}/{FirstIndex:D12}-*.log is not there.";
+        : $"Entries {FirstIndex} to {LastIndex} are missing: the file {History.Folder}/{FirstIndex:D12}-*.log does not exist.";
 }

@@ -6,8 +6,8 @@ internal static class ArchiveDamage
     public static InvalidDataException Of(IArchive archive, ArchiveFile file, string cause) => Of(archive, file.Name, cause);
 
     public static InvalidDataException Of(IArchive archive, string name, string cause) => new(
-        $"{name} in {archive.Location} is damaged: {cause}. Put a sound copy back. Without one, move the file out of the archive: "
-        + "'dengine backup list' then shows what the other files can restore.");
+        $"{name} in {archive.Location} is corrupted: {cause}. Replace it with an intact copy. "
+        + "If you have none, move the file out of the archive: 'dengine backup list' then shows what the other files can restore.");
 
     /// <exception cref="InvalidDataException">The file has gone since it was listed. Its inner exception is a <see cref="FileNotFoundException"/>.</exception>
     public static Stream Open(IArchive archive, ArchiveFile file)
@@ -19,7 +19,8 @@ internal static class ArchiveDamage
         catch (FileNotFoundException gone)
         {
             throw new InvalidDataException(
-                $"{file.Name} in {archive.Location} is missing, though it was listed. The cluster may just have deleted it for its age. Try again.", gone);
+                $"{file.Name} in {archive.Location} is missing, although it was listed. The cluster may have just deleted it because it expired. "
+                + "Try again.", gone);
         }
     }
 }

@@ -19,7 +19,7 @@ internal static class ArchiveMerge
         catch (InvalidDataException gone) when (gone.InnerException is FileNotFoundException)
         {
             job.IsFileMissing = true;
-            throw new IOException("A run is gone. Another leader may have merged it.", gone);
+            throw new IOException("An archived log file is missing. Another leader may have merged it.", gone);
         }
         catch (InvalidDataException damage)
         {
@@ -39,7 +39,7 @@ internal static class ArchiveMerge
             if (previous is null) previous = reach = run.Previous;
             bool hasOtherDigest = run.Previous.Index == reach.Index && run.Previous.Digest != reach.Digest && run.Previous.Digest != 0 && reach.Digest != 0;
             if (!run.Entries.Contains(reach.Position) || hasOtherDigest)
-                throw new InvalidDataException($"{file.Name} does not continue the run before it. Run 'dengine backup verify'.");
+                throw new InvalidDataException($"{file.Name} does not continue the previous log file. Run 'dengine backup verify'.");
             for (long index = reach.Index + 1; index <= file.Last.Index; index++) entries.Add(run.Entries[index]);
             reach = file.Last;
         }
@@ -58,7 +58,7 @@ internal static class ArchiveMerge
             // A reader would prefer it to the sound runs. It stays if another leader has deleted those for a file of the same name.
             ArchiveDamage.Open(archive, firstSource).Dispose();
             archive.Delete([merged.Name]);
-            throw new IOException($"{merged.Name} was not read back as it was written, so its runs stay.", damage);
+            throw new IOException($"The merged file {merged.Name} failed verification after it was written, so the original log files are kept.", damage);
         }
     }
 }

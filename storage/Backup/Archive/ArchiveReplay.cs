@@ -144,7 +144,7 @@ internal sealed class ArchiveReplay : IDisposable
     {
         var verifier = new SnapshotVerifier((in SnapshotChunkFound chunk, ReadOnlySpan<byte> piece) =>
         {
-            if (!chunk.IsSound) throw ArchiveDamage.Of(_archive, full, $"the chunk at offset {chunk.Offset} is not what was written");
+            if (!chunk.IsSound) throw ArchiveDamage.Of(_archive, full, $"the chunk at offset {chunk.Offset} differs from what was written");
             if (chunk.Section == SnapshotSection.End) return;
             restore.Read(chunk.Section, piece);
             if (chunk.Section == SnapshotSection.State && MachineName.Of(piece) is not null) _machineParts.Write(chunk.Section, piece);
@@ -160,7 +160,7 @@ internal sealed class ArchiveReplay : IDisposable
         verifier.Complete();
         if (!verifier.IsWhole) throw ArchiveDamage.Of(_archive, full, char.ToLowerInvariant(verifier.Damage[0][0]) + verifier.Damage[0][1..]);
         if (verifier.IsOld || verifier.Last != full.Last.Position || restore.ArchivedMembers is null || restore.Digest.Applied != full.Last.Digest)
-            throw ArchiveDamage.Of(_archive, full, "it is not the backup that its name says");
+            throw ArchiveDamage.Of(_archive, full, "its content does not match its file name");
     }
 
     private void ReadNextRun()
@@ -180,7 +180,7 @@ internal sealed class ArchiveReplay : IDisposable
     }
 
     private InvalidDataException Differs(ArchiveFile file) => new(
-        $"The replay of {_archive.Location} agrees with the cluster up to revision {_confirmedIndex}, and differs from {file.Name} at entry {Applier.AppliedIndex}. "
-        + $"Either a copy of the cluster's data directories has written this lineage too, or the leader's state was wrong. Restore --revision {_confirmedIndex}, "
-        + "or a point behind the next full backup.");
+        $"The replay of {_archive.Location} matches the cluster's state up to revision {_confirmedIndex}, but differs from {file.Name} at entry "
+        + $"{Applier.AppliedIndex}. Either a copy of the cluster's data directories also wrote to this lineage, or the leader's state was incorrect. "
+        + $"Restore --revision {_confirmedIndex}, or a point after the next full backup.");
 }

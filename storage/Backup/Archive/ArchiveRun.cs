@@ -104,11 +104,12 @@ internal sealed record ArchiveRun(ArchivePoint Previous, RaftLog Entries)
     {
         ReadOnlyMemory<byte> bytes = ReadBytes(archive, file), content = bytes[..^sizeof(uint)];
         if (Crc32C.Compute(content.Span, ChecksumOf(file.Name)) != BinaryPrimitives.ReadUInt32LittleEndian(bytes.Span[content.Length..]))
-            throw ArchiveDamage.Of(archive, file, "its checksum is wrong, so it was cut, changed or renamed");
+            throw ArchiveDamage.Of(archive, file, "its checksum does not match, so it was truncated, modified or renamed");
         ArchiveRun? run = file.Tier == 0
             ? content.Span.StartsWith(Magic) ? Parse(content[Magic.Length..], file) : null
             : content.Span.StartsWith(MergedMagic) ? ParseMerged(content.Span[MergedMagic.Length..], file) : null;
-        return run ?? throw new InvalidDataException($"{file.Name} in {archive.Location} is of a format that this program does not know. Use the program that wrote it.");
+        return run ?? throw new InvalidDataException(
+            $"{file.Name} in {archive.Location} has a format that this release does not support. Use the release that wrote it.");
     }
 
     private static void Write(FieldWriter fields, in ArchivePoint previous) =>
@@ -130,7 +131,7 @@ internal sealed record ArchiveRun(ArchivePoint Previous, RaftLog Entries)
             if (count >= Magic.Length + sizeof(uint) && count <= FileBytesMax) return bytes.WrittenMemory;
         }
 
-        throw ArchiveDamage.Of(archive, file, $"it has {count} bytes, which no run has");
+        throw ArchiveDamage.Of(archive, file, $"its size of {count} bytes is not valid for a log file");
     }
 
     private static ArchiveRun? ParseMerged(ReadOnlySpan<byte> compressed, ArchiveFile file)

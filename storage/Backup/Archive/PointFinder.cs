@@ -29,8 +29,8 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
         if (catalog.Spans.Count == 0)
         {
             throw new RestorePointException(catalog.Files.Count == 0
-                ? $"{archive.Location} holds no archive. Name the place that backup.to names."
-                : $"{archive.Location} has entries, but no full backup (*.snap) from which they go on. The first one may still be under way.");
+                ? $"No archive was found in {archive.Location}. Specify the location that backup.to is set to."
+                : $"{archive.Location} has log entries, but no full backup (*.snap) to apply them to. The first full backup may still be in progress.");
         }
 
         ArchiveSpan[] spans = [.. catalog.Spans.Where(span => history is null || IsNamed(span.History, history))];
@@ -63,7 +63,8 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
             .OrderByDescending(static history => history.Item2).Take(ChoicesShownMax)
             .Select(static history => $"--lineage {history.Id} (last written at {Show(DateTimeOffset.FromUnixTimeMilliseconds(history.Item2))})");
         throw new RestorePointException(
-            $"The archive has several clusters, because of a restore or because they share it. Choose one: {string.Join(", or ", choices)}. 'dengine backup list' shows all lineages.");
+            $"The archive contains several clusters, because of a restore or because they share the location. Choose one: {string.Join(", or ", choices)}. "
+            + "'dengine backup list' shows all lineages.");
     }
 
     private void RefuseOverlap(FoundPoint found)
@@ -75,8 +76,9 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
         IEnumerable<string> choices = overlap.Histories.Take(ChoicesShownMax)
             .Select(static history => $"--lineage {history.History.Id} (last written at {Show(DateTimeOffset.FromUnixTimeMilliseconds(history.LastMs))})");
         throw new RestorePointException(
-            $"Two lineages of the cluster were written side by side from {Show(DateTimeOffset.FromUnixTimeMilliseconds(overlap.SinceMs))} on, as when a copy of a data "
-            + $"directory runs with the same backup.to. Choose one: {string.Join(", or ", choices)}. 'dengine backup log --lineage ID' shows what each has.");
+            $"Two lineages of the cluster were written concurrently, starting at {Show(DateTimeOffset.FromUnixTimeMilliseconds(overlap.SinceMs))}. This can "
+            + $"happen when a copy of a data directory runs with the same backup.to. Choose one: {string.Join(", or ", choices)}. "
+            + "'dengine backup log --lineage ID' shows the changes in each.");
     }
 
     private FoundPoint FindLast(IReadOnlyList<ArchiveSpan> spans, bool isHistoryNamed)
@@ -88,14 +90,14 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
         FoundPoint found = Only(
             [.. lasts.Where(span => span == last || ((span.History.Root, span.History.Branch) == (last.History.Root, last.History.Branch) && span.Last.DateMs > last.Last.DateMs))
                 .Select(static span => new FoundPoint(span, span.Last.Index))],
-            "One lineage of the cluster has the last term, and another the last date");
+            "One lineage of the cluster has the highest term, but another has the latest timestamp");
 
         // An operator who asks for the last state must learn that the cluster had a later one.
         ArchiveFile newest = catalog.Files.Where(file => !isHistoryNamed || file.History == last.History).MaxBy(static file => file.Last.DateMs)!;
         string? lack = catalog.HoleAfter(last)?.ToString()
             ?? (newest.History != last.History && newest.Last.DateMs > last.Last.DateMs ? $"The later lineage {newest.History.Id} has no full backup." : null);
         return lack is null ? found : throw new RestorePointException(
-            $"The archive cannot give the cluster's last state. {lack} The nearest point is that of {Show(last.Last.Date)}: {found}", found.Exactly);
+            $"The archive cannot restore the cluster's latest state. {lack} The nearest restore point is at {Show(last.Last.Date)}: {found}", found.Exactly);
     }
 
     private static FoundPoint Only(List<FoundPoint> found, string ambiguity) => found is [var only] ? only : throw new RestorePointException(
@@ -104,7 +106,9 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
     private FoundPoint FindRevision(IReadOnlyList<ArchiveSpan> spans, long revision)
     {
         List<FoundPoint> found = [.. spans.Where(span => span.Contains(revision)).Select(span => new FoundPoint(span, revision))];
-        return found.Count > 0 ? Only(found, $"Revision {revision} lies in several lineages") : throw Absent(spans, $"revision {revision}", revision, static point => point.Index);
+        return found.Count > 0
+            ? Only(found, $"Revision {revision} exists in several lineages")
+            : throw Absent(spans, $"revision {revision}", revision, static point => point.Index);
     }
 
     /// <summary>The state at a time is that after an entry which is not later, if the next entry is. Behind a span's last entry nothing is known.</summary>
@@ -122,7 +126,9 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
 
         if (found.Count == 0) throw Absent(spans, $"the state at {Show(at)}", atMs, static point => point.DateMs);
         bool isOneHistory = found.TrueForAll(point => point.Span.History == found[0].Span.History);
-        return Only(found, isOneHistory ? $"The cluster's date stepped back, so it passed {Show(at)} more than once" : $"{Show(at)} lies in several lineages");
+        return Only(found, isOneHistory
+            ? $"The cluster's clock moved backward, so it passed {Show(at)} more than once"
+            : $"The time {Show(at)} exists in several lineages");
     }
 
     private IEnumerable<(FoundPoint Point, bool IsStep)> CrossingsOf(ArchiveSpan span, long atMs)
@@ -146,6 +152,7 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
         ArchiveSpan? before = spans.Where(other => other.History == span.History && measure(other.Last) <= wanted).MaxBy(static other => other.Last.Index);
         string cause = before is null ? "The archive begins later." : catalog.HoleAfter(before)?.ToString() ?? "The archive ends before that.";
         var nearest = new FoundPoint(span, point.Index);
-        return new RestorePointException($"The archive cannot give {what}. {cause} The nearest point is that of {Show(point.Date)}: {nearest}", nearest.Exactly);
+        return new RestorePointException(
+            $"The archive cannot restore {what}. {cause} The nearest restore point is at {Show(point.Date)}: {nearest}", nearest.Exactly);
     }
 }

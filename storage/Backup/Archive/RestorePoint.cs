@@ -2,24 +2,29 @@ namespace DEngine;
 
 #pragma warning disable RS0030 // These dates come from the log or from a caller. No clock is read.
 
-/// <summary>Chooses a state in an archive. With nothing set, it is the last one that the archive has.</summary>
+/// <summary>Selects the state to restore from an archive. If no property is set, it selects the latest state in the archive.</summary>
 public sealed record RestorePoint
 {
-    /// <summary>The state after this revision.</summary>
+    /// <summary>Gets the revision to restore. The restored state includes the changes of this revision.</summary>
     public long? Revision { get; init; }
 
-    /// <summary>The state at this time, by the cluster's date. Set either this or <see cref="Revision"/>.</summary>
+    /// <summary>Gets the point in time to restore, according to the cluster's clock. Set either this property or <see cref="Revision"/>, not both.</summary>
     public DateTimeOffset? At { get; init; }
 
-    /// <summary>The history in which to look, as a listing names it. It is needed where the archive has several clusters, or the point lies in several histories.</summary>
+    /// <summary>
+    /// Gets the ID of the lineage to search, as shown by <c>dengine backup list</c>. It is required if the archive contains several clusters, or if the point
+    /// exists in several lineages.
+    /// </summary>
     public string? History { get; init; }
 }
 
-/// <summary>The archive cannot give exactly the state that was asked for. The message says why, and what it can give.</summary>
-/// <param name="message">For people.</param>
-/// <param name="nearest">The nearest point that can be restored; null: the archive has none, or several fit equally well.</param>
+/// <summary>
+/// The exception that is thrown when an archive cannot restore exactly the requested state. The message explains why, and what can be restored instead.
+/// </summary>
+/// <param name="message">The error message.</param>
+/// <param name="nearest">The nearest point that can be restored, or null if the archive has none or several match equally well.</param>
 public sealed class RestorePointException(string message, RestorePoint? nearest = null) : Exception(message)
 {
-    /// <summary>The nearest point that can be restored; null: the archive has none, or several fit equally well.</summary>
+    /// <summary>Gets the nearest point that can be restored, or null if the archive has none or several match equally well.</summary>
     public RestorePoint? Nearest => nearest;
 }

@@ -52,7 +52,7 @@ internal sealed class S3Archive(S3Address address, S3Limits limits) : IArchive
 
             // A listing that ends early would make an older point look like the last one.
             if (page.IsTruncated is not { } hasMore || (hasMore && (string.IsNullOrEmpty(page.NextContinuationToken) || page.NextContinuationToken == token)))
-                throw new S3Failure("The server's answer is not a whole listing. Check that the endpoint is that of an S3 server which knows ListObjectsV2.");
+                throw new S3Failure("The S3 server returned an incomplete listing. Check that the endpoint is an S3 server that supports ListObjectsV2.");
             token = hasMore ? page.NextContinuationToken : null;
             yield return page;
         }

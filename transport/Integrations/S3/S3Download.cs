@@ -28,7 +28,7 @@ internal sealed class S3Download : Stream
         }
         catch (S3Failure failure) when (failure.Kind == S3FailureKind.NoFile)
         {
-            throw new FileNotFoundException($"There is no {key} in the bucket \"{session.Address.Bucket}\".", key);
+            throw new FileNotFoundException($"The object {key} does not exist in the bucket \"{session.Address.Bucket}\".", key);
         }
 
         (_version, _length) = (_response.ETag, _response.ContentLength);
@@ -78,7 +78,8 @@ internal sealed class S3Download : Stream
         {
             _response ??= await ResumeAsync(clients).ConfigureAwait(false);
             int count = await _response.ResponseStream.ReadAsync(_buffer).ConfigureAwait(false);
-            if (_received + count > _length) throw new S3Failure($"The server sends {_key} without its length. Name the S3 server itself as the endpoint, not a proxy.");
+            if (_received + count > _length)
+                throw new S3Failure($"The server sent {_key} without its content length. Set the endpoint to the S3 server itself, not to a proxy.");
             if (count == 0 && _received < _length) throw new EndOfStreamException();
             _received += count;
             return count;
@@ -97,6 +98,6 @@ internal sealed class S3Download : Stream
         GetObjectResponse rest = await clients.Usual.GetObjectAsync(request).ConfigureAwait(false);
         if (rest.ContentLength == _length - _received && rest.ETag == _version) return rest;
         rest.Dispose();
-        throw new S3Failure($"The download of {_key} broke off after {_received} bytes, and the server does not send the rest. Try again.");
+        throw new S3Failure($"The download of {_key} was interrupted after {_received} bytes, and the server did not resume it. Try again.");
     }
 }

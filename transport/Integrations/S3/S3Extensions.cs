@@ -6,17 +6,20 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace DEngine;
 
-/// <summary>Lets <c>backup.to</c> and <see cref="BackupArchive"/> name an archive in S3, as <c>s3://BUCKET/PREFIX</c>. See docs/reference/s3.md.</summary>
+/// <summary>
+/// Provides extension methods that let <c>backup.to</c> and <see cref="BackupArchive"/> use an archive in S3, specified as <c>s3://BUCKET/PREFIX</c>. See
+/// docs/reference/s3.md.
+/// </summary>
 public static class S3Extensions
 {
-    /// <summary>Lets the engine of <c>AddDEngine</c> write its archive to S3.</summary>
+    /// <summary>Adds S3 support to the embedded node that <c>AddDEngine</c> registers, so that the node can write its archive to S3.</summary>
     public static IServiceCollection AddDEngineS3(this IServiceCollection services)
     {
         ArgumentNullException.ThrowIfNull(services);
         return services.Replace(ServiceDescriptor.Singleton<Func<string, IArchive>>(Open));
     }
 
-    /// <summary>A copy of the services with which <c>EmbeddedEngine.StartAsync</c> and <see cref="BackupArchive"/> reach S3.</summary>
+    /// <summary>Returns a copy of the engine services with S3 support, for use with <c>EmbeddedEngine.StartAsync</c> and <see cref="BackupArchive"/>.</summary>
     public static EngineServices WithS3(this EngineServices services)
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -24,5 +27,5 @@ public static class S3Extensions
     }
 
     private static S3Archive Open(string location) =>
-        new(S3Address.Read(location, out string? fault) ?? throw new ArgumentException($"This is {fault}."), S3Limits.Default);
+        new(S3Address.Read(location, out string? fault) ?? throw new ArgumentException($"The S3 location is invalid: it is {fault}."), S3Limits.Default);
 }

@@ -30,27 +30,34 @@ internal sealed partial class S3Failure(string message, S3FailureKind kind = S3F
     public static S3Failure OfCall(Exception error, S3CallFacts call)
     {
         if (Find<TimeoutException>(error) is not null)
-            return new S3Failure($"{call.Server} has been silent for {call.Silence.TotalSeconds:0.#} s. Check that it runs, and the network to it.", S3FailureKind.Silent);
+            return new S3Failure(
+                $"{call.Server} has not responded for {call.Silence.TotalSeconds:0.#} s. "
+                + "Check that the server is running and reachable.", S3FailureKind.Silent);
         if (Find<AuthenticationException>(error) is { } tls)
-            return new S3Failure($"There is no TLS connection to {call.Server}: {tls.Message.TrimEnd('.')}. For an authority of your own, name its PEM file in AWS_CA_BUNDLE.");
+            return new S3Failure(
+                $"The TLS connection to {call.Server} failed: {tls.Message.TrimEnd('.')}. "
+                + "If you use a private certificate authority (CA), set AWS_CA_BUNDLE to its PEM file.");
         if (error is AmazonServiceException refusal && (refusal.StatusCode >= HttpStatusCode.Ambiguous || !string.IsNullOrEmpty(refusal.ErrorCode))) return OfRefusal(refusal, call);
-        string cause = Find<SocketException>(error)?.Message ?? (Find<IOException>(error) is null ? $"its answer is not one of S3 ({error.GetType().Name})" : "the connection broke");
-        return new S3Failure($"A call to {call.Server} has failed: {cause}. Check the endpoint, that the server runs, and the network to it.", S3FailureKind.Passing);
+        string cause = Find<SocketException>(error)?.Message
+            ?? (Find<IOException>(error) is null ? $"the response is not a valid S3 response ({error.GetType().Name})" : "the connection was lost");
+        return new S3Failure(
+            $"A request to {call.Server} failed: {cause}. Check the endpoint, and that the server is running and reachable.", S3FailureKind.Passing);
     }
 
     public static S3Failure OfCredentials(Exception error)
     {
         string cause = Find<AmazonServiceException>(error, static refusal => !string.IsNullOrEmpty(refusal.ErrorCode)) is { } refused
-                ? $"the role was refused with {Hide(refused.ErrorCode)}"
-            : error is TimeoutException ? "the search for them takes too long"
-            : Environment.GetEnvironmentVariable("AWS_PROFILE") is { Length: > 0 } profile ? $"the profile \"{profile}\" gives none"
+                ? $"the request to assume the role was rejected with {Hide(refused.ErrorCode)}"
+            : error is TimeoutException ? "the credential lookup timed out"
+            : Environment.GetEnvironmentVariable("AWS_PROFILE") is { Length: > 0 } profile ? $"the profile \"{profile}\" provides none"
             : "none were found";
-        return new S3Failure($"There are no credentials for S3: {cause}. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, name a profile in AWS_PROFILE, "
-            + "or give the pod, task or instance a role.");
+        return new S3Failure(
+            $"Cannot get credentials for S3: {cause}. "
+            + "Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, set AWS_PROFILE to a profile, or assign a role to the pod, task or instance.");
     }
 
     public static S3Failure OfSettings(Exception error) =>
-        new($"The settings for S3 cannot be used ({error.GetType().Name}). Check AWS_ENDPOINT_URL, AWS_REGION, the file in AWS_CA_BUNDLE, and the profile.");
+        new($"The S3 settings are invalid ({error.GetType().Name}). Check AWS_ENDPOINT_URL, AWS_REGION, the file in AWS_CA_BUNDLE, and the profile.");
 
     private static S3Failure OfRefusal(AmazonServiceException refusal, S3CallFacts call)
     {
@@ -60,23 +67,27 @@ internal sealed partial class S3Failure(string message, S3FailureKind kind = S3F
         string words = isOfS3 ? Hide($"{code}: {refusal.Message.TrimEnd('.')}", call.Credentials.SecretKey, call.Credentials.Token) : $"HTTP {(int)refusal.StatusCode}";
         (string advice, S3FailureKind kind) = (code, (int)refusal.StatusCode) switch
         {
-            ("NoSuchKey", _) => ("There is no such file.", S3FailureKind.NoFile),
-            ("NoSuchBucket", _) => ($"There is no bucket \"{call.Bucket}\". Create it, or correct its name.", S3FailureKind.Lasting),
+            ("NoSuchKey", _) => ("The object does not exist.", S3FailureKind.NoFile),
+            ("NoSuchBucket", _) => ($"The bucket \"{call.Bucket}\" does not exist. Create it, or correct its name.", S3FailureKind.Lasting),
             ("InvalidAccessKeyId" or "SignatureDoesNotMatch" or "InvalidToken" or "ExpiredToken", _) =>
-                ("The credentials are wrong or have expired. Check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN, or the profile.", S3FailureKind.Lasting),
-            ("RequestTimeTooSkewed", _) => ("The clocks of this machine and of the server differ too much. Set the clock that is wrong.", S3FailureKind.Skewed),
+                ("The credentials are invalid or have expired. "
+                    + "Check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN, or the profile.", S3FailureKind.Lasting),
+            ("RequestTimeTooSkewed", _) =>
+                ("The clock skew between this machine and the server is too large. Correct the clock that is wrong.", S3FailureKind.Skewed),
             ("PermanentRedirect" or "AuthorizationHeaderMalformed" or "IllegalLocationConstraintException" or "InvalidRegion", _) or (_, 301) =>
-                ($"The bucket is not in the region {call.Clients.Region}. Name its region with ?region=NAME behind the prefix, or in AWS_REGION.", S3FailureKind.Lasting),
-            ("InvalidObjectState", _) => ("The file is in a storage class that cannot be read at once. Restore it in S3 first.", S3FailureKind.Denied),
+                ($"The bucket is not in the region {call.Clients.Region}. "
+                    + "Specify its region with ?region=NAME after the prefix, or in AWS_REGION.", S3FailureKind.Lasting),
+            ("InvalidObjectState", _) => ("The file is in a storage class that cannot be read immediately. Restore it in S3 first.", S3FailureKind.Denied),
             (_, 401 or 403) =>
-                ($"Access is denied. Allow these credentials {call.Permission} in the bucket \"{call.Bucket}\".{KmsAdvice(call.Permission)}", S3FailureKind.Denied),
-            (_, 412) => ("The file was replaced while it was read. Try again.", S3FailureKind.Lasting),
+                ($"Access is denied. Grant these credentials the permission {call.Permission} "
+                    + $"in the bucket \"{call.Bucket}\".{KmsAdvice(call.Permission)}", S3FailureKind.Denied),
+            (_, 412) => ("The file was replaced while it was being read. Try again.", S3FailureKind.Lasting),
             ("RequestTimeout", _) or (_, 200 or 408 or 429 or (>= 500 and not 501)) =>
-                ("The server is busy or out of order. If that lasts, see its log.",
+                ("The server is busy or failing. If the problem persists, check the server's log.",
                     isOfS3 || refusal.StatusCode != HttpStatusCode.OK ? S3FailureKind.Busy : S3FailureKind.Passing),
-            _ => ("Check that the endpoint is that of an S3 server.", S3FailureKind.Unsupported),
+            _ => ("Check that the endpoint is an S3 server.", S3FailureKind.Unsupported),
         };
-        return new S3Failure($"{call.Server} answers \"{words}\". {advice}", kind);
+        return new S3Failure($"{call.Server} responded with \"{words}\". {advice}", kind);
     }
 
     /// <summary>Amazon refuses in the same words when the credentials lack a right to the bucket's KMS key.</summary>

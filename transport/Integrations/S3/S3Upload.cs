@@ -67,7 +67,9 @@ internal sealed class S3Upload(S3Session session, string key) : IArchiveUpload
     private void SendPart()
     {
         int number = _sent.Count + 1;
-        if (number > S3Limits.PartsMax) throw new S3Failure($"{key} needs more than the {S3Limits.PartsMax} parts that S3 allows. Keep the archive of so large a store in a directory.");
+        if (number > S3Limits.PartsMax)
+            throw new S3Failure(
+                $"{key} needs more than the {S3Limits.PartsMax} parts that S3 allows. For a store this large, keep the archive in a directory.");
         _uploadId ??= session.Call(Permission, clients => clients.Usual.InitiateMultipartUploadAsync(Bucket, key)).UploadId;
         UploadPartResponse sent = session.Call(Permission, outlastsSilence: number > 1, call: clients => clients.Usual.UploadPartAsync(new UploadPartRequest
         {

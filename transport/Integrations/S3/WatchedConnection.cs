@@ -103,7 +103,7 @@ internal sealed class WatchedConnection : NetworkStream
         }
     }
 
-    private static IOException Silent() => new("The connection is silent.", new TimeoutException());
+    private static IOException Silent() => new("The connection timed out because no data was transferred.", new TimeoutException());
 
     /// <summary>Each beginning and each end of a read or a write starts the time anew.</summary>
     private void CountWaiting(int change)

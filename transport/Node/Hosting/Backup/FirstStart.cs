@@ -15,9 +15,9 @@ internal readonly record struct FirstStart(long DateMs, long Revision)
     /// <summary>Judges a data directory without opening it.</summary>
     /// <returns>Null: the node would form a new cluster from an empty directory.</returns>
     public static string? WhyNot(ClusterOptions cluster, string directory) =>
-        !cluster.Bootstrap ? "cluster.bootstrap is false, so the cluster exists already"
+        !cluster.Bootstrap ? "cluster.bootstrap is false, so the cluster already exists"
         : !IsFounder(cluster) ? $"node {cluster.NodeId} is a learner or a witness, and starts empty"
-        : HasData(directory) ? $"{directory} has data already" : null;
+        : HasData(directory) ? $"{directory} already contains data" : null;
 
     /// <summary>Judges what a start has read.</summary>
     /// <returns>Null: this is no first start.</returns>

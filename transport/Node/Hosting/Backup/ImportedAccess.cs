@@ -54,7 +54,7 @@ internal sealed class ImportedAccess
         }
         catch (InvalidRequestException unusable)
         {
-            throw new InvalidDataException($"the password of {user} cannot be kept. {unusable.Message}", unusable);
+            throw new InvalidDataException($"the password of {user} cannot be imported. {unusable.Message}", unusable);
         }
     }
 
@@ -64,6 +64,6 @@ internal sealed class ImportedAccess
         if (command.Action == AccessAction.AddUser) _index++;
         _state = _state.After(command, _index, out AccessStatus status);
         if (status == AccessStatus.Full)
-            throw new InvalidDataException($"its users and roles take more than {AccessFields.StateBytesMax >> 20} MiB. Delete some, or give --without-logins");
+            throw new InvalidDataException($"its users and roles take more than {AccessFields.StateBytesMax >> 20} MiB. Delete some, or use --without-logins");
     }
 }

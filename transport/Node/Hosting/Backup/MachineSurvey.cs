@@ -22,8 +22,9 @@ internal sealed class MachineSurvey
     public IEnumerable<string> Warnings => _parts.Select(static part => part.Adoption).Append(Work).OfType<string>();
 
     private string? Work => _parts.Select(static part => part.Work).OfType<string>().ToArray() is [_, ..] work
-        ? $"this state may have work for the outside world, which the old cluster may have done already: {string.Join("; ", work)}. The application does it when it starts. "
-            + $"For a drill, or to look first, start it with {FieldPaths.HoldHandlers} = true (DENGINE__HANDLERS__HOLD=true)"
+        ? $"this state may contain pending work with external side effects, which the old cluster may already have done: {string.Join("; ", work)}. "
+            + "The application runs this work at startup. "
+            + $"For a restore drill, or to inspect the state first, start the application with {FieldPaths.HoldHandlers} = true (DENGINE__HANDLERS__HOLD=true)"
         : null;
 
     /// <param name="piece">The next one of a snapshot's state. Those of the store are passed over.</param>
@@ -48,14 +49,15 @@ internal sealed class MachineSurvey
 
         public string Name => name;
 
-        public string? Need => _commands == 0 ? version == 0 ? null : $"\"{name}\" needs version {version} of its code, or a later one that reads its state."
+        public string? Need => _commands == 0
+            ? version == 0 ? null : $"\"{name}\" needs version {version} of its code, or a later version that can read its state."
             : $"\"{name}\" needs {(version == 0 ? "the code that the cluster ran" : $"version {version} of its code")}"
-                + $"{(_oldestVersion < version ? $", with the branches from version {_oldestVersion} on" : "")}: "
+                + $"{(_oldestVersion < version ? $", including the code paths for version {_oldestVersion} and later" : "")}: "
                 + $"the application applies {Count(_commands, "command")} when it starts.";
 
         public string? Adoption => _adoptedAt == 0 ? null
-            : $"a node's state of \"{name}\" was adopted at entry {_adoptedAt}, and the log does not hold that state. Unless the commands give it, \"{name}\" halts. "
-                + "A point behind the next full backup has it";
+            : $"a node's state of \"{name}\" was adopted at entry {_adoptedAt}, and the log does not contain that state. "
+                + $"Unless replaying the commands reproduces it, \"{name}\" will halt. A restore point after the next full backup contains that state";
 
         public string? Work
         {
@@ -70,8 +72,8 @@ internal sealed class MachineSurvey
                 if (_commands == 0 || (data.IsBlank && !_hasServiceSteps)) return found.Length == 0 ? null : $"\"{name}\" has {string.Join(", ", found)}";
 
                 // Only the application's code can say what is left after those commands.
-                string before = found.Length == 0 ? "" : $", or end the {string.Join(", ", found)} of its last saved state";
-                return $"\"{name}\" has {Count(_commands, "unapplied command")}, which may begin such work{before}";
+                string before = found.Length == 0 ? "" : $", or complete the {string.Join(", ", found)} of its last saved state";
+                return $"\"{name}\" has {Count(_commands, "unapplied command")}, which may start such work{before}";
             }
         }
 

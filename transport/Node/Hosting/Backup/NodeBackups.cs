@@ -37,12 +37,13 @@ internal sealed class NodeBackups(NodeContext context, StoreService service, Loo
         try
         {
             int backups = Interlocked.Increment(ref _backups);
-            if (backups > BackupsMax) throw new OverloadedException($"This node is writing {BackupsMax} backups already. Ask again later, or another node.");
+            if (backups > BackupsMax) throw new OverloadedException($"This node is already writing {BackupsMax} backups. Retry later, or use another node.");
 
             // Under overwrites each backup comes to hold a state of its own.
             bool isAnotherRunning = backups > 1 || Archive is { Archiver.HoldsCapture: true };
             if (isAnotherRunning && 2 * service.Loop.Counters[NodeNumber.MemoryDataBytes] > service.Loop.Counters[NodeNumber.MemoryDataLimitBytes])
-                throw new OverloadedException("This node is writing a backup already, and its memory has no room for another. Ask again later, or another node.");
+                throw new OverloadedException(
+                    "This node is already writing a backup, and does not have enough memory for another. Retry later, or use another node.");
             return await WriteCaptureAsync(by, destination, consistency, cancellationToken).ConfigureAwait(false);
         }
         finally
@@ -54,7 +55,8 @@ internal sealed class NodeBackups(NodeContext context, StoreService service, Loo
     /// <inheritdoc cref="EmbeddedEngine.BackUpNowAsync"/>
     public async Task<(long Revision, string History)> BackUpNowAsync(Administrator? by, CancellationToken cancellationToken)
     {
-        NodeArchive archive = Archive ?? throw new InvalidRequestException("This node has no archive. Set backup.to, or write a file with 'dengine snapshot save'.");
+        NodeArchive archive = Archive ?? throw new InvalidRequestException(
+            "This node has no archive configured. Set backup.to, or write a file with 'dengine snapshot save'.");
         _ = await service.ConfirmAsync(ReadConsistency.Linearizable, cancellationToken).ConfigureAwait(false);
         return await RequestedBackup.WriteAsync(archive, loop, by, cancellationToken).ConfigureAwait(false);
     }
@@ -65,7 +67,8 @@ internal sealed class NodeBackups(NodeContext context, StoreService service, Loo
 
         // Once bytes have left, a failure has no status of its own over HTTP.
         if (service.Loop.Counters[NodeNumber.PagesDamaged] != 0)
-            throw new NotReadyException("A value in this node's pages is damaged, so it can make no backup. Its log says more. Ask another node.");
+            throw new NotReadyException(
+                "This node cannot create a backup, because a value in its page files is corrupted. See the node's log for details, and use another node.");
 
         // Not cancelled: a capture that no caller takes would keep old values for good. The caller's thread does not write it out, for that may block.
         using SnapshotCapture capture =
@@ -73,8 +76,8 @@ internal sealed class NodeBackups(NodeContext context, StoreService service, Loo
         if (capture.Last.Index == 0)
         {
             throw new NotReadyException(
-                "This node has applied nothing, so there is nothing to save: it is new, or does not know yet which entries of its log are committed. Ask another node, or "
-                + "stop this one and save its directory (dengine snapshot save FILE --data-dir DIR).");
+                "This node has not applied any entries, so there is nothing to save: it is new, or does not know yet which entries of its log are committed. "
+                + "Use another node, or stop this one and save its data directory (dengine snapshot save FILE --data-dir DIR).");
         }
 
         var writer = new BackupWriter(capture);
@@ -107,12 +110,14 @@ internal sealed class NodeBackups(NodeContext context, StoreService service, Loo
         {
             // A state that is not what its own digest says is nothing to go on with.
             fatal.Report(wrong);
-            throw new NotReadyException("This node has to stop: its state is wrong.");
+            throw new NotReadyException("This node must stop, because its state does not match its digest.");
         }
         catch (StorageDamagedException damaged) when (storage.Reader is PagedStore)
         {
-            string advice = damaged.IsReadFailure ? "Nothing is lost: check the disk and the file's permissions, and try again or ask another node." : DamagedBackupAdvice;
-            throw new StorageDamagedException($"{damaged.Message.TrimEnd('.')}. The backup is not whole. {advice}");
+            string advice = damaged.IsReadFailure
+                ? "No data is lost: check the disk and the file's permissions, and then retry or use another node."
+                : DamagedBackupAdvice;
+            throw new StorageDamagedException($"{damaged.Message.TrimEnd('.')}. The backup is incomplete. {advice}");
         }
     }
 }

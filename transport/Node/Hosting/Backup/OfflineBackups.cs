@@ -18,7 +18,7 @@ namespace DEngine.Directories;
 /// <summary>Saves, inspects, restores and recovers without a running node. Commands and applications all come here, so a backup meets the same checks on every way.</summary>
 internal static partial class OfflineBackups
 {
-    public const string EtcdAdvice = "Start an etcd on it, and run 'dengine import --from-etcd'";
+    public const string EtcdAdvice = "Start etcd from that snapshot, and run 'dengine import --from-etcd'";
 
     /// <summary>A start writes a whole snapshot's data a second time, into pages, and then needs the reserve of a full disk.</summary>
     private const long StartReserveBytes = 16 << 20;
@@ -74,8 +74,8 @@ internal static partial class OfflineBackups
         {
             throw refused.Cause switch
             {
-                RestoreRefusal.Damaged => new InvalidDataException($"The backup is damaged, and nothing was restored: {refused.Message}"),
-                RestoreRefusal.OfEtcd => new InvalidDataException($"The backup is a snapshot of etcd, and nothing was restored. {EtcdAdvice}."),
+                RestoreRefusal.Damaged => new InvalidDataException($"The backup is corrupted, and nothing was restored: {refused.Message}"),
+                RestoreRefusal.OfEtcd => new InvalidDataException($"The backup is an etcd snapshot, and nothing was restored. {EtcdAdvice}."),
                 RestoreRefusal.Unusable => new InvalidDataException(refused.Message),
                 RestoreRefusal.Bump => new ArgumentOutOfRangeException(nameof(bumpRevision), refused.Message),
                 _ => (Exception)new InvariantViolationException($"unknown refusal {refused.Cause}"),
@@ -100,7 +100,9 @@ internal static partial class OfflineBackups
     {
         string missing = target.Replace(staged => StageRecover(target, staged, rootPassword));
         return target.FindSnapshot() is { } found ? (found.Last.Index, missing, WarningOfRoom(target) ?? WarningOfOldFiles(target))
-            : throw new IOException($"The recovered snapshot is missing from {target.FullPath}. The old files are in {target.KeptPath}: move them back, and recover again.");
+            : throw new IOException(
+                $"The recovered snapshot is missing from {target.FullPath}. "
+                + $"The old files are in {target.KeptPath}: move them back, and run the recovery again.");
     }
 
     /// <returns>Why acknowledged entries may be missing; empty: none is.</returns>
@@ -118,14 +120,16 @@ internal static partial class OfflineBackups
         }
         catch (StorageDamagedException unreadable) when (unreadable.IsReadFailure)
         {
-            throw new IOException($"{unreadable.Message} If the error stays, recover another node, or salvage this one: see docs/operating/recovery.md.", unreadable);
+            throw new IOException(
+                $"{unreadable.Message} If the error persists, recover another node, or salvage this one: see docs/operating/recovery.md.", unreadable);
         }
         catch (IOException full) when (damage is not null && (full is DiskFullException || RealDisk.IsFull(full)))
         {
             // More room may not help, and the advice for a full volume would have the operator empty what may be the last copy.
             throw new InvalidDataException(
-                $"{damage.Message}. The volume has no room to look for that value in older files. Nothing was changed: keep the directory. Recover another node, or run "
-                + $"'dengine snapshot save FILE --data-dir {target.FullPath}' with FILE on another volume, which names the key if the value is lost.");
+                $"{damage.Message}. The volume does not have enough free space to search older files for that value. Nothing was changed: keep the data "
+                + $"directory. Recover another node, or run 'dengine snapshot save FILE --data-dir {target.FullPath}' with FILE on another volume. "
+                + "That command reports the key if the value is lost.");
         }
     }
 
@@ -168,8 +172,8 @@ internal static partial class OfflineBackups
     {
         (long free, long needed) = (target.Disk.FreeBytes, (target.FindSnapshot()?.Bytes ?? 0) + (HasPages(target) ? PagedStartReserveBytes : StartReserveBytes));
         return free >= needed ? null
-            : $"the volume has {free >> 20} MiB left, and the node needs {needed >> 20} MiB beside the backup before it takes any write, even a deletion. "
-                + "Enlarge the volume before you start it";
+            : $"the volume has {free >> 20} MiB free, and the node needs {needed >> 20} MiB in addition to the backup before it accepts any write, even a "
+                + "delete. Expand the volume before you start the node";
     }
 
     /// <summary>A restore or a recover leaves pages only on a volume that is short of room.</summary>
@@ -177,14 +181,16 @@ internal static partial class OfflineBackups
 
     /// <summary>A restore does not know the node's configuration.</summary>
     private static string? WarningOfPages(OfflineDirectory target) => !HasPages(target) ? null
-        : "the volume cannot hold the data twice, which only the default store can do without. If the node has another state_machine, enlarge the volume before you start it";
+        : "the volume is too small for two copies of the data, and only the default store can start with one. "
+            + "If the node uses a different state_machine, expand the volume before you start the node";
 
     private static string? WarningOfOldFiles(OfflineDirectory target) => !HasPages(target) ? null
-        : $"room is short on this volume, and deleted keys may free none while {target.KeptPath} is there. Delete that folder as soon as the cluster runs";
+        : $"this volume is low on space, and deleting keys may not free any while {target.KeptPath} exists. "
+            + "Delete that folder as soon as the cluster is running";
 
-    [LoggerMessage(810, LogLevel.Warning, "The backup is restored to {Directory}, but {Warning}")]
+    [LoggerMessage(810, LogLevel.Warning, "The backup was restored to {Directory}, but {Warning}")]
     private static partial void RestoredWithWarning(ILogger logger, string directory, string warning);
 
-    [LoggerMessage(880, LogLevel.Information, "The backup is restored to {Directory}. {Need}")]
+    [LoggerMessage(880, LogLevel.Information, "The backup was restored to {Directory}. {Need}")]
     private static partial void RestoredMachine(ILogger logger, string directory, string need);
 }

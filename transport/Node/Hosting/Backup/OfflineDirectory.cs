@@ -79,7 +79,8 @@ internal sealed class OfflineDirectory : IDisposable
 
     /// <inheritdoc cref="DirectoryChange.BeginRestore"/>
     public DirectoryChange BeginRestore() => ForeignData.FindStoreIn(FullPath) is { } found
-        ? throw new IOException($"{FullPath} is not empty, and nothing was restored: it holds {found}. Name the node's own directory, such as db/1, or a new one.")
+        ? throw new IOException(
+            $"{FullPath} is not empty, and nothing was restored: it contains {found}. Specify the node's own data directory, such as db/1, or a new one.")
         : DirectoryChange.BeginRestore(Disk, FullPath);
 
     /// <summary>Frees the room of the temporary files before the end.</summary>
@@ -99,7 +100,8 @@ internal sealed class OfflineDirectory : IDisposable
             if (Directory.Exists(KeptPath) && Directory.EnumerateFileSystemEntries(KeptPath).Any())
             {
                 throw new IOException(
-                    $"An earlier recover has finished here, and keeps the old files in {KeptPath}. Start the node, or move that folder away to recover again. Nothing was done.");
+                    $"This data directory has already been recovered, and its old files are in {KeptPath}. "
+                    + "Start the node, or move that folder elsewhere to run the recovery again. Nothing was changed.");
             }
 
             DirectoryChange.BeginRecover(Disk, staged =>
@@ -159,7 +161,9 @@ internal sealed class OfflineDirectory : IDisposable
     private static void RefuseLinksOfOtherUser(string directory)
     {
         if (FileOwner.ToKeep(directory) is null || new DirectoryInfo(directory).EnumerateFileSystemInfos().FirstOrDefault(static entry => entry.LinkTarget is not null) is null) return;
-        throw new IOException($"{directory} belongs to another user and holds a symbolic link, which root does not follow there. Nothing was done. Run the command as that user.");
+        throw new IOException(
+            $"{directory} belongs to another user and contains a symbolic link, which this command does not follow when it runs as root. Nothing was changed. "
+            + "Run the command as that user.");
     }
 
     private static string ScratchStem(string directory) => Path.Combine(directory, "temporary");

@@ -120,7 +120,7 @@ internal sealed class SnapshotContent
         }
         catch (InvalidDataException unusable)
         {
-            return $"The chunk at offset {chunk.Offset} is as it was written and cannot be used: {unusable.Message}";
+            return $"The chunk at offset {chunk.Offset} is intact, but cannot be used: {unusable.Message}";
         }
     }
 }

@@ -87,8 +87,8 @@ internal sealed class DirectoryWatch(NodeContext context, EngineStorage storage,
         }
 
         fatal.Report(new IOException(
-            $"Another program has deleted, renamed or replaced {file} in {context.DataDirectory}: what this node has written since is not in that directory. Its newest snapshot ends at entry "
-            + $"{loop.Counters[NodeNumber.SnapshotIndex]}.{unnoted} {LostLogNote.WhatToDo}"));
+            $"Another program deleted, renamed or replaced {file} in {context.DataDirectory}, so this node's writes since then are not in that directory. "
+            + $"The node's newest snapshot ends at entry {loop.Counters[NodeNumber.SnapshotIndex]}.{unnoted} {LostLogNote.WhatToDo}"));
         return true;
     }
 

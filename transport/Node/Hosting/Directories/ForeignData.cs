@@ -20,7 +20,7 @@ internal static class ForeignData
 
     public static string? FindEtcdIn(string directory) =>
         Directory.Exists(Path.Combine(directory, "member", "snap")) || Directory.Exists(Path.Combine(directory, "member", "wal"))
-            ? "etcd's data (member/), which only 'dengine import --from-etcd' can take over"
+            ? "etcd's data (member/), which only 'dengine import --from-etcd' can import"
             : null;
 
     /// <summary>A backup under any name, or a database file of etcd.</summary>
@@ -31,8 +31,8 @@ internal static class ForeignData
             // The length also keeps this from opening a pipe, which would block.
             if (file.Length < 20 || file.Name.StartsWith('.') || NodeFiles.Includes(file.Name)) continue;
             byte[] head = HeadOf(file.FullName);
-            if (head.AsSpan().StartsWith("ENGSNAP1"u8)) return $"the backup {file.Name}, which only 'dengine snapshot restore' makes a node's data";
-            if (IsEtcdHead(head)) return $"etcd's snapshot {file.Name}: start an etcd on it, and run 'dengine import --from-etcd'";
+            if (head.AsSpan().StartsWith("ENGSNAP1"u8)) return $"the backup {file.Name}, which must first be restored with 'dengine snapshot restore'";
+            if (IsEtcdHead(head)) return $"the etcd snapshot {file.Name}: start etcd from that snapshot, and run 'dengine import --from-etcd'";
         }
 
         return null;
@@ -57,7 +57,8 @@ internal static class ForeignData
         string? work = Entries(() => Directory.GetDirectories(Path.GetDirectoryName(target)!, $"{Path.GetFileName(target)}.recover-*"))
             .FirstOrDefault(folder => Directory.Exists(Path.Combine(folder, "restored")));
         return work is null ? null
-            : $"'dengine recover' of an earlier release was interrupted, and the node's data is in {kept}. Move it back to {target}, delete {work}, and recover again.";
+            : $"'dengine recover' of an earlier release was interrupted, and the node's data is in {kept}. "
+                + $"Move it back to {target}, delete {work}, and run the recovery again.";
     }
 
     /// <summary>Zeros where the file is shorter or cannot be read.</summary>

@@ -11,7 +11,8 @@ internal static class LostLogNote
     public const string Name = "log-was-taken-away";
     public const string What = "Another program deleted, renamed or replaced a file of the log while the node was writing to it";
     public const string WhatToDo =
-        "Keep that program away from the directory. If the other nodes are sound, say 'dengine reset' for this one, start it, and say 'dengine replace'; if not, see 'dengine recover'.";
+        "Prevent that program from modifying the data directory. "
+        + "If the other nodes are healthy, run 'dengine reset' for this node, start it, and run 'dengine replace'. Otherwise, see 'dengine recover'.";
 
     /// <returns>False: the disk does not take it.</returns>
     public static bool TryWrite(IDisk disk)
@@ -31,6 +32,7 @@ internal static class LostLogNote
     /// <exception cref="IOException">The note is there.</exception>
     public static void ThrowIfIn(string directory)
     {
-        if (File.Exists(Path.Combine(directory, Name))) throw new IOException($"{What}, so {directory} may lack what the node has acknowledged. {WhatToDo}");
+        if (File.Exists(Path.Combine(directory, Name)))
+            throw new IOException($"{What}, so {directory} may be missing writes that the node acknowledged. {WhatToDo}");
     }
 }

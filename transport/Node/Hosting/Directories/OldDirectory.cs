@@ -27,6 +27,7 @@ internal static partial class OldDirectory
     [LoggerMessage(110, LogLevel.Warning, "[Node {Node}] Migrating {Directory} from the formats of release 0.1.0-preview, for cluster \"{Cluster}\". If this is interrupted, start the node again")]
     private static partial void Migrating(ILogger logger, uint node, string directory, string cluster);
 
-    [LoggerMessage(111, LogLevel.Warning, "[Node {Node}] Migrated {Directory}. Release 0.1.0-preview cannot use it any more, and cannot talk to this node: update all nodes now")]
+    [LoggerMessage(111, LogLevel.Warning, "[Node {Node}] Migrated {Directory}. "
+        + "Release 0.1.0-preview cannot use it anymore, and cannot communicate with this node: update all nodes now")]
     private static partial void Migrated(ILogger logger, uint node, string directory);
 }

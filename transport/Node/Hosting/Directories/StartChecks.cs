@@ -21,12 +21,13 @@ internal static class StartChecks
         if (ForeignData.FindHalfRecoverBeside(directory) is { } half) throw new UnusableDirectoryException(half);
         if (Path.Exists(directory)) return;
         string root = Path.GetDirectoryName(directory)!;
-        string? found = ForeignData.FindEtcdIn(root) ?? (ForeignData.IsDataDirectory(root) ? "the files of one node, which belong into a directory named by its id" : null);
+        string? found = ForeignData.FindEtcdIn(root)
+            ?? (ForeignData.IsDataDirectory(root) ? "the files of a single node, which belong in a subdirectory named after the node ID" : null);
         if (found is not null)
         {
             throw new UnusableDirectoryException(
-                $"There is no data directory {directory}, and {root} holds {found}. Nothing has been changed. Correct {FieldPaths.DbRootDir}. "
-                + $"If the node is meant to begin empty, make the directory {directory}.");
+                $"The data directory {directory} does not exist, but {root} contains {found}. Nothing was changed. Correct {FieldPaths.DbRootDir}. "
+                + $"If the node should start empty, create the directory {directory}.");
         }
     }
 
@@ -41,15 +42,15 @@ internal static class StartChecks
         if (names.FirstOrDefault(name => PageName.TryParse(name, out _) || SnapshotName.IsDamaged(name)) is { } part)
         {
             throw new UnusableDirectoryException(
-                $"The data directory {directory} holds {part}, but neither a log nor a usable snapshot: it is a part of a node's directory. Nothing has been changed. "
-                + $"Put the other files back, if you can. {ResetAdvice.Text}");
+                $"The data directory {directory} is incomplete: it contains {part}, but neither a log nor a usable snapshot. Nothing was changed. "
+                + $"Restore the missing files if you can. {ResetAdvice.Text}");
         }
 
         if ((ForeignData.FindStoreIn(directory) ?? ForeignData.FindBackupIn(directory)) is { } found)
         {
             throw new UnusableDirectoryException(
-                $"The data directory {directory} has no data of this node, but holds {found}. Nothing has been changed. The directory is {FieldPaths.DbRootDir} and the "
-                + "node's id. If the node is meant to begin empty, move that data out of it.");
+                $"The data directory {directory} has no data for this node, but contains {found}. Nothing was changed. The data directory's path is "
+                + $"{FieldPaths.DbRootDir} followed by the node ID. If the node should start empty, move that data out of the directory.");
         }
     }
 

@@ -68,7 +68,7 @@ internal static class StoppedDirectory
             catch (LostValueException)
             {
                 throw new IOException(
-                    $"Nothing was saved, for a value that is needed is lost: {lost.Message}; its key is {ShownKey.Of(lost.Key.Span)}. "
+                    $"Nothing was saved, because a required value is lost: {lost.Message}; its key is {ShownKey.Of(lost.Key.Span)}. "
                     + $"{DirectoryBackup.WaysOut} If the node can still run, you may instead put or delete the key, compact, and save again.");
             }
         }
@@ -124,7 +124,8 @@ internal static class StoppedDirectory
         }
 
         return names.Length > 0 ? names : throw new IOException(
-            ForeignData.FindHalfRecoverBeside(Path.GetFullPath(directory)) ?? $"{directory} is not the data directory of a node: that is db_root_dir and the node's id, such as db/1");
+            ForeignData.FindHalfRecoverBeside(Path.GetFullPath(directory))
+            ?? $"{directory} is not a node's data directory. A data directory's path is db_root_dir followed by the node ID, such as db/1");
     }
 
     private static string OnCopy(string directory, string beside, Salvage? salvage, Func<RealDisk, string> read)
@@ -145,8 +146,8 @@ internal static class StoppedDirectory
         if (OwnLog.IsIn(copy))
         {
             throw new IOException(
-                $"The log of {directory} is in a storage of the application's own, so the directory alone is no backup. Start the node, and save what it "
-                + "has applied: WriteSnapshotAsync with ReadConsistency.Eventual needs no leader.");
+                $"The log of {directory} is in custom log storage, so the directory alone is not enough for a backup. "
+                + "Start the node, and save the state that it has applied: WriteSnapshotAsync with ReadConsistency.Eventual does not need a leader.");
         }
 
         OldDirectory.Migrate(copy, new DirectoryOwner("", NodeId.None), new WriteAheadLogOptions { BootId = MachineRun.Id }, NullLogger.Instance);

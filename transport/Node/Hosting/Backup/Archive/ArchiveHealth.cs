@@ -26,9 +26,9 @@ internal sealed class ArchiveHealth(LoopCounters counters, string location, long
         if (counters[NodeNumber.BackupAgeSeconds] is var age && age > lateSeconds)
             return $"The writes of the last {age} s cannot be restored from the archive {location}. {obstacle ?? Advise(Failure)}";
         if (IsOverdue<ArchiveJob.Survey>(NodeNumber.BackupListingOverdueSeconds, out long unlisted, out string? failure))
-            return $"The archive {location} could not be listed for {unlisted} s, so its files may be gone. {Advise(failure)}";
+            return $"The archive {location} could not be listed for {unlisted} s, so its files may be missing. {Advise(failure)}";
         if (IsOverdue<ArchiveJob.Full>(NodeNumber.BackupFullOverdueSeconds, out long overdue, out failure))
-            return $"A full backup has been due for {overdue} s, and the archive {location} has not got it. {Advise(failure)}";
+            return $"A full backup is overdue by {overdue} s, and has not been written to the archive {location}. {Advise(failure)}";
         return null;
     }
 
@@ -41,9 +41,14 @@ internal sealed class ArchiveHealth(LoopCounters counters, string location, long
     private string Advise(string? failure)
     {
         uint leader = counters.Leader.Value;
-        string handOver = counters.Members.Voters.Length > 1 ? $" If only node {leader} cannot reach the archive, let another one lead: 'dengine transfer'." : "";
-        if (counters.Leader.IsNone) return "The leader writes it, and this node knows none.";
-        if (counters.Role != Role.Leader) return $"Node {leader} leads and writes it: see that node's log, and that it has backup.to.{handOver}";
-        return failure is null ? "It is slow, or a full backup is still being written." : $"Node {leader} leads, and fails: {failure.TrimEnd('.')}.{handOver}";
+        string handOver = counters.Members.Voters.Length > 1
+            ? $" If only node {leader} cannot reach the archive, transfer leadership to another node with 'dengine transfer'."
+            : "";
+        if (counters.Leader.IsNone) return "The leader writes the archive, but this node knows of no leader.";
+        if (counters.Role != Role.Leader)
+            return $"Node {leader} is the leader and writes the archive: check that node's log, and that it has backup.to set.{handOver}";
+        return failure is null
+            ? "The archive is slow, or a full backup is still being written."
+            : $"Node {leader} is the leader, and reports an error: {failure.TrimEnd('.')}.{handOver}";
     }
 }

@@ -92,8 +92,8 @@ internal sealed record ArchiveListing(IReadOnlyList<string> Histories, IReadOnly
         ArchiveFinding WithoutFull(long first, long last)
         {
             bool isNewest = history == newest.History && last >= newest.Last.Index;
-            string message = $"Entries {first} to {last} cannot be restored, because no full backup ({history.Folder}/*.snap) leads to them."
-                + (isNewest ? " They are the newest. If the cluster is not writing that backup now, see its leader's log." : "");
+            string message = $"Entries {first} to {last} cannot be restored, because no full backup ({history.Folder}/*.snap) precedes them."
+                + (isNewest ? " They are the newest entries. If the cluster is not writing that backup now, check the leader's log." : "");
             return new ArchiveFinding(ArchiveFindingKind.NoFullBackup, history.Id, first, last, message) { IsFailure = isNewest };
         }
     }

@@ -12,10 +12,10 @@ internal static partial class ArchiveLocation
     /// <summary>What is wrong with the text, as a noun phrase; null: nothing.</summary>
     public static string? FindFault(string location)
     {
-        if (string.IsNullOrWhiteSpace(location)) return "an empty text";
+        if (string.IsNullOrWhiteSpace(location)) return "an empty string";
         if (IsS3(location)) return S3Address.Read(location, out string? fault) is null ? fault : null;
         if (Scheme().Match(location) is { Success: true } scheme) return $"an address that begins with {scheme.Value}";
-        return Expand(location) is null ? "a path that begins with a variable which is not set" : null;
+        return Expand(location) is null ? "a path that begins with an environment variable that is not set" : null;
     }
 
     /// <summary>The full path of an archive in a directory; null: the text names none.</summary>
@@ -25,10 +25,12 @@ internal static partial class ArchiveLocation
     /// <exception cref="ArgumentException">The text names no archive that this program can use.</exception>
     public static IArchive Open(string location, EngineServices? services)
     {
-        if (FindFault(location) is { } fault) throw new ArgumentException($"An archive is {Allowed}, and this is {fault}.");
+        if (FindFault(location) is { } fault) throw new ArgumentException($"The archive location is invalid: it is {fault}. Specify {Allowed}.");
         if (DirectoryOf(location) is { } directory) return new DirectoryArchive(directory);
         return services?.OpenS3?.Invoke(location)
-            ?? throw new ArgumentException("An archive in S3 needs the package DEngine.S3. Add it, and call AddDEngineS3() on the host's services, or WithS3() on the engine's.");
+            ?? throw new ArgumentException(
+                "An archive in S3 requires the DEngine.S3 package. "
+                + "Add the package, and call AddDEngineS3() on the host's service collection, or WithS3() on EngineServices.");
     }
 
     private static bool IsS3(string location) => location.StartsWith(S3Address.Scheme, StringComparison.OrdinalIgnoreCase);

@@ -1,57 +1,60 @@
 namespace DEngine;
 
-/// <summary>What <see cref="BackupArchive.VerifyAsync"/> has found.</summary>
+/// <summary>Contains the results of <see cref="BackupArchive.VerifyAsync"/>.</summary>
 public sealed record ArchiveReport
 {
-    /// <summary>No finding is a failure.</summary>
+    /// <summary>Gets a value indicating whether the archive passed verification, which means that no finding is a failure.</summary>
     public bool IsSound => !Findings.Any(static finding => finding.IsFailure);
 
-    /// <summary>By history, then by revision.</summary>
+    /// <summary>Gets the problems that were found, ordered by lineage and then by revision.</summary>
     public required IReadOnlyList<ArchiveFinding> Findings { get; init; }
 
-    /// <summary>How many full backups were read whole and are sound.</summary>
+    /// <summary>Gets the number of full backups that were read completely and are intact.</summary>
     public required int FullBackups { get; init; }
 
-    /// <summary>How many entries were replayed.</summary>
+    /// <summary>Gets the number of log entries that were replayed.</summary>
     public required long Entries { get; init; }
 
-    /// <summary>How many files were deleted before their turn came, as a running cluster does with those that have expired.</summary>
+    /// <summary>Gets the number of files that were deleted before they could be verified. A running cluster deletes files that have expired.</summary>
     public required int DeletedFiles { get; init; }
 
     /// <summary>
-    /// The application's state machines in the archive. Their files are checked, but not whether today's code comes to the cluster's state from them:
-    /// <see cref="MachineReplay"/> does that.
+    /// Gets the names of the application's state machines in the archive. Verification checks their files, but not whether the current code reproduces the
+    /// cluster's state from them. Use <see cref="MachineReplay"/> to check that.
     /// </summary>
     public IReadOnlyList<string> UncheckedStateMachines { get; init; } = [];
 }
 
-/// <summary>Why revisions of an archive cannot be restored.</summary>
+/// <summary>Specifies why a range of revisions in an archive cannot be restored.</summary>
 public enum ArchiveFindingKind
 {
-    /// <summary>The cluster has recorded that it could not archive them.</summary>
+    /// <summary>The cluster recorded that it could not archive the revisions.</summary>
     Gap,
 
-    /// <summary>Their files have been lost.</summary>
+    /// <summary>The files that contain the revisions are missing.</summary>
     Missing,
 
-    /// <summary>A file is short or damaged, or its replay differs from the cluster's state.</summary>
+    /// <summary>A file is truncated or corrupted, or replaying it produces a state that differs from the cluster's.</summary>
     Damaged,
 
-    /// <summary>Their entries are there, but no full backup leads to them.</summary>
+    /// <summary>The log entries are in the archive, but there is no full backup to apply them to.</summary>
     NoFullBackup,
 
-    /// <summary>A file is encrypted with a key that the reader was not given.</summary>
+    /// <summary>A file is encrypted with a key that was not provided.</summary>
     MissingKey,
 }
 
-/// <summary>A hole in an archive, or a file that cannot be used.</summary>
-/// <param name="Kind">The cause.</param>
-/// <param name="History">In which it lies.</param>
-/// <param name="FirstRevision">Of the hole or the file.</param>
-/// <param name="LastRevision">Of the hole or the file.</param>
-/// <param name="Message">For people. It names the file.</param>
+/// <summary>Describes a range of revisions that an archive cannot restore, or a file that cannot be used.</summary>
+/// <param name="Kind">The kind of problem.</param>
+/// <param name="History">The ID of the affected lineage.</param>
+/// <param name="FirstRevision">The first revision of the affected range or file.</param>
+/// <param name="LastRevision">The last revision of the affected range or file.</param>
+/// <param name="Message">A human-readable description of the problem, which names the affected file, if any.</param>
 public sealed record ArchiveFinding(ArchiveFindingKind Kind, string History, long FirstRevision, long LastRevision, string Message)
 {
-    /// <summary>A file is missing, damaged or encrypted with another key, or the newest entries have no full backup. A recorded gap is no failure.</summary>
+    /// <summary>
+    /// Gets a value indicating whether this finding fails verification: a file is missing, corrupted or encrypted with a key that was not provided, or the
+    /// newest entries have no full backup. A gap that the cluster recorded is not a failure.
+    /// </summary>
     public bool IsFailure { get; init; } = Kind is ArchiveFindingKind.Missing or ArchiveFindingKind.Damaged or ArchiveFindingKind.MissingKey;
 }

@@ -7,23 +7,24 @@ using DEngine.Store;
 
 namespace DEngine;
 
-/// <summary>Puts keys back as they were, from an archive, while the cluster serves.</summary>
+/// <summary>Provides extension methods that revert keys to their values in an archive, while the cluster keeps serving requests.</summary>
 public static class ArchiveRevertExtensions
 {
     /// <summary>
-    /// Compares a range with what it was at a point of an archive. Nothing changes until <see cref="RevertPlan.ApplyAsync"/>. The whole store of that point is
-    /// built first, as for a restore: its keys in memory, and its values in <see cref="BackupArchive.ScratchDirectory"/>.
+    /// Creates a plan that reverts a range of keys to their values at a point in an archive. Nothing changes until you call
+    /// <see cref="RevertPlan.ApplyAsync"/>. The entire store at that point is rebuilt first, as for a restore, with its keys in memory and its values in
+    /// <see cref="BackupArchive.ScratchDirectory"/>.
     /// </summary>
-    /// <param name="client">The store that is to change.</param>
-    /// <param name="keys">What to put back.</param>
-    /// <param name="archive">Has the old values.</param>
-    /// <param name="point">A revision or a time of the archive. It is looked for in the client's own cluster, unless it names a history.</param>
-    /// <param name="progress">Told the share of the archive's files that has been read, from 0 to 1.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="RestorePointException">The archive cannot give exactly that point.</exception>
-    /// <exception cref="InvalidDataException">A file is missing, short or damaged. The message names it.</exception>
+    /// <param name="client">The client of the store to revert.</param>
+    /// <param name="keys">The keys to revert.</param>
+    /// <param name="archive">The archive that contains the old values.</param>
+    /// <param name="point">The revision or time to revert to. Unless it specifies a lineage, only the backups of the client's own cluster are searched.</param>
+    /// <param name="progress">Receives the fraction of the archive's data that has been read, from 0 to 1.</param>
+    /// <param name="cancellationToken">A token that cancels the operation.</param>
+    /// <exception cref="RestorePointException">The archive cannot restore exactly that point.</exception>
+    /// <exception cref="InvalidDataException">A file is missing, truncated or corrupted. The message names the file.</exception>
     /// <exception cref="IOException">The archive cannot be read, or a temporary file cannot be written.</exception>
-    /// <exception cref="DEngineException">The present keys could not be read; trying again is always safe.</exception>
+    /// <exception cref="DEngineException">The current keys could not be read. It is always safe to retry.</exception>
     public static async Task<RevertPlan> PlanRevertAsync(
         this IKeyValueClient client, KeyRange keys, BackupArchive archive, RestorePoint point, IProgress<double>? progress = null, CancellationToken cancellationToken = default)
     {
@@ -60,7 +61,8 @@ public static class ArchiveRevertExtensions
         var own = ArchiveCatalog.Read(archive.Files, ArchiveHistory.PrefixOf(cluster));
         if (own.Files.Count > 0) return new PointFinder(archive.Files, own).Find(point);
         throw new RestorePointException(
-            $"{archive.Files.Location} has nothing of this cluster, only of another or of one before a restore. To use that all the same: {archive.Find(point)}");
+            $"{archive.Files.Location} has no backups of this cluster, only of another cluster or of this one before a restore. "
+            + $"To use those anyway, specify: {archive.Find(point)}");
     }
 
     private static IEnumerable<KeyValueEntry> Read(IStore store, KeyRange keys)

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace DEngine;
 
-/// <summary>What an <see cref="ArchivedChange"/> tells of.</summary>
+/// <summary>Specifies the kind of an <see cref="ArchivedChange"/>.</summary>
 public enum ArchivedChangeKind
 {
     /// <summary>A key was written.</summary>
@@ -11,69 +11,75 @@ public enum ArchivedChangeKind
     /// <summary>A key was deleted.</summary>
     Delete,
 
-    /// <summary>A key was deleted because its time to live was over.</summary>
+    /// <summary>A key was deleted because its TTL expired.</summary>
     Expire,
 
     /// <summary>A key was deleted because a caller revoked its lease.</summary>
     Revoke,
 
-    /// <summary>Users or roles were changed, or logins were turned on or off.</summary>
+    /// <summary>A user, role or quota was changed, or authentication was enabled or disabled.</summary>
     Access,
 
-    /// <summary>A state machine of the application was given a command. The archive does not record what it made of it.</summary>
+    /// <summary>A command was sent to one of the application's state machines. The archive does not record its result.</summary>
     Command,
 
-    /// <summary>The changes from this revision on are unknown, because of a recorded gap or because no full backup precedes them.</summary>
+    /// <summary>The changes starting at this revision are unknown, because the cluster recorded a gap or because no full backup precedes them.</summary>
     Gap,
 
-    /// <summary>The changes from this revision on are unknown, because files have been lost.</summary>
+    /// <summary>The changes starting at this revision are unknown, because archive files are missing.</summary>
     Missing,
 }
 
-/// <summary>One change of one key, or another line of <see cref="BackupArchive.ReadChangesAsync"/>. It holds no value and no password.</summary>
-/// <param name="Kind">What has happened.</param>
-/// <param name="History">See <see cref="RestorableSpan.History"/>.</param>
-/// <param name="Revision">Of the change. The revision before it has the state without it.</param>
-/// <param name="Time">The cluster's date at that revision.</param>
+/// <summary>
+/// Represents a change to one key, or another record that <see cref="BackupArchive.ReadChangesAsync"/> returns. It contains no values or passwords.
+/// </summary>
+/// <param name="Kind">The kind of change.</param>
+/// <param name="History">The ID of the lineage that contains the change. See <see cref="RestorableSpan.History"/>.</param>
+/// <param name="Revision">The revision of the change. The preceding revision has the state before the change.</param>
+/// <param name="Time">The time of the revision, according to the cluster's clock.</param>
 public sealed record ArchivedChange(ArchivedChangeKind Kind, string History, long Revision, DateTimeOffset Time)
 {
-    /// <summary>Who has made it; null: nobody was logged in, or the cluster has made it.</summary>
+    /// <summary>
+    /// Gets the name of the user who made the change, or null if the caller was not an authenticated user or the cluster itself made the change.
+    /// </summary>
     public string? User { get; init; }
 
-    /// <summary>The application that embeds a node has made it, which needs no login.</summary>
+    /// <summary>Gets a value indicating whether the change was made by an application that embeds a node, which does not need to authenticate.</summary>
     public bool IsByApplication { get; init; }
 
-    /// <summary>Empty if the change is not of a key.</summary>
+    /// <summary>Gets the key that was changed. It is empty if the record is not a change to a key.</summary>
     public ReadOnlyMemory<byte> Key { get; init; }
 
-    /// <summary><see cref="Key"/> as UTF-8.</summary>
+    /// <summary>Gets <see cref="Key"/>, decoded as UTF-8.</summary>
     public string KeyText => Encoding.UTF8.GetString(Key.Span);
 
-    /// <summary>The lease of the version that was written or deleted; 0: none.</summary>
+    /// <summary>Gets the lease ID of the version that was written or deleted, or 0 if it had no lease.</summary>
     public long Lease { get; init; }
 
-    /// <summary>For people; empty if the change is of a key. It holds names that callers have chosen.</summary>
+    /// <summary>Gets a human-readable description, which is empty for a change to a key. It can contain names that callers chose.</summary>
     public string Description { get; init; } = "";
 }
 
-/// <summary>Chooses changes in an archive. A change has to meet all that is set, and every bound is included.</summary>
+/// <summary>Selects changes in an archive. A change must match every property that is set, and all bounds are inclusive.</summary>
 public sealed record ArchivedChangeFilter
 {
-    /// <summary>Only changes of these keys; null: those of all keys, and of users and state machines too.</summary>
+    /// <summary>
+    /// Gets the keys whose changes are returned. If null, changes to all keys are returned, along with changes to users and commands for state machines.
+    /// </summary>
     public KeyRange? Keys { get; init; }
 
-    /// <summary>The earliest time.</summary>
+    /// <summary>Gets the earliest time to include, or null for no lower bound.</summary>
     public DateTimeOffset? Since { get; init; }
 
-    /// <summary>The latest time.</summary>
+    /// <summary>Gets the latest time to include, or null for no upper bound.</summary>
     public DateTimeOffset? Until { get; init; }
 
-    /// <summary>The first revision.</summary>
+    /// <summary>Gets the first revision to include, or null for no lower bound.</summary>
     public long? FromRevision { get; init; }
 
-    /// <summary>The last revision.</summary>
+    /// <summary>Gets the last revision to include, or null for no upper bound.</summary>
     public long? ToRevision { get; init; }
 
-    /// <summary>Null: all histories, one after the other.</summary>
+    /// <summary>Gets the ID of the lineage to read, or null to read all lineages, one after another.</summary>
     public string? History { get; init; }
 }

@@ -101,7 +101,8 @@ internal sealed class Archiver : IArchivePort, IDisposable
         ReadOnlyMemory<byte> Next()
         {
             lock (_captureGate)
-                return _full == job ? writer.Next() : throw new IOException("The backup was given up, because it kept old values on this node's disk, which is short of space.");
+                return _full == job ? writer.Next() : throw new IOException(
+                    "The backup was aborted, because it retained old values on this node's disk, which is low on space.");
         }
     }
 

@@ -5,7 +5,10 @@ using DEngine.Storage.Archive;
 
 namespace DEngine;
 
-/// <summary>Reads the archive that a cluster writes with <c>backup.to</c>. It needs no running node, and changes nothing in the archive.</summary>
+/// <summary>
+/// Lists, verifies and restores the continuous backups (the archive) that a cluster writes to <c>backup.to</c>. It does not need a running node, and never
+/// modifies the archive.
+/// </summary>
 public sealed class BackupArchive : IDisposable
 {
     /// <summary>How far a replay may be ahead of the reader of its changes.</summary>
@@ -15,10 +18,10 @@ public sealed class BackupArchive : IDisposable
     private readonly Lazy<ArchiveReader> _reader;
     private CancellationToken _cancellation;
 
-    /// <summary>Contacts nothing yet.</summary>
-    /// <param name="location">As in <c>backup.to</c>.</param>
-    /// <param name="services">With the application's state machines, and with S3 if the archive is there.</param>
-    /// <exception cref="ArgumentException">The location names no archive that this program can use.</exception>
+    /// <summary>Creates a reader for the archive at the specified location. The location is not accessed until you call a method.</summary>
+    /// <param name="location">A directory or <c>s3://BUCKET/PREFIX</c>, as in <c>backup.to</c>.</param>
+    /// <param name="services">The engine services that provide the application's state machines, and S3 support if the archive is in S3.</param>
+    /// <exception cref="ArgumentException">The location is invalid, or it is in S3 and the services have no S3 support.</exception>
     public BackupArchive(string location, EngineServices? services = null)
     {
         ArgumentNullException.ThrowIfNull(location);
@@ -26,17 +29,21 @@ public sealed class BackupArchive : IDisposable
         _reader = new(() => new ArchiveReader(_place, EncryptionKeyPath is null ? null : KeyFile.Read(EncryptionKeyPath), OnWarning), LazyThreadSafetyMode.PublicationOnly);
     }
 
-    /// <summary>Where temporary files go, which take about as much as the store; null: the system's directory for them.</summary>
+    /// <summary>
+    /// Gets the directory for temporary files, which need about as much space as the store. If null, the system's temporary directory is used.
+    /// </summary>
     public string? ScratchDirectory { get; init; }
 
-    /// <summary>
-    /// The key file of an encrypted archive, as in <c>backup.encryption_key_path</c>. It is read at the first call. A key file that cannot be used, and a key that
-    /// an archived file needs and it lacks, are an <see cref="IOException"/> that names them. <see cref="VerifyAsync"/> reports such files as findings.
-    /// </summary>
+    /// <summary>Gets the path of the key file for an encrypted archive, as in <c>backup.encryption_key_path</c>. The file is read on first use.</summary>
+    /// <remarks>
+    /// If the key file cannot be used, or lacks a key that an archived file needs, methods throw an <see cref="IOException"/> that names the file or the key.
+    /// <see cref="VerifyAsync"/> reports files whose key is missing as findings instead.
+    /// </remarks>
     public string? EncryptionKeyPath { get; init; }
 
     /// <summary>
-    /// Told, on any thread, that a call waits for S3 to come back, which it does for ten minutes, and that files are not encrypted although there is a key file.
+    /// Gets a callback that receives warnings, on any thread. It is called while a request waits for S3 to become available again (for up to ten minutes), and
+    /// when a file is not encrypted although a key file is set.
     /// </summary>
     public Action<string>? OnWarning { get; init; }
 
@@ -44,32 +51,40 @@ public sealed class BackupArchive : IDisposable
 
     internal EngineServices? Services { get; }
 
-    /// <summary>Writes a new key, as <c>dengine backup key</c> does. A file that is there keeps its keys. Afterwards only its owner can read it.</summary>
-    /// <param name="keyFile">For <c>backup.encryption_key_path</c>.</param>
-    /// <returns>The key's id, which is no secret.</returns>
-    /// <exception cref="IOException">The file cannot be written, or has something else than keys.</exception>
+    /// <summary>
+    /// Generates an encryption key and adds it to a key file, as <c>dengine backup key</c> does. An existing file keeps its keys. Afterward, only the file's
+    /// owner can read it.
+    /// </summary>
+    /// <param name="keyFile">The path of the key file, for use as <c>backup.encryption_key_path</c>.</param>
+    /// <returns>The ID of the new key, which is not secret.</returns>
+    /// <exception cref="IOException">The file cannot be written, or contains something other than keys.</exception>
     public static string AddKey(string keyFile)
     {
         ArgumentNullException.ThrowIfNull(keyFile);
         return KeyFile.Add(keyFile).Newest.Id;
     }
 
-    /// <summary>The spans that can be restored, oldest first, by the names of the files alone.</summary>
+    /// <summary>
+    /// Lists the ranges of revisions that can be restored, oldest first. It reads only the names of the files, and does not verify their contents.
+    /// </summary>
     /// <exception cref="IOException">The archive cannot be listed.</exception>
     public Task<IReadOnlyList<RestorableSpan>> ListAsync(CancellationToken cancellationToken = default) =>
         RunAsync<IReadOnlyList<RestorableSpan>>(() => [.. ArchiveCatalog.Read(Until(cancellationToken).Files).Spans.Select(RestorableSpan.Of)]).WaitAsync(cancellationToken);
 
     /// <summary>
-    /// Writes the state at a point as a backup, with users, leases and the application's state machines. <see cref="EmbeddedEngine.RestoreSnapshotAsync(Stream,
-    /// string, uint, EngineServices?, CancellationToken)"/> makes the data directories of a new cluster from it.
+    /// Writes the state at a restore point to a stream as a backup, including users, leases and the application's state machines. To create the data
+    /// directories of a new cluster from the backup, call
+    /// <see cref="EmbeddedEngine.RestoreSnapshotAsync(Stream, string, uint, EngineServices?, CancellationToken)"/>.
     /// </summary>
-    /// <param name="destination">Written synchronously; stays the caller's. What has come there counts only when this has returned.</param>
-    /// <param name="point">Null: the last one.</param>
-    /// <param name="progress">Told the share of the work that is done, from 0 to 1.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <returns>The point by its revision and history.</returns>
-    /// <exception cref="RestorePointException">The archive cannot give exactly that point.</exception>
-    /// <exception cref="InvalidDataException">A file is missing, short or damaged. The message names it.</exception>
+    /// <param name="destination">
+    /// The stream that receives the backup. It is written synchronously, and is left open. Its content is valid only if the operation succeeds.
+    /// </param>
+    /// <param name="point">The point to restore, or null for the latest point.</param>
+    /// <param name="progress">Receives the fraction of the work that is complete, from 0 to 1.</param>
+    /// <param name="cancellationToken">A token that cancels the operation.</param>
+    /// <returns>The point that was saved, identified by its revision and lineage.</returns>
+    /// <exception cref="RestorePointException">The archive cannot restore exactly that point.</exception>
+    /// <exception cref="InvalidDataException">A file is missing, truncated or corrupted. The message names the file.</exception>
     /// <exception cref="IOException">The archive cannot be read, or a temporary file cannot be written.</exception>
     public Task<RestorePoint> SaveAsync(Stream destination, RestorePoint? point = null, IProgress<double>? progress = null, CancellationToken cancellationToken = default)
     {
@@ -83,26 +98,26 @@ public sealed class BackupArchive : IDisposable
     }
 
     /// <summary>
-    /// Reads every file, replays the entries behind each full backup, and compares the state with the digests that the cluster has recorded. After damage or a
-    /// missing key it goes on from the next full backup. A cluster may write and delete files meanwhile.
+    /// Verifies the archive: reads every file, replays the entries after each full backup, and compares the state with the digests that the cluster recorded.
+    /// After a corrupted file or a missing key, verification continues from the next full backup. A running cluster can write and delete files in the meantime.
     /// </summary>
-    /// <param name="history">Null: all.</param>
-    /// <param name="progress">Told the share of the work that is done, from 0 to 1.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="RestorePointException">The place holds no archive, or not that history.</exception>
+    /// <param name="history">The ID of the lineage to verify, or null to verify all lineages.</param>
+    /// <param name="progress">Receives the fraction of the work that is complete, from 0 to 1.</param>
+    /// <param name="cancellationToken">A token that cancels the operation.</param>
+    /// <exception cref="RestorePointException">The location contains no archive, or the archive does not contain that lineage.</exception>
     /// <exception cref="IOException">The archive cannot be read, or a temporary file cannot be written.</exception>
     public Task<ArchiveReport> VerifyAsync(string? history = null, IProgress<double>? progress = null, CancellationToken cancellationToken = default) =>
         RunAsync(() => new ArchiveVerifier(Until(cancellationToken), progress, cancellationToken).Verify(history));
 
     /// <summary>
-    /// Tells who has changed which keys when, oldest first, by a replay from the last full backup before the first wanted change. A command that was refused,
-    /// was repeated or has changed nothing gives no line. Where the archive lacks wanted revisions, a line says so.
+    /// Returns who changed which keys and when, oldest first, by replaying the archive from the last full backup before the first requested change. Commands
+    /// that were rejected, were duplicates or changed nothing are omitted. If requested revisions are not in the archive, a record reports the gap.
     /// </summary>
-    /// <param name="filter">Null: all that the archive has.</param>
-    /// <param name="progress">Told the share of the work that is done, from 0 to 1.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="RestorePointException">The place holds no full backup, or not that history.</exception>
-    /// <exception cref="InvalidDataException">A file is short or damaged. The message names it.</exception>
+    /// <param name="filter">Selects the changes to return, or null to return all changes in the archive.</param>
+    /// <param name="progress">Receives the fraction of the work that is complete, from 0 to 1.</param>
+    /// <param name="cancellationToken">A token that cancels the operation.</param>
+    /// <exception cref="RestorePointException">The location contains no full backup, or the archive does not contain that lineage.</exception>
+    /// <exception cref="InvalidDataException">A file is truncated or corrupted. The message names the file.</exception>
     /// <exception cref="IOException">The archive cannot be read, or a temporary file cannot be written.</exception>
     public async IAsyncEnumerable<ArchivedChange> ReadChangesAsync(
         ArchivedChangeFilter? filter = null, IProgress<double>? progress = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
@@ -205,28 +220,30 @@ public sealed class BackupArchive : IDisposable
     }
 }
 
-/// <summary>Consecutive revisions of one history, each of which an archive can restore.</summary>
+/// <summary>Represents a range of consecutive revisions in one lineage, each of which can be restored from an archive.</summary>
 public sealed record RestorableSpan
 {
-    /// <summary>What <see cref="RestorePoint.History"/> takes. A restore or an accepted loss begins another.</summary>
+    /// <summary>
+    /// Gets the ID of the lineage, for use as <see cref="RestorePoint.History"/>. Restoring a cluster or accepting data loss starts a new lineage.
+    /// </summary>
     public required string History { get; init; }
 
-    /// <summary>That of its oldest full backup.</summary>
+    /// <summary>Gets the first revision that can be restored, which is the revision of the oldest full backup in the range.</summary>
     public required long FirstRevision { get; init; }
 
-    /// <summary>The cluster's date at <see cref="FirstRevision"/>.</summary>
+    /// <summary>Gets the time of <see cref="FirstRevision"/>, according to the cluster's clock.</summary>
     public required DateTimeOffset FirstTime { get; init; }
 
-    /// <summary>The last entry that it has.</summary>
+    /// <summary>Gets the last revision that can be restored.</summary>
     public required long LastRevision { get; init; }
 
-    /// <summary>The cluster's date at <see cref="LastRevision"/>.</summary>
+    /// <summary>Gets the time of <see cref="LastRevision"/>, according to the cluster's clock.</summary>
     public required DateTimeOffset LastTime { get; init; }
 
-    /// <summary>How many full backups it has.</summary>
+    /// <summary>Gets the number of full backups in the range.</summary>
     public required int FullBackups { get; init; }
 
-    /// <summary>The size of the files that it needs.</summary>
+    /// <summary>Gets the total size of the files that the range needs, in bytes.</summary>
     public required long Bytes { get; init; }
 
     internal static RestorableSpan Of(ArchiveSpan span) => new()

@@ -18,7 +18,7 @@ internal sealed class ChangeLog(BackupArchive archive, ArchivedChangeFilter filt
         ArchivePoint start = spans[0].First;
         if ((filter.Since is not null || filter.FromRevision is not null) && _first <= start.Index && _sinceMs <= start.DateMs)
         {
-            string text = $"The archive shows changes only after revision {start.Index}, of {PointFinder.Show(start.Date)}.";
+            string text = $"The archive shows changes only after revision {start.Index} ({PointFinder.Show(start.Date)}).";
             tell(new ArchivedChange(ArchivedChangeKind.Gap, spans[0].History.Id, _first, filter.Since ?? start.Date) { Description = text });
         }
 

@@ -44,7 +44,9 @@ internal sealed class DirectoryArchive(string root) : IArchive
         // The failure makes the leader list the archive at once, so it does not go on adding runs that nothing leads to. A file that is gone from beside its
         // backups has been merged by another leader.
         if (Interlocked.Exchange(ref _lastWritten, null) is { } last && !File.Exists(last) && !FilesIn(new FileInfo(last).Directory!).Any(IsBackup))
-            throw new IOException($"{last} was written last, and is gone. Files have been deleted, or a share has been mounted or unmounted there.");
+            throw new IOException(
+                $"The most recently written archive file, {last}, is missing. "
+                + "Files were deleted, or a network share was mounted or unmounted at that location.");
         return Guarded(() => new Upload(PathOf(name), path => Volatile.Write(ref _lastWritten, path)));
     }
 
@@ -92,7 +94,9 @@ internal sealed class DirectoryArchive(string root) : IArchive
     private void ThrowIfAbsent()
     {
         if (!Directory.Exists(root))
-            throw new IOException($"There is no directory {root}, or this user cannot reach it. Check the name and the mount. For a new archive, make the directory first.");
+            throw new IOException(
+                $"The archive directory {root} does not exist, or this user cannot access it. Check the path and the mount. "
+                + "For a new archive, create the directory first.");
     }
 
     private string PathOf(string name) => Path.Combine(root, name);

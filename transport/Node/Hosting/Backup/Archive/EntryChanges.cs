@@ -59,9 +59,9 @@ internal sealed class EntryChanges
         {
             return MachineControl.TryRead(command) switch
             {
-                MachineControl.Raise raise => $"an order to raise the version of {raise.Name}",
-                MachineControl.Skip skip => $"an order to skip entry {skip.Index} of {skip.Name}",
-                MachineControl.Adopt adopt => $"an order to adopt the state of {adopt.Name} from node {adopt.Node.Value}",
+                MachineControl.Raise raise => $"a request to upgrade the version of {raise.Name}",
+                MachineControl.Skip skip => $"a request to skip entry {skip.Index} of {skip.Name}",
+                MachineControl.Adopt adopt => $"a request to adopt the state of {adopt.Name} from node {adopt.Node.Value}",
                 _ => null,
             };
         }
@@ -73,8 +73,8 @@ internal sealed class EntryChanges
 
     private static string TextOf(AccessCommand command) => command.Action switch
     {
-        AccessAction.Enable => "turns logins on",
-        AccessAction.Disable => "turns logins off",
+        AccessAction.Enable => "enables authentication",
+        AccessAction.Disable => "disables authentication",
         AccessAction.AddUser => $"adds the user {command.User}",
         AccessAction.DeleteUser => $"deletes the user {command.User}",
         AccessAction.ChangePassword => $"changes the password of {command.User}",

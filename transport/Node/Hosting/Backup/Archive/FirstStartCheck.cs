@@ -35,16 +35,17 @@ internal sealed partial class FirstStartCheck(DEngineOptions options, EngineServ
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             throw new FirstStartRefusedException(
-                $"A new cluster waits until it can list its archive, which may have a later state. {failure.Message.TrimEnd('.')}. Check archive.to and its credentials.", failure);
+                $"The new cluster will not start until it can list its archive, which may contain a newer state. {failure.Message.TrimEnd('.')}. "
+                + "Check archive.to and its credentials.", failure);
         }
 
         if (later is null) return;
         string restore = start == FirstStart.Empty
-            ? $"To go on from there, set the chart's restore.from to the archive and restore.history to \"{later.History.Id}\"."
-            : "To go on from there, verify the archive and restore it into new volumes; other restore values do not change this volume.";
+            ? $"To continue from that state, set the chart's restore.from to the archive and restore.history to \"{later.History.Id}\"."
+            : "To continue from that state, verify the archive and restore it into new volumes; changing the restore values does not affect this volume.";
         throw new FirstStartRefusedException(
-            $"A new cluster waits, because it would begin {Describe(start)}, and its archive has the later {Describe(later)}. {restore} To begin with less, set "
-            + $"archive.leaveBehind to \"{later.History.Id}\". See docs/operating/runbook.md.");
+            $"The new cluster will not start, because it would begin {Describe(start)}, but its archive contains a newer state: {Describe(later)}. "
+            + $"{restore} To start without that data, set archive.leaveBehind to \"{later.History.Id}\". See docs/operating/runbook.md.");
     }
 
     /// <summary>Lets the cluster form, and then says whether it has left a later state behind.</summary>
@@ -84,7 +85,7 @@ internal sealed partial class FirstStartCheck(DEngineOptions options, EngineServ
 
     private static string Describe(FirstStart start) => start == FirstStart.Empty ? "empty" : $"with revision {start.Revision}";
 
-    private static string Describe(ArchiveFile file) => $"revision {file.Last.Index} of {PointFinder.Show(file.Last.Date)}, in lineage {file.History.Id}";
+    private static string Describe(ArchiveFile file) => $"revision {file.Last.Index} at {PointFinder.Show(file.Last.Date)}, in lineage {file.History.Id}";
 
     /// <returns>The file with the archive's last state; null: that state is not later, or its lineage is excused.</returns>
     private ArchiveFile? FindLater(FirstStart start, Func<ArchiveFile, bool> isIgnored)
@@ -96,14 +97,16 @@ internal sealed partial class FirstStartCheck(DEngineOptions options, EngineServ
         return options.Backup.LeaveBehind is { } excused && PointFinder.IsNamed(last.History, excused) ? null : last;
     }
 
-    [LoggerMessage(891, LogLevel.Error, "[Node {Node}] This cluster has begun {Beginning}, but its archive has the later {Later}. 'dengine backup list' shows "
-        + "all lineages. If data is missing, stop the nodes and restore it. If this start is meant, restart the nodes to end the alert; " + FieldPaths.BackupLeaveBehind + " = \"{Lineage}\" would have avoided it. See docs/operating/runbook.md")]
+    [LoggerMessage(891, LogLevel.Error, "[Node {Node}] This cluster started {Beginning}, but its archive contains a newer state: {Later}. "
+        + "'dengine backup list' shows all lineages. If data is missing, stop the nodes and restore it. "
+        + "If this was intended, restart the nodes to clear the alert; "
+        + FieldPaths.BackupLeaveBehind + " = \"{Lineage}\" would have avoided it. See docs/operating/runbook.md")]
     private static partial void ServesLess(ILogger logger, uint node, string beginning, string later, string lineage);
 
-    [LoggerMessage(892, LogLevel.Error, "[Node {Node}] Cannot tell yet whether the archive has a later state than this new cluster: {Failure}. This node tries again "
-        + "until it stops. If you restart it before, compare 'dengine backup list' yourself")]
+    [LoggerMessage(892, LogLevel.Error, "[Node {Node}] Cannot determine yet whether the archive contains a newer state than this new cluster: {Failure}. "
+        + "This node retries until it is stopped. If you restart it before the check succeeds, check 'dengine backup list' yourself")]
     private static partial void CannotList(ILogger logger, uint node, string failure);
 
-    [LoggerMessage(893, LogLevel.Information, "[Node {Node}] Has compared its first start with the archive, and found nothing amiss")]
+    [LoggerMessage(893, LogLevel.Information, "[Node {Node}] Compared this node's initial state with the archive, and found no problems")]
     private static partial void LeavesNothing(ILogger logger, uint node);
 }

@@ -89,7 +89,8 @@ internal sealed partial class NodeArchive : IDisposable
         }
         catch (ArgumentException unusable)
         {
-            throw new ConfigurationException([new ConfigurationMistake("start", null, FieldPaths.BackupTo, "a place that cannot be used", $"{ArchiveLocation.Allowed}. {unusable.Message}")]);
+            throw new ConfigurationException([new ConfigurationMistake(
+                "start", null, FieldPaths.BackupTo, "a location that cannot be used", $"{ArchiveLocation.Allowed}. {unusable.Message}")]);
         }
     }
 
@@ -144,7 +145,7 @@ internal sealed partial class NodeArchive : IDisposable
         ArchiveJob.Full => "write a full backup to",
         ArchiveJob.Survey => "list",
         ArchiveJob.Prune => "delete old files from",
-        ArchiveJob.Merge => "merge runs in",
+        ArchiveJob.Merge => "merge log files in",
         _ => "write to",
     };
 
@@ -198,38 +199,42 @@ internal sealed partial class NodeArchive : IDisposable
         if (job is ArchiveJob.Prune prune) Pruned(_log, _node, prune.Deleted, Archiver.Location);
     }
 
-    [LoggerMessage(800, LogLevel.Information, "[Node {Node}] A full backup of revision {Revision} ({Bytes} bytes) is in the archive {Location}, lineage {History}")]
+    [LoggerMessage(800, LogLevel.Information, "[Node {Node}] A full backup of revision {Revision} ({Bytes} bytes) was written to the "
+        + "archive {Location}, lineage {History}")]
     private static partial void FullWritten(ILogger logger, uint node, long revision, long bytes, string location, string history);
 
-    [LoggerMessage(801, LogLevel.Warning, "[Node {Node}] Cannot {Work} the archive {Location}: {Failure}. The cluster serves on, and tries again")]
+    [LoggerMessage(801, LogLevel.Warning, "[Node {Node}] Cannot {Work} the archive {Location}: {Failure}. "
+        + "The cluster continues to serve requests, and will retry")]
     private static partial void Failed(ILogger logger, uint node, string work, string location, string failure);
 
     [LoggerMessage(802, LogLevel.Information, "[Node {Node}] Can {Work} the archive {Location} again")]
     private static partial void WorksAgain(ILogger logger, uint node, string work, string location);
 
-    [LoggerMessage(803, LogLevel.Warning, "[Node {Node}] Revisions {First} to {Last} left the log before the archive took them, so they cannot be restored one by one. "
-        + "A new full backup follows. See docs/operating/archive.md")]
+    [LoggerMessage(803, LogLevel.Warning, "[Node {Node}] Revisions {First} to {Last} were removed from the log before they were archived, so they cannot be "
+        + "restored individually. A new full backup will be written. See docs/operating/archive.md")]
     private static partial void GapRecorded(ILogger logger, uint node, long first, long last);
 
-    [LoggerMessage(804, LogLevel.Information, "[Node {Node}] Deleted {Count} files from the archive {Location} that no point within backup.keep_days needs")]
+    [LoggerMessage(804, LogLevel.Information, "[Node {Node}] Deleted {Count} files from the archive {Location} that no restore "
+        + "point within backup.keep_days needs")]
     private static partial void Pruned(ILogger logger, uint node, long count, string location);
 
-    [LoggerMessage(860, LogLevel.Warning, "[Node {Node}] Cannot merge runs in the archive {Location}: {Failure}. The archive stays whole, in many small files that are slow "
-        + "to restore. Let the nodes read and delete there, or set backup.merge = false")]
+    [LoggerMessage(860, LogLevel.Warning, "[Node {Node}] Cannot merge log files in the archive {Location}: {Failure}. The archive remains complete, but its "
+        + "many small files are slow to restore. Grant the nodes read and delete permissions on the archive, or set backup.merge = false")]
     private static partial void CannotMerge(ILogger logger, uint node, string location, string failure);
 
-    [LoggerMessage(863, LogLevel.Error, "[Node {Node}] {Damage}. A new full backup follows, from which later points can be restored")]
+    [LoggerMessage(863, LogLevel.Error, "[Node {Node}] {Damage}. A new full backup will be written, from which later points can be restored")]
     private static partial void Damaged(ILogger logger, uint node, string damage);
 
-    [LoggerMessage(861, LogLevel.Information, "[Node {Node}] backup.merge is false, so the archive {Location} keeps a small file for each run")]
+    [LoggerMessage(861, LogLevel.Information, "[Node {Node}] backup.merge is false, so the archive {Location} keeps its small log files unmerged")]
     private static partial void MergesNothing(ILogger logger, uint node, string location);
 
-    [LoggerMessage(862, LogLevel.Warning, "[Node {Node}] This node stops at revision {Revision} without a successor, and the archive {Location} is only known to reach "
-        + "revision {Archived}. Before you give up the data directories, start the cluster and run 'dengine backup now', or compare 'dengine backup list'")]
+    [LoggerMessage(862, LogLevel.Warning, "[Node {Node}] This node is stopping at revision {Revision} with no other leader to take over, and the archive "
+        + "{Location} is only known to reach revision {Archived}. "
+        + "Before you discard the data directories, start the cluster and run 'dengine backup now', or check 'dengine backup list'")]
     private static partial void LeavesWritesOut(ILogger logger, uint node, long revision, string location, long archived);
 
-    [LoggerMessage(806, LogLevel.Warning, "[Node {Node}] The archive {Location} can no longer restore revision {Revision}. Files have been deleted, a share is not "
-        + "mounted, or the nodes do not have the same place. A new full backup follows")]
+    [LoggerMessage(806, LogLevel.Warning, "[Node {Node}] The archive {Location} can no longer restore revision {Revision}. "
+        + "Files were deleted, a network share is not mounted, or the nodes do not use the same archive location. A new full backup will be written")]
     private static partial void LacksFiles(ILogger logger, uint node, string location, long revision);
 
     [LoggerMessage(805, LogLevel.Warning, "[Node {Node}] Nothing is written to the archive {Location} until the cluster is at feature level {Level}. "

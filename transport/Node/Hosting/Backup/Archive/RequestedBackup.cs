@@ -29,7 +29,9 @@ internal static class RequestedBackup
             if (archive.ListingFailure is { } failure) throw Failed(archive, failure);
             since = isBusy ? now : since ?? now;
             if (now - since > Patience)
-                throw new NotReadyException("This node has not learned from the leader where the archive goes on. Ask the leader, and see that it has backup.to.");
+                throw new NotReadyException(
+                    "This node cannot write a backup, because it has not received the archive's current position from the leader. "
+                    + "Send the request to the leader, and check that the leader has backup.to set.");
         }
     }
 

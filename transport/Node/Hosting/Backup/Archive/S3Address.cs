@@ -22,8 +22,8 @@ internal sealed partial record S3Address(string Bucket, string Folder, Uri? Endp
         string[] path = halves[0].TrimEnd('/').Split('/');
         var address = new S3Address(path[0], string.Concat(path[1..].Select(static folder => $"{folder}/")), null, null);
         fault = location.Contains('@', StringComparison.Ordinal) ? WithCredentials
-            : !Name().IsMatch(address.Bucket) ? "an address without the name of a bucket behind s3://; a server is named with ?endpoint=URL"
-            : path.Any(static folder => folder is "" or "." or "..") ? "an address whose prefix has an empty part, or one of dots"
+            : !Name().IsMatch(address.Bucket) ? "an address without a bucket name after s3://; specify a server with ?endpoint=URL"
+            : path.Any(static folder => folder is "" or "." or "..") ? "an address whose prefix has an empty segment, or a '.' or '..' segment"
             : null;
         foreach (string parameter in halves is [_, string query] ? query.Split('&', StringSplitOptions.RemoveEmptyEntries) : [])
         {
@@ -31,7 +31,7 @@ internal sealed partial record S3Address(string Bucket, string Folder, Uri? Endp
             {
                 case ["endpoint", string url] when address.Endpoint is null:
                     if (ReadEndpoint(url) is { } endpoint) address = address with { Endpoint = endpoint };
-                    else fault ??= "an address whose endpoint is not like https://HOST or http://HOST:PORT";
+                    else fault ??= "an address whose endpoint is not in the form https://HOST or http://HOST:PORT";
                     break;
                 case ["region", string region] when address.Region is null:
                     if (Name().IsMatch(region)) address = address with { Region = region };

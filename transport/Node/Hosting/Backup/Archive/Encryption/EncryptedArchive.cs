@@ -32,7 +32,8 @@ internal sealed class EncryptedArchive(IArchive archive, KeyFile? keys, string k
             if (start.Span.StartsWith(FileCipher.Magic))
             {
                 var cipher = new FileCipher(KeyOf(name, start.Span), start.Span, name);
-                return new DecryptedDownload(source, cipher, () => ArchiveDamage.Of(this, name, "its key does not confirm it, so it was cut, changed or renamed"));
+                return new DecryptedDownload(
+                    source, cipher, () => ArchiveDamage.Of(this, name, "its authentication tag does not match, so it was truncated, modified or renamed"));
             }
 
             if (keys is not null) OnClearFile?.Invoke(name);
@@ -82,11 +83,11 @@ internal sealed class EncryptedArchive(IArchive archive, KeyFile? keys, string k
 
     private ArchiveKey KeyOf(string name, ReadOnlySpan<byte> header)
     {
-        string id = FileCipher.KeyIdIn(header) ?? throw ArchiveDamage.Of(this, name, "the header of its encryption is cut or changed");
-        string lack = keys is null ? "and no key is given" : $"which {keys.Location} does not have";
+        string id = FileCipher.KeyIdIn(header) ?? throw ArchiveDamage.Of(this, name, "its encryption header is truncated or modified");
+        string lack = keys is null ? "but no key file was specified" : $"which {keys.Location} does not contain";
         return keys?.Keys.FirstOrDefault(key => key.Id == id)
             ?? throw new MissingKeyException(
-                $"{name} in {Location} is encrypted with the key {id}, {lack}. Name a key file that has it with {keySource}.", id);
+                $"{name} in {Location} is encrypted with the key {id}, {lack}. Specify a key file that contains it, using {keySource}.", id);
     }
 
     /// <summary>Gives the bytes again that have shown the file to be clear, and then the rest.</summary>

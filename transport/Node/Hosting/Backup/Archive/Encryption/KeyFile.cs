@@ -11,7 +11,7 @@ namespace DEngine.Archive;
 /// </summary>
 internal sealed class KeyFile
 {
-    public const string Allowed = "a file that 'dengine backup key FILE' has written";
+    public const string Allowed = "a file created by 'dengine backup key FILE'";
 
     private const int BytesMax = 1 << 20;
     private const string Heading = "# The keys of a DEngine archive. The last one encrypts. Without a key, the files that it has encrypted cannot be read.";
@@ -33,7 +33,8 @@ internal sealed class KeyFile
         using var file = new FileStream(fullPath, FileMode.Open, FileAccess.Read, FileShare.Read);
         return Parse(ReadText(file).Text, fullPath) is [_, ..] keys
             ? new KeyFile(fullPath, keys)
-            : throw new IOException($"The key file {fullPath} has no key. Put the right file there. For a first key, run 'dengine backup key FILE'.");
+            : throw new IOException(
+                $"The key file {fullPath} contains no keys. Replace it with the correct file. To create the first key, run 'dengine backup key FILE'.");
     });
 
     /// <summary>Appends a new key, or makes the file with one. No byte that the file has is written again, so no failure can lose a key.</summary>
@@ -43,7 +44,7 @@ internal sealed class KeyFile
         if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         using var file = new FileStream(fullPath, options);
         if (!file.CanSeek || Path.GetDirectoryName(TargetOf(fullPath).FullName) == "/dev")
-            throw new IOException($"{fullPath} is no ordinary file, so it cannot keep a key. Name a file.");
+            throw new IOException($"{fullPath} is not a regular file, so it cannot store a key. Specify a regular file.");
         (string text, Encoding encoding) = ReadText(file);
         List<ArchiveKey> keys = [.. Parse(text, fullPath), ArchiveKey.Generate()];
         string before = text.Length == 0 ? $"{Heading}\n" : text.EndsWith('\n') ? "" : "\n";
@@ -70,9 +71,9 @@ internal sealed class KeyFile
 
     private static KeyFile Use(string path, Func<string, KeyFile> work)
     {
-        if (OpenSsl.IsMissing) throw new IOException($"{OpenSsl.Needed("An archive's key")}.");
-        if (ArchiveKey.IsIn(path)) throw new IOException("A key stands in the place of a key file's name. Name the file that has it.");
-        if (string.IsNullOrWhiteSpace(path)) throw new IOException("The name of the key file is empty.");
+        if (OpenSsl.IsMissing) throw new IOException($"{OpenSsl.Needed("Archive encryption")}.");
+        if (ArchiveKey.IsIn(path)) throw new IOException("A key was specified instead of the path of a key file. Specify the file that contains the key.");
+        if (string.IsNullOrWhiteSpace(path)) throw new IOException("The path of the key file is empty.");
         string fullPath = Path.GetFullPath(new PathExpansion(Environment.GetEnvironmentVariable).Expand(path) ?? path);
         try
         {
@@ -80,16 +81,19 @@ internal sealed class KeyFile
         }
         catch (FileNotFoundException)
         {
-            throw new IOException($"There is no key file {fullPath}. Put the archive's key file there. For a first key, run 'dengine backup key FILE'.");
+            throw new IOException(
+                $"The key file {fullPath} does not exist. Copy the archive's key file to that path. To create the first key, run 'dengine backup key FILE'.");
         }
         catch (DirectoryNotFoundException)
         {
-            throw new IOException($"There is no directory for the key file {fullPath}. Check the name, or make the directory.");
+            throw new IOException($"The directory of the key file {fullPath} does not exist. Check the path, or create the directory.");
         }
         catch (UnauthorizedAccessException)
         {
             throw new IOException(
-                Directory.Exists(fullPath) ? $"{fullPath} is a directory. Name the key file." : $"This user may not use the key file {fullPath}. Check its owner.");
+                Directory.Exists(fullPath)
+                    ? $"{fullPath} is a directory. Specify the key file."
+                    : $"Access to the key file {fullPath} is denied. Check its owner and permissions.");
         }
     }
 
@@ -99,7 +103,8 @@ internal sealed class KeyFile
         using var reader = new StreamReader(file, leaveOpen: true);
         char[] text = new char[BytesMax];
         int count = reader.ReadBlock(text);
-        return count < text.Length ? (new string(text, 0, count), reader.CurrentEncoding) : throw new IOException($"{file.Name} is too large for a key file. Name {Allowed}.");
+        return count < text.Length ? (new string(text, 0, count), reader.CurrentEncoding) : throw new IOException(
+            $"{file.Name} is too large to be a key file. Specify {Allowed}.");
     }
 
     private static List<ArchiveKey> Parse(string text, string path)
@@ -111,7 +116,8 @@ internal sealed class KeyFile
             string content = line.Split('#')[0].Replace('\uFEFF', ' ').Trim();
             if (content.Length == 0) continue;
             keys.Add(ArchiveKey.TryParse(content)
-                ?? throw new IOException($"Line {index + 1} of {path} is no key, or a key that has been changed. Name {Allowed}, or put a sound copy back."));
+                ?? throw new IOException(
+                    $"Line {index + 1} of {path} is not a valid key, or the key was modified. Specify {Allowed}, or replace the file with an intact copy."));
         }
 
         return keys;

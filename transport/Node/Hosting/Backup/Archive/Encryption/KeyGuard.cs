@@ -78,8 +78,9 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
             else if (!job.IsByLeader)
             {
                 // The leader would not notice the file, and would go on calling the last state restorable.
-                throw new IOException($"The archive is encrypted with the key {missing}, which this node does not have. "
-                    + $"Give every node one file with all keys in {FieldPaths.BackupKey}, or ask the leader.");
+                throw new IOException(
+                    $"The archive is encrypted with the key {missing}, which this node does not have. "
+                    + $"Set {FieldPaths.BackupKey} on every node to a file that contains all keys, or send the request to the leader.");
             }
         }
 
@@ -93,14 +94,15 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
         (IReadOnlyList<(string Name, string KeyId)> locked, string? readFailure) = archive.TryKeysOn(listed.Samples);
         if (locked.Count > 0) return string.Join(" and the key ", locked.Select(static file => file.KeyId).Distinct());
         if (readFailure is not null && Interlocked.Exchange(ref _hasWarned, 1) == 0)
-            CannotTell(log, node, archive.Location, readFailure, archive.HasKeys ? "with its own key" : "in the clear");
+            CannotTell(log, node, archive.Location, readFailure, archive.HasKeys ? "with its own key" : "without encryption");
         return null;
     }
 
     private void Refuse(string missing)
     {
-        string refusal = $"The archive {archive.Location} is encrypted with the key {missing}, which this node does not have. The node writes nothing there, "
-            + $"because it would write in the clear. Set {FieldPaths.BackupKey} on this node, and restart it. "
+        string refusal =
+            $"The archive {archive.Location} is encrypted with the key {missing}, which this node does not have. The node does not write to the archive, "
+            + $"because its files would be unencrypted. Set {FieldPaths.BackupKey} on this node, and restart it. "
             + $"To stop encrypting, set a new {FieldPaths.BackupTo}.";
         if (Interlocked.Exchange(ref _refusal, refusal) is null) Refuses(log, node, refusal);
     }
@@ -108,12 +110,12 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
     [LoggerMessage(864, LogLevel.Error, "[Node {Node}] {Problem}")]
     private static partial void Refuses(ILogger logger, uint node, string problem);
 
-    [LoggerMessage(865, LogLevel.Error, "[Node {Node}] The newest points of the archive {Location} need the key {KeyIds}, which this node does not have. A "
-        + "full backup follows, from which this node's key restores later points. Unless the missing key is lost, give every node one file with all keys in "
-        + "{Setting}")]
+    [LoggerMessage(865, LogLevel.Error, "[Node {Node}] The newest restore points in the archive {Location} need the key {KeyIds}, which this node does not "
+        + "have. A full backup will be written, so that later points can be restored with this node's key. "
+        + "Unless the missing key is lost, give every node a file that contains all keys, in {Setting}")]
     private static partial void NeedsOtherKey(ILogger logger, uint node, string location, string keyIds, string setting);
 
-    [LoggerMessage(866, LogLevel.Warning, "[Node {Node}] Cannot tell which keys the archive {Location} needs: {Failure}. This node writes on {Manner}. Let the "
-        + "nodes read there, or check with 'dengine backup verify' after each change of keys")]
+    [LoggerMessage(866, LogLevel.Warning, "[Node {Node}] Cannot determine which keys the archive {Location} needs: {Failure}. "
+        + "This node continues to write {Manner}. Grant the nodes read access to the archive, or run 'dengine backup verify' after each key change")]
     private static partial void CannotTell(ILogger logger, uint node, string location, string failure, string manner);
 }

@@ -26,14 +26,14 @@ internal static class KeyListing
                 foreach ((string name, string keyId) in locked.DistinctBy(static file => file.KeyId))
                 {
                     long firstIndex = name == full.Name ? full.Last.Index : Math.Max(full.Last.Index + 1, ArchiveFile.TryParse(name)!.FirstIndex);
-                    string message = $"The key {keyId} is needed, and the key file does not have it.";
+                    string message = $"The key {keyId} is required, but the key file does not contain it.";
                     if (firstIndex > lastIndex) continue;
                     findings.Add(new ArchiveFinding(ArchiveFindingKind.MissingKey, span.History.Id, firstIndex, lastIndex, message));
                 }
             }
         }
 
-        if (firstFailure is not null) warn($"cannot tell whether the key file opens every revision: {firstFailure}");
+        if (firstFailure is not null) warn($"cannot determine whether the key file can decrypt every revision: {firstFailure}");
         return findings;
     }
 }

@@ -19,7 +19,7 @@ internal static partial class NodeEncryption
         if (options.EncryptionKeyPath is not { } path || !ledger.AreUsable(FieldPaths.BackupKey)) return;
 
         // Whatever shows the settings would show the key.
-        if (ArchiveKey.IsIn(path)) ledger.ReportAcross(FieldPaths.BackupKey, "a key", $"the name of {KeyFile.Allowed}");
+        if (ArchiveKey.IsIn(path)) ledger.ReportAcross(FieldPaths.BackupKey, "a key", $"the path of {KeyFile.Allowed}");
         else if (options.To is null) ledger.Notice($"{FieldPaths.BackupKey}: has no effect without {FieldPaths.BackupTo}; it encrypts only the archive");
         else if (purpose != ReadingPurpose.Offline) CheckFile(path, ledger);
     }
@@ -32,7 +32,8 @@ internal static partial class NodeEncryption
         if (options is not { To: not null, EncryptionKeyPath: not null } || members is not { IsInitial: false } || members.Level >= LevelOf(options)) return;
         throw Refusal(
             $"a key, while this node's cluster is at feature level {members.Level}",
-            $"a key from level {LevelOf(options)} on. Start the node without this setting, update every node, run 'dengine upgrade', and then set it again");
+            $"a key at feature level {LevelOf(options)} or later. "
+            + "Start the node without this setting, update every node, run 'dengine upgrade', and then set it again");
     }
 
     /// <exception cref="ConfigurationException">The key file cannot be used.</exception>
@@ -67,6 +68,6 @@ internal static partial class NodeEncryption
 
     private static ConfigurationException Refusal(string found, string allowed) => new([new ConfigurationMistake("start", null, FieldPaths.BackupKey, found, allowed)]);
 
-    [LoggerMessage(870, LogLevel.Information, "[Node {Node}] Encrypts what it writes to the archive {Location} with the key {KeyId} of {KeyFile}")]
+    [LoggerMessage(870, LogLevel.Information, "[Node {Node}] Files written to the archive {Location} are encrypted with the key {KeyId} from {KeyFile}")]
     private static partial void Encrypts(ILogger logger, uint node, string location, string keyId, string keyFile);
 }

@@ -12,12 +12,13 @@ internal sealed class ArchiveReader(IArchive place, KeyFile? keys, Action<string
 
     /// <summary>The files for one piece of work. They need no disposal.</summary>
     public EncryptedArchive FilesUntil(CancellationToken cancellationToken) =>
-        new(new PatientArchive(place, warn, cancellationToken), keys, "--archive-key FILE, or in C# with EncryptionKeyPath") { OnClearFile = WarnOnce };
+        new(new PatientArchive(place, warn, cancellationToken), keys, "--archive-key FILE, or EncryptionKeyPath in C#") { OnClearFile = WarnOnce };
 
     private void WarnOnce(string name)
     {
         if (Interlocked.Exchange(ref _hasMetClearFile, 1) != 0) return;
-        warn?.Invoke($"{name} is not encrypted, and other files may not be either. The key cannot confirm that the cluster has written them. "
-            + "That is right for files from before every node had backup.encryption_key_path");
+        warn?.Invoke(
+            $"{name} is not encrypted, and other files may not be either. The key cannot verify that the cluster wrote these files. "
+            + "This is expected for files that were written before backup.encryption_key_path was set on every node");
     }
 }

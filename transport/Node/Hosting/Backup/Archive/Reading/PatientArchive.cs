@@ -64,7 +64,8 @@ internal sealed class PatientArchive(IArchive archive, Action<string>? warn, Can
     {
         cancellationToken.ThrowIfCancellationRequested();
         TimeSpan waited = Stopwatch.GetElapsedTime(began);
-        if (waited >= Patience) throw new IOException($"The archive {Location} has been away for {waited.TotalMinutes:0} minutes. {failure.Message}", failure);
+        if (waited >= Patience)
+            throw new IOException($"The archive {Location} has been unavailable for {waited.TotalMinutes:0} minutes. {failure.Message}", failure);
 
         // Many threads wait at once, and one of them tells.
         long nowMs = Environment.TickCount64, warnAtMs = Volatile.Read(ref _warnAtMs);

@@ -60,7 +60,8 @@ internal sealed class ArchivedSteps
 
         if (Record.IsUsed) yield break;
         IEnumerable<string> used = _scratch.Machines.Registry.Records.Where(static named => named.Value.IsUsed).Select(static named => $"\"{named.Key}\"");
-        throw new ArgumentException($"The archive has no command for a state machine \"{_name}\". It has commands for: {string.Join(", ", used.DefaultIfEmpty("none"))}.");
+        throw new ArgumentException(
+            $"The archive has no commands for a state machine named \"{_name}\". It has commands for: {string.Join(", ", used.DefaultIfEmpty("none"))}.");
     }
 
     /// <summary>The journals of the other state machines are emptied too, because they would grow with the archive.</summary>

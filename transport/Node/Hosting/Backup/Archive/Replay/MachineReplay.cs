@@ -6,30 +6,35 @@ using DEngine.Storage.Archive;
 namespace DEngine;
 
 /// <summary>
-/// For an application's test: runs the commands that a cluster has archived for one state machine through today's code, and finds the first entry at which that
-/// behaves differently. See docs/guides/releases.md.
+/// Replays the commands that a cluster archived for one state machine through the current code, and finds the first entry at which the code behaves
+/// differently. Use it in your application's tests. See docs/guides/releases.md.
 /// </summary>
-/// <param name="archive">Stays the caller's. Its own state machines are not used.</param>
-/// <param name="name">Under which the state machine is registered in the cluster.</param>
-/// <param name="create">Makes an empty instance of today's code. It is called several times.</param>
+/// <param name="archive">The archive to replay. The caller remains responsible for disposing of it. The state machines in its services are not used.</param>
+/// <param name="name">The name under which the state machine is registered in the cluster.</param>
+/// <param name="create">A factory that creates an empty instance of the current code. It can be called several times.</param>
 public sealed class MachineReplay(BackupArchive archive, string name, Func<IStateMachine> create)
 {
     /// <summary>
-    /// Makes an empty instance of the release before, which then gets every command too. Null: today's code is compared only with the checks that the cluster has
-    /// recorded in its log, and those tell between which two revisions the first difference lies.
+    /// Gets a factory that creates an empty instance of the previous release, which then also receives every command. If null, the current code is compared
+    /// only with the checks that the cluster recorded in its log, which narrow the first difference down to a range of revisions.
     /// </summary>
     public Func<IStateMachine>? UpdatedFrom { get; init; }
 
-    /// <summary>The replay begins with the last full backup that is not later than this revision; null: with the oldest that leads to <see cref="To"/>.</summary>
+    /// <summary>
+    /// Gets the revision that determines where the replay starts: at the last full backup at or before this revision. If null, the replay starts at the oldest
+    /// full backup from which <see cref="To"/> can be reached.
+    /// </summary>
     public long? FromRevision { get; init; }
 
-    /// <summary>Where the replay stops; null: at the last point of the archive.</summary>
+    /// <summary>Gets the point at which the replay stops, or null to replay to the latest point in the archive.</summary>
     public RestorePoint? To { get; init; }
 
-    /// <summary>Replays up to the first difference. It blocks, and all the application's code runs on the caller's thread.</summary>
-    /// <exception cref="ArgumentException">The archive has no state machine of that name.</exception>
-    /// <exception cref="RestorePointException">The archive cannot give <see cref="To"/>, or no backup leads from <see cref="FromRevision"/> to there.</exception>
-    /// <exception cref="InvalidDataException">A file is missing, short or damaged. The message names it.</exception>
+    /// <summary>Runs the replay up to the first difference. This method blocks, and all application code runs on the calling thread.</summary>
+    /// <exception cref="ArgumentException">The archive has no state machine with the specified name.</exception>
+    /// <exception cref="RestorePointException">
+    /// The archive cannot restore <see cref="To"/>, or no full backup covers the range from <see cref="FromRevision"/> to that point.
+    /// </exception>
+    /// <exception cref="InvalidDataException">A file is missing, truncated or corrupted. The message names the file.</exception>
     /// <exception cref="IOException">The archive cannot be read, or a temporary file cannot be written.</exception>
     public ReplayResult Run(CancellationToken cancellationToken = default)
     {
@@ -38,7 +43,8 @@ public sealed class MachineReplay(BackupArchive archive, string name, Func<IStat
         if (FromRevision < end.Span.First.Index)
         {
             throw new RestorePointException(
-                $"No full backup leads from revision {FromRevision} to revision {end.Index}. The oldest that leads there is of revision {end.Span.First.Index}.",
+                $"Cannot replay from revision {FromRevision} to revision {end.Index}, because no full backup covers that range. "
+                + $"The oldest usable full backup is at revision {end.Span.First.Index}.",
                 end.Exactly with { Revision = end.Span.First.Index });
         }
 

@@ -82,7 +82,7 @@ internal sealed class ReleaseComparison : IDisposable
     {
         if (today.Halt is not null || old?.Halt is not null)
         {
-            return At(today, ReplayDifferenceKind.Halt, (Outcome(today), old is null ? "not known without the release before" : Outcome(old)));
+            return At(today, ReplayDifferenceKind.Halt, (Outcome(today), old is null ? "unknown without the previous release" : Outcome(old)));
         }
 
         if (old is null) return null;
@@ -91,7 +91,7 @@ internal sealed class ReleaseComparison : IDisposable
         (string Today, string Before) events = (today.DescribeEvents(), old.DescribeEvents());
         return events.Today != events.Before ? At(today, ReplayDifferenceKind.Events, events) : At(today, ReplayDifferenceKind.Timers, (today.DescribeTimers(), old.DescribeTimers()));
 
-        static string Outcome(ReplayedCode code) => code.Halt is { } halt ? $"halts: {halt}" : code.Answer.IsEmpty ? "goes on" : Excerpt(code.Answer.Span, 0);
+        static string Outcome(ReplayedCode code) => code.Halt is { } halt ? $"halts: {halt}" : code.Answer.IsEmpty ? "continues" : Excerpt(code.Answer.Span, 0);
     }
 
     private static (string Today, string Before) Excerpts(ReadOnlySpan<byte> today, ReadOnlySpan<byte> before)
@@ -173,7 +173,7 @@ internal sealed class ReleaseComparison : IDisposable
     private ReplayDifference DescribeFailedCheck(in MachineStep agreed)
     {
         long first = Math.Max(_steps.Saved.Index, _stateCheckedIndex) + 1;
-        string replies = _repliesCheckedIndex >= first ? $" The replies were right up to revision {_repliesCheckedIndex}." : "";
+        string replies = _repliesCheckedIndex >= first ? $" The replies were correct up to revision {_repliesCheckedIndex}." : "";
         (long Index, Exception Thrown)? suspect = _suspect?.Index < agreed.Subject ? _suspect : null;
         return new ReplayDifference
         {
@@ -182,8 +182,9 @@ internal sealed class ReleaseComparison : IDisposable
             Revision = agreed.Subject,
             Today = $"{_today.Halt}.{replies}{(suspect is null ? "" : $" The command of revision {suspect.Value.Index} throws.")}",
             Before = _old is null
-                ? "the log has only digests. To find the command, give the release that wrote these entries as UpdatedFrom."
-                : "the same as today, so other code has written these entries. Give that as UpdatedFrom, or begin later with FromRevision.",
+                ? "the log contains only digests. To find the command, set UpdatedFrom to the release that wrote these entries."
+                : "the same as the current code, so a different release wrote these entries. "
+                    + "Set UpdatedFrom to that release, or start later with FromRevision.",
             Exception = suspect?.Thrown,
         };
     }

@@ -3,86 +3,105 @@ using DEngine.Storage.Archive;
 
 namespace DEngine;
 
-/// <summary>What a <see cref="MachineReplay"/> has found, and how far it could look. Its text says both.</summary>
+/// <summary>
+/// Contains the result of a <see cref="MachineReplay"/>: the first difference, if any, and how far the replay could check. <see cref="ToString"/> returns a
+/// readable report.
+/// </summary>
 public sealed record ReplayResult
 {
-    /// <summary>The first one; null: none was found.</summary>
+    /// <summary>Gets the first difference, or null if none was found.</summary>
     public required ReplayDifference? Difference { get; init; }
 
-    /// <summary>Today's code, in its state at <see cref="LastRevision"/>.</summary>
+    /// <summary>Gets the instance of the current code, with its state at <see cref="LastRevision"/>.</summary>
     public required IStateMachine Machine { get; init; }
 
-    /// <summary>That of the saved state with which the replay began.</summary>
+    /// <summary>Gets the revision of the saved state from which the replay started.</summary>
     public required long FirstRevision { get; init; }
 
-    /// <summary>Where the replay ended.</summary>
+    /// <summary>Gets the revision at which the replay ended.</summary>
     public required long LastRevision { get; init; }
 
-    /// <summary>How many commands and timers today's code has applied. A replay with none proves only that the state can be read.</summary>
+    /// <summary>Gets the number of commands and timers that the current code applied. If it is 0, the replay proves only that the state can be read.</summary>
     public required long Commands { get; init; }
 
-    /// <summary>Up to here today's code agrees with the release before; 0: it was not compared. The comparison ends where the cluster's version passes that release.</summary>
+    /// <summary>
+    /// Gets the revision up to which the current code matches the previous release, or 0 if they were not compared. The comparison ends where the cluster's
+    /// version of the state machine becomes newer than that release.
+    /// </summary>
     public required long ComparedRevision { get; init; }
 
-    /// <summary>Up to here the replies, timers and events are those that the cluster has recorded; 0: the replay has met no check.</summary>
+    /// <summary>
+    /// Gets the revision up to which the replies, timers and events match what the cluster recorded, or 0 if the replay reached no recorded check.
+    /// </summary>
     public required long RepliesCheckedRevision { get; init; }
 
-    /// <summary>The last check at which the state was the recorded one; 0: none. A state whose type has other members than the cluster's cannot be checked.</summary>
+    /// <summary>
+    /// Gets the revision of the last check at which the state matched what the cluster recorded, or 0 if there was none. The state cannot be checked if the
+    /// members of its type differ from those in the cluster.
+    /// </summary>
     public required long StateCheckedRevision { get; init; }
 
     /// <inheritdoc/>
     public override string ToString() => Difference?.ToString()
         ?? $"No difference was found in {Commands} commands between revisions {FirstRevision} and {LastRevision}. "
-        + (ComparedRevision > 0 ? $"They were compared with the release before up to revision {ComparedRevision}. " : "They were not compared with a release before. ")
+        + (ComparedRevision > 0
+            ? $"They were compared with the previous release up to revision {ComparedRevision}. "
+            : "They were not compared with a previous release. ")
         + $"The cluster's own checks confirm {Extent("the replies", RepliesCheckedRevision)}, and {Extent("the state", StateCheckedRevision)}.";
 
-    private static string Extent(string what, long revision) => revision > 0 ? $"{what} up to revision {revision}" : $"nothing of {what}";
+    private static string Extent(string what, long revision) => revision > 0 ? $"{what} up to revision {revision}" : $"no part of {what}";
 }
 
-/// <summary>In what today's code differs.</summary>
+/// <summary>Specifies how the current code behaves differently in a replay.</summary>
 public enum ReplayDifferenceKind
 {
-    /// <summary>It gives another reply, or its handler throws where the other does not.</summary>
+    /// <summary>The current code returns a different reply, or a handler throws an exception in only one of the two releases.</summary>
     Reply,
 
-    /// <summary>It comes to another state.</summary>
+    /// <summary>The current code produces a different state.</summary>
     State,
 
-    /// <summary>It sets or cancels other timers.</summary>
+    /// <summary>The current code sets or cancels different timers, or makes different external calls.</summary>
     Timers,
 
-    /// <summary>It emits other stored events. Untyped events are not compared, because a release may change them.</summary>
+    /// <summary>The current code emits different stored events. Untyped events are not compared, because a release may change them.</summary>
     Events,
 
-    /// <summary>One of the releases would halt: for example, it cannot read the saved state or a command.</summary>
+    /// <summary>One of the releases would halt, for example because it cannot read the saved state or a command.</summary>
     Halt,
 
-    /// <summary>Its replies or its state do not come to the digest that the cluster has recorded. That tells a range of revisions, and not the command.</summary>
+    /// <summary>
+    /// The replies or the state of the current code do not match the digest that the cluster recorded. This identifies a range of revisions, not a single
+    /// command.
+    /// </summary>
     RecordedCheck,
 }
 
-/// <summary>The first entry at which today's code behaves differently.</summary>
+/// <summary>Describes the first entry at which the current code behaves differently in a replay.</summary>
 public sealed record ReplayDifference
 {
-    /// <summary>What differs. If several things do, the first of reply, events, timers and state is named.</summary>
+    /// <summary>Gets the kind of difference. If several things differ, the first one in this order is reported: reply, events, timers, state.</summary>
     public required ReplayDifferenceKind Kind { get; init; }
 
-    /// <summary>Of the entry; or the last that it can be, if <see cref="FirstRevision"/> is lower.</summary>
+    /// <summary>
+    /// Gets the revision of the entry that differs. If <see cref="FirstRevision"/> is lower, the exact entry is unknown, and this is the last possible
+    /// revision.
+    /// </summary>
     public required long Revision { get; init; }
 
-    /// <summary>The same as <see cref="Revision"/> if the entry is known, and else the first that it can be.</summary>
+    /// <summary>Gets the first revision at which the difference may have occurred. It equals <see cref="Revision"/> if the exact entry is known.</summary>
     public required long FirstRevision { get; init; }
 
-    /// <summary>The entry's date, caller and text. Null: the entry is not known, or is no command.</summary>
+    /// <summary>Gets the time, caller and text of the command, or null if the entry is unknown or is not a command.</summary>
     public StateMachineCommand? Command { get; init; }
 
-    /// <summary>What today's code comes to. Of a long text, this is the part around the first difference.</summary>
+    /// <summary>Gets the result of the current code. A long result is shortened to the part around the first difference.</summary>
     public required string Today { get; init; }
 
-    /// <summary>What the release before comes to, or what is known of the cluster's result.</summary>
+    /// <summary>Gets the result of the previous release, or what is known about the cluster's result.</summary>
     public required string Before { get; init; }
 
-    /// <summary>What today's code has thrown there, with its stack trace; null: nothing.</summary>
+    /// <summary>Gets the exception that the current code threw at the entry, with its stack trace, or null if it threw none.</summary>
     public Exception? Exception { get; init; }
 
     /// <inheritdoc/>
