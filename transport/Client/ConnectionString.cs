@@ -14,25 +14,28 @@ internal sealed class ConnectionString
     private const string Scheme = "http://";
     private const string TlsScheme = "https://";
     private const string EndpointForms = "HOST:PORT, [IPv6]:PORT or http://HOST:PORT";
-    private const string TimeoutForms = "a time above 0: milliseconds such as 2000, or 2s, 500ms, 00:00:02, infinite";
+    private const string TimeoutForms = "a duration greater than 0: milliseconds such as 2000, or 2s, 500ms, 00:00:02, infinite";
     private const int ShownCharactersMax = 80;
 
     private static readonly Option[] Known =
     [
-        new(nameof(DEngineClientOptions.ClusterId), "a cluster's name", (o, text) => text.Length > 0 ? o with { ClusterId = text } : null),
+        new(nameof(DEngineClientOptions.ClusterId), "a cluster name", (o, text) => text.Length > 0 ? o with { ClusterId = text } : null),
         new(nameof(DEngineClientOptions.RequestTimeout), TimeoutForms, (o, text) => ToTimeout(text) is { } time ? o with { RequestTimeout = time } : null),
         new(nameof(DEngineClientOptions.SilenceTimeout), TimeoutForms, (o, text) => ToTimeout(text) is { } time ? o with { SilenceTimeout = time } : null),
         new(nameof(DEngineClientOptions.DefaultConsistency), "linearizable, lease or eventual",
             (o, text) => ToConsistency(text) is { } consistency ? o with { DefaultConsistency = consistency } : null),
         new(nameof(DEngineClientOptions.DiscoversMembers), "true or false", (o, text) => bool.TryParse(text, out bool on) ? o with { DiscoversMembers = on } : null),
-        new(nameof(DEngineClientOptions.RequestsMax), "a number from 1", (o, text) => ToNumber(text) is > 0 and int count ? o with { RequestsMax = count } : null),
-        new(nameof(DEngineClientOptions.KeyBytesMax), "a number from 1", (o, text) => ToNumber(text) is > 0 and int bytes ? o with { KeyBytesMax = bytes } : null),
-        new(nameof(DEngineClientOptions.ValueBytesMax), "a number from 0", (o, text) => ToNumber(text) is { } bytes ? o with { ValueBytesMax = bytes } : null),
+        new(nameof(DEngineClientOptions.RequestsMax), "a number of at least 1",
+            (o, text) => ToNumber(text) is > 0 and int count ? o with { RequestsMax = count } : null),
+        new(nameof(DEngineClientOptions.KeyBytesMax), "a number of at least 1",
+            (o, text) => ToNumber(text) is > 0 and int bytes ? o with { KeyBytesMax = bytes } : null),
+        new(nameof(DEngineClientOptions.ValueBytesMax), "a number of at least 0",
+            (o, text) => ToNumber(text) is { } bytes ? o with { ValueBytesMax = bytes } : null),
         new(nameof(DEngineClientOptions.TxnOperationsMax), "a number from 128 to 4096", (o, text) =>
             ToNumber(text) is >= StoreLimits.OperationsMax and <= StoreLimits.OperationsCeiling and int count ? o with { TxnOperationsMax = count } : null),
-        new(nameof(DEngineClientOptions.User), "a user's name", (o, text) => text.Length > 0 ? o with { User = text } : null),
+        new(nameof(DEngineClientOptions.User), "a user name", (o, text) => text.Length > 0 ? o with { User = text } : null),
         new(nameof(DEngineClientOptions.Password), "any text", (o, text) => o with { Password = text }),
-        new("EscapedPassword", "text as in a URL", (o, text) => o with { Password = Uri.UnescapeDataString(text) }),
+        new("EscapedPassword", "URL-encoded text", (o, text) => o with { Password = Uri.UnescapeDataString(text) }),
         new(nameof(DEngineClientOptions.UseTls), "true or false", (o, text) => bool.TryParse(text, out bool on) ? o with { UseTls = on } : null, "tls", "ssl"),
         new(nameof(DEngineClientOptions.CertificateAuthorityPath), "a path", (o, text) => text.Length > 0 ? o with { CertificateAuthorityPath = text } : null, "cacert"),
         new(nameof(DEngineClientOptions.CertificatePath), "a path", (o, text) => text.Length > 0 ? o with { CertificatePath = text } : null, "cert"),
@@ -89,7 +92,7 @@ internal sealed class ConnectionString
         if (NodeAddress.TryParse(bare, out address)) return null;
 
         // These two may hold a password, which must not reach a log.
-        if (text.Contains('@', StringComparison.Ordinal)) return $"found an address with a user name, allowed: {EndpointForms}; say user=NAME,password=SECRET";
+        if (text.Contains('@', StringComparison.Ordinal)) return $"found an address with a user name, allowed: {EndpointForms}; use user=NAME,password=SECRET";
         if (text.IndexOf('=', StringComparison.Ordinal) is >= 0 and int equals) return $"found the option {Quote(text[..equals])}, allowed: {EndpointForms}";
 
         string hint = NodeAddress.TryParse($"{bare}:9081", out NodeAddress completed) ? $"; add the node's port, as in {completed}" : "";
@@ -114,8 +117,8 @@ internal sealed class ConnectionString
             if (followsPassword && _mistakes.Count > mistakes)
             {
                 _mistakes.RemoveAt(mistakes);
-                Report(place, "found a mistake behind the password, which cannot hold ',' or ';' here, allowed: endpoints and options; "
-                    + "write them as %2C and %3B in escapedPassword=, or set DEngineClientOptions.Password");
+                Report(place, "found invalid text after the password, which cannot contain ',' or ';' here, allowed: endpoints and options; "
+                    + "write these characters as %2C and %3B in escapedPassword=, or set DEngineClientOptions.Password");
             }
 
             followsPassword |= _options.Password != password;
@@ -138,7 +141,7 @@ internal sealed class ConnectionString
     /// <summary>The options, or every mistake.</summary>
     public bool TryFinish(string place, [NotNullWhen(true)] out DEngineClientOptions? options, out IReadOnlyList<string> mistakes)
     {
-        if (!_hasEndpoint) Report(place, $"found no endpoint, allowed: {EndpointForms}, or several with commas between them");
+        if (!_hasEndpoint) Report(place, $"found no endpoint, allowed: {EndpointForms}, or a comma-separated list of them");
         mistakes = _mistakes;
         if (_hasTlsEndpoint) _options = _options with { UseTls = true };
         options = _mistakes.Count == 0 ? _options with { Endpoints = [.. _endpoints.Select(endpoint => endpoint.ToString())] } : null;

@@ -2,7 +2,9 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine;
 
-/// <summary>The values of <see cref="ReadConsistency"/>, for code that uses only the namespace <c>DEngine</c>: <c>GetAsync(key, Consistency.Lease)</c>.</summary>
+/// <summary>
+/// Provides the values of <see cref="ReadConsistency"/> to code that imports only the <c>DEngine</c> namespace, as in <c>GetAsync(key, Consistency.Lease)</c>.
+/// </summary>
 public static class Consistency
 {
     /// <inheritdoc cref="ReadConsistency.Linearizable"/>

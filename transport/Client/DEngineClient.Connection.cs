@@ -74,7 +74,8 @@ public sealed partial class DEngineClient
         {
             _failure = failure;
             foreach (IRemoteWrite write in _writes.Values)
-                write.End(default, new UnknownOutcomeException("The client has failed: the write may have happened, or may still.", failure));
+                write.End(default, new UnknownOutcomeException(
+                    "The outcome of the write is unknown: the client failed. The write may have been applied, or may still be.", failure));
             FailReads(() => Failed(failure));
             _writes.Clear();
             FailStreams(() => Failed(failure));
@@ -90,7 +91,8 @@ public sealed partial class DEngineClient
             NativeConnection connection = await NativeConnection.ConnectAsync(address.Host, address.Port, _options.ClusterId ?? "", wire, _transport, _disposing.Token);
             try
             {
-                if (!endpoint.Directory.IsNone && endpoint.Directory != connection.Directory) throw new IOException("another node answers there");
+                if (!endpoint.Directory.IsNone && endpoint.Directory != connection.Directory)
+                    throw new IOException("a different node responded at this address");
                 using (Enter()) OnGreeted(wire, connection, endpoint.Address);
                 await wire.Closed.Call;
             }
@@ -113,7 +115,8 @@ public sealed partial class DEngineClient
         using (Enter())
         {
             _wires.Remove(wire.Id);
-            if (wire.WasUsed) _changes?.Tell(ConnectionChangeKind.Disconnected, endpoint.Address, wire.EndReason ?? "the node is silent or finds no leader, so the client has left it");
+            if (wire.WasUsed)
+                _changes?.Tell(ConnectionChangeKind.Disconnected, endpoint.Address, wire.EndReason ?? "the node is unresponsive or has no leader");
             _router.OnClosed(wire.Id, _clock.Now);
             EndStreams(wire.Connection);
         }
@@ -133,8 +136,8 @@ public sealed partial class DEngineClient
         if (_options.User is not null) wire.Login();
         bool isOwn = _router.OnGreeted(wire.Id, connection.Node, connection.Directory, connection.History, _clock.Now, FrameFormat.PayloadBytesMax(connection.FrameBytesMax));
         _lastWords[address] = isOwn
-            ? $"node {connection.Node.Value} took the connection"
-            : $"node {connection.Node.Value} is not of the cluster that this client has worked with, and may have lost its data directory";
+            ? $"node {connection.Node.Value} accepted the connection"
+            : $"node {connection.Node.Value} does not belong to the cluster that this client was using, and may have lost its data directory";
         if (!isOwn) _changes?.Tell(ConnectionChangeKind.Unreachable, address, _lastWords[address]);
         if (!_router.Uses(wire.Id)) return;
         (_history, wire.WasUsed) = (connection.History, true);
@@ -234,7 +237,7 @@ public sealed partial class DEngineClient
             {
                 if (!client._router.Uses(Id)) return;
                 if (client._options.DiscoversMembers) client._endpoints.Learn(members.Members, client._router);
-                if (!client._router.OnMembers(Id, members.Members, client._clock.Now)) client._lastWords[address] = "the node is no member";
+                if (!client._router.OnMembers(Id, members.Members, client._clock.Now)) client._lastWords[address] = "the node is not a member";
             }
         }
 
@@ -298,13 +301,15 @@ public sealed partial class DEngineClient
             EngineActivities.End(failed.Read.Span, status, ReadStatus.Ready);
             failed.End(status switch
             {
-                ReadStatus.Overloaded => failed.Read.Refusal?.ToException() ?? new OverloadedException("Too many reads are waiting, on the node or in this client."),
+                ReadStatus.Overloaded => failed.Read.Refusal?.ToException()
+                    ?? new OverloadedException("Too many reads are pending on the node or in this client."),
                 ReadStatus.Stopping => client._isDisposed ? Disposed() : client.NotServed(),
                 ReadStatus.NoLeader => client.NotServed(),
                 ReadStatus.Unauthenticated => client.ErrorOf(AccessVerdict.Unauthenticated, failed.Read.Summary),
                 ReadStatus.PermissionDenied => client.ErrorOf(AccessVerdict.Denied, failed.Read.Summary),
                 ReadStatus.TooLarge => BeyondLimits(),
-                ReadStatus.Unreadable => new NotReadyException("The node cannot read this value from its disk; its log says why. Ask another node."),
+                ReadStatus.Unreadable => new NotReadyException(
+                    "The node cannot read this value from its disk. See its log for the cause, and try another node."),
                 ReadStatus.NoStore => new InvalidRequestException("The node has no key-value store: storage.state_machine is \"none\"."),
                 _ => new InvariantViolationException($"unknown end of a read {status}"),
             });

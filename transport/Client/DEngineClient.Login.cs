@@ -21,8 +21,8 @@ public sealed partial class DEngineClient
     /// <summary>Of all connections. Under the gate.</summary>
     private readonly LoginBackoff _loginBackoff = new();
 
-    /// <summary>Logs in with another password, or as another user, from now on. Leases, locks and watches go on.</summary>
-    /// <exception cref="ArgumentException">The name or the password is not one that a user can have.</exception>
+    /// <summary>Changes the credentials that the client authenticates with. Existing leases, locks and watches continue.</summary>
+    /// <exception cref="ArgumentException">The user name or the password is invalid.</exception>
     public void ChangeLogin(string user, string password)
     {
         ArgumentNullException.ThrowIfNull(user);
@@ -38,10 +38,11 @@ public sealed partial class DEngineClient
 
     private static void CheckLogin(DEngineClientOptions options)
     {
-        string? mistake = options.User is null ? (options.Password is null ? null : "A password needs a user.")
+        string? mistake = options.User is null ? (options.Password is null ? null : "A password requires a user name.")
             : AccessFields.MistakeOfName("user", options.User) ?? (Encoding.UTF8.GetByteCount(options.Password ?? "") is 0 or > PasswordHash.PasswordBytesMax
-                ? $"A user needs a password of 1 to {PasswordHash.PasswordBytesMax} bytes. To log in by certificate, give neither."
-                : PasswordText.CanBeEncoded(options.Password!) ? null : "The password has half a surrogate pair, which UTF-8 cannot carry.");
+                ? $"The password must be 1 to {PasswordHash.PasswordBytesMax} bytes long. To authenticate with a client certificate, omit both the user "
+                    + "name and the password."
+                : PasswordText.CanBeEncoded(options.Password!) ? null : "The password cannot be encoded as UTF-8: it has an unpaired surrogate.");
         if (mistake is not null) throw new ArgumentException(mistake, nameof(options));
     }
 
@@ -125,7 +126,7 @@ public sealed partial class DEngineClient
         private void OnLoginResult(CommandStatus status, ReadOnlySpan<byte> failure)
         {
             _pendingLogins = Math.Max(0, _pendingLogins - 1);
-            if (failure.IsEmpty && LoginFailure is not null) client._changes?.Tell(ConnectionChangeKind.Connected, address, "the node has accepted the login");
+            if (failure.IsEmpty && LoginFailure is not null) client._changes?.Tell(ConnectionChangeKind.Connected, address, "authentication succeeded");
             (LoginFailure, WasLoginOverloaded) = (failure.IsEmpty ? null : Encoding.UTF8.GetString(failure), status is CommandStatus.Overloaded or CommandStatus.NoLeader);
             if (LoginFailure is not null) client._changes?.Tell(ConnectionChangeKind.LoginFailed, address, LoginFailure);
             if (WasLoginOverloaded && LoginFailure is not null) client._lastWords[address] = LoginFailure;

@@ -12,11 +12,14 @@ public sealed partial class DEngineClient
 {
     private readonly SharedEventReads _eventReads = new();
 
-    /// <summary>One of the cluster's services. Only what the service exposes can be reached. The name is checked by the cluster with each request.</summary>
-    /// <param name="name">Under which the nodes have registered it.</param>
-    /// <param name="json">The options that the service was given, such as those of a source-generated context; null: by reflection.</param>
-    /// <exception cref="ArgumentException">No service can have this name.</exception>
-    /// <remarks>Its calls read JSON on a thread of the pool, so do not block such a thread on them.</remarks>
+    /// <summary>
+    /// Returns a client for one of the cluster's replicated services. The client can use only the messages that the service exposes. The cluster checks the
+    /// name on each request, not in this call.
+    /// </summary>
+    /// <param name="name">The name under which the service is registered on the nodes.</param>
+    /// <param name="json">The JSON options that the service uses, such as those of a source-generated context, or null to use reflection.</param>
+    /// <exception cref="ArgumentException">The name is not a valid service name.</exception>
+    /// <remarks>The returned client deserializes JSON on the thread pool, so do not block a thread pool thread on its calls.</remarks>
     public IServiceClient Service(string name, JsonSerializerOptions? json = null) =>
         new ServiceClient(new ServiceChannel(this, name), json) { SharedReads = _eventReads };
 

@@ -39,9 +39,9 @@ public sealed partial class DEngineClient : IStoreClient, IStoreChannel
 
     /// <inheritdoc/>
     /// <remarks>
-    /// While no node can be reached, the watch waits for one, unless it has <see cref="KeyWatchOptions.EndWhenStale"/>. If its node has no room for it, the client
-    /// tries the others, and after 5 s without room the watch ends with <see cref="OverloadedException"/>. A restore or recovery of the cluster ends it with
-    /// <see cref="ErrorCodes.HistoryChanged"/>.
+    /// While no node is reachable, the watch waits for one, unless <see cref="KeyWatchOptions.EndWhenStale"/> is set. If the node has no capacity for the
+    /// watch, the client tries the other nodes, and fails with <see cref="OverloadedException"/> after 5 seconds without capacity. A restore or recovery of the
+    /// cluster ends the watch with <see cref="ErrorCodes.HistoryChanged"/>.
     /// </remarks>
     public IAsyncEnumerable<WatchBatch> WatchAsync(KeyRange keys, KeyWatchOptions? options = null, CancellationToken cancellationToken = default) =>
         _calls.WatchAsync(keys, options, cancellationToken);
@@ -97,7 +97,8 @@ public sealed partial class DEngineClient : IStoreClient, IStoreChannel
 
     IAsyncEnumerable<WatchBatch> IStoreChannel.WatchAsync(WatchRequest request, CancellationToken cancellationToken) => FollowAsync(request, cancellationToken);
 
-    private static InvalidRequestException BeyondLimits() => new("A key, a value or the length of the transaction is beyond the limits of the node (raft.limits).", ErrorCodes.TooLarge);
+    private static InvalidRequestException BeyondLimits() => new(
+        "The request is too large: a key, a value or the transaction's length exceeds the node's limits (raft.limits).", ErrorCodes.TooLarge);
 
     /// <content>Answers to reads, from wire version 3 on.</content>
     private sealed partial class Wire

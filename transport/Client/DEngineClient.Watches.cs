@@ -87,7 +87,7 @@ public sealed partial class DEngineClient
             if (stream.Error is not null && !position.HasBegun && !stream.GoesToAnotherNode) throw stream.Error;
             refusedSince ??= _clock.Now;
             if (_clock.Now - refusedSince >= WatchPatience && (stream.FoundNoRoom || request.Options.EndWhenStale))
-                throw stream.Error ?? new NotReadyException(StaleWatchText("no node has been fit to serve it"));
+                throw stream.Error ?? new NotReadyException(StaleWatchText("no node has been able to serve it"));
 
             // A login that has met a limit has to be repeated.
             if (stream.Error is OverloadedException) mayLoginAgain = _options.User is not null;
@@ -199,7 +199,7 @@ public sealed partial class DEngineClient
         if (unansweredSince > limit) return;
         foreach (WatchStream stream in _streams.Values)
         {
-            if (stream.EndsWhenStaleFrom <= limit) stream.End(new NoLeaderException(StaleWatchText("no leader has answered this client")));
+            if (stream.EndsWhenStaleFrom <= limit) stream.End(new NoLeaderException(StaleWatchText("no leader has responded to this client")));
         }
     }
 
@@ -284,7 +284,8 @@ public sealed partial class DEngineClient
             DEngineException? error = message.Reason switch
             {
                 WatchEnd.Elsewhere => null,
-                WatchEnd.Again => new OverloadedException("The node has no memory for the watch's next events. Watch again from the last revision, or give the node more memory."),
+                WatchEnd.Again => new OverloadedException(
+                    "The node has no memory for the watch's next events. Restart the watch from the last revision, or give the node more memory."),
                 WatchEnd.Compacted => new RevisionCompactedException(message.CompactRevision),
                 WatchEnd.Overloaded => new OverloadedException(Encoding.UTF8.GetString(text)),
                 WatchEnd.UpgradeRequired => StoreErrors.UpgradeRequired(),

@@ -131,8 +131,9 @@ public sealed partial class DEngineClient
             return true;
         }
 
-        private UnknownOutcomeException StoppedWaiting() =>
-            new("The caller stopped waiting: the write may have happened, or may still.", new OperationCanceledException(cancellationToken));
+        private UnknownOutcomeException StoppedWaiting() => new(
+            "The outcome of the write is unknown: the caller canceled the request. The write may have been applied, or may still be.",
+            new OperationCanceledException(cancellationToken));
 
         private void Cancel()
         {

@@ -13,10 +13,24 @@ using DEngine.Tracing;
 namespace DEngine;
 
 /// <summary>
-/// A client of a cluster over the native protocol. Keeps one connection, to any node, and goes to another when that one fails or finds no leader; a
-/// write that was under way is repeated there in the client's session, and so applied once. Any thread.
+/// A client that connects to a DEngine cluster over the native protocol. It keeps one connection to any node, and fails over to another when that node fails or
+/// has no leader. A pending write is retried in the same session, so it is applied only once.
 /// </summary>
-/// <remarks>Its calls need no thread of the pool, so a caller may block on one. Continuations run in the pool.</remarks>
+/// <remarks>
+/// This type is thread-safe. Its calls complete without a thread pool thread, so it is safe to block on them. Continuations run on the thread pool.
+/// </remarks>
+/// <example>
+/// <code>
+/// using DEngine;
+///
+/// // Create one client and share it. It connects in the background and fails over automatically.
+/// await using DEngineClient client = DEngineClient.Connect("127.0.0.1:9081,127.0.0.1:9082,127.0.0.1:9083");
+///
+/// await client.PutAsync("greeting", "hello");
+/// KeyValueEntry? entry = await client.GetAsync("greeting");
+/// Console.WriteLine(entry?.ValueText);
+/// </code>
+/// </example>
 public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, IDisposable
 {
     private readonly KeyValueRequests _requests;
@@ -38,9 +52,9 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
     private bool _isDisposed;
     private Exception? _failure;
 
-    /// <summary>Starts connecting at once; requests wait for it.</summary>
-    /// <exception cref="ArgumentException">An endpoint is no HOST:PORT, there is none, or an option is out of its range.</exception>
-    /// <exception cref="IOException">The file of a certificate or key cannot be used.</exception>
+    /// <summary>Creates a client and immediately starts connecting in the background. Requests wait for the connection.</summary>
+    /// <exception cref="ArgumentException">There is no endpoint, an endpoint is not in the form HOST:PORT, or an option is out of range.</exception>
+    /// <exception cref="IOException">A certificate or key file cannot be loaded.</exception>
     public DEngineClient(DEngineClientOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -74,14 +88,12 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
         _ticker.Change(TimeSpan.Zero, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>A client of the nodes at these addresses.</summary>
-    /// <param name="endpoints">
-    /// Each is HOST:PORT, or a connection string such as <c>a:9081,b:9081,requestTimeout=2000</c>.
-    /// </param>
-    /// <exception cref="ArgumentException">An endpoint or option cannot be read, or there is no endpoint.</exception>
+    /// <summary>Creates a client for the nodes at the specified endpoints, and starts connecting in the background.</summary>
+    /// <param name="endpoints">The endpoints. Each is HOST:PORT, or a connection string such as <c>a:9081,b:9081,requestTimeout=2000</c>.</param>
+    /// <exception cref="ArgumentException">An endpoint or option is invalid, or there is no endpoint.</exception>
     public static DEngineClient Connect(params string[] endpoints) => new(ConnectionString.Parse(string.Join(',', endpoints)));
 
-    /// <summary>The node that the client is connected to at the moment; null while it is looking for one.</summary>
+    /// <summary>Gets the ID of the node that the client is connected to, or null while it is not connected.</summary>
     public uint? ConnectedNode
     {
         get
@@ -157,10 +169,16 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
         CancellationToken cancellationToken = default) =>
         ReadPageAsync(prefix, after.GetValueOrDefault(), limit, consistency ?? _options.DefaultConsistency, cancellationToken);
 
-    /// <summary>Closes the session and the connection; what waits ends as it stands. Later calls wait for the first.</summary>
+    /// <summary>
+    /// Closes the session and the connection. Pending requests fail, and a write that was already sent may have an unknown outcome. Further calls to this
+    /// method wait for the first one to complete.
+    /// </summary>
     public ValueTask DisposeAsync() => new(_closing.Value);
 
-    /// <summary>The same as <see cref="DisposeAsync"/>, and blocks until it is done.</summary>
+    /// <summary>
+    /// Closes the session and the connection, and blocks until they are closed. Pending requests fail, and a write that was already sent may have an unknown
+    /// outcome.
+    /// </summary>
     public void Dispose() => _closing.Value.GetAwaiter().GetResult();
 
     private async Call<KeyValueEntry?> ReadKeyAsync(ReadOnlyMemory<byte> key, ReadConsistency consistency, CancellationToken cancellationToken)
@@ -210,8 +228,11 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
     {
         { Outcome: OperationOutcome.NoLeader } when _isDisposed => Disposed(),
         { Cause: { } refusal } => refusal.IsOfNoLeader() ? NotServed() : refusal.ToException(),
-        { Outcome: OperationOutcome.Applied, OtherReply: null } => new InvalidRequestException("The cluster cannot read this write. Run the same release in client and nodes."),
-        _ => new UnknownOutcomeException($"{(_isDisposed ? "The client has been disposed of" : "No answer came")}: the write may have happened, or may still."),
+        { Outcome: OperationOutcome.Applied, OtherReply: null } => new InvalidRequestException(
+            "The cluster cannot decode this write. Run the same DEngine release on the client and the nodes."),
+        _ => new UnknownOutcomeException(
+            $"The outcome of the write is unknown: {(_isDisposed ? "the client has been disposed" : "no response was received")}. The write may have been "
+            + "applied, or may still be."),
     };
 
     /// <summary>Under the gate.</summary>
@@ -224,23 +245,26 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
     }
 
     private static NotReadyException Failed(Exception failure) =>
-        new($"The client has failed by a mistake in it, and is of no more use: {failure.Message}. Make another one, and please report this.");
+        new($"The client failed with an internal error and can no longer be used: {failure.Message}. Create a new client, and please report this bug.");
 
     private static NotReadyException Disposed() => new("The client has been disposed of.");
 
     private IEnumerable<string> Addresses => Enumerable.Range(0, _endpoints.Count).Select(place => _endpoints[place].Address);
 
     /// <summary>Under the gate. What came of the last connection to each endpoint, for the text of an error.</summary>
-    private string LastWords => string.Join("; ", Addresses.Select(address => $"{address}: {_lastWords.GetValueOrDefault(address, "no answer")}"));
+    private string LastWords => string.Join("; ", Addresses.Select(address => $"{address}: {_lastWords.GetValueOrDefault(address, "no response")}"));
 
     private DEngineException NotServed()
     {
         lock (_gate)
         {
             string reasons = LastWords;
-            if (_isRefusedByTls) return new UnauthenticatedException($"Nothing was done: TLS lets this client reach no node. Check its authority, certificate and key. {reasons}.");
+            if (_isRefusedByTls)
+                return new UnauthenticatedException(
+                    "The TLS handshake failed, so the client cannot connect to any node. Nothing was done. "
+                    + $"Check the client's CA file, certificate and private key. {reasons}.");
             TimeSpan began = _clock.Now - _options.RequestTimeout;
-            string cause = _leaderlessAt > began ? "No leader was found" : _router.Connection == 0 ? "No node could be reached" : "No answer came";
+            string cause = _leaderlessAt > began ? "No leader was found" : _router.Connection == 0 ? "No node could be reached" : "No response was received";
             return new NoLeaderException($"{cause} within {_options.RequestTimeout.TotalSeconds:0.###} s, and nothing was done. {reasons}.");
         }
     }

@@ -4,78 +4,102 @@ using DEngine.Tls;
 
 namespace DEngine;
 
-/// <summary>How a <see cref="DEngineClient"/> finds its cluster and what it allows.</summary>
+/// <summary>Options for a <see cref="DEngineClient"/>: endpoints, credentials, TLS, timeouts and limits.</summary>
 public sealed record DEngineClientOptions
 {
-    /// <summary>Nodes of the cluster, HOST:PORT or http(s)://HOST:PORT; at least one. Any node will do for any request; more than one, so that one may be down.</summary>
+    /// <summary>
+    /// Gets the endpoints of the nodes, each as HOST:PORT or http(s)://HOST:PORT. At least one is required. Any node can serve any request; list several so
+    /// that the client can connect while one is down.
+    /// </summary>
     public required IReadOnlyList<string> Endpoints { get; init; }
 
     /// <summary>
-    /// Whether the client also uses the members that its node names, at the addresses that they have for each other. Default: true. Behind a tunnel
-    /// or a proxy, false saves the attempts to reach them.
+    /// Gets whether the client discovers the other cluster members and also connects to them, at the addresses that they use for each other. The default is
+    /// true. Set it to false behind a tunnel or a proxy, where those addresses are unreachable.
     /// </summary>
     public bool DiscoversMembers { get; init; } = true;
 
-    /// <summary>The cluster that is meant; null for whichever is found.</summary>
+    /// <summary>Gets the ID of the cluster that the nodes must belong to, or null to accept any cluster.</summary>
     public string? ClusterId { get; init; }
 
-    /// <summary>The user to log in as, on every connection; null for none, or for the name of the client's certificate.</summary>
+    /// <summary>
+    /// Gets the user name to authenticate with on every connection. If it is null, the client is anonymous, or is authenticated by the common name of its
+    /// certificate.
+    /// </summary>
     public string? User { get; init; }
 
-    /// <summary>The password of <see cref="User"/>. Without TLS it travels in clear. <see cref="ToString"/> leaves it out.</summary>
+    /// <summary>Gets the password of <see cref="User"/>. Without TLS, it is sent in plain text. <see cref="ToString"/> omits it.</summary>
     public string? Password { get; init; }
 
-    /// <summary>How long a request may take before it is given up. Above 0, or infinite; default 5 s.</summary>
+    /// <summary>Gets the timeout of a request, including its retries. It must be greater than zero, or infinite. The default is 5 seconds.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>For reads that name none. Default: linearizable.</summary>
+    /// <summary>Gets the consistency of reads that do not specify one. The default is <see cref="ReadConsistency.Linearizable"/>.</summary>
     public ReadConsistency DefaultConsistency { get; init; } = ReadConsistency.Linearizable;
 
-    /// <summary>Longest key to send, in bytes; the cluster has a limit of its own. Default 4096.</summary>
+    /// <summary>Gets the maximum size of a key that the client sends, in bytes. The default is 4096. The cluster also enforces its own limit.</summary>
     public int KeyBytesMax { get; init; } = KeyValueLimits.MaxKeyBytes;
 
-    /// <summary>Longest value to send, in bytes; the cluster has a limit of its own. Default 1.5 MiB.</summary>
+    /// <summary>Gets the maximum size of a value that the client sends, in bytes. The default is 1.5 MiB. The cluster also enforces its own limit.</summary>
     public int ValueBytesMax { get; init; } = KeyValueLimits.DefaultValueBytesMax;
 
-    /// <summary>Most operations in a branch of a transaction to send, 128 to 4096; the cluster's limit is <c>raft.limits.max_txn_ops</c>. Default 128.</summary>
+    /// <summary>
+    /// Gets the maximum number of operations in one branch of a transaction that the client sends, from 128 to 4096. The default is 128. The cluster also
+    /// enforces its own limit, <c>raft.limits.max_txn_ops</c>.
+    /// </summary>
     public int TxnOperationsMax { get; init; } = StoreLimits.OperationsMax;
 
-    /// <summary>Most requests that wait, 1 and up; more are refused as overloaded. Default 10000.</summary>
+    /// <summary>
+    /// Gets the maximum number of pending requests, which applies to reads and writes separately. Further requests fail with <see cref="OverloadedException"/>.
+    /// It must be at least 1, and the default is 10,000.
+    /// </summary>
     public int RequestsMax { get; init; } = 10_000;
 
-    /// <summary>A node that leaves requests unanswered and says nothing else for so long is left for another. Default 3 s.</summary>
+    /// <summary>
+    /// Gets how long a node may send nothing while requests are pending before the client fails over to another node. The default is 3 seconds.
+    /// </summary>
     public TimeSpan SilenceTimeout { get; init; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>Whether all connections use TLS. One https endpoint, or any of the certificates below, turns it on as well. Default: false.</summary>
+    /// <summary>Gets whether all connections use TLS. The default is false. An https endpoint or any certificate option also enables TLS.</summary>
     public bool UseTls { get; init; }
 
-    /// <summary>PEM file of the authorities that a node's certificate must come from; null for those of the operating system.</summary>
+    /// <summary>
+    /// Gets the path of a PEM file with the certificate authorities (CAs) that may issue a node's certificate, or null to trust the operating system's CAs.
+    /// </summary>
     public string? CertificateAuthorityPath { get; init; }
 
-    /// <summary>PEM or PFX file of the certificate that the client shows; null for none. Each new connection uses the files as they are then.</summary>
+    /// <summary>
+    /// Gets the path of the client certificate, as a PEM or PFX file, or null for none. Each new connection uses the current contents of the files.
+    /// </summary>
     public string? CertificatePath { get; init; }
 
-    /// <summary>PEM file of its private key; null if the key is in the certificate's file.</summary>
+    /// <summary>Gets the path of the PEM file with the client certificate's private key, or null if the key is in the certificate file.</summary>
     public string? PrivateKeyPath { get; init; }
 
-    /// <summary>File whose first line is the password of that key, or of the PFX file; null for none, or for the variable DENGINE_KEY_PASSWORD.</summary>
+    /// <summary>
+    /// Gets the path of a file whose first line is the password of the private key or the PFX file. If it is null and a password is needed, the client reads
+    /// the DENGINE_KEY_PASSWORD environment variable.
+    /// </summary>
     public string? PrivateKeyPasswordPath { get; init; }
 
-    /// <summary>Certificates given in code, in place of the files.</summary>
+    /// <summary>Gets the certificates to use instead of the certificate path options. Setting both is an error.</summary>
     public TlsCertificates? Certificates { get; init; }
 
-    /// <summary>Is told when the client finds or loses a node, in order, on the pool. It is for logs and displays: the client fails over by itself.</summary>
+    /// <summary>
+    /// Gets a callback that is invoked when the client connects to a node or loses it. Calls are made in order, on the thread pool. Use it for logging and
+    /// status displays: the client fails over automatically.
+    /// </summary>
     public Action<ConnectionChange>? OnConnectionChange { get; init; }
 
-    /// <summary>Reads a connection string: endpoints and options with commas between them, such as <c>a:9081,b:9081,requestTimeout=2000</c>.</summary>
+    /// <summary>Parses a connection string: a comma-separated list of endpoints and options, such as <c>a:9081,b:9081,requestTimeout=2000</c>.</summary>
     /// <param name="connectionString">
-    /// An endpoint is HOST:PORT or http(s)://HOST:PORT; a port alone has the host of the endpoint before it. An option is NAME=VALUE, with the name of a property
-    /// in any case. A time is milliseconds, or has the unit <c>ms</c> or <c>s</c>.
+    /// The connection string. An endpoint is HOST:PORT or http(s)://HOST:PORT, and a port alone uses the host of the previous endpoint. An option is
+    /// NAME=VALUE, where NAME is a case-insensitive property name. A duration is in milliseconds, or has the unit <c>ms</c> or <c>s</c>.
     /// </param>
-    /// <exception cref="ArgumentException">It has mistakes; the message lists all of them.</exception>
+    /// <exception cref="ArgumentException">The connection string is invalid. The message lists every error.</exception>
     public static DEngineClientOptions Parse(string connectionString) => ConnectionString.Parse(connectionString);
 
-    /// <summary>The endpoints and the user, and no secret.</summary>
+    /// <summary>Returns the endpoints and the user name, without any secrets.</summary>
     public override string ToString() => $"{string.Join(',', Endpoints)}{(User is null ? "" : $",user={User}")}";
 
     /// <summary>Null: clear text.</summary>
@@ -85,7 +109,7 @@ public sealed record DEngineClientOptions
     {
         bool hasFiles = (CertificateAuthorityPath ?? CertificatePath ?? PrivateKeyPath ?? PrivateKeyPasswordPath) is not null;
         if (Certificates is not null)
-            return hasFiles ? throw new ArgumentException($"{nameof(Certificates)} and paths of certificates are both set. Set one of them.") : new TlsDialing(Certificates);
+            return hasFiles ? throw new ArgumentException($"Set either {nameof(Certificates)} or certificate paths, not both.") : new TlsDialing(Certificates);
         return UseTls || hasFiles || Endpoints.Any(ConnectionString.AsksForTls)
             ? new TlsDialing(TlsCertificates.FromFiles(CertificateAuthorityPath, CertificatePath, PrivateKeyPath, PrivateKeyPasswordPath))
             : null;

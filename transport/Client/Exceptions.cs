@@ -1,48 +1,58 @@
 namespace DEngine;
 
-/// <summary>Too much is waiting already. Nothing has happened: try again later, with less.</summary>
+/// <summary>
+/// The exception that is thrown when the client or the cluster is overloaded, or a rate limit is exceeded. The request had no effect. Reduce the load, and
+/// retry later.
+/// </summary>
 public sealed class OverloadedException(string message) : DEngineException(ErrorCodes.Overloaded, message);
 
-/// <summary>No leader was found within the request's time. Nothing has happened: try again, or look at the cluster.</summary>
+/// <summary>
+/// The exception that is thrown when no leader was found within the request timeout. The request had no effect. Retry, or check the cluster's health.
+/// </summary>
 public sealed class NoLeaderException(string message, LeaderInfo? leader = null) : DEngineException(ErrorCodes.NoLeader, message)
 {
-    /// <summary>The leader as last heard of, if any.</summary>
+    /// <summary>Gets the last known leader, or null if none is known.</summary>
     public LeaderInfo? Leader { get; } = leader;
 }
 
 /// <summary>
-/// The write may have happened, or may still: the answer was lost, or the caller stopped waiting. Read before repeating it; a repeated put of the same value is
-/// harmless, a repeated compare-and-swap is not.
+/// The exception that is thrown when the outcome of a write is unknown, because the response was lost or the caller canceled. The write may have been applied,
+/// or may still be. Read before you retry: repeating a put of the same value is harmless, but repeating a compare-and-swap is not.
 /// </summary>
 public sealed class UnknownOutcomeException(string message, Exception? inner = null) : DEngineException(ErrorCodes.UnknownOutcome, message, inner);
 
 /// <summary>
-/// This node cannot serve: it is starting or stopping, or does not count; the message says what it needs. Nothing has happened: ask another node, or again
-/// later.
+/// The exception that is thrown when a node cannot serve requests because it is starting, is stopping or is not an active cluster member. The message says what
+/// the node needs. The request had no effect, so try another node or retry later.
 /// </summary>
 public sealed class NotReadyException(string message) : DEngineException(ErrorCodes.NotReady, message);
 
 /// <summary>
-/// A state machine of the application serves nothing, and the message says why and what to do. Nothing has happened. The store and other state machines go on.
+/// The exception that is thrown when one of the application's state machines has halted. The request had no effect, and the message gives the cause and the
+/// fix. The store and other state machines keep running.
 /// </summary>
 public sealed class StateMachineHaltedException(string message) : DEngineException(ErrorCodes.Halted, message);
 
-/// <summary>The leader's disk or a voter's memory has no room, or the store has reached its quota. Nothing has happened; reads go on. Make room, then try again.</summary>
+/// <summary>
+/// The exception that is thrown when the leader's disk or a voter's memory is full, or the store has reached its quota. The request had no effect, and reads
+/// still work. Free some space, and then retry.
+/// </summary>
 public sealed class StorageFullException(string message) : DEngineException(ErrorCodes.StorageFull, message);
 
-/// <summary>The store no longer keeps a revision that was asked for. Read the present state, and go on from its revision.</summary>
+/// <summary>The exception that is thrown when the requested revision has been compacted. Read the current state, and continue from its revision.</summary>
 public sealed class RevisionCompactedException(long compactRevision) : DEngineException(
     ErrorCodes.Compacted,
-    $"The revision has been compacted: the oldest that is kept is {compactRevision}. Read the present state, and go on from its revision. [store] sets how much is kept.")
+    $"The revision has been compacted: the oldest available revision is {compactRevision}. Read the current state, and continue from its revision. The "
+    + "[store] settings control how much history is retained.")
 {
-    /// <summary>The oldest revision that can be read or watched from.</summary>
+    /// <summary>Gets the oldest revision that can be read or watched from.</summary>
     public long CompactRevision => compactRevision;
 }
 
-/// <summary>The lease has ended, or never existed. Nothing has happened: grant a new one.</summary>
+/// <summary>The exception that is thrown when a lease has expired, has been revoked, or never existed. The request had no effect. Grant a new lease.</summary>
 public sealed class LeaseNotFoundException(long lease) : DEngineException(
-    ErrorCodes.LeaseNotFound, $"There is no lease {lease}: it has expired, has been revoked, or never existed. Nothing was written.")
+    ErrorCodes.LeaseNotFound, $"Lease {lease} was not found: it has expired, has been revoked, or never existed. Nothing was written.")
 {
-    /// <summary>The id that the request named.</summary>
+    /// <summary>Gets the lease ID that the request specified.</summary>
     public long Lease => lease;
 }

@@ -9,81 +9,96 @@ namespace DEngine;
 /// </content>
 public partial interface IKeyValueClient
 {
-    /// <summary>Users, roles, and whether logins are required.</summary>
+    /// <summary>Gets the API that manages users and roles, and enables or disables authentication.</summary>
     StoreAuth Auth => StoreCalls.Of(this).Auth;
 
-    /// <summary>Reads one page of a key or range, as it is now or as it was at a revision.</summary>
-    /// <exception cref="RevisionCompactedException">The store no longer keeps the revision.</exception>
-    /// <exception cref="DEngineException">It could not be read; reading again is always safe.</exception>
+    /// <summary>Reads one page of a key or range, at the current revision or an earlier one.</summary>
+    /// <exception cref="RevisionCompactedException">The revision has been compacted.</exception>
+    /// <exception cref="DEngineException">The read failed. It is always safe to retry.</exception>
     ValueTask<RangeResult> GetRangeAsync(KeyRange keys, RangeOptions? options = null, CancellationToken cancellationToken = default) =>
         StoreCalls.Of(this).GetRangeAsync(keys, options, cancellationToken);
 
-    /// <summary>Runs a transaction: all its effects or none, and once however often it had to be repeated on the way.</summary>
-    /// <param name="transaction">See <see cref="Txn"/>.</param>
-    /// <param name="consistency">For a transaction that only reads, which does not enter the log; null for the configured default.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
-    /// <exception cref="LeaseNotFoundException">A put of the branch that was chosen names a lease that does not exist.</exception>
-    /// <exception cref="DEngineException">See the remarks of <see cref="IKeyValueClient"/>.</exception>
+    /// <summary>Commits a transaction atomically. It is applied only once, even if the client has to retry it.</summary>
+    /// <param name="transaction">The transaction, built with <see cref="Txn"/>.</param>
+    /// <param name="consistency">The consistency of a read-only transaction, which is not written to the Raft log, or null for the configured default.</param>
+    /// <param name="cancellationToken">Cancels the wait for the response.</param>
+    /// <exception cref="LeaseNotFoundException">A put in the selected branch specifies a lease that does not exist.</exception>
+    /// <exception cref="DEngineException">The request failed. After an <see cref="UnknownOutcomeException"/>, the write may still take effect.</exception>
     ValueTask<TxnResult> CommitAsync(Txn transaction, ReadConsistency? consistency = null, CancellationToken cancellationToken = default) =>
         StoreCalls.Of(this).CommitAsync(transaction, consistency, cancellationToken);
 
-    /// <summary>Forgets the history before a revision, which itself stays readable. The cluster does this by itself too, within the bounds of <c>[store]</c>.</summary>
-    /// <returns>The oldest revision that can be read from now on: the one given, or that of the store's last change if that is lower.</returns>
-    /// <exception cref="RevisionCompactedException">History has been compacted beyond it already.</exception>
-    /// <exception cref="DEngineException">See the remarks of <see cref="IKeyValueClient"/>.</exception>
+    /// <summary>
+    /// Discards the history before a revision. That revision itself remains readable. The cluster also compacts automatically, according to the <c>[store]</c>
+    /// settings.
+    /// </summary>
+    /// <returns>The oldest revision that can still be read: the specified one, or the revision of the store's last change if that is lower.</returns>
+    /// <exception cref="RevisionCompactedException">The history has already been compacted past the revision.</exception>
+    /// <exception cref="DEngineException">The request failed. After an <see cref="UnknownOutcomeException"/>, the write may still take effect.</exception>
     ValueTask<long> CompactAsync(long revision, CancellationToken cancellationToken = default) => StoreCalls.Of(this).CompactAsync(revision, cancellationToken);
 
-    /// <summary>The revision that the store had at a time, by the cluster's date: that of the last change made up to then. It needs feature level 0.4.</summary>
-    /// <remarks>Whole seconds of at least the last hour can be told, and whole minutes, hours or days of older times. So can any time at which the store was quiet.</remarks>
-    /// <exception cref="TimeUnavailableException">The time cannot be told exactly. The exception has the nearest times that can.</exception>
-    /// <exception cref="DEngineException">It could not be read; reading again is always safe.</exception>
+    /// <summary>
+    /// Gets the store's revision at a point in time, according to the cluster's clock. This is the revision of the last change up to that time. Requires
+    /// feature level 0.4.
+    /// </summary>
+    /// <remarks>
+    /// You can look up whole seconds for at least the last hour, and whole minutes, hours or days for older times. You can also look up any time at which the
+    /// store was idle.
+    /// </remarks>
+    /// <exception cref="TimeUnavailableException">
+    /// The exact revision at that time cannot be determined. The exception has the nearest available times.
+    /// </exception>
+    /// <exception cref="DEngineException">The read failed. It is always safe to retry.</exception>
     ValueTask<long> GetRevisionAtAsync(DateTimeOffset time, CancellationToken cancellationToken = default) =>
         StoreCalls.Of(this).GetRevisionAtAsync(time, cancellationToken);
 
-    /// <summary>When a revision was made, such as the <see cref="KeyValueEntry.Revision"/> of a key. Compaction does not affect it.</summary>
-    /// <returns>Null: the revision is from before feature level 0.4, or older than the oldest time that is kept.</returns>
-    /// <exception cref="DEngineException">It could not be read; reading again is always safe.</exception>
+    /// <summary>
+    /// Gets the time at which a revision was created, such as the <see cref="KeyValueEntry.Revision"/> of a key. Compaction does not affect the result.
+    /// </summary>
+    /// <returns>The time, or null if the revision predates feature level 0.4 or the oldest retained timestamp.</returns>
+    /// <exception cref="DEngineException">The read failed. It is always safe to retry.</exception>
     ValueTask<RevisionTime?> GetTimeOfAsync(long revision, CancellationToken cancellationToken = default) =>
         StoreCalls.Of(this).GetTimeOfAsync(revision, cancellationToken);
 
     /// <summary>
-    /// The changes of a key or range, one batch for each revision, in order, none left out and none twice. It goes on across failovers, and never ends without
-    /// an exception or a cancellation.
+    /// Watches a key or range, and returns its changes in order, one batch per revision, without gaps or duplicates. The watch continues across failovers, and
+    /// ends only with an exception or a cancellation.
     /// </summary>
     /// <remarks>
-    /// Without <see cref="KeyWatchOptions.FromRevision"/> it begins some time after the first <c>MoveNextAsync</c>, and may lack a write that is sent meanwhile.
-    /// To watch and then act, use <see cref="KeyWatchExtensions.OpenWatchAsync"/>.
+    /// Without <see cref="KeyWatchOptions.FromRevision"/>, the watch starts some time after the first <c>MoveNextAsync</c>, and can miss a write that is sent
+    /// in the meantime. To wait until the watch is established, use <see cref="KeyWatchExtensions.OpenWatchAsync"/>.
     /// </remarks>
-    /// <exception cref="RevisionCompactedException">The store no longer keeps what is next: the watch began too far back, or its reader was too slow.</exception>
-    /// <exception cref="DEngineException">The watch cannot go on; the message says why.</exception>
+    /// <exception cref="RevisionCompactedException">
+    /// The next revision has been compacted: the start revision was too old, or the reader was too slow.
+    /// </exception>
+    /// <exception cref="DEngineException">The watch cannot continue. The message gives the reason.</exception>
     IAsyncEnumerable<WatchBatch> WatchAsync(KeyRange keys, KeyWatchOptions? options = null, CancellationToken cancellationToken = default) =>
         StoreCalls.Of(this).WatchAsync(keys, options, cancellationToken);
 
-    /// <summary>Makes a lease that the caller has to renew.</summary>
-    /// <param name="timeToLive">100 ms to 9,000,000,000 s.</param>
-    /// <param name="id">0: the store chooses one.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
-    /// <exception cref="DEngineException">See the remarks of <see cref="IKeyValueClient"/>.</exception>
+    /// <summary>Grants a lease that the caller must renew before its time to live (TTL) elapses.</summary>
+    /// <param name="timeToLive">The TTL, from 100 ms to 9,000,000,000 seconds.</param>
+    /// <param name="id">The lease ID, or 0 to let the store choose one.</param>
+    /// <param name="cancellationToken">Cancels the wait for the response.</param>
+    /// <exception cref="DEngineException">The request failed. After an <see cref="UnknownOutcomeException"/>, the write may still take effect.</exception>
     ValueTask<LeaseInfo> GrantLeaseAsync(TimeSpan timeToLive, long id = 0, CancellationToken cancellationToken = default) =>
         StoreCalls.Of(this).GrantLeaseAsync(timeToLive, id, cancellationToken);
 
-    /// <summary>Starts a lease's time to live anew. It then lives at least so long, counted from this call's beginning.</summary>
-    /// <returns>Null: the lease has ended, or never existed.</returns>
-    /// <exception cref="DEngineException">It may not have been renewed; renewing again is always safe.</exception>
+    /// <summary>Renews a lease. It then lasts for at least its full TTL, measured from the start of this call.</summary>
+    /// <returns>The renewed lease, or null if the lease has expired, has been revoked, or never existed.</returns>
+    /// <exception cref="DEngineException">The lease may not have been renewed. It is always safe to retry.</exception>
     ValueTask<LeaseInfo?> RenewLeaseAsync(long id, CancellationToken cancellationToken = default) => StoreCalls.Of(this).RenewLeaseAsync(id, cancellationToken);
 
-    /// <summary>Ends a lease, and deletes its keys in one revision.</summary>
-    /// <returns>False: it had ended, or never existed.</returns>
-    /// <exception cref="DEngineException">See the remarks of <see cref="IKeyValueClient"/>.</exception>
+    /// <summary>Revokes a lease, and deletes its keys in one revision.</summary>
+    /// <returns>True if the lease was revoked; false if it had already expired or been revoked, or never existed.</returns>
+    /// <exception cref="DEngineException">The request failed. After an <see cref="UnknownOutcomeException"/>, the write may still take effect.</exception>
     ValueTask<bool> RevokeLeaseAsync(long id, CancellationToken cancellationToken = default) => StoreCalls.Of(this).RevokeLeaseAsync(id, cancellationToken);
 
-    /// <summary>What is left of a lease, and optionally its keys.</summary>
-    /// <returns>Null: it has ended, or never existed.</returns>
-    /// <exception cref="DEngineException">It could not be read; reading again is always safe.</exception>
+    /// <summary>Gets the remaining TTL of a lease, and optionally its keys.</summary>
+    /// <returns>The lease, or null if it has expired, has been revoked, or never existed.</returns>
+    /// <exception cref="DEngineException">The read failed. It is always safe to retry.</exception>
     ValueTask<LeaseInfo?> GetLeaseAsync(long id, bool withKeys = false, CancellationToken cancellationToken = default) =>
         StoreCalls.Of(this).GetLeaseAsync(id, withKeys, cancellationToken);
 
-    /// <summary>All leases, in ascending order of id. One that is granted or ends meanwhile may be listed or not.</summary>
-    /// <exception cref="DEngineException">They could not be read; reading again is always safe.</exception>
+    /// <summary>Lists all leases in ascending order of ID. A lease that is granted or ends during the enumeration may or may not be included.</summary>
+    /// <exception cref="DEngineException">The read failed. It is always safe to retry.</exception>
     IAsyncEnumerable<LeaseInfo> ListLeasesAsync(CancellationToken cancellationToken = default) => StoreCalls.Of(this).ListLeasesAsync(cancellationToken);
 }

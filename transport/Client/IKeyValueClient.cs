@@ -4,79 +4,105 @@ using DEngine.Protocol.Messages;
 namespace DEngine;
 
 /// <summary>
-/// The replicated key-value store, from inside the process (<c>EmbeddedEngine.Client</c>) or over the network (<see cref="DEngineClient"/>).
-/// Any thread, any number of requests at a time.
+/// A client for the replicated key-value store, either in process (<c>EmbeddedEngine.Client</c>) or over the network (<see cref="DEngineClient"/>). It is
+/// thread-safe, and supports concurrent requests.
 /// </summary>
 /// <remarks>
-/// A write is applied exactly once however often it had to be repeated on the way, or its end is unknown (<see cref="UnknownOutcomeException"/>),
-/// or it certainly did not happen (every other exception). A cancelled write is not sent again. It ends with
-/// <see cref="OperationCanceledException"/> if no leader can have taken it, else as unknown. Buffers must not change until the call has ended; results own
-/// their bytes. A caller may block on a result: it needs no free thread of the pool.
+/// A write that succeeds was applied exactly once, even if the client had to retry it. After an <see cref="UnknownOutcomeException"/> the write may or may not
+/// have been applied; after any other exception it was not. A canceled write is not sent again: it throws <see cref="OperationCanceledException"/> if no leader
+/// can have received it, and otherwise has an unknown outcome. Do not modify a buffer until the call has completed; results own their bytes. It is safe to
+/// block on a result, because completing it needs no free thread pool thread.
 /// </remarks>
+/// <example>
+/// <code>
+/// using DEngine;
+///
+/// // With dependency injection, AddDEngine or AddDEngineClient registers IKeyValueClient for you.
+/// await using DEngineClient client = DEngineClient.Connect("127.0.0.1:9081");
+/// IKeyValueClient store = client;
+///
+/// await store.PutAsync("config/color", "blue");
+/// ConditionalResult swap = await store.CompareAndSwapAsync("config/color", "blue", "green");
+/// Console.WriteLine($"Swapped: {swap.Succeeded}");
+///
+/// await foreach (KeyValueEntry entry in store.ScanAllAsync(KeyRange.Prefix("config/")))
+/// {
+///     Console.WriteLine($"{entry.KeyText} = {entry.ValueText}");
+/// }
+///
+/// await store.DeleteAsync("config/color");
+/// </code>
+/// </example>
 public partial interface IKeyValueClient
 {
     /// <summary>Sets the value of a key.</summary>
-    /// <param name="key">1 byte to the configured limit (4 KiB).</param>
-    /// <param name="value">Up to the configured limit (1 MiB); may be empty.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
-    /// <returns>The key's new revision: the index of the write in the cluster's log.</returns>
-    /// <exception cref="DEngineException">See the remarks of <see cref="IKeyValueClient"/>.</exception>
+    /// <param name="key">The key, from 1 byte to the configured limit (4 KiB by default).</param>
+    /// <param name="value">The value, up to the configured limit (1.5 MiB by default). It can be empty.</param>
+    /// <param name="cancellationToken">Cancels the wait for the response.</param>
+    /// <returns>The key's new revision, which is the index of the write in the Raft log.</returns>
+    /// <exception cref="DEngineException">The request failed. After an <see cref="UnknownOutcomeException"/>, the write may still take effect.</exception>
     ValueTask<long> PutAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default);
 
-    /// <summary>Sets the value of a key, with a lease or a time to live. Null or empty options make a plain put.</summary>
+    /// <summary>Sets the value of a key, with a lease or a time to live (TTL). Null or empty options result in a plain put.</summary>
     /// <returns>The key's new revision.</returns>
-    /// <exception cref="DEngineException">See the remarks of <see cref="IKeyValueClient"/>.</exception>
+    /// <exception cref="DEngineException">The request failed. After an <see cref="UnknownOutcomeException"/>, the write may still take effect.</exception>
     // A member, so that the compiler takes "new() { Lease = id }" for options, and not for the token of an extension method.
     sealed ValueTask<long> PutAsync(StoreBytes key, StoreBytes value, PutOptions? options, CancellationToken cancellationToken = default) =>
         options is null || options == PutOptions.Default ? PutAsync(key.Memory, value.Memory, cancellationToken) : StoreExtensions.PutAsync(this, key, value, options, cancellationToken);
 
-    /// <summary>The same with a value as JSON.</summary>
+    /// <summary>
+    /// Serializes a value as JSON by using reflection, and stores it under a key, with a lease or a time to live (TTL). Null or empty options result in a plain
+    /// put.
+    /// </summary>
     /// <inheritdoc cref="PutAsync(StoreBytes, StoreBytes, PutOptions, CancellationToken)"/>
     [RequiresUnreferencedCode(JsonTypes.NeedsReflection), RequiresDynamicCode(JsonTypes.NeedsReflection)]
     sealed ValueTask<long> PutJsonAsync<T>(StoreBytes key, T value, PutOptions? options, CancellationToken cancellationToken = default) =>
         PutAsync(key, StoreBytes.Json(value), options, cancellationToken);
 
     /// <summary>Reads a key.</summary>
-    /// <param name="key">1 byte to the configured limit.</param>
-    /// <param name="consistency">What the read may rely on; null for the configured default. The cluster may be configured to ignore it.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
-    /// <returns>The entry, or null when there is no such key.</returns>
-    /// <exception cref="DEngineException">It could not be read; reading again is always safe.</exception>
+    /// <param name="key">The key, from 1 byte to the configured limit (4 KiB by default).</param>
+    /// <param name="consistency">The read consistency, or null for the configured default. The cluster can be configured to ignore it.</param>
+    /// <param name="cancellationToken">Cancels the wait for the response.</param>
+    /// <returns>The entry, or null if the key does not exist.</returns>
+    /// <exception cref="DEngineException">The read failed. It is always safe to retry.</exception>
     ValueTask<KeyValueEntry?> GetAsync(ReadOnlyMemory<byte> key, ReadConsistency? consistency = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Removes a key. Succeeds when there was one.</summary>
-    /// <exception cref="DEngineException">See the remarks of <see cref="IKeyValueClient"/>.</exception>
+    /// <summary>Deletes a key. <see cref="ConditionalResult.Succeeded"/> is true if the key existed.</summary>
+    /// <exception cref="DEngineException">The request failed. After an <see cref="UnknownOutcomeException"/>, the write may still take effect.</exception>
     ValueTask<ConditionalResult> DeleteAsync(ReadOnlyMemory<byte> key, CancellationToken cancellationToken = default);
 
-    /// <summary>Sets the value of a key if it is what the caller expects.</summary>
-    /// <param name="key">1 byte to the configured limit.</param>
+    /// <summary>Atomically sets the value of a key if its current value equals the expected value.</summary>
+    /// <param name="key">The key, from 1 byte to the configured limit (4 KiB by default).</param>
     /// <param name="expected">
-    /// The value that the key must have; null: the key must not exist. For an entry that may be null write <c>entry?.Value</c>: C# turns the null of
-    /// <c>condition ? null : memory</c> into an empty value.
+    /// The value that the key must have, or null if the key must not exist. For an entry that may be null, pass <c>entry?.Value</c>, because C# converts the
+    /// null in <c>condition ? null : memory</c> to an empty value.
     /// </param>
     /// <param name="value">The new value.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
-    /// <exception cref="DEngineException">See the remarks of <see cref="IKeyValueClient"/>.</exception>
+    /// <param name="cancellationToken">Cancels the wait for the response.</param>
+    /// <exception cref="DEngineException">The request failed. After an <see cref="UnknownOutcomeException"/>, the write may still take effect.</exception>
     ValueTask<ConditionalResult> CompareAndSwapAsync(
         ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? expected, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default);
 
-    /// <summary>Sets the value of a key if it is what the caller expects. A null array means that the key must not exist, not that its value is empty.</summary>
-    /// <param name="key">1 byte to the configured limit.</param>
-    /// <param name="expected">The value that the key must have; null: the key must not exist.</param>
+    /// <summary>
+    /// Atomically sets the value of a key if its current value equals the expected value. A null array means that the key must not exist, not that its value is
+    /// empty.
+    /// </summary>
+    /// <param name="key">The key, from 1 byte to the configured limit (4 KiB by default).</param>
+    /// <param name="expected">The value that the key must have, or null if the key must not exist.</param>
     /// <param name="value">The new value.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
-    /// <exception cref="DEngineException">See the remarks of <see cref="IKeyValueClient"/>.</exception>
+    /// <param name="cancellationToken">Cancels the wait for the response.</param>
+    /// <exception cref="DEngineException">The request failed. After an <see cref="UnknownOutcomeException"/>, the write may still take effect.</exception>
     sealed ValueTask<ConditionalResult> CompareAndSwapAsync(
         ReadOnlyMemory<byte> key, byte[]? expected, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
         CompareAndSwapAsync(key, expected?.AsMemory(), value, cancellationToken);
 
-    /// <summary>Reads keys in ascending order of their bytes, all of one instant.</summary>
-    /// <param name="prefix">Only keys that begin so; empty for all.</param>
-    /// <param name="after">Only keys above this one, to go on from the page before; null for the first page.</param>
-    /// <param name="limit">Most entries, 1 to 10000. A page ends earlier when its keys and values have 4 MiB.</param>
-    /// <param name="consistency">As in <see cref="GetAsync"/>.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
-    /// <exception cref="DEngineException">It could not be read; reading again is always safe.</exception>
+    /// <summary>Reads one page of the keys that start with a prefix, in ascending byte order, at a single revision.</summary>
+    /// <param name="prefix">The key prefix, or empty for all keys.</param>
+    /// <param name="after">The last key of the previous page, or null for the first page. Only greater keys are returned.</param>
+    /// <param name="limit">The maximum number of entries, from 1 to 10,000. A page ends earlier when its keys and values reach 4 MiB.</param>
+    /// <param name="consistency">The read consistency, or null for the configured default. The cluster can be configured to ignore it.</param>
+    /// <param name="cancellationToken">Cancels the wait for the response.</param>
+    /// <exception cref="DEngineException">The read failed. It is always safe to retry.</exception>
     ValueTask<ScanPage> ScanAsync(
         ReadOnlyMemory<byte> prefix,
         ReadOnlyMemory<byte>? after = null,

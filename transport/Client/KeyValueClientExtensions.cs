@@ -4,7 +4,8 @@ using DEngine.Protocol.Messages;
 namespace DEngine;
 
 /// <summary>
-/// The same with text, as UTF-8. A string with half of a surrogate pair has no UTF-8, and is refused with an <see cref="InvalidRequestException"/>.
+/// Extension methods for <see cref="IKeyValueClient"/> that take keys and values as strings, encoded as UTF-8. A string with an unpaired surrogate is rejected
+/// with an <see cref="InvalidRequestException"/>.
 /// </summary>
 public static partial class KeyValueClientExtensions
 {
@@ -38,8 +39,8 @@ public static partial class KeyValueClientExtensions
         return client.CompareAndSwapAsync(Bytes(key), BytesOrNone(expected), Bytes(value), cancellationToken);
     }
 
-    /// <summary>Sets the value of a key that does not exist. Does not succeed, and changes nothing, when it exists.</summary>
-    /// <exception cref="DEngineException">See the remarks of <see cref="IKeyValueClient"/>.</exception>
+    /// <summary>Creates a key if it does not exist. If it exists, nothing changes and <see cref="ConditionalResult.Succeeded"/> is false.</summary>
+    /// <exception cref="DEngineException">The request failed. After an <see cref="UnknownOutcomeException"/>, the write may still take effect.</exception>
     public static ValueTask<ConditionalResult> PutIfAbsentAsync(
         this IKeyValueClient client, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default)
     {

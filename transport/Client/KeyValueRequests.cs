@@ -43,9 +43,10 @@ internal sealed class KeyValueRequests(int keyBytesMax, int valueBytesMax, int o
 
     public void CheckScan(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int limit)
     {
-        if (limit is < 1 or > ScanEntriesMax) throw new InvalidRequestException($"A scan's limit is 1 to {ScanEntriesMax}, not {limit}.");
+        if (limit is < 1 or > ScanEntriesMax) throw new InvalidRequestException($"The scan limit must be 1 to {ScanEntriesMax}, not {limit}.");
         if (Math.Max(prefix.Length, after.Length) > keyBytesMax)
-            throw new InvalidRequestException($"No key is longer than {keyBytesMax} bytes (raft.limits.max_key_bytes).", ErrorCodes.TooLarge);
+            throw new InvalidRequestException(
+                $"The scan's prefix or start key is too long: a key can have at most {keyBytesMax} bytes (raft.limits.max_key_bytes).", ErrorCodes.TooLarge);
     }
 
     private void CheckValue(ReadOnlySpan<byte> value)

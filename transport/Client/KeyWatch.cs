@@ -1,19 +1,19 @@
 namespace DEngine;
 
-/// <summary>Opens a watch, and waits until it is established.</summary>
+/// <summary>Extension methods that open a <see cref="KeyWatch"/>.</summary>
 public static class KeyWatchExtensions
 {
     /// <summary>
-    /// Like <see cref="IKeyValueClient.WatchAsync"/>, but it completes when the watch is established. Without <see cref="KeyWatchOptions.FromRevision"/>, the
-    /// watch has every write that is sent after that, and none that was acknowledged before this call.
+    /// Opens a watch on a key or range, and waits until it is established. Without <see cref="KeyWatchOptions.FromRevision"/>, the watch includes every write
+    /// that is sent after this call completes, and none that was acknowledged before the call began.
     /// </summary>
-    /// <param name="client">The store.</param>
-    /// <param name="keys">What to watch.</param>
-    /// <param name="options">Null: the changes from now on.</param>
-    /// <param name="cancellationToken">Stops the waiting. It has no effect on the watch afterwards.</param>
-    /// <returns>The caller disposes of it.</returns>
-    /// <exception cref="RevisionCompactedException">The store no longer keeps the first revision.</exception>
-    /// <exception cref="DEngineException">The watch cannot begin; the message says why.</exception>
+    /// <param name="client">The key-value client.</param>
+    /// <param name="keys">The key or range to watch.</param>
+    /// <param name="options">The watch options, or null to watch all changes from now on.</param>
+    /// <param name="cancellationToken">Cancels opening the watch. It has no effect once the watch is established.</param>
+    /// <returns>The established watch. The caller must dispose it.</returns>
+    /// <exception cref="RevisionCompactedException">The start revision has been compacted.</exception>
+    /// <exception cref="DEngineException">The watch cannot be opened. The message gives the reason.</exception>
     public static async ValueTask<KeyWatch> OpenWatchAsync(
         this IKeyValueClient client, KeyRange keys, KeyWatchOptions? options = null, CancellationToken cancellationToken = default)
     {
@@ -34,8 +34,9 @@ public static class KeyWatchExtensions
 }
 
 /// <summary>
-/// An established watch, from <see cref="KeyWatchExtensions.OpenWatchAsync"/>. It has the batches and the errors of <see cref="IKeyValueClient.WatchAsync"/>.
-/// One reader at a time may enumerate it. A <c>break</c> or a cancellation ends only that enumeration, and the next one goes on behind it.
+/// An established watch, returned by <see cref="KeyWatchExtensions.OpenWatchAsync"/>, with the same batches and exceptions as
+/// <see cref="IKeyValueClient.WatchAsync"/>. Only one reader at a time can enumerate it. A <c>break</c> or a cancellation ends only that enumeration, and the
+/// next one continues where it stopped.
 /// </summary>
 public sealed class KeyWatch : IAsyncEnumerable<WatchBatch>, IAsyncDisposable
 {
@@ -55,15 +56,16 @@ public sealed class KeyWatch : IAsyncEnumerable<WatchBatch>, IAsyncDisposable
         _batches = client.WatchAsync(keys, options with { WithProgress = true }, _closing.Token).GetAsyncEnumerator(CancellationToken.None);
     }
 
-    /// <summary>The watch has the changes after this revision. A read at it gives the state that they change.</summary>
+    /// <summary>Gets the revision after which the watch reports changes. Read at this revision to get the state that those changes apply to.</summary>
     public long StartRevision { get; private set; }
 
     /// <inheritdoc/>
-    /// <exception cref="InvalidOperationException">Another enumeration is under way.</exception>
-    /// <exception cref="ObjectDisposedException">The watch has been disposed of, also while the reader was waiting.</exception>
+    /// <exception cref="InvalidOperationException">Another enumeration is in progress.</exception>
+    /// <exception cref="ObjectDisposedException">The watch was disposed before or during the enumeration.</exception>
     public async IAsyncEnumerator<WatchBatch> GetAsyncEnumerator(CancellationToken cancellationToken = default)
     {
-        if (Interlocked.Exchange(ref _hasReader, true)) throw new InvalidOperationException("This watch has a reader already. Open one watch for each reader.");
+        if (Interlocked.Exchange(ref _hasReader, true))
+            throw new InvalidOperationException("This watch is already being enumerated. Open a separate watch for each reader.");
         try
         {
             while (await PeekAsync(cancellationToken).ConfigureAwait(false) is { } batch)
@@ -78,7 +80,7 @@ public sealed class KeyWatch : IAsyncEnumerable<WatchBatch>, IAsyncDisposable
         }
     }
 
-    /// <summary>Ends the watch, and frees its place at the node. Any thread.</summary>
+    /// <summary>Closes the watch, and releases its resources on the node. This method is thread-safe.</summary>
     public async ValueTask DisposeAsync()
     {
         Task? next;
@@ -97,7 +99,7 @@ public sealed class KeyWatch : IAsyncEnumerable<WatchBatch>, IAsyncDisposable
     /// <summary>The first batch of a watch with progress has no events, and names the revision before its first.</summary>
     internal async Task EstablishAsync(CancellationToken cancellationToken) => StartRevision = await PeekAsync(cancellationToken).ConfigureAwait(false) is { Events.Count: 0 } first
         ? first.Revision
-        : throw new NotSupportedException("This client's WatchAsync does not begin with a batch of progress, as KeyWatchOptions.WithProgress asks it to.");
+        : throw new NotSupportedException("This client's WatchAsync did not return a progress batch first, which KeyWatchOptions.WithProgress requires.");
 
     private Task<WatchBatch?> PeekAsync(CancellationToken cancellationToken)
     {

@@ -1,7 +1,7 @@
 namespace DEngine;
 
-/// <summary>The leader of a term.</summary>
-/// <param name="NodeId">The leader's number.</param>
-/// <param name="Term">The term.</param>
-/// <param name="Address">Where the leader is reached, HOST:PORT.</param>
+/// <summary>Identifies the Raft leader of a term.</summary>
+/// <param name="NodeId">The leader's node ID.</param>
+/// <param name="Term">The Raft term.</param>
+/// <param name="Address">The leader's address, as HOST:PORT.</param>
 public sealed record LeaderInfo(uint NodeId, long Term, string Address);

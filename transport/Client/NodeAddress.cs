@@ -5,18 +5,20 @@ using System.Net.Sockets;
 
 namespace DEngine;
 
-/// <summary>HOST:PORT or [IPv6]:PORT. Names are not resolved here: they may come to exist later.</summary>
-/// <param name="Host">An IPv4 address, an IPv6 address without its brackets, or a host name in small letters.</param>
-/// <param name="Port">1 to 65535.</param>
+/// <summary>The address of a node, as HOST:PORT or [IPv6]:PORT. Host names are not resolved, so they do not have to exist yet.</summary>
+/// <param name="Host">An IPv4 address, an IPv6 address without brackets, or a lowercase host name.</param>
+/// <param name="Port">The port, from 1 to 65535.</param>
 public readonly record struct NodeAddress(string Host, int Port)
 {
     private const int HostCharactersMax = 253;
     private const int LabelCharactersMax = 63;
 
-    /// <summary>Whether only this machine can reach it: 127.0.0.0/8, ::1 and the name localhost.</summary>
+    /// <summary>Gets whether the host is a loopback address: 127.0.0.0/8, ::1 or localhost.</summary>
     public bool IsLoopback => Host == "localhost" || (IPAddress.TryParse(Host, out IPAddress? ip) && IPAddress.IsLoopback(ip));
 
-    /// <summary>False when the text is no such address; nothing is trimmed or guessed.</summary>
+    /// <summary>
+    /// Parses HOST:PORT or [IPv6]:PORT, and returns false if the text is not a valid address. Whitespace is not trimmed, and there is no default port.
+    /// </summary>
     public static bool TryParse([NotNullWhen(true)] string? text, out NodeAddress address)
     {
         address = default;
@@ -32,7 +34,7 @@ public readonly record struct NodeAddress(string Host, int Port)
         return true;
     }
 
-    /// <summary>As it is written in files: IPv6 in brackets.</summary>
+    /// <summary>Returns the address as HOST:PORT, with an IPv6 address in brackets.</summary>
     public override string ToString() => Host.Contains(':', StringComparison.Ordinal) ? $"[{Host}]:{Port}" : $"{Host}:{Port}";
 
     private static bool TryParsePort(ReadOnlySpan<char> text, out int port) =>

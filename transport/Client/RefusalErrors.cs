@@ -9,7 +9,7 @@ namespace DEngine;
 internal static class RefusalErrors
 {
     private const string NothingWritten = "Nothing was written";
-    private const string RaiseQuota = "An administrator raises the quota with `dengine quota set`.";
+    private const string RaiseQuota = "An administrator can raise the quota with `dengine quota set`.";
 
     /// <summary>Whether all that the refusal says is that no leader took the command. The caller's own node or connection then knows more.</summary>
     public static bool IsOfNoLeader(this Refusal refusal) => refusal is { Status: CommandStatus.NoLeader, Cause: RefusalCause.NoLeader or RefusalCause.Unstated };
@@ -22,7 +22,7 @@ internal static class RefusalErrors
         return (refusal.Cause, refusal.Status) switch
         {
             (RefusalCause.Halted, _) => new StateMachineHaltedException(text),
-            (_, CommandStatus.NoLeader) => new NoLeaderException($"No leader took the write in time, and nothing was written. {text}", leader),
+            (_, CommandStatus.NoLeader) => new NoLeaderException($"No leader accepted the write in time, and nothing was written. {text}", leader),
             (RefusalCause.LevelTooLow, _) => new InvalidRequestException(text, ErrorCodes.UpgradeRequired),
             (RefusalCause.LargeDeletion, _) => new InvalidRequestException(text, ErrorCodes.TooLarge),
             (RefusalCause.BeyondLimits, _) => new InvalidRequestException(text, refusal.Machine is "" ? ErrorCodes.InvalidRequest : ErrorCodes.TooLarge),
@@ -38,42 +38,48 @@ internal static class RefusalErrors
     {
         (uint node, string machine, string subject) = (refusal.Node.Value, refusal.Machine, refusal.Subject);
         string target = machine is "" ? "the key-value store" : $"the state machine \"{machine}\"";
-        string raise = $"Once every member runs the new code, say `dengine machine raise {machine}` (RaiseVersionAsync).";
+        string raise = $"Once every member runs the new code, run `dengine machine raise {machine}` (RaiseVersionAsync).";
         string owner = $"\"{CertificateChecks.Show(subject)}\"";
         string lacksWord = $"The command uses \"{subject}\", which version {refusal.Limit} of {target} does not have.";
         return refusal.Cause switch
         {
-            RefusalCause.LeaderCatchingUp => $"Node {node} leads, and has not applied the entries of earlier leaders yet. Try again.",
+            RefusalCause.LeaderCatchingUp => $"Node {node} is a new leader, and has not yet applied the entries of earlier leaders. Try again.",
             RefusalCause.LostValue =>
-                $"The write compares or keeps the value of the key {subject}, which is damaged or cannot be read in the pages of node {node}. "
-                + "Check that node's disk, or put the key anew, or delete it.",
-            RefusalCause.TooManyWrites when node == 0 => $"Too many writes are waiting in this client or node. {NothingWritten}; send fewer at once, and try again.",
-            RefusalCause.TooManyWrites => $"Too many writes are waiting on node {node}: more than raft.backpressure allows. {NothingWritten}; send fewer at once, and try again.",
+                $"The value of the key {subject} is corrupted or unreadable in the page files of node {node}, and the write needs to compare or keep it. "
+                + "Check that node's disk, or overwrite or delete the key.",
+            RefusalCause.TooManyWrites when node == 0 =>
+                $"Too many writes are pending in this client or node. {NothingWritten}. Send fewer concurrent writes, and try again.",
+            RefusalCause.TooManyWrites =>
+                $"Too many writes are pending on node {node}: more than raft.backpressure allows. {NothingWritten}. Send fewer concurrent writes, and try "
+                + "again.",
             RefusalCause.SlowMachine =>
-                $"Too many writes are waiting: more than {target} can apply in time. {NothingWritten}; send fewer at once, or make its commands quicker, and try again.",
+                $"Too many writes are pending: more than {target} can apply in time. {NothingWritten}. Send fewer concurrent writes, or make its commands "
+                + "faster, and try again.",
             RefusalCause.MemoryInUse =>
                 $"Too many writes are waiting for memory, which a snapshot, a compaction or a deletion is about to free. {NothingWritten}; try again.",
             RefusalCause.MemoryBudget when refusal.IsStated =>
-                $"The memory budget of node {node} is used up: nothing was written. Reads, deletions and renewals go on. The leader's log says whether keys or a "
-                + "state machine take that memory. Free some of it, or give the node more memory.",
+                $"The memory budget of node {node} is exhausted: nothing was written. Reads, deletions and lease renewals still work. The leader's log "
+                + "shows whether keys or a state machine use the memory. Free some of it, or give the node more memory.",
             RefusalCause.MemoryBudget =>
-                "A voter's memory budget is used up: nothing was written. Reads, deletions and renewals go on. The leader's log names the node, and says whether "
-                + "keys or a state machine take its memory. Free some of that, or give the node more memory.",
+                "A voter's memory budget is exhausted: nothing was written. Reads, deletions and lease renewals still work. The leader's log names the "
+                + "node, and shows whether keys or a state machine use its memory. Free some of it, or give the node more memory.",
             RefusalCause.LargeDeletion =>
-                $"Nothing was done: one request may delete as many keys as an eighth of each voter's memory budget holds, and at most {StoreLimits.KeysPerRevisionMax}. "
-                + "Delete in pieces: read some keys with a limit, and delete up to the last. DeleteAllAsync, 'dengine delete --prefix --in-pieces' and POST /delete with "
-                + "a limit do that.",
+                "The request deletes too many keys: one request can delete only as many keys as fit in one eighth of each voter's memory budget, and at "
+                + $"most {StoreLimits.KeysPerRevisionMax}. Nothing was done. Delete in batches: read keys with a limit, and delete up to the last key "
+                + "returned. DeleteAllAsync, 'dengine delete --prefix --in-pieces' and POST /delete with a limit do this for you.",
             RefusalCause.DiskFull =>
-                $"The disk of node {node} is full: nothing was written. Reads and deletions go on. Make room: free space on the volume of its data directory, "
-                + $"{(machine is "" ? "or delete keys" : "delete keys, or send commands that are declared to shrink the state (Shrinks)")}. It needs no restart.",
+                $"The disk of node {node} is full: nothing was written. Reads and deletions still work. Free space on the volume of its data directory, "
+                + $"{(machine is "" ? "or delete keys" : "delete keys, or send commands that are declared to shrink the state (Shrinks)")}. No restart is "
+                + "needed.",
             RefusalCause.DiskExhausted =>
-                $"The disk of node {node} is full, and has no room even for deletions: nothing was written. Reads go on. Make room: free space on the volume of "
-                + "its data directory, or enlarge the volume. If it shows free space, check its inodes (df -i) and quotas. It needs no restart.",
+                $"The disk of node {node} is full, and has no space even for deletions: nothing was written. Reads still work. Free space on the volume "
+                + "of its data directory, or enlarge the volume. If the volume shows free space, check its inodes (df -i) and quotas. No restart is "
+                + "needed.",
             RefusalCause.LevelTooLow =>
-                $"{subject} need feature level {FeatureLevel.From((ushort)refusal.Amount)}. Update every node, then say `dengine upgrade` (UpgradeAsync).",
-            RefusalCause.Unreadable => $"Node {node} cannot read this command for {target}. Run the same version of the application on every node.",
-            RefusalCause.NoStore => $"Node {node} has no key-value store: storage.state_machine is \"none\". Give every node a store.",
-            RefusalCause.MachineMissing => $"Node {node} lacks {target}. Update it first.",
+                $"{subject} need feature level {FeatureLevel.From((ushort)refusal.Amount)}. Update every node, then run `dengine upgrade` (UpgradeAsync).",
+            RefusalCause.Unreadable => $"Node {node} cannot decode this command for {target}. Run the same version of the application on every node.",
+            RefusalCause.NoStore => $"Node {node} has no key-value store: storage.state_machine is \"none\". Enable the store on every node.",
+            RefusalCause.MachineMissing => $"Node {node} does not have {target}. Update that node first.",
             RefusalCause.MachinesUnannounced => $"Node {node} has not announced its state machines yet. Try again.",
             RefusalCause.VersionNotRaised when subject is "" =>
                 $"The command needs version {refusal.Amount} of {target}, and the cluster is at version {refusal.Limit}. {raise}",
@@ -82,42 +88,48 @@ internal static class RefusalErrors
             RefusalCause.MemberOutdated => $"The command uses \"{subject}\", which {target} on node {node} cannot read. Update that node first.",
             RefusalCause.LeaderOutdated =>
                 $"The leader cannot read this command for {target}, and node {node} runs newer code. The command may use something new. {raise} {subject}".TrimEnd(),
-            RefusalCause.HeapBeingMeasured => $"The heap of node {node} is nearly full, and it is measuring the state of \"{machine}\". Try again.",
+            RefusalCause.HeapBeingMeasured => $"The heap of node {node} is nearly full, and the node is measuring the state size of \"{machine}\". Try again.",
             RefusalCause.HeapFull =>
                 $"The state machine \"{machine}\" has no room to grow on node {node}, whose heap of {refusal.Limit >> 20} MiB is nearly full. {NothingWritten}. "
-                + "Send commands that are declared to shrink the state (Shrinks), or give that node more memory. Reads and timers go on.",
-            RefusalCause.HandlersUnregistered => $"The event handlers of \"{machine}\" are not in the log yet, and would miss the command's events. Try again.",
+                + "Send commands that are declared to shrink the state (Shrinks), or give that node more memory. Reads and timers still work.",
+            RefusalCause.HandlersUnregistered =>
+                $"The event handlers of \"{machine}\" are not registered in the Raft log yet, and would miss the command's events. Try again.",
             RefusalCause.EventBound =>
-                $"The events of \"{machine}\" have reached their bound of {refusal.Limit} bytes, because the handler {subject} has not handled {refusal.Amount} of "
-                + $"them. {NothingWritten}. `dengine machine show {machine}` says how to go on.",
+                $"The stored events of \"{machine}\" have reached their limit of {refusal.Limit} bytes, because the handler {subject} has not handled "
+                + $"{refusal.Amount} of them. {NothingWritten}. Run `dengine machine show {machine}` for the next steps.",
             RefusalCause.FedMachineFull =>
-                $"The handlers of \"{machine}\" send commands to \"{subject}\", which has reached its bound of events or of memory. {NothingWritten}. "
-                + $"`dengine machine show {subject}` says how to go on.",
+                $"The handlers of \"{machine}\" send commands to \"{subject}\", which has reached its event limit or memory limit. {NothingWritten}. Run "
+                + $"`dengine machine show {subject}` for the next steps.",
             RefusalCause.IdempotencyKeys when subject is not "" =>
-                $"The idempotency keys that the user {owner} has sent in the last minute have taken its share of the {refusal.Limit} bytes that \"{machine}\" keeps "
-                + "for them. Try again later.",
+                $"Too many idempotency keys: the keys that the user {owner} sent in the last minute have used up that user's share of the {refusal.Limit} "
+                + $"bytes that \"{machine}\" reserves for them. Try again later.",
             RefusalCause.IdempotencyKeys =>
-                $"The idempotency keys of the last minute have taken the {refusal.Limit} bytes that \"{machine}\" keeps for them. Try again later.",
+                $"Too many idempotency keys: the keys sent in the last minute have used up the {refusal.Limit} bytes that \"{machine}\" reserves for "
+                + "them. Try again later.",
             RefusalCause.LeaseShare when subject is "" =>
-                $"No lease was granted: {refusal.Amount} leases without an owner have taken their share of the memory for data, and the rest is kept for keys. "
-                + "Revoke leases that are not needed (`dengine lease list`), or give the nodes more memory.",
+                $"No lease was granted: {refusal.Amount} leases without an owner have used up their share of the data memory, and the rest is reserved "
+                + "for keys. Revoke leases that are not needed (`dengine lease list`), or give the nodes more memory.",
             RefusalCause.LeaseShare =>
-                $"No lease was granted: the user {owner} has {refusal.Amount} leases, which is its share of the room for them, and the rest is kept for others. "
-                + "Revoke leases that are not needed; `dengine lease revoke --owner` ends all of a user's.",
+                $"No lease was granted: the user {owner} has {refusal.Amount} leases, which is that user's full share of the lease capacity. The rest is "
+                + "reserved for other users. Revoke leases that are not needed; `dengine lease revoke --owner` revokes all leases of a user.",
             RefusalCause.RateQuota =>
-                $"Nothing was done: the user {owner} has reached its quota of {refusal.Limit} requests a second at node {node}. Send fewer, and try again. {RaiseQuota}",
+                $"Rate limit exceeded: the user {owner} has reached its quota of {refusal.Limit} requests per second on node {node}. Nothing was done. "
+                + $"Reduce the request rate, and try again. {RaiseQuota}",
             RefusalCause.LeaseQuota =>
                 $"No lease was granted: the user {owner} has {refusal.Amount} leases, and its quota is {refusal.Limit} leases. Revoke some. {RaiseQuota}",
             RefusalCause.BytesQuota =>
                 $"{NothingWritten}: the prefix {owner} would exceed its quota of {refusal.Limit} bytes, of which {refusal.Amount} are used. Write less, or delete keys there. {RaiseQuota}",
             RefusalCause.KeysQuota =>
                 $"{NothingWritten}: the prefix {owner} would exceed its quota of {refusal.Limit} keys, of which {refusal.Amount} are used. Delete keys there. {RaiseQuota}",
-            RefusalCause.QuotaUndecided => $"{NothingWritten}: writes that are under way may use up the quota of {owner}, or are changing it. Try again.",
+            RefusalCause.QuotaUndecided => $"{NothingWritten}: writes in progress may use up the quota of {owner}, or are changing it. Try again.",
             RefusalCause.UnknownService =>
-                $"Node {node} exposes no service \"{machine}\". The nodes add it with AddDEngineService, and expose its messages with .Expose().",
+                $"Node {node} does not expose a service named \"{machine}\". On the nodes, register it with AddDEngineService, and expose its messages "
+                + "with .Expose().",
             RefusalCause.BeyondLimits or RefusalCause.Halted or RefusalCause.UnknownMessage or RefusalCause.UnfitJson => subject,
             RefusalCause.Unstated or RefusalCause.NoLeader => TextOf(refusal.Status, target),
-            _ => $"Node {node} has refused the command for a cause that this program does not know ({refusal.Cause:D}). {NothingWritten}. Update DEngine in this program.",
+            _ =>
+                $"Node {node} rejected the command for a reason that this client does not recognize ({refusal.Cause:D}). {NothingWritten}. Update DEngine "
+                + "in this application.",
         };
     }
 
@@ -125,14 +137,14 @@ internal static class RefusalErrors
     private static string TextOf(CommandStatus status, string target) => status switch
     {
         CommandStatus.Overloaded =>
-            $"Too many writes are waiting in the cluster: more than raft.backpressure or the memory budget allows, or than {target} can apply in time. "
+            $"Too many writes are pending in the cluster: more than raft.backpressure or the memory budget allows, or than {target} can apply in time. "
             + $"{NothingWritten}; try again.",
         CommandStatus.StorageFull =>
-            "The disk of the leader, or of a majority, is full: nothing was written. Reads go on, and so do deletions while the reserve for them lasts. "
-            + "Make room: delete keys, or free space on the volume of the data directory (the node's log names it). It needs no restart.",
+            "The disk of the leader, or of a majority of the nodes, is full: nothing was written. Reads still work, and so do deletions while the space "
+            + "reserved for them lasts. Delete keys, or free space on the volume of the data directory (the node's log names it). No restart is needed.",
         CommandStatus.Malformed =>
-            $"The cluster does not take this write: it is beyond the cluster's limits (raft.limits), or the leader lacks {target} or cannot read the command. "
-            + "Run the same version of the application on every node.",
+            $"The cluster rejected this write: it exceeds the cluster's limits (raft.limits), or the leader does not have {target} or cannot decode the "
+            + "command. Run the same version of the application on every node.",
         _ => "Try again.",
     };
 }

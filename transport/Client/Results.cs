@@ -1,17 +1,17 @@
 namespace DEngine;
 
-/// <summary>What came of a write that depends on what there is.</summary>
-/// <param name="Succeeded">Delete: there was such a key. Compare-and-swap: the value was as expected, and has been set.</param>
-/// <param name="Revision">Index of the write in the cluster's log, whether it changed anything or not.</param>
+/// <summary>The result of a conditional write, such as a delete or a compare-and-swap.</summary>
+/// <param name="Succeeded">For a delete, whether the key existed. For a compare-and-swap, whether the value matched and was replaced.</param>
+/// <param name="Revision">The index of the write in the Raft log, even if the write changed nothing.</param>
 public readonly record struct ConditionalResult(bool Succeeded, long Revision);
 
-/// <summary>Some of the keys.</summary>
-/// <param name="Entries">In ascending order of key.</param>
-/// <param name="Revision">Everything up to this index had been applied, and nothing after it.</param>
-/// <param name="More">Whether there are more behind the last one.</param>
+/// <summary>One page of the results of a scan.</summary>
+/// <param name="Entries">The entries, in ascending key order.</param>
+/// <param name="Revision">The revision of the read. The page reflects every change up to this revision, and none after it.</param>
+/// <param name="More">Whether more keys follow the last entry.</param>
 public sealed record ScanPage(IReadOnlyList<KeyValueEntry> Entries, long Revision, bool More);
 
-/// <summary>What came of deleting a range.</summary>
-/// <param name="Deleted">How many keys it had.</param>
-/// <param name="Revision">Index of the write in the cluster's log, whether it changed anything or not.</param>
+/// <summary>The result of deleting a range of keys.</summary>
+/// <param name="Deleted">The number of keys that were deleted.</param>
+/// <param name="Revision">The index of the write in the Raft log, even if the write changed nothing.</param>
 public readonly record struct DeleteResult(long Deleted, long Revision);

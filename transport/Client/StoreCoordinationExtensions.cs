@@ -2,29 +2,29 @@ using DEngine.Threads;
 
 namespace DEngine;
 
-/// <summary>Leases that renew themselves, locks and elections.</summary>
+/// <summary>Extension methods for automatically renewed leases, distributed locks and leader election.</summary>
 /// <remarks>
-/// A lock or an election has all keys under its name and a slash, as in etcd's recipes. Any other key there is an error that names it, also that of
-/// another lock: "jobs" and "jobs/7" cannot both be used.
+/// As in etcd's recipes, a lock or an election owns all keys under its name followed by a slash. Any other key under that prefix causes an error that names the
+/// key. This includes the keys of another lock, so "jobs" and "jobs/7" cannot both be used.
 /// </remarks>
 public static class StoreCoordinationExtensions
 {
     private static readonly KeyLockOptions Defaults = new();
 
-    /// <summary>Grants a lease that is renewed at each third of its time to live, until it is disposed of or lost.</summary>
-    /// <param name="client">The store.</param>
-    /// <param name="timeToLive">100 ms and up. To outlast a failover it needs to be twice as long as one.</param>
-    /// <param name="cancellationToken">Stops the waiting for the grant, and has no effect afterwards.</param>
-    /// <exception cref="DEngineException">No lease could be granted; asking again is always safe.</exception>
+    /// <summary>Grants a lease that is renewed automatically after each third of its time to live (TTL), until it is disposed or lost.</summary>
+    /// <param name="client">The key-value client.</param>
+    /// <param name="timeToLive">The TTL, at least 100 ms. To survive a failover, it must be at least twice the failover time.</param>
+    /// <param name="cancellationToken">Cancels the wait for the grant. It has no effect on the lease afterward.</param>
+    /// <exception cref="DEngineException">No lease could be granted. It is always safe to retry.</exception>
     public static ValueTask<KeyLease> LeaseAsync(this IKeyValueClient client, TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
         KeyLease.GrantAsync(client, timeToLive, TimerThread.Shared, cancellationToken);
 
     /// <summary>
-    /// Waits for a lock. Callers get it in the order in which they asked, and a wait that is cancelled or fails leaves the queue. It is not reentrant: a second
-    /// call waits for the first, also in the same process.
+    /// Acquires a distributed lock, waiting until it is available. Callers acquire it in request order, and a wait that is canceled or fails leaves the queue.
+    /// The lock is not reentrant: a second call waits for the first, even in the same process.
     /// </summary>
-    /// <exception cref="KeyLockLostException">The waiter's own lease or key has ended, or the key could not be read for a whole time to live.</exception>
-    /// <exception cref="DEngineException">The lock is not held; asking again is always safe.</exception>
+    /// <exception cref="KeyLockLostException">The waiter's lease ended or its key was deleted, or the key could not be read for a full TTL.</exception>
+    /// <exception cref="DEngineException">The lock was not acquired. It is always safe to retry.</exception>
     public static ValueTask<KeyLock> LockAsync(this IKeyValueClient client, string name, CancellationToken cancellationToken = default) =>
         client.LockAsync(name, Defaults, cancellationToken);
 
@@ -32,9 +32,9 @@ public static class StoreCoordinationExtensions
     public static ValueTask<KeyLock> LockAsync(this IKeyValueClient client, string name, KeyLockOptions options, CancellationToken cancellationToken = default) =>
         Call.Map(LockContender.AcquireAsync(client, name, default, options, Timeout.InfiniteTimeSpan, cancellationToken), static owner => new KeyLock(owner!));
 
-    /// <summary>Takes a lock if it is free.</summary>
-    /// <returns>Null: another caller holds it or waits for it.</returns>
-    /// <exception cref="DEngineException">The lock is not held; asking again is always safe.</exception>
+    /// <summary>Acquires a distributed lock if it is free, without waiting for another holder.</summary>
+    /// <returns>The lock, or null if another caller holds it or is waiting for it.</returns>
+    /// <exception cref="DEngineException">The lock was not acquired. It is always safe to retry.</exception>
     public static ValueTask<KeyLock?> TryLockAsync(this IKeyValueClient client, string name, CancellationToken cancellationToken = default) =>
         client.TryLockAsync(name, Defaults, cancellationToken);
 
@@ -42,9 +42,12 @@ public static class StoreCoordinationExtensions
     public static ValueTask<KeyLock?> TryLockAsync(this IKeyValueClient client, string name, KeyLockOptions options, CancellationToken cancellationToken = default) =>
         Call.Map(LockContender.AcquireAsync(client, name, default, options, TimeSpan.Zero, cancellationToken), static owner => owner is null ? null : new KeyLock(owner));
 
-    /// <summary>Waits to lead an election, with a value for others to read, such as an address. Candidates lead in the order in which they asked.</summary>
-    /// <exception cref="KeyLockLostException">The candidate's own lease or key has ended, or the key could not be read for a whole time to live.</exception>
-    /// <exception cref="DEngineException">The caller does not lead; asking again is always safe.</exception>
+    /// <summary>
+    /// Campaigns in a leader election, and waits until the caller is elected. The value, such as an address, is published for others to read. Candidates are
+    /// elected in request order.
+    /// </summary>
+    /// <exception cref="KeyLockLostException">The candidate's lease ended or its key was deleted, or the key could not be read for a full TTL.</exception>
+    /// <exception cref="DEngineException">The caller was not elected. It is always safe to retry.</exception>
     public static ValueTask<KeyLeadership> CampaignAsync(this IKeyValueClient client, string name, StoreBytes value, CancellationToken cancellationToken = default) =>
         client.CampaignAsync(name, value, Defaults, cancellationToken);
 
@@ -53,9 +56,9 @@ public static class StoreCoordinationExtensions
         this IKeyValueClient client, string name, StoreBytes value, KeyLockOptions options, CancellationToken cancellationToken = default) =>
         Call.Map(LockContender.AcquireAsync(client, name, value, options, Timeout.InfiniteTimeSpan, cancellationToken), static owner => new KeyLeadership(owner!));
 
-    /// <summary>The key and value of an election's leader. Its <see cref="KeyValueEntry.CreateRevision"/> is the leader's fencing number.</summary>
-    /// <returns>Null: there is no candidate.</returns>
-    /// <exception cref="DEngineException">It could not be read; reading again is always safe.</exception>
+    /// <summary>Gets the key and value of an election's leader. The entry's <see cref="KeyValueEntry.CreateRevision"/> is the leader's fencing token.</summary>
+    /// <returns>The leader's entry, or null if there is no candidate.</returns>
+    /// <exception cref="DEngineException">The read failed. It is always safe to retry.</exception>
     public static ValueTask<KeyValueEntry?> GetElectionLeaderAsync(this IKeyValueClient client, string name, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
@@ -63,10 +66,10 @@ public static class StoreCoordinationExtensions
     }
 
     /// <summary>
-    /// The leader of an election now, then each new leader and each proclaimed value; null while there is no candidate. A reader that has fallen behind a
-    /// compaction goes on with the present leader. So does one whose node has no free watch, every few seconds.
+    /// Observes an election: returns the current leader, then each new leader and each proclaimed value, or null while there is no candidate. A reader that
+    /// falls behind a compaction skips to the current leader. If the node has no capacity for another watch, the leader is polled every few seconds.
     /// </summary>
-    /// <exception cref="DEngineException">It cannot go on, or could read nothing for 30 s; the message says why.</exception>
+    /// <exception cref="DEngineException">The observation cannot continue, or all reads failed for 30 seconds. The message gives the reason.</exception>
     public static IAsyncEnumerable<KeyValueEntry?> ObserveElectionAsync(this IKeyValueClient client, string name, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);

@@ -6,23 +6,26 @@ using DEngine.Threads;
 
 namespace DEngine;
 
-/// <summary>Common ranges and transactions, each in one call. Errors are those of <see cref="IKeyValueClient.GetRangeAsync"/> and <see cref="IKeyValueClient.CommitAsync"/>.</summary>
+/// <summary>
+/// Extension methods for common range reads and transactions. They throw the same exceptions as <see cref="IKeyValueClient.GetRangeAsync"/> and
+/// <see cref="IKeyValueClient.CommitAsync"/>.
+/// </summary>
 public static class StoreExtensions
 {
-    /// <summary>Sets the value of a key that is deleted after a time, unless it is put again.</summary>
+    /// <summary>Sets the value of a key with a time to live (TTL). The key is deleted when the TTL elapses, unless it is put again first.</summary>
     /// <returns>The key's new revision.</returns>
     public static ValueTask<long> PutAsync(
         this IKeyValueClient client, StoreBytes key, StoreBytes value, TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
         PutAsync(client, key, value, new PutOptions { TimeToLive = timeToLive }, cancellationToken);
 
-    /// <summary>Sets the value of a key, with a lease or a time to live.</summary>
+    /// <summary>Sets the value of a key, with a lease or a time to live (TTL).</summary>
     /// <returns>The key's new revision.</returns>
     public static ValueTask<long> PutAsync(
         this IKeyValueClient client, StoreBytes key, StoreBytes value, PutOptions options, CancellationToken cancellationToken = default) =>
         CallAsync(client, () => client.CommitAsync(Txn.Do(Txn.Put(key, value, options)), null, cancellationToken), static result => result.Revision);
 
     /// <summary>Reads a key as it was at a revision.</summary>
-    /// <returns>Null: it did not exist then.</returns>
+    /// <returns>The entry, or null if the key did not exist at that revision.</returns>
     public static ValueTask<KeyValueEntry?> GetAtAsync(this IKeyValueClient client, StoreBytes key, long revision, CancellationToken cancellationToken = default) =>
         CallAsync(
             client,
@@ -30,25 +33,27 @@ public static class StoreExtensions
             static page => page.Entries is [var entry] ? entry : default(KeyValueEntry?));
 
     /// <summary>Reads up to 128 keys at one revision.</summary>
-    /// <returns>One for each key, in their order; null for a key that does not exist.</returns>
+    /// <returns>One entry for each key, in the order of the keys. The entry is null if the key does not exist.</returns>
     public static ValueTask<IReadOnlyList<KeyValueEntry?>> GetManyAsync(
         this IKeyValueClient client, IEnumerable<StoreBytes> keys, ReadConsistency? consistency = null, CancellationToken cancellationToken = default) =>
         CallAsync<TxnResult, IReadOnlyList<KeyValueEntry?>>(
             client, () => client.CommitAsync(GetsOf(keys), consistency, cancellationToken), static result => [.. result.Responses.Select(static response => response.Entry)]);
 
-    /// <summary>All entries of a range in order of key, however many, as they were at one revision. It reads them a page at a time.</summary>
-    /// <param name="client">The store.</param>
-    /// <param name="keys">What to read.</param>
-    /// <param name="options">Its limit is the size of a page. It may descend, filter, leave values out and name a revision.</param>
-    /// <param name="cancellationToken">Stops the reading.</param>
-    /// <exception cref="RevisionCompactedException">The scan has taken longer than the store keeps history.</exception>
+    /// <summary>
+    /// Enumerates all entries of a range in key order, at a single revision. The range can be of any size, because it is read one page at a time.
+    /// </summary>
+    /// <param name="client">The key-value client.</param>
+    /// <param name="keys">The range to read.</param>
+    /// <param name="options">The read options. The limit sets the page size. Descending order, filters, keys-only reads and a revision are supported.</param>
+    /// <param name="cancellationToken">Cancels the enumeration.</param>
+    /// <exception cref="RevisionCompactedException">The revision was compacted before the scan finished.</exception>
     public static async IAsyncEnumerable<KeyValueEntry> ScanAllAsync(
         this IKeyValueClient client, KeyRange keys, RangeOptions? options = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
         options ??= RangeOptions.Default;
         if (options.OrderBy != RangeOrder.Key || options.CountOnly || options.WithCount)
-            throw new InvalidRequestException("A scan goes in order of key, and does not count. GetRangeAsync sorts and counts.");
+            throw new InvalidRequestException("ScanAllAsync supports only key order, and cannot count keys. Use GetRangeAsync to sort or count.");
         while (true)
         {
             RangeResult page = await client.GetRangeAsync(keys, options, cancellationToken).ConfigureAwait(false);
@@ -60,15 +65,15 @@ public static class StoreExtensions
     }
 
     /// <summary>Deletes all keys of a range, up to 200,000, in one revision.</summary>
-    /// <returns>How many there were, and the revision.</returns>
+    /// <returns>The number of deleted keys, and the revision.</returns>
     public static ValueTask<DeleteResult> DeleteRangeAsync(this IKeyValueClient client, KeyRange keys, CancellationToken cancellationToken = default) => CallAsync(
         client, () => client.CommitAsync(Txn.Do(Txn.Delete(keys)), null, cancellationToken), static result => new DeleteResult(result.Responses[0].Deleted, result.Revision));
 
     /// <summary>
-    /// Deletes all keys of a range, however many, in pieces of one revision each. Others see the pieces, and a key that is put meanwhile may stay. After an
-    /// error, call it again. It needs the right to read too.
+    /// Deletes all keys of a range of any size, in batches of one revision each. The deletion is not atomic, and a key that is put in the meantime may remain.
+    /// It also requires read permission, and can be called again after an error.
     /// </summary>
-    /// <returns>How many there were, and the last revision.</returns>
+    /// <returns>The number of deleted keys, and the revision of the last batch.</returns>
     public static ValueTask<DeleteResult> DeleteAllAsync(this IKeyValueClient client, KeyRange keys, CancellationToken cancellationToken = default) =>
         RangeDeletion.AllAsync(client, keys, cancellationToken);
 
@@ -91,7 +96,7 @@ public static class StoreExtensions
     {
         TxnOperation[] gets = [.. keys.Select(static key => Txn.Get(KeyRange.Key(key)))];
         return gets.Length <= StoreLimits.OperationsMax ? Txn.Do(gets) : throw new InvalidRequestException(
-            $"GetManyAsync reads at most {StoreLimits.OperationsMax} keys, not {gets.Length}. Ask for fewer, or read a range.", ErrorCodes.TooLarge);
+            $"GetManyAsync reads at most {StoreLimits.OperationsMax} keys, not {gets.Length}. Request fewer keys, or read a range.", ErrorCodes.TooLarge);
     }
 
     /// <summary>The result is made without the pool, so that a caller may block on it as on the client's own.</summary>

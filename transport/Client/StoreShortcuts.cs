@@ -3,10 +3,13 @@ using DEngine.Threads;
 
 namespace DEngine;
 
-/// <summary>The store's calls with strings and bytes in any mix, and with a token in place of their options. Errors are those of <see cref="IKeyValueClient"/>.</summary>
+/// <summary>
+/// Overloads of the <see cref="IKeyValueClient"/> methods that accept any mix of strings and bytes, or a cancellation token in place of the options. They throw
+/// the same exceptions.
+/// </summary>
 /// <remarks>
-/// Each has a parameter that needs a conversion, such as <see cref="StoreBytes"/> or a nullable range. So where an argument such as <c>default</c> or
-/// <c>new() { … }</c> fits the longer form too, the compiler takes that one.
+/// Each overload has a parameter that requires a conversion, such as <see cref="StoreBytes"/> or a nullable range. If an argument such as <c>default</c> or
+/// <c>new() { … }</c> also matches the longer overload, the compiler therefore chooses the longer one.
 /// </remarks>
 public static class StoreShortcuts
 {
@@ -14,25 +17,33 @@ public static class StoreShortcuts
     public static ValueTask<long> PutAsync(this IKeyValueClient client, StoreBytes key, StoreBytes value, CancellationToken cancellationToken = default) =>
         Checked(client).PutAsync(key.Memory, value.Memory, cancellationToken);
 
-    /// <summary>Reads a key; null: there is none.</summary>
+    /// <summary>Reads a key. Returns null if the key does not exist.</summary>
     public static ValueTask<KeyValueEntry?> GetAsync(this IKeyValueClient client, StoreBytes key, CancellationToken cancellationToken) =>
         Checked(client).GetAsync(key.Memory, null, cancellationToken);
 
-    /// <summary>Sets the value of a key that does not exist. Does not succeed, and changes nothing, when it exists.</summary>
+    /// <summary>Creates a key if it does not exist. If it exists, nothing changes and <see cref="ConditionalResult.Succeeded"/> is false.</summary>
     public static ValueTask<ConditionalResult> PutIfAbsentAsync(this IKeyValueClient client, StoreBytes key, StoreBytes value, CancellationToken cancellationToken = default) =>
         client.CompareAndSwapAsync(key, expected: null, value, cancellationToken);
 
-    /// <summary>Sets the value of a key that does not exist, with a lease or a time to live.</summary>
+    /// <summary>
+    /// Creates a key with a lease or a time to live (TTL), if the key does not exist. If it exists, nothing changes and
+    /// <see cref="ConditionalResult.Succeeded"/> is false.
+    /// </summary>
     public static ValueTask<ConditionalResult> PutIfAbsentAsync(
         this IKeyValueClient client, StoreBytes key, StoreBytes value, PutOptions options, CancellationToken cancellationToken = default) =>
         client.CompareAndSwapAsync(key, expected: null, value, options, cancellationToken);
 
-    /// <summary>Sets the value of a key if it has the expected one; null: if it does not exist.</summary>
+    /// <summary>
+    /// Atomically sets the value of a key if its current value equals the expected value. If the expected value is null, the key must not exist.
+    /// </summary>
     public static ValueTask<ConditionalResult> CompareAndSwapAsync(
         this IKeyValueClient client, StoreBytes key, ExpectedValue? expected, StoreBytes value, CancellationToken cancellationToken = default) =>
         Checked(client).CompareAndSwapAsync(key.Memory, expected?.Bytes, value.Memory, cancellationToken);
 
-    /// <summary>Sets the value of a key, with a lease or a time to live, if it has the expected one; null: if it does not exist.</summary>
+    /// <summary>
+    /// Atomically sets the value of a key, with a lease or a time to live (TTL), if its current value equals the expected value. If the expected value is null,
+    /// the key must not exist.
+    /// </summary>
     public static ValueTask<ConditionalResult> CompareAndSwapAsync(
         this IKeyValueClient client, StoreBytes key, ExpectedValue? expected, StoreBytes value, PutOptions options, CancellationToken cancellationToken = default)
     {
@@ -50,7 +61,9 @@ public static class StoreShortcuts
     public static ValueTask<RangeResult> GetRangeAsync(this IKeyValueClient client, KeyRange keys, CancellationToken cancellationToken) =>
         Checked(client).GetRangeAsync(keys, null, cancellationToken);
 
-    /// <summary>All entries of a range in order of key, however many, as they were at one revision.</summary>
+    /// <summary>
+    /// Enumerates all entries of a range in key order, at a single revision. The range can be of any size, because it is read one page at a time.
+    /// </summary>
     public static IAsyncEnumerable<KeyValueEntry> ScanAllAsync(this IKeyValueClient client, KeyRange? keys, CancellationToken cancellationToken) =>
         client.ScanAllAsync(keys ?? throw new ArgumentNullException(nameof(keys)), null, cancellationToken);
 
@@ -67,7 +80,7 @@ public static class StoreShortcuts
         this IKeyValueClient client, TKeys keys, ReadConsistency? consistency, CancellationToken cancellationToken = default)
         where TKeys : IEnumerable<string> => StoreExtensions.GetManyAsync(client, keys.Select(static key => (StoreBytes)key), consistency, cancellationToken);
 
-    /// <summary>Runs a transaction: all its effects or none.</summary>
+    /// <summary>Commits a transaction atomically. It is applied only once, even if the client has to retry it.</summary>
     public static ValueTask<TxnResult> CommitAsync(this IKeyValueClient client, Txn transaction, CancellationToken cancellationToken) =>
         Checked(client).CommitAsync(transaction, null, cancellationToken);
 
@@ -75,21 +88,23 @@ public static class StoreShortcuts
     public static IAsyncEnumerable<WatchBatch> WatchAsync(this IKeyValueClient client, KeyRange keys, CancellationToken cancellationToken) =>
         Checked(client).WatchAsync(keys, null, cancellationToken);
 
-    /// <summary>Opens a watch of the changes from now on, and waits until it is established. The caller disposes of it.</summary>
+    /// <summary>Opens a watch on all changes to a key or range from now on, and waits until it is established. The caller must dispose the watch.</summary>
     public static ValueTask<KeyWatch> OpenWatchAsync(this IKeyValueClient client, KeyRange? keys, CancellationToken cancellationToken) =>
         client.OpenWatchAsync(keys ?? throw new ArgumentNullException(nameof(keys)), null, cancellationToken);
 
-    /// <summary>Makes a lease that the caller has to renew.</summary>
+    /// <summary>Grants a lease that the caller must renew before its time to live (TTL) elapses.</summary>
     public static ValueTask<LeaseInfo> GrantLeaseAsync(this IKeyValueClient client, TimeSpan timeToLive, CancellationToken cancellationToken) =>
         Checked(client).GrantLeaseAsync(timeToLive, 0, cancellationToken);
 
-    /// <summary>What is left of a lease; null: it has ended, or never existed.</summary>
+    /// <summary>Gets the remaining TTL of a lease. Returns null if the lease has expired, has been revoked, or never existed.</summary>
     public static ValueTask<LeaseInfo?> GetLeaseAsync(this IKeyValueClient client, long id, CancellationToken cancellationToken) =>
         Checked(client).GetLeaseAsync(id, false, cancellationToken);
 
-    /// <summary>Waits for a lock, but only so long for other holders. A free lock is taken however short the timeout is.</summary>
-    /// <returns>Null: another caller still holds it.</returns>
-    /// <exception cref="DEngineException">The lock is not held; asking again is always safe.</exception>
+    /// <summary>
+    /// Acquires a distributed lock, waiting up to a timeout for other holders to release it. A free lock is acquired no matter how short the timeout is.
+    /// </summary>
+    /// <returns>The lock, or null if another caller still holds it when the timeout elapses.</returns>
+    /// <exception cref="DEngineException">The lock was not acquired. It is always safe to retry.</exception>
     public static ValueTask<KeyLock?> TryLockAsync(this IKeyValueClient client, ReadOnlySpan<char> name, TimeSpan timeout, CancellationToken cancellationToken = default) =>
         client.TryLockAsync(name, timeout, new KeyLockOptions(), cancellationToken);
 

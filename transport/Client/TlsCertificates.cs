@@ -4,7 +4,8 @@ using DEngine.Tls;
 namespace DEngine;
 
 /// <summary>
-/// The certificate of a node or a client, and the authorities that it trusts. A change counts for new connections; those that are open stay. Any thread.
+/// The TLS certificate of a node or a client, and the certificate authorities (CAs) that it trusts. Changes apply to new connections, and open connections are
+/// not affected. This type is thread-safe.
 /// </summary>
 public sealed class TlsCertificates
 {
@@ -17,13 +18,14 @@ public sealed class TlsCertificates
 
     private Objection? _objections;
 
-    /// <summary>Certificates that the application has loaded. It must not dispose of them while they are in use.</summary>
-    /// <param name="certificate">With its private key. Null for a client that shows none.</param>
+    /// <summary>Creates an instance from certificates that the application has loaded. Do not dispose them while they are in use.</summary>
+    /// <param name="certificate">The certificate, with its private key, or null for a client without a client certificate.</param>
     /// <param name="authorities">
-    /// Each of them, a root or not, admits itself and what lies below it. Null for a client that trusts those of the operating system.
+    /// The trusted CA certificates, or null for a client that trusts the operating system's CAs. Each one is a trust anchor, even if it is not a root: it is
+    /// trusted itself, as is every certificate that chains to it.
     /// </param>
-    /// <param name="intermediates">Between the certificate and its root; they are sent with it.</param>
-    /// <exception cref="ArgumentException">The certificate has no private key or fails a handshake in memory, or the authorities are none.</exception>
+    /// <param name="intermediates">The intermediate certificates between the certificate and its root. They are sent with the certificate.</param>
+    /// <exception cref="ArgumentException">The certificate has no private key or fails an in-memory test handshake, or the list of CAs is empty.</exception>
     public TlsCertificates(X509Certificate2? certificate, IEnumerable<X509Certificate2>? authorities, IEnumerable<X509Certificate2>? intermediates = null) =>
         _current = _offered = CertificateSet.Of(certificate, authorities, intermediates);
 
@@ -39,19 +41,29 @@ public sealed class TlsCertificates
     /// <summary>The set in force.</summary>
     internal CertificateSet Current => _current;
 
-    /// <summary>The same as <see cref="FromFiles(string, string, string, string)"/> without a file for the password.</summary>
+    /// <summary>
+    /// Loads certificates from files, without a password file, and reloads them when they change. While the files are invalid, the last valid certificates
+    /// remain in use.
+    /// </summary>
     /// <inheritdoc cref="FromFiles(string, string, string, string)"/>
     public static TlsCertificates FromPemFiles(string? authorityPath, string? certificatePath = null, string? privateKeyPath = null) =>
         FromFiles(authorityPath, certificatePath, privateKeyPath);
 
-    /// <summary>Reads files, and reads them again when they change. While they cannot be used, their last good content stays.</summary>
-    /// <param name="authorityPath">One authority or several, as PEM. Null for a client that trusts those of the operating system.</param>
-    /// <param name="certificatePath">The certificate and its intermediates, as PEM or PFX. Null for a client that shows none.</param>
-    /// <param name="privateKeyPath">Its key, as PEM. Null: the key is in the certificate's file.</param>
-    /// <param name="passwordPath">
-    /// Its first line is the password of the key or the PFX file. Null: a password, if one is needed, is in the environment variable DENGINE_KEY_PASSWORD.
+    /// <summary>
+    /// Loads certificates from PEM or PFX files, and reloads them when they change. While the files are invalid, the last valid certificates remain in use.
+    /// </summary>
+    /// <param name="authorityPath">
+    /// The path of a PEM file with one or more CA certificates, or null for a client that trusts the operating system's CAs.
     /// </param>
-    /// <exception cref="IOException">A file cannot be used; the message names it and says why.</exception>
+    /// <param name="certificatePath">
+    /// The path of a PEM or PFX file with the certificate and its intermediates, or null for a client without a client certificate.
+    /// </param>
+    /// <param name="privateKeyPath">The path of a PEM file with the private key, or null if the key is in the certificate file.</param>
+    /// <param name="passwordPath">
+    /// The path of a file whose first line is the password of the private key or the PFX file. If it is null and a password is needed, the DENGINE_KEY_PASSWORD
+    /// environment variable is used.
+    /// </param>
+    /// <exception cref="IOException">A file cannot be loaded. The message names the file and gives the reason.</exception>
     public static TlsCertificates FromFiles(string? authorityPath, string? certificatePath = null, string? privateKeyPath = null, string? passwordPath = null) =>
         FromFiles(authorityPath, certificatePath, privateKeyPath, passwordPath, Environment.GetEnvironmentVariable);
 
@@ -59,14 +71,15 @@ public sealed class TlsCertificates
     internal static TlsCertificates FromFiles(
         string? authorityPath, string? certificatePath, string? privateKeyPath, string? passwordPath, Func<string, string?> variable) =>
         certificatePath is null && privateKeyPath is not null ? throw new IOException($"the private key {privateKeyPath} is given without its certificate")
-        : certificatePath is null && passwordPath is not null ? throw new IOException("a file for the key's password is given without a certificate")
+        : certificatePath is null && passwordPath is not null ? throw new IOException("a key password file is given without a certificate")
         : new TlsCertificates(new CertificateFiles(authorityPath, certificatePath, privateKeyPath, passwordPath, variable(KeyPassword.Variable)));
 
     /// <summary>
-    /// Uses these certificates from now on, and no files any more. While other nodes would refuse them, a running node keeps the former ones and logs a warning.
+    /// Replaces the certificates, and stops reloading files. As long as other nodes would reject the new certificates, a running node keeps the previous ones
+    /// and logs a warning.
     /// </summary>
     /// <inheritdoc cref="TlsCertificates(X509Certificate2, IEnumerable{X509Certificate2}, IEnumerable{X509Certificate2})"/>
-    /// <exception cref="ArgumentException">The constructor would refuse them, or null takes the place of what was given.</exception>
+    /// <exception cref="ArgumentException">The certificate or the list of CAs is invalid, or is null although it was set before.</exception>
     public void Replace(X509Certificate2? certificate, IEnumerable<X509Certificate2>? authorities, IEnumerable<X509Certificate2>? intermediates = null)
     {
         CertificateSet next = CertificateSet.Of(certificate, authorities, intermediates);

@@ -2,26 +2,26 @@ using System.Threading.Channels;
 
 namespace DEngine;
 
-/// <summary>What has happened to the connection of a <see cref="DEngineClient"/>.</summary>
+/// <summary>Specifies how the connection of a <see cref="DEngineClient"/> has changed.</summary>
 public enum ConnectionChangeKind
 {
-    /// <summary>The client works with this node from now on.</summary>
+    /// <summary>The client has connected to the node, and sends its requests there.</summary>
     Connected,
 
-    /// <summary>That connection has ended, and the client looks for a node.</summary>
+    /// <summary>The connection to the node has closed, and the client is looking for a node to connect to.</summary>
     Disconnected,
 
-    /// <summary>An address could not be used. It is told again only for another reason, or after a connection.</summary>
+    /// <summary>The client could not connect to an address. This is reported again only if the reason changes, or after a successful connection.</summary>
     Unreachable,
 
-    /// <summary>The node has not accepted the user and password.</summary>
+    /// <summary>Authentication failed: the node did not accept the credentials.</summary>
     LoginFailed,
 }
 
-/// <summary>For <see cref="DEngineClientOptions.OnConnectionChange"/>.</summary>
-/// <param name="Kind">What has happened.</param>
-/// <param name="Address">HOST:PORT of the node.</param>
-/// <param name="Reason">For people; it has no password.</param>
+/// <summary>Describes a change of a client's connection. It is passed to <see cref="DEngineClientOptions.OnConnectionChange"/>.</summary>
+/// <param name="Kind">The kind of change.</param>
+/// <param name="Address">The node's address, as HOST:PORT.</param>
+/// <param name="Reason">A human-readable reason. It never contains a password.</param>
 public sealed record ConnectionChange(ConnectionChangeKind Kind, string Address, string Reason);
 
 /// <summary>Tells the application of changes in their order, on the pool, so that its handler cannot hold up the client. Under the client's gate.</summary>

@@ -110,8 +110,8 @@ internal sealed class NativeConnection : IAsyncDisposable
         if (answer.Status != HandshakeStatus.Ok)
         {
             stream.Dispose();
-            string reason = answer.Status == HandshakeStatus.Full ? "it has as many connections as it may" : $"{answer.Status}";
-            throw new IOException($"node {answer.Node.Value} of cluster \"{answer.ClusterId}\" refuses: {reason}");
+            string reason = answer.Status == HandshakeStatus.Full ? "it has reached its limit on connections" : $"{answer.Status}";
+            throw new IOException($"node {answer.Node.Value} of cluster \"{answer.ClusterId}\" rejected the client: {reason}");
         }
 
         var connection = new NativeConnection(wire, stream, answer, receiver, options);
@@ -156,7 +156,7 @@ internal sealed class NativeConnection : IAsyncDisposable
     public DEngineException? RefusalOf(int bytes) =>
         _store is null ? StoreErrors.UpgradeRequired()
         : bytes <= FrameFormat.PayloadBytesMax(FrameBytesMax) ? null
-        : new InvalidRequestException($"The request has {bytes} bytes, which is beyond the limits of the node (raft.limits).", ErrorCodes.TooLarge);
+        : new InvalidRequestException($"The request is too large: its {bytes} bytes exceed the node's limits (raft.limits).", ErrorCodes.TooLarge);
 
     /// <summary>Names the span of the request of so many bytes that the caller sends next, and leaves with that. A node of release 0.1 is told nothing.</summary>
     public void Announce(in ClientTrace span, int payloadBytes)
@@ -241,12 +241,12 @@ internal sealed class NativeConnection : IAsyncDisposable
             var handler = new ResponseHandler(_receiver);
             DecodeError refused = MessageDecoder.DecodeClientResponse(reader.Buffer.AsSpan(at, whole), ref handler);
             if (refused == DecodeError.UnexpectedKind && _store is not null) refused = MessageDecoder.DecodeStoreResponse(reader.Buffer.AsSpan(at, whole), _store);
-            if (refused != DecodeError.None) return $"an answer could not be read ({refused})";
+            if (refused != DecodeError.None) return $"a response could not be decoded ({refused})";
             at += whole;
         }
 
         reader.Consume(verified);
-        return error == FrameError.None ? null : $"a frame is damaged ({error})";
+        return error == FrameError.None ? null : $"a frame is corrupted ({error})";
     }
 
     private readonly struct ResponseHandler(INativeReceiver receiver) : IClientResponseHandler

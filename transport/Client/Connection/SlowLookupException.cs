@@ -2,4 +2,4 @@ namespace DEngine.Connection;
 
 /// <summary>The look-up of a name has not been answered in time. It goes on, for the next attempt.</summary>
 internal sealed class SlowLookupException(TimeSpan waited)
-    : IOException($"the look-up of its name takes more than {waited.TotalSeconds:0.#} s (is a name server down?)");
+    : IOException($"the DNS lookup of its name took more than {waited.TotalSeconds:0.#} s (is a DNS server down?)");

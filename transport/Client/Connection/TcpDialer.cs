@@ -109,7 +109,7 @@ internal static class TcpDialer
         TcpSockets.Prepare(socket, options);
 
         // If no process listens on a port of the machine's own dynamic range, a socket that dials it can be connected to itself.
-        if (Equals(socket.LocalEndPoint, socket.RemoteEndPoint)) throw new IOException("no process listens there");
+        if (Equals(socket.LocalEndPoint, socket.RemoteEndPoint)) throw new IOException("no process is listening at this address");
     }
 
     /// <summary>Runs a step of an attempt within the connect timeout.</summary>
@@ -125,7 +125,7 @@ internal static class TcpDialer
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new IOException($"no answer within {options.ConnectTimeout.TotalSeconds:0.###} s");
+            throw new IOException($"no response within {options.ConnectTimeout.TotalSeconds:0.###} s");
         }
     }
 

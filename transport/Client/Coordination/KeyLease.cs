@@ -7,8 +7,8 @@ using DEngine.Threads;
 namespace DEngine;
 
 /// <summary>
-/// A lease that renews itself until it is disposed of. Put keys with <see cref="PutOptions.Lease"/> set to its <see cref="Id"/>, and they live as long as this
-/// process does. <see cref="StoreCoordinationExtensions.LeaseAsync"/> makes it. Any thread.
+/// A lease that is renewed automatically until it is disposed, created by <see cref="StoreCoordinationExtensions.LeaseAsync"/>. Set
+/// <see cref="PutOptions.Lease"/> to its <see cref="Id"/> to put keys that exist only while this process is running. This type is thread-safe.
 /// </summary>
 public sealed class KeyLease : IAsyncDisposable
 {
@@ -42,17 +42,20 @@ public sealed class KeyLease : IAsyncDisposable
         });
     }
 
-    /// <summary>For <see cref="PutOptions.Lease"/>.</summary>
+    /// <summary>Gets the lease ID, for use as <see cref="PutOptions.Lease"/>.</summary>
     public long Id { get; }
 
-    /// <summary>How long the store keeps it after each renewal.</summary>
+    /// <summary>Gets the time to live (TTL): how long the store keeps the lease after each renewal.</summary>
     public TimeSpan TimeToLive { get; }
 
     /// <summary>
-    /// Cancelled when the lease can no longer be relied on: no renewal sent within the last nine tenths of its time to live has succeeded, a renewal has found
-    /// it gone, the cluster has been restored or has accepted a loss, or it has been disposed of. It is not renewed from then on. Callbacks run on a few threads
-    /// of the client's own, so they do not wait for the pool unless many of them block. A callback that blocks delays no other token.
+    /// Gets a token that is canceled when the lease can no longer be relied on, after which it is not renewed. This happens when no renewal sent within the
+    /// last 90% of the TTL has succeeded, a renewal finds that the lease is gone, the cluster is restored or accepts data loss, or the lease is disposed.
     /// </summary>
+    /// <remarks>
+    /// Callbacks run on a few dedicated threads, so they do not depend on the thread pool unless many of them block. A callback that blocks does not delay
+    /// other tokens.
+    /// </remarks>
     public CancellationToken Lost => Loss.Token;
 
     internal Loss Loss { get; } = new();
@@ -76,10 +79,12 @@ public sealed class KeyLease : IAsyncDisposable
     /// <inheritdoc cref="IStoreChannel.HasStopped"/>
     internal bool HasNodeStopped => _channel is { HasStopped: true };
 
-    /// <summary>Lets a write take the lease in place of its options.</summary>
+    /// <summary>Converts a lease to put options that attach the key to that lease.</summary>
     public static implicit operator PutOptions(KeyLease lease) => new() { Lease = (lease ?? throw new ArgumentNullException(nameof(lease))).Id };
 
-    /// <summary>Revokes the lease, which deletes its keys. Never throws, and waits 5 s at most. During an outage the revocation goes on in the background.</summary>
+    /// <summary>
+    /// Revokes the lease, which deletes its keys. Never throws, and waits at most 5 seconds. During an outage, the revocation continues in the background.
+    /// </summary>
     public ValueTask DisposeAsync() => new(_disposal.Value);
 
     internal static async Call<KeyLease> GrantAsync(IKeyValueClient client, TimeSpan timeToLive, TimeProvider time, CancellationToken cancellationToken)

@@ -1,9 +1,9 @@
 namespace DEngine;
 
-/// <summary>A lock that is held until it is disposed of or lost. Any thread.</summary>
+/// <summary>A distributed lock that is held until it is disposed or lost. This type is thread-safe.</summary>
 /// <remarks>
-/// A process can stand still for longer than its lease, and go on before it sees <see cref="Lost"/>. So guard writes to the store with <see cref="IsHeld"/>,
-/// and give other systems the <see cref="FencingNumber"/>.
+/// A process can be paused for longer than its lease lasts, and resume before it observes <see cref="Lost"/>. Guard writes to the store with
+/// <see cref="IsHeld"/>, and pass <see cref="FencingNumber"/> to other systems as a fencing token.
 /// </remarks>
 public sealed class KeyLock : IAsyncDisposable
 {
@@ -11,27 +11,28 @@ public sealed class KeyLock : IAsyncDisposable
 
     internal KeyLock(LockContender owner) => _owner = owner;
 
-    /// <summary>The name, a slash, and the lease's id in hexadecimal.</summary>
+    /// <summary>Gets the holder's key: the lock name, a slash, and the lease ID in hexadecimal.</summary>
     public string Key => _owner.Key;
 
     /// <summary>
-    /// Higher than that of every earlier holder: the revision that created <see cref="Key"/>. A restore needs <c>--bump-revision</c> to keep that true, and an
-    /// accepted loss can use the revisions of the lost entries again.
+    /// Gets the fencing token: the revision that created <see cref="Key"/>, which is greater than the token of every earlier holder. A restore preserves this
+    /// guarantee only with <c>--bump-revision</c>. After the cluster accepts data loss, the revisions of the lost entries can be reused.
     /// </summary>
     public long FencingNumber => _owner.CreateRevision;
 
-    /// <summary>The lease of <see cref="Key"/>.</summary>
+    /// <summary>Gets the ID of the lease that <see cref="Key"/> is attached to.</summary>
     public long LeaseId => _owner.LeaseId;
 
-    /// <summary>
-    /// Cancelled when the lease is lost, the key is deleted or could not be read for a whole time to live, or the lock is disposed of. Callbacks run as those of
-    /// <see cref="KeyLease.Lost"/>.
-    /// </summary>
+    /// <summary>Gets a token that is canceled when the lease is lost, the key is deleted or cannot be read for a full TTL, or the lock is disposed.</summary>
+    /// <remarks>
+    /// Callbacks run on a few dedicated threads, so they do not depend on the thread pool unless many of them block. A callback that blocks does not delay
+    /// other tokens.
+    /// </remarks>
     public CancellationToken Lost => _owner.Loss.Token;
 
-    /// <summary>For <see cref="Txn.If"/>: holds only while this holder has the lock.</summary>
+    /// <summary>Gets a condition for <see cref="Txn.If"/> that is true only while this instance holds the lock.</summary>
     public TxnCondition IsHeld => _owner.HasKey;
 
-    /// <summary>Releases the lock. Never throws, and waits 5 s at most: during an outage the release goes on in the background.</summary>
+    /// <summary>Releases the lock. Never throws, and waits at most 5 seconds. During an outage, the release continues in the background.</summary>
     public ValueTask DisposeAsync() => _owner.DisposeAsync();
 }

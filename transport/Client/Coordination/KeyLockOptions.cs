@@ -1,11 +1,14 @@
 namespace DEngine;
 
-/// <summary>The lease of a lock or a campaign. Set one of the two, or neither.</summary>
+/// <summary>Options for the lease of a lock or an election campaign. Set at most one of <see cref="TimeToLive"/> and <see cref="Lease"/>.</summary>
 public sealed record KeyLockOptions
 {
-    /// <summary>The time to live of a lease of its own: how long a holder that has died keeps the others waiting. Null: 10 s.</summary>
+    /// <summary>
+    /// Gets the time to live (TTL) of the lease that is created for the lock, which is how long a crashed holder blocks other callers. If it is null, the TTL
+    /// is 10 seconds.
+    /// </summary>
     public TimeSpan? TimeToLive { get; init; }
 
-    /// <summary>A lease to use, which stays the caller's to dispose of.</summary>
+    /// <summary>Gets an existing lease to use instead of a new one. The caller remains responsible for disposing it.</summary>
     public KeyLease? Lease { get; init; }
 }

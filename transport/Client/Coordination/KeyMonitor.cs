@@ -105,7 +105,7 @@ internal sealed class KeyMonitor
 
     private static NotReadyException Unconfirmed(FollowedKey key) => new(
         $"The key \"{new KeyValueEntry(key.Key, default, 0).KeyText}\" could not be read for {key.Lease.TimeToLive.TotalSeconds:0.###} s, so it may have been deleted. "
-        + (key.ReadError?.Message ?? "No current answer came: look at the cluster."));
+        + (key.ReadError?.Message ?? "No up-to-date response was received. Check the cluster's health."));
 
     /// <summary>Callers of one key share its place in a read.</summary>
     private static IEnumerable<FollowedKey[][]> ReadsOf(IEnumerable<FollowedKey> due)

@@ -52,7 +52,7 @@ internal sealed class LockContender : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(options);
         if (options is { Lease: not null, TimeToLive: not null })
-            throw new InvalidRequestException("KeyLockOptions has both a Lease and a TimeToLive. A lease has its own time to live: leave one of them out.");
+            throw new InvalidRequestException("KeyLockOptions has both a Lease and a TimeToLive. A lease has its own TTL, so set only one of them.");
         var queue = new LockQueue(name);
 
         // The put may outlive this call, and the caller's buffer need not.
@@ -87,7 +87,7 @@ internal sealed class LockContender : IAsyncDisposable
         }
 
         Loss.AnnounceAndWait();
-        throw new KeyLockLostException($"Nothing was proclaimed: the leadership of \"{_queue.Name}\" has been lost or resigned. Campaign again.");
+        throw new KeyLockLostException($"The leader's value was not changed: the leadership of \"{_queue.Name}\" has been lost or resigned. Campaign again.");
     }
 
     /// <summary>Waits until one of the keys that this contender has read at a revision has gone.</summary>
@@ -212,7 +212,7 @@ internal sealed class LockContender : IAsyncDisposable
     /// <param name="error">Null: the key has gone. Otherwise it may still be there.</param>
     private void OnKeyEnded(Exception? error)
     {
-        _lossReason = error is null ? KeyHasGone : $"its place in the queue is in doubt ({error.Message.TrimEnd('.')})";
+        _lossReason = error is null ? KeyHasGone : $"its place in the queue could not be confirmed ({error.Message.TrimEnd('.')})";
         Loss.Announce();
         if (error is null) Loss.Detach();
 
@@ -224,7 +224,8 @@ internal sealed class LockContender : IAsyncDisposable
     /// <summary>The lease would keep a key that no caller relies on. The holder gets as long to stop as when its lease is lost.</summary>
     private async Call<bool> ReleaseLaterAsync() => await Call.After(_lease.PauseForHolderAsync().AsTask()) && await Call.After(DisposeAsync().AsTask());
 
-    private KeyLockLostException LostWhileWaiting(string reason) => new($"The wait for \"{_queue.Name}\" has failed: {reason}. Ask again to get a new place in the queue.");
+    private KeyLockLostException LostWhileWaiting(string reason) => new(
+        $"The wait for the lock or election \"{_queue.Name}\" failed: {reason}. Retry to get a new place in the queue.");
 
     /// <summary>The caller's lease lives on and would keep the key for ever, so this goes on in the background until the key or the lease is gone.</summary>
     private async Call<bool> DeleteKeyAsync()

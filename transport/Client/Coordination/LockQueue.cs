@@ -14,7 +14,7 @@ internal readonly struct LockQueue
     public LockQueue(string name)
     {
         ArgumentNullException.ThrowIfNull(name);
-        if (name.Length == 0) throw new InvalidRequestException("A lock or an election needs a name, and this one is empty.");
+        if (name.Length == 0) throw new InvalidRequestException("The name of a lock or an election must not be empty.");
         Name = name;
         Keys = KeyRange.Prefix(name + "/");
     }
@@ -40,9 +40,9 @@ internal readonly struct LockQueue
     {
         if (_takesAnyKey || (entry.Lease != 0 && entry.Key.Span.SequenceEqual(KeyOf(entry.Lease)))) return;
         throw new InvalidRequestException(
-            $"The name \"{Name}\" is of no use for a lock or an election: the key \"{entry.KeyText}\" is in its queue, and "
-            + $"{(entry.Lease == 0 ? "has no lease" : "is not named after its lease")}, so it is no contender's. "
-            + $"Choose a name under which there are no other keys, such as \"locks/{Name}\".")
+            $"The name \"{Name}\" cannot be used for a lock or an election: the key \"{entry.KeyText}\" is under its prefix, and "
+            + $"{(entry.Lease == 0 ? "has no lease" : "is not named after its lease")}, so it does not belong to a holder or a waiter. Choose a name that "
+            + $"has no other keys under it, such as \"locks/{Name}\".")
         { IsConfidential = true };
     }
 

@@ -8,11 +8,13 @@ using static DEngine.JsonTypes;
 namespace DEngine;
 
 /// <summary>
-/// Values as JSON. The type's information comes from a source-generated context, such as <c>AppJson.Default.User</c>, or else by reflection with
-/// <see cref="JsonSerializerOptions.Default"/>. Reading is as lenient as <see cref="JsonEntryExtensions.Json{T}(KeyValueEntry, JsonTypeInfo{T})"/>.
+/// Extension methods that read and write values as JSON. Type metadata comes from a source-generated context, such as <c>AppJson.Default.User</c>, or from
+/// reflection with <see cref="JsonSerializerOptions.Default"/>. Deserialization is lenient, as described for
+/// <see cref="JsonEntryExtensions.Json{T}(KeyValueEntry, JsonTypeInfo{T})"/>.
 /// </summary>
 public static class JsonClientExtensions
 {
+    /// <summary>Serializes a value as JSON, and stores it under a key.</summary>
     /// <inheritdoc cref="IKeyValueClient.PutAsync(ReadOnlyMemory{byte}, ReadOnlyMemory{byte}, CancellationToken)"/>
     public static ValueTask<long> PutJsonAsync<T>(
         this IKeyValueClient client, string key, T value, JsonTypeInfo<T> type, CancellationToken cancellationToken = default)
@@ -21,13 +23,17 @@ public static class JsonClientExtensions
         return client.PutAsync(KeyValueClientExtensions.Bytes(key), JsonSerializer.SerializeToUtf8Bytes(value, type), cancellationToken);
     }
 
+    /// <summary>Reads a key and deserializes its value from JSON. Returns null if the key does not exist.</summary>
     /// <inheritdoc cref="IKeyValueClient.GetAsync"/>
-    /// <exception cref="JsonException">The stored value is not of that type. The message names the key.</exception>
+    /// <exception cref="JsonException">The stored value cannot be deserialized as the requested type. The message names the key.</exception>
     public static ValueTask<JsonEntry<T>?> GetJsonAsync<T>(
         this IKeyValueClient client, string key, JsonTypeInfo<T> type, ReadConsistency? consistency = null, CancellationToken cancellationToken = default) =>
         ReadTextKeyAsync(client, key, type, consistency, cancellationToken);
 
-    /// <summary>Sets a key if it still has the bytes that <paramref name="expected"/> was read from; null: if the key does not exist.</summary>
+    /// <summary>
+    /// Serializes a value as JSON and stores it, if the key still has the bytes that <paramref name="expected"/> was read from. If <paramref name="expected"/>
+    /// is null, the key must not exist.
+    /// </summary>
     /// <inheritdoc cref="IKeyValueClient.CompareAndSwapAsync(ReadOnlyMemory{byte}, byte[], ReadOnlyMemory{byte}, CancellationToken)"/>
     public static ValueTask<ConditionalResult> CompareAndSwapJsonAsync<T>(
         this IKeyValueClient client, string key, JsonEntry<T>? expected, T value, JsonTypeInfo<T> type, CancellationToken cancellationToken = default)
@@ -37,6 +43,7 @@ public static class JsonClientExtensions
             KeyValueClientExtensions.Bytes(key), expected?.Stored.Value, JsonSerializer.SerializeToUtf8Bytes(value, type), cancellationToken);
     }
 
+    /// <summary>Serializes a value as JSON, and stores it under a key.</summary>
     /// <inheritdoc cref="IKeyValueClient.PutAsync(ReadOnlyMemory{byte}, ReadOnlyMemory{byte}, CancellationToken)"/>
     [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
     public static ValueTask<long> PutJsonAsync<T>(this IKeyValueClient client, string key, T value, CancellationToken cancellationToken = default) =>
@@ -74,7 +81,7 @@ public static class JsonClientExtensions
     }
 }
 
-/// <summary>A value that was read from JSON.</summary>
-/// <param name="Value">The value.</param>
-/// <param name="Stored">Its key, bytes and revision.</param>
+/// <summary>A value that was deserialized from JSON, with the entry that it was read from.</summary>
+/// <param name="Value">The deserialized value.</param>
+/// <param name="Stored">The stored entry, with its key, bytes and revision.</param>
 public sealed record JsonEntry<T>(T Value, KeyValueEntry Stored);

@@ -5,11 +5,14 @@ using static DEngine.JsonTypes;
 
 namespace DEngine;
 
-/// <summary>Reads the JSON of any entry: that of a range, a transaction's answer or a watch's event.</summary>
+/// <summary>Extension methods that deserialize the JSON value of an entry from a range read, a transaction response or a watch event.</summary>
 public static class JsonEntryExtensions
 {
-    /// <summary>The value as an object. Names match in any case; comments, trailing commas, numbers in quotes and a byte order mark are accepted.</summary>
-    /// <exception cref="JsonException">The value is not of that type. The message names the key.</exception>
+    /// <summary>
+    /// Deserializes the entry's value from JSON. Property names are matched case-insensitively where the type allows it. Comments, trailing commas, quoted
+    /// numbers and a byte order mark are accepted.
+    /// </summary>
+    /// <exception cref="JsonException">The value cannot be deserialized as the requested type. The message names the key.</exception>
     public static T Json<T>(this KeyValueEntry entry, JsonTypeInfo<T> type) => StoredJson.Read(entry, type);
 
     /// <inheritdoc cref="Json{T}(KeyValueEntry, JsonTypeInfo{T})"/>

@@ -72,7 +72,9 @@ internal sealed record JsonReading(JsonTypeInfo Type)
             if (exact is null && type.Properties.FirstOrDefault(property => given.Name.Equals(property.Name, StringComparison.OrdinalIgnoreCase)) is { } meant
                 && !json.TryGetProperty(meant.Name, out _))
             {
-                throw new JsonException($"It has \"{given.Name}\" for \"{meant.Name}\", and this type is read in its exact case. Pass the options that it was written with.");
+                throw new JsonException(
+                    $"The JSON has the property \"{given.Name}\" instead of \"{meant.Name}\", and this type is deserialized case-sensitively. Pass the "
+                    + "serializer options that the value was written with.");
             }
 
             CheckNames(given.Value, Find(type.Options, exact?.PropertyType ?? type.ElementType));

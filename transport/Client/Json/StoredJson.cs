@@ -14,7 +14,7 @@ internal static class StoredJson
     public static T Read<T>(in KeyValueEntry entry, JsonTypeInfo<T> type)
     {
         ArgumentNullException.ThrowIfNull(type);
-        if (entry.Value.IsEmpty) throw Unreadable<T>(entry, new JsonException("It is empty, as it also is in the event of a deletion and in a read of keys only."));
+        if (entry.Value.IsEmpty) throw Unreadable<T>(entry, new JsonException("The value is empty. Delete events and keys-only reads have no values."));
         try
         {
             ReadOnlySpan<byte> json = AsUtf8(entry.Value.Span);
@@ -42,7 +42,7 @@ internal static class StoredJson
         }
         catch (DecoderFallbackException)
         {
-            throw new JsonException("It begins like UTF-16, and is none.");
+            throw new JsonException("The value starts with a UTF-16 byte order mark, but is not valid UTF-16.");
         }
     }
 }

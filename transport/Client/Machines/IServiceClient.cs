@@ -3,45 +3,59 @@ using DEngine.Protocol.Messages;
 namespace DEngine;
 
 /// <summary>
-/// One service of a cluster, from a node's own process or from any other. Any thread. Requests throw as those of <see cref="IKeyValueClient"/> do. See
-/// docs/guides/services.md.
+/// A client for one replicated service, in a node's own process or over the network. It is thread-safe, and throws the same exceptions as
+/// <see cref="IKeyValueClient"/>. See docs/guides/services.md.
 /// </summary>
 public interface IServiceClient
 {
-    /// <summary>The name under which the nodes have registered the service.</summary>
+    /// <summary>Gets the name under which the service is registered on the nodes.</summary>
     string Name { get; }
 
-    /// <summary>Has a command applied on every node. It is repeated across changes of the leader, and applied once.</summary>
-    /// <param name="command">At most <c>raft.limits.max_value_bytes</c> as JSON.</param>
-    /// <param name="cancellationToken">Stops the waiting; the outcome is unknown then.</param>
-    /// <exception cref="InvalidRequestException">The service does not have or expose the command, or cannot read it. Nothing has happened.</exception>
-    /// <exception cref="ApplyFailedException">The command's handler has thrown. Nothing has changed.</exception>
-    /// <exception cref="UnknownOutcomeException">It may have been applied, or may still be.</exception>
+    /// <summary>
+    /// Sends a command, which is applied on every node, and returns its reply. The command is retried across leader changes, and is applied only once.
+    /// </summary>
+    /// <param name="command">The command. Its JSON must not exceed <c>raft.limits.max_value_bytes</c>.</param>
+    /// <param name="cancellationToken">Cancels the wait for the reply. The command may still be applied.</param>
+    /// <exception cref="InvalidRequestException">
+    /// The service does not have or expose the command, or cannot deserialize it. The command had no effect.
+    /// </exception>
+    /// <exception cref="ApplyFailedException">The command's handler threw an exception. The state is unchanged.</exception>
+    /// <exception cref="UnknownOutcomeException">The command may have been applied, or may still be.</exception>
     ValueTask<TReply> SendAsync<TReply>(ICommand<TReply> command, CancellationToken cancellationToken = default);
 
-    /// <summary>The same with a key, which makes it safe to send the command again after an unknown outcome, also from another process.</summary>
-    /// <param name="command">At most <c>raft.limits.max_value_bytes</c> as JSON.</param>
-    /// <param name="idempotencyKey">A repeat with this key by the same user gets the first reply. At most 1,024 bytes.</param>
-    /// <param name="cancellationToken">Stops the waiting; the outcome is unknown then.</param>
-    /// <exception cref="InvalidRequestException">Also if the key was used for another command. That first command was applied.</exception>
+    /// <summary>
+    /// Sends a command with an idempotency key, and returns its reply. The key makes it safe to retry after an unknown outcome, even from another process.
+    /// </summary>
+    /// <param name="command">The command. Its JSON must not exceed <c>raft.limits.max_value_bytes</c>.</param>
+    /// <param name="idempotencyKey">The idempotency key, at most 1,024 bytes. A retry with the same key by the same user returns the original reply.</param>
+    /// <param name="cancellationToken">Cancels the wait for the reply. The command may still be applied.</param>
+    /// <exception cref="InvalidRequestException">
+    /// The command is invalid, or the key was already used for a different command. In the second case, that earlier command was applied.
+    /// </exception>
     ValueTask<TReply> SendAsync<TReply>(ICommand<TReply> command, string idempotencyKey, CancellationToken cancellationToken = default);
 
-    /// <summary>Answers a query from one node's state.</summary>
-    /// <param name="query">What is asked.</param>
-    /// <param name="consistency">Null: the node's default.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
-    /// <exception cref="ApplyFailedException">The query's handler has thrown.</exception>
+    /// <summary>Runs a query against one node's copy of the service's state.</summary>
+    /// <param name="query">The query.</param>
+    /// <param name="consistency">The read consistency, or null for the configured default of the client or the embedded node.</param>
+    /// <param name="cancellationToken">Cancels the wait for the response.</param>
+    /// <exception cref="ApplyFailedException">The query's handler threw an exception.</exception>
     ValueTask<TResult> QueryAsync<TResult>(IQuery<TResult> query, ReadConsistency? consistency = null, CancellationToken cancellationToken = default);
 
-    /// <summary>The position of the service's last event. Ask for it before you query the state, and read events after it to miss no change.</summary>
+    /// <summary>
+    /// Gets the position of the service's latest event. To miss no change, get the position first, then query the state, and then read the events after that
+    /// position.
+    /// </summary>
     ValueTask<EventPosition> GetNewestPositionAsync(CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// The events after a position, each once and in order, and then the new ones as they happen. It goes on by itself when a node fails. Other processes get
-    /// only exposed events. The readers of one client share their requests, so it may have thousands.
+    /// Reads the events after a position, in order and without duplicates, and then new events as they occur. Reading continues automatically if a node fails.
+    /// Remote clients receive only exposed events.
     /// </summary>
-    /// <param name="after">Of the last event that the reader has had; <c>default</c>: from the first event on.</param>
-    /// <param name="cancellationToken">Ends the reading.</param>
-    /// <exception cref="EventsLostException">An event that the reader could see is no longer kept, or a restore has undone the position.</exception>
+    /// <remarks>The readers of one client share their requests, so a client can have thousands of readers.</remarks>
+    /// <param name="after">The position of the last event that the reader has processed, or <c>default</c> to start at the first event.</param>
+    /// <param name="cancellationToken">Cancels the enumeration.</param>
+    /// <exception cref="EventsLostException">
+    /// An event that the reader would have received is no longer retained, or a restore has rolled back the position.
+    /// </exception>
     IAsyncEnumerable<ServiceEvent> ReadEventsAsync(EventPosition after = default, CancellationToken cancellationToken = default);
 }

@@ -76,7 +76,7 @@ internal sealed class ServiceClient(IServiceChannel channel, JsonSerializerOptio
         }
         catch (Exception unfit) when (unfit is JsonException or NotSupportedException)
         {
-            throw new InvalidRequestException($"{name} cannot be written as JSON, and was not sent: {unfit.Message}");
+            throw new InvalidRequestException($"{name} cannot be serialized as JSON, and was not sent: {unfit.Message}");
         }
     }
 
@@ -96,7 +96,10 @@ internal sealed class ServiceClient(IServiceChannel channel, JsonSerializerOptio
         }
         catch (JsonException unfit)
         {
-            throw new JsonException($"{name} has been applied, but its reply is no {typeof(TReply).Name}. Use the contracts and JSON options of the service. {unfit.Message}", unfit);
+            throw new JsonException(
+                $"{name} was applied, but its reply cannot be deserialized as {typeof(TReply).Name}. Use the same contract types and JSON options as the "
+                + $"service. {unfit.Message}",
+                unfit);
         }
     }
 

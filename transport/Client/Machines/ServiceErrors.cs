@@ -18,7 +18,8 @@ internal static class ServiceErrors
     /// <exception cref="InvalidRequestException">The text cannot be an idempotency key.</exception>
     public static void CheckKey(string idempotencyKey)
     {
-        if (!ServiceCommand.IsKey(idempotencyKey)) throw new InvalidRequestException($"An idempotency key is 1 to {ServiceCommand.KeyBytesMax} bytes of valid Unicode.");
+        if (!ServiceCommand.IsKey(idempotencyKey))
+            throw new InvalidRequestException($"An idempotency key must be 1 to {ServiceCommand.KeyBytesMax} bytes of valid Unicode.");
     }
 
     /// <summary>Takes the JSON out of the answer to a command that is in the log, or throws what the answer says.</summary>
@@ -29,7 +30,7 @@ internal static class ServiceErrors
         { Status: ServiceStatus.Deferred } reply => throw new UnknownOutcomeException(reply.Text),
         { } => throw new InvalidRequestException(
             $"This idempotency key has been used for another command, and that first command was applied. This {message} differs from it, and has not run. "
-            + "Repeat the first command with this key to get its reply, or query the service to see what it did."),
+            + "Resend the first command with this key to get its reply, or query the service to see what it did."),
 
         // A leader of an older release has handed the command to its store, which has refused it.
         null => throw UpgradeRequired(),
@@ -40,7 +41,7 @@ internal static class ServiceErrors
     public static ApplyFailedException HandlerThrew(string message, string thrown)
     {
         string[] parts = thrown.Split(": ", 2);
-        return new ApplyFailedException($"The handler of {message} has thrown, and nothing has changed. {thrown}")
+        return new ApplyFailedException($"The handler of {message} threw an exception, and nothing was changed. {thrown}")
         {
             ExceptionType = parts[0],
             ExceptionMessage = parts.ElementAtOrDefault(1),
@@ -65,9 +66,10 @@ internal static class ServiceErrors
     {
         bool hasHistoryChanged = page.Status != EventPageStatus.Lost;
         string cause = hasHistoryChanged
-            ? $"The service \"{service}\" has no event {after}: the cluster is another one, has been restored or has accepted a loss, so events that were read may be undone."
-            : $"The service \"{service}\" no longer keeps the events that follow {after}: it keeps those after {page.Next}.";
-        return new EventsLostException($"{cause} Take the newest position, query the state, and read on from that position.")
+            ? $"The service \"{service}\" has no event {after}: this is a different cluster, or it has been restored or has accepted data loss, so "
+                + "events that were already read may have been rolled back."
+            : $"The service \"{service}\" no longer retains the events that follow {after}: it retains only those after {page.Next}.";
+        return new EventsLostException($"{cause} Get the newest position, query the state, and continue reading from that position.")
         {
             KeptAfter = page.Next,
             HasHistoryChanged = hasHistoryChanged,

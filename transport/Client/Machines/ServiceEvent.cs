@@ -6,7 +6,7 @@ using DEngine.Protocol.Services;
 
 namespace DEngine;
 
-/// <summary>An event that a state machine has stored. A reader passes over the types that it does not know.</summary>
+/// <summary>An event that a state machine has stored. Readers should skip event types that they do not recognize.</summary>
 public sealed class ServiceEvent
 {
     private readonly StoredEvent _stored;
@@ -16,20 +16,20 @@ public sealed class ServiceEvent
     /// <param name="json">See <see cref="ServiceJson.OfCaller"/>.</param>
     internal ServiceEvent(StoredEvent stored, JsonSerializerOptions json) => (_stored, _json) = (stored, json);
 
-    /// <summary>Keep it to go on after this event.</summary>
+    /// <summary>Gets the event's position. Save it to resume reading after this event.</summary>
     public EventPosition Position => _stored.Position;
 
-    /// <summary>Of its type: see <see cref="MessageNameAttribute"/>.</summary>
+    /// <summary>Gets the name of the event's type. See <see cref="MessageNameAttribute"/>.</summary>
     public string Name => _stored.Name;
 
-    /// <summary>The cluster's date when the event was emitted.</summary>
+    /// <summary>Gets the time at which the event was emitted, according to the cluster's clock.</summary>
     public DateTimeOffset Date => DateTimeOffset.FromUnixTimeMilliseconds(_stored.DateMs);
 
-    /// <summary>The event as UTF-8. Optional members that have their default value are left out.</summary>
+    /// <summary>Gets the event as UTF-8 JSON. Optional members that have their default value are omitted.</summary>
     public ReadOnlyMemory<byte> Json => _stored.Json;
 
-    /// <summary>Reads the event if it is of a type.</summary>
-    /// <exception cref="JsonException">It has the type's name, and does not fit the type.</exception>
+    /// <summary>Deserializes the event if it is of the specified type. Returns false if it is of another type.</summary>
+    /// <exception cref="JsonException">The event has the type's name, but cannot be deserialized as that type.</exception>
     public bool Is<TEvent>([NotNullWhen(true)] out TEvent? happened)
         where TEvent : IEvent
     {

@@ -1,21 +1,23 @@
 namespace DEngine;
 
-/// <summary>A state machine has thrown on a command, which has changed nothing.</summary>
+/// <summary>The exception that is thrown when a state machine's handler throws on a command or a query. The state is unchanged.</summary>
 public sealed class ApplyFailedException(string message) : Exception(message)
 {
-    /// <summary>The name of what it has thrown, such as "InvalidOperationException".</summary>
+    /// <summary>Gets the type name of the exception that the handler threw, such as "InvalidOperationException".</summary>
     public string? ExceptionType { get; init; }
 
-    /// <summary>The message of that exception, cut to 1,000 characters; null below feature level 0.2.</summary>
+    /// <summary>Gets the message of the exception that the handler threw, truncated to 1,000 characters. It is null below feature level 0.2.</summary>
     public string? ExceptionMessage { get; init; }
 }
 
-/// <summary>A reader or a watcher has missed events. Begin again at the present, then read the state.</summary>
+/// <summary>
+/// The exception that is thrown when an event reader or a watcher has missed events. Start again from the current position, and then read the state.
+/// </summary>
 public sealed class EventsLostException(string message) : Exception(message)
 {
-    /// <summary>For a reader of stored events: all events after this position are still kept. Null for a watcher.</summary>
+    /// <summary>Gets the position after which all stored events are still retained. It is null for a watcher.</summary>
     public EventPosition? KeptAfter { get; init; }
 
-    /// <summary>The cluster has been restored or has accepted a loss, so events that the reader has had may be undone.</summary>
+    /// <summary>Gets whether the cluster has been restored or has accepted data loss, so that events already read may have been rolled back.</summary>
     public bool HasHistoryChanged { get; init; }
 }

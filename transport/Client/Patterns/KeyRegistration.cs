@@ -2,16 +2,20 @@ using DEngine.Protocol.Client;
 
 namespace DEngine;
 
-/// <summary>Makes a <see cref="KeyRegistration"/>.</summary>
+/// <summary>Extension methods that create a <see cref="KeyRegistration"/>, for example for service discovery.</summary>
 public static class KeyRegistrationExtensions
 {
-    /// <summary>Puts a key that stays while this process lives, and goes when the registration is disposed of or the process has died.</summary>
-    /// <param name="client">The store.</param>
-    /// <param name="key">Of this process alone, such as "services/web/" and its name.</param>
-    /// <param name="value">Such as an address, or <see cref="StoreBytes.Json{T}(T)"/>.</param>
-    /// <param name="timeToLive">How long the key of a process that has died stays. To outlast a failover it needs to be twice as long as one.</param>
-    /// <param name="cancellationToken">Stops the waiting. It has no effect on the registration afterwards.</param>
-    /// <exception cref="DEngineException">The first put has failed; asking again is always safe.</exception>
+    /// <summary>
+    /// Registers a key that exists while this process is running. The key is deleted when the registration is disposed, or expires after the process has died.
+    /// </summary>
+    /// <param name="client">The key-value client.</param>
+    /// <param name="key">A key that is unique to this process, such as "services/web/" followed by the instance name.</param>
+    /// <param name="value">The value, such as an address or the result of <see cref="StoreBytes.Json{T}(T)"/>.</param>
+    /// <param name="timeToLive">
+    /// How long the key remains after the process has died. To survive a failover, it must be at least twice the failover time.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the wait for the first put. It has no effect on the registration afterward.</param>
+    /// <exception cref="DEngineException">The first put failed. It is always safe to retry.</exception>
     public static async ValueTask<KeyRegistration> RegisterAsync(
         this IKeyValueClient client, StoreBytes key, StoreBytes value, TimeSpan timeToLive, CancellationToken cancellationToken = default)
     {
@@ -20,15 +24,19 @@ public static class KeyRegistrationExtensions
         return registration;
     }
 
-    /// <summary>The same with a time to live of 10 s.</summary>
+    /// <summary>
+    /// Registers a key that exists while this process is running. The key is deleted when the registration is disposed, or expires 10 seconds after its last
+    /// renewal if the process dies.
+    /// </summary>
     public static ValueTask<KeyRegistration> RegisterAsync(this IKeyValueClient client, StoreBytes key, StoreBytes value, CancellationToken cancellationToken = default) =>
         client.RegisterAsync(key, value, KeyRegistration.TimeToLiveDefault, cancellationToken);
 }
 
 /// <summary>
-/// A key that is put again whenever it has gone: after an outage longer than its time to live, a restore, or a deletion. It is read every 2 s or sooner, and
-/// takes no watch. If another process puts the same key, that value stays until it is deleted. Any thread.
+/// A registered key that is put again automatically whenever it disappears: after an outage longer than its TTL, a restore, or a deletion. If another process
+/// puts the same key, that value remains until it is deleted.
 /// </summary>
+/// <remarks>The key is polled at least every 2 seconds, and uses no watch. This type is thread-safe.</remarks>
 public sealed class KeyRegistration : IAsyncDisposable, IDisposable
 {
     internal static readonly TimeSpan TimeToLiveDefault = TimeSpan.FromSeconds(10);
@@ -58,25 +66,34 @@ public sealed class KeyRegistration : IAsyncDisposable, IDisposable
         _disposal = new Lazy<Task>(LeaveAsync);
     }
 
-    /// <summary>Why the key could not be read or put again; null once it has been put. The registration keeps trying.</summary>
+    /// <summary>
+    /// Gets the error that prevents the key from being read or put again, or null once the key has been put. The registration keeps retrying.
+    /// </summary>
     public Exception? Error => _error ?? _keeping.Stall;
 
-    /// <summary>Deletes the key, unless another process has put it. Never throws, and waits 5 s at most: during an outage the key expires instead.</summary>
+    /// <summary>
+    /// Deletes the key, unless another process has overwritten it. Never throws, and waits at most 5 seconds. During an outage, the key expires instead.
+    /// </summary>
     public ValueTask DisposeAsync() => new(_disposal.Value);
 
-    /// <summary>The same as <see cref="DisposeAsync"/>, and blocks until it is done.</summary>
+    /// <summary>
+    /// Deletes the key, unless another process has overwritten it. Never throws, and blocks for at most 5 seconds. During an outage, the key expires instead.
+    /// </summary>
     public void Dispose() => _disposal.Value.GetAwaiter().GetResult();
 
-    /// <summary>Changes the value, also for when the key is put again. A plain put of the key would take it off its lease, and it would stay for good.</summary>
-    /// <exception cref="KeyLockLostException">Another process has put the key since; nothing was written.</exception>
-    /// <exception cref="DEngineException">The store may still have the old value; asking again is always safe.</exception>
+    /// <summary>
+    /// Changes the registered value, which is also used whenever the key is put again. Do not use a plain put instead: it would detach the key from its lease,
+    /// and the key would never expire.
+    /// </summary>
+    /// <exception cref="KeyLockLostException">Another process has overwritten the key. Nothing was written.</exception>
+    /// <exception cref="DEngineException">The store may still have the old value. It is always safe to retry.</exception>
     public async ValueTask SetValueAsync(StoreBytes value, CancellationToken cancellationToken = default)
     {
         ObjectDisposedException.ThrowIf(_disposal.IsValueCreated, this);
         if ((await PutAsync(value.Memory.ToArray(), cancellationToken).ConfigureAwait(false)).IsPut) return;
         throw new KeyLockLostException(
-            $"Nothing was written: another put has taken the key \"{new KeyValueEntry(_key, default, 0).KeyText}\" from this registration. "
-            + "Give each process a key of its own, or register again to take the key back.");
+            $"The key \"{new KeyValueEntry(_key, default, 0).KeyText}\" no longer belongs to this registration: another put has overwritten it. Nothing "
+            + "was written. Give each process its own key, or register again to take the key back.");
     }
 
     /// <inheritdoc cref="Background.StartAsync"/>

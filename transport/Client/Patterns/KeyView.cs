@@ -9,15 +9,18 @@ using static DEngine.JsonTypes;
 
 namespace DEngine;
 
-/// <summary>Opens a <see cref="KeyView{T}"/>.</summary>
+/// <summary>Extension methods that open a <see cref="KeyView{T}"/>.</summary>
 public static class KeyViewExtensions
 {
-    /// <summary>Reads all keys under a prefix, and keeps them current in memory until the view is disposed of.</summary>
-    /// <param name="client">The store.</param>
-    /// <param name="prefix">Of the keys, such as "services/web/".</param>
-    /// <param name="read">Makes a value of an entry, such as <c>entry => entry.ValueText</c>. If it throws or gives null, that key is <see cref="KeyViewState{T}.Unreadable"/>.</param>
-    /// <param name="cancellationToken">Stops the waiting. It has no effect on the view afterwards.</param>
-    /// <exception cref="DEngineException">The first read has failed; asking again is always safe.</exception>
+    /// <summary>Reads all keys under a prefix, and keeps an in-memory copy up to date until the view is disposed.</summary>
+    /// <param name="client">The key-value client.</param>
+    /// <param name="prefix">The key prefix, such as "services/web/".</param>
+    /// <param name="read">
+    /// Converts an entry to a value, such as <c>entry => entry.ValueText</c>. If it throws or returns null, the key is listed in
+    /// <see cref="KeyViewState{T}.Unreadable"/>.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the wait for the first read. It has no effect on the view afterward.</param>
+    /// <exception cref="DEngineException">The first read failed. It is always safe to retry.</exception>
     public static async ValueTask<KeyView<T>> OpenViewAsync<T>(
         this IKeyValueClient client, string prefix, Func<KeyValueEntry, T> read, CancellationToken cancellationToken = default)
     {
@@ -26,7 +29,9 @@ public static class KeyViewExtensions
         return view;
     }
 
-    /// <summary>The same as <see cref="OpenViewAsync"/>, for values that are JSON.</summary>
+    /// <summary>
+    /// Reads all keys under a prefix, deserializes their values from JSON, and keeps an in-memory copy up to date until the view is disposed.
+    /// </summary>
     [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
     public static ValueTask<KeyView<T>> OpenJsonViewAsync<T>(this IKeyValueClient client, string prefix, CancellationToken cancellationToken = default) =>
         client.OpenJsonViewAsync(prefix, Of<T>(), cancellationToken);
@@ -42,10 +47,13 @@ public static class KeyViewExtensions
 }
 
 /// <summary>
-/// A copy of the keys under a prefix that follows the store. Each state is one that the store has had, so a transaction shows whole or not at all. It goes on
-/// across failovers, and reads everything again after a compaction or a restore. During an outage it keeps the last state, and sets <see cref="Error"/>.
-/// Any thread.
+/// An in-memory copy of the keys under a prefix, which is updated automatically. Each state is a consistent snapshot of the store, so a transaction is visible
+/// either completely or not at all. This type is thread-safe.
 /// </summary>
+/// <remarks>
+/// The view continues across failovers, and reloads all keys after a compaction or a restore. During an outage it keeps the last state, and sets
+/// <see cref="Error"/>.
+/// </remarks>
 public sealed class KeyView<T> : IAsyncDisposable, IDisposable
 {
     /// <summary>The event of a write under the prefix has mostly come by then.</summary>
@@ -79,21 +87,25 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
         (_client, _keys, _read, _onError) = (client, KeyRange.Prefix(StoreBytes.Encode(prefix)), entry => Timed(read, entry), onError);
     }
 
-    /// <summary>The newest state. Keep it in a variable to read several keys of one revision.</summary>
-    /// <exception cref="NotReadyException">The view is a host's, and the host has not started it yet.</exception>
-    public KeyViewState<T> Current => _published?.State ?? throw new NotReadyException("The view has not been read yet: that happens when the application's host starts.");
+    /// <summary>Gets the latest state. Store it in a variable to read several keys at the same revision.</summary>
+    /// <exception cref="NotReadyException">The view is managed by a host that has not started it yet.</exception>
+    public KeyViewState<T> Current => _published?.State ?? throw new NotReadyException(
+        "The view has not been loaded yet: it is loaded when the application's host starts.");
 
     /// <summary>
-    /// Why <see cref="Current"/> may be stale, such as an outage, a cluster with no free watch, a role that was taken away, or a blocked thread pool. It is set
-    /// within about 10 s. The view keeps trying, and this is null again once it is current.
+    /// Gets the reason why <see cref="Current"/> may be stale, such as an outage, a cluster at its watch limit, a revoked role, or thread pool starvation. It
+    /// is set within about 10 seconds. The view keeps retrying, and this property is null again once the view is up to date.
     /// </summary>
     public Exception? Error => _error ?? _following.Stall ?? StuckRead;
 
     private NotReadyException? StuckRead => Volatile.Read(ref _readingSince) is not 0 and var since && Stopwatch.GetElapsedTime(since) >= Background.StallMax
-        ? new("The function that makes this view's values has not returned for several seconds, so the view is not following the store. It must not block.")
+        ? new("The view is not being updated: the function that converts its values has not returned for several seconds. That function must not block.")
         : null;
 
-    /// <summary>The present state, and then each later one. A slow reader gets only the newest. It ends when the view or its client is disposed of.</summary>
+    /// <summary>
+    /// Returns the current state, and then each later state. A slow reader receives only the latest one. The enumeration ends when the view or its client is
+    /// disposed.
+    /// </summary>
     public async IAsyncEnumerable<KeyViewState<T>> ChangesAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         for (KeyViewState<T>? seen = null; ;)
@@ -105,12 +117,16 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
         }
     }
 
-    /// <summary>Waits until the view has a write, so that its caller reads what it has written.</summary>
-    /// <remarks>While the client has no node it waits even for an old revision, because the cluster may come back restored from a backup.</remarks>
-    /// <param name="revision">What a write has returned.</param>
-    /// <param name="cancellationToken">Stops the waiting, which has no other limit.</param>
-    /// <exception cref="InvalidRequestException"><see cref="ErrorCodes.HistoryChanged"/>: the cluster was restored during the wait, so the write may be gone.</exception>
-    /// <exception cref="ObjectDisposedException">The view or its client has been disposed of.</exception>
+    /// <summary>Waits until the view has reached a revision, so that the caller can read its own write.</summary>
+    /// <remarks>
+    /// While the client is disconnected, this method waits even for an old revision, because the cluster may have been restored from a backup.
+    /// </remarks>
+    /// <param name="revision">The revision that a write returned.</param>
+    /// <param name="cancellationToken">Cancels the wait, which has no timeout.</param>
+    /// <exception cref="InvalidRequestException">
+    /// The cluster was restored during the wait, so the write may be lost. The code is <see cref="ErrorCodes.HistoryChanged"/>.
+    /// </exception>
+    /// <exception cref="ObjectDisposedException">The view or its client has been disposed.</exception>
     public async ValueTask<KeyViewState<T>> WaitForAsync(long revision, CancellationToken cancellationToken = default)
     {
         WatchHandle? watchAtCall = _published?.Watch is { IsOfPresentHistory: true } present ? present : null;
@@ -136,17 +152,17 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
         }
     }
 
-    /// <summary>Ends its watch. <see cref="Current"/> keeps the last state.</summary>
+    /// <summary>Stops updating the view, and closes its watch. <see cref="Current"/> keeps the last state.</summary>
     public ValueTask DisposeAsync() => new(_following.StopAsync());
 
-    /// <summary>The same as <see cref="DisposeAsync"/>, without waiting for it.</summary>
+    /// <summary>Stops updating the view, without waiting for its watch to close. <see cref="Current"/> keeps the last state.</summary>
     public void Dispose() => _ = _following.StopAsync();
 
     /// <inheritdoc cref="Background.StartAsync"/>
     internal Task StartAsync(bool isPatient, CancellationToken cancellationToken) => _following.StartAsync(_client, FollowAsync, OnFailed, isPatient, cancellationToken);
 
     private static InvalidRequestException RestoredDuringWait(long revision) => new(
-        $"The cluster was restored or has accepted a loss while the view waited for revision {revision}, so that write may be gone. Read the keys again.",
+        $"The cluster was restored or accepted data loss while the view waited for revision {revision}, so that write may be lost. Read the keys again.",
         ErrorCodes.HistoryChanged);
 
     private async Task FollowAsync(CancellationToken cancellationToken)

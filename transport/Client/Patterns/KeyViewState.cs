@@ -7,7 +7,7 @@ using DEngine.Tls;
 
 namespace DEngine;
 
-/// <summary>The values under a prefix at one revision, by their keys without the prefix, in ordinal order. It never changes.</summary>
+/// <summary>An immutable snapshot of the values under a prefix at one revision. Its keys do not include the prefix, and are in ordinal order.</summary>
 [SuppressMessage("Naming", "CA1710", Justification = "It is named for what it is a state of.")]
 public sealed class KeyViewState<T> : IReadOnlyDictionary<string, T>
 {
@@ -20,10 +20,16 @@ public sealed class KeyViewState<T> : IReadOnlyDictionary<string, T>
     private KeyViewState(ImmutableSortedDictionary<string, T> values, ImmutableSortedDictionary<string, Exception> unreadable, long revision) =>
         (_values, _unreadable, Revision) = (values, unreadable, revision);
 
-    /// <summary>It has every change up to this revision, and none after it. Only a restore or an accepted loss makes a later state's lower.</summary>
+    /// <summary>
+    /// Gets the revision of the snapshot, which includes every change up to this revision and none after it. A later state has a lower revision only after a
+    /// restore or accepted data loss.
+    /// </summary>
     public long Revision { get; }
 
-    /// <summary>The keys that are left out because their values cannot be read, each with the reason. A key that is no UTF-8 is here too, in hexadecimal.</summary>
+    /// <summary>
+    /// Gets the keys that are omitted because their values cannot be converted, each with its exception. A key that is not valid UTF-8 is also listed here, in
+    /// hexadecimal.
+    /// </summary>
     public IReadOnlyDictionary<string, Exception> Unreadable => _unreadable;
 
     /// <inheritdoc/>
@@ -63,7 +69,7 @@ public sealed class KeyViewState<T> : IReadOnlyDictionary<string, T>
             if (type == KeyEventType.Delete) continue;
             try
             {
-                if (!isText) throw new FormatException($"The key that ends in {name} is no UTF-8.");
+                if (!isText) throw new FormatException($"The key that ends in {name} is not valid UTF-8.");
                 values[name] = read(entry) ?? throw new FormatException($"The value of the key \"{CertificateChecks.Show(entry.KeyText)}\" is null.");
             }
             catch (Exception error) when (error is not OutOfMemoryException)

@@ -7,12 +7,13 @@ using static DEngine.JsonTypes;
 namespace DEngine;
 
 /// <summary>
-/// Changes one value by a function of it, without a lock. If another writer comes first, the function is called again with the newer value, so it should do
-/// nothing else. It may throw, and then nothing is written. Without options the key keeps its lease or time to live.
+/// Extension methods that read, modify and write one value with optimistic concurrency. If another writer changes the value first, the update function is
+/// called again with the new value, so it should have no side effects. If the function throws, nothing is written.
 /// </summary>
 /// <remarks>
-/// A change is never applied twice. After an <see cref="UnknownOutcomeException"/> it may have been applied once. The callers of one client take turns for a key.
-/// Other clients can still come first any number of times, so only the token bounds the tries.
+/// Without options, the key keeps its lease or TTL. An update is never applied twice, but after an <see cref="UnknownOutcomeException"/> it may have been
+/// applied once. Updates of one key through the same client run one at a time. Other clients can still cause any number of conflicts, so only the cancellation
+/// token limits the retries.
 /// </remarks>
 public static class UpdateExtensions
 {
@@ -20,9 +21,12 @@ public static class UpdateExtensions
 
     private static readonly PutOptions KeepingLease = new() { KeepLease = true };
 
-    /// <summary>Changes a value. The function gets the entry, or null if there is none.</summary>
+    /// <summary>
+    /// Updates a value with optimistic concurrency. The function receives the current entry, or null if the key does not exist, and is called again after a
+    /// conflict.
+    /// </summary>
     /// <returns>The revision of the write.</returns>
-    /// <exception cref="DEngineException">See the remarks of <see cref="IKeyValueClient"/>.</exception>
+    /// <exception cref="DEngineException">The request failed. After an <see cref="UnknownOutcomeException"/>, the write may still take effect.</exception>
     public static async ValueTask<long> UpdateAsync(
         this IKeyValueClient client, StoreBytes key, Func<KeyValueEntry?, StoreBytes> update, PutOptions? options, CancellationToken cancellationToken = default)
     {
@@ -55,10 +59,13 @@ public static class UpdateExtensions
     public static ValueTask<long> UpdateAsync(this IKeyValueClient client, StoreBytes key, Func<KeyValueEntry?, StoreBytes> update, CancellationToken cancellationToken = default) =>
         client.UpdateAsync(key, update, options: null, cancellationToken);
 
-    /// <summary>Changes a value that is JSON. The function gets the type's default if there is no such key.</summary>
+    /// <summary>
+    /// Updates a JSON value with optimistic concurrency. The function receives the current value, or the type's default if the key does not exist, and is
+    /// called again after a conflict.
+    /// </summary>
     /// <returns>The value that was written.</returns>
-    /// <exception cref="JsonException">The stored value is not of that type; nothing was written.</exception>
-    /// <exception cref="DEngineException">See the remarks of <see cref="IKeyValueClient"/>.</exception>
+    /// <exception cref="JsonException">The stored value cannot be deserialized as the requested type. Nothing was written.</exception>
+    /// <exception cref="DEngineException">The request failed. After an <see cref="UnknownOutcomeException"/>, the write may still take effect.</exception>
     public static async ValueTask<T> UpdateJsonAsync<T>(
         this IKeyValueClient client, StoreBytes key, Func<T?, T> update, JsonTypeInfo<T> type, PutOptions? options, CancellationToken cancellationToken = default)
     {
@@ -69,7 +76,7 @@ public static class UpdateExtensions
 
         StoreBytes Next(KeyValueEntry? present) => StoreBytes.Json(
             written = update(present is { } entry ? entry.Json(type) : default)
-                ?? throw new InvalidOperationException("The function of an update has returned null, and nothing was written. To remove the key, delete it."),
+                ?? throw new InvalidOperationException("The update function returned null, so nothing was written. To remove the key, delete it."),
             type);
     }
 

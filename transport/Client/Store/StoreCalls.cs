@@ -16,7 +16,8 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
 
     /// <exception cref="NotSupportedException">The client is an application's own, and does not implement the member.</exception>
     public static StoreCalls Of(IKeyValueClient client) => (client as IStoreClient)?.Calls ?? throw new NotSupportedException(
-        $"{client.GetType().Name} implements only the first members of IKeyValueClient. Implement the others too, by passing them on to a client of DEngine.");
+        $"{client.GetType().Name} implements only the required members of IKeyValueClient. Implement the members that have a default implementation too, "
+        + "by forwarding them to a DEngine client.");
 
     /// <returns>Null: the client is an application's own.</returns>
     public static IStoreChannel? ChannelOf(IKeyValueClient client) => (client as IStoreClient)?.Calls.Channel;
@@ -62,7 +63,7 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
 
     public async Call<long> CompactAsync(long revision, CancellationToken cancellationToken)
     {
-        if (revision < 1) throw new InvalidRequestException($"A revision to compact to is 1 or more, not {revision}.");
+        if (revision < 1) throw new InvalidRequestException($"The revision to compact to must be 1 or greater, not {revision}.");
         return (await ExecuteAsync(new StoreCommand.Compact(revision).Encode(), cancellationToken)).Detail;
     }
 
@@ -78,7 +79,7 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
     /// <remarks>Any node that has reached the revision knows its time, and needs no quorum for it.</remarks>
     public async Call<RevisionTime?> GetTimeOfAsync(long revision, CancellationToken cancellationToken)
     {
-        if (revision < 1) throw new InvalidRequestException($"A revision is 1 or more, not {revision}.");
+        if (revision < 1) throw new InvalidRequestException($"The revision must be 1 or greater, not {revision}.");
         return (await QueryAsync(new StoreQuery.TimeOf(revision), ReadConsistency.Eventual, cancellationToken)).Time is { EarlierMs: > 0 } span
             ? new RevisionTime(DateTimeOffset.FromUnixTimeMilliseconds(span.EarlierMs), DateTimeOffset.FromUnixTimeMilliseconds(span.LaterMs))
             : null;
@@ -88,8 +89,10 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
     {
         options ??= new KeyWatchOptions();
         ThrowIf(rules.MistakeOf(keys));
-        if (options.FromRevision < 0) throw new InvalidRequestException($"A watch begins at a revision of 1 or more, or at 0 for now; not at {options.FromRevision}.");
-        if (!keys.End.IsEmpty && !keys.Contains(keys.Start.Span)) throw new InvalidRequestException("The range is empty, so the watch would stay silent: its end is not above its start.");
+        if (options.FromRevision < 0)
+            throw new InvalidRequestException($"The watch's start revision must be 1 or greater, or 0 to watch from now, not {options.FromRevision}.");
+        if (!keys.End.IsEmpty && !keys.Contains(keys.Start.Span))
+            throw new InvalidRequestException("The watch range is empty: its end must be greater than its start.");
 
         // The watch outlives this call, and the caller's buffers need not.
         return channel.WatchAsync(new WatchRequest(keys.Copy(), options), cancellationToken);
@@ -113,7 +116,9 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
         for (long bytes = 0; pages.Count < outcome.Reads.Count;)
         {
             if (bytes > StoreLimits.ResultBytesMax)
-                throw new InvalidRequestException($"The entries that the transaction reads exceed {StoreLimits.ResultBytesMax >> 20} MiB. Read them in several.", ErrorCodes.TooLarge);
+                throw new InvalidRequestException(
+                    $"The entries that the transaction reads exceed {StoreLimits.ResultBytesMax >> 20} MiB. Split the reads across several requests.",
+                    ErrorCodes.TooLarge);
             var query = new StoreQuery.Ranges([.. outcome.Reads.Skip(pages.Count)]) { Memory = memory };
             StoreAnswer answer = await QueryAsync(query, ReadConsistency.Eventual, cancellationToken);
             pages.AddRange(answer.Pages);
@@ -144,7 +149,8 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
         // A release before 0.5 does not say why it refuses.
         bool isUpgraded = bytes is null && (await QueryAsync(Nothing, ReadConsistency.Linearizable, cancellationToken)).CompactRevision > 0;
         throw isUpgraded
-            ? new InvalidRequestException("The cluster does not take this request: a key or value is beyond its limits (raft.limits), or it has only just been upgraded.")
+            ? new InvalidRequestException(
+                "The cluster rejected this request: a key or value exceeds its limits (raft.limits), or the cluster has only just been upgraded.")
             : StoreErrors.UpgradeRequired();
     }
 }

@@ -11,17 +11,22 @@ internal static class StoreErrors
     public static DEngineException Of(StoreStatus status, long detail) => status switch
     {
         StoreStatus.LeaseNotFound => new LeaseNotFoundException(detail),
-        StoreStatus.LeaseExists => new InvalidRequestException($"There is a lease {detail} already. Leave the id out, and the store chooses one.", ErrorCodes.LeaseExists),
-        StoreStatus.KeyNotFound => new InvalidRequestException("A put was to keep the value or the lease of a key that does not exist. Nothing was written.", ErrorCodes.KeyNotFound),
+        StoreStatus.LeaseExists => new InvalidRequestException(
+            $"Lease {detail} already exists. Omit the ID to let the store choose one.", ErrorCodes.LeaseExists),
+        StoreStatus.KeyNotFound => new InvalidRequestException(
+            "The key was not found: a put can keep the value or the lease only of an existing key. Nothing was written.", ErrorCodes.KeyNotFound),
         StoreStatus.Compacted => new RevisionCompactedException(detail),
-        StoreStatus.FutureRevision => new InvalidRequestException($"The revision lies in the future: the store is at {detail}.", ErrorCodes.FutureRevision),
+        StoreStatus.FutureRevision => new InvalidRequestException(
+            $"The requested revision is in the future: the store is at revision {detail}.", ErrorCodes.FutureRevision),
         StoreStatus.QuotaExceeded => QuotaExceeded(),
         StoreStatus.TooManyKeys => new InvalidRequestException(
-            $"Nothing was done: one request may compare and delete {StoreLimits.KeysPerRevisionMax} keys, and compare or keep {StoreLimits.StoredBytesMax >> 20} MiB "
-            + $"of values; one lease may have {StoreLimits.KeysPerRevisionMax} keys. Use more leases, or delete in pieces: read some keys with a limit, "
-            + "and delete up to the last. DeleteAllAsync and 'dengine delete --prefix --in-pieces' do that.",
+            $"The request affects too many keys or bytes: one request can compare and delete at most {StoreLimits.KeysPerRevisionMax} keys, and compare "
+            + $"or keep at most {StoreLimits.StoredBytesMax >> 20} MiB of values; one lease can have at most {StoreLimits.KeysPerRevisionMax} keys. Nothing "
+            + "was done. Use more leases, or delete in batches: read keys with a limit, and delete up to the last key returned. DeleteAllAsync and "
+            + "'dengine delete --prefix --in-pieces' do this for you.",
             ErrorCodes.TooLarge),
-        StoreStatus.TooManyLeases => new OverloadedException($"The store has {StoreLimits.LeasesMax} leases, and grants no more until some have ended."),
+        StoreStatus.TooManyLeases => new OverloadedException(
+            $"The store has reached its limit of {StoreLimits.LeasesMax} leases, and cannot grant more until some expire or are revoked."),
         StoreStatus.UpgradeRequired => UpgradeRequired(),
         _ => throw new InvariantViolationException($"{status} is no refusal"),
     };
@@ -30,11 +35,11 @@ internal static class StoreErrors
         new("Nothing was written: the store's keys and values would exceed store.max_bytes. Delete keys, or raise that setting on every node.");
 
     public static InvalidRequestException HistoryChanged() => new(
-        "The watch cannot go on: the cluster is a new one, has been restored or has accepted a loss, so changes that were delivered may be gone, and their revisions used again. "
-        + "Read the present state, and watch from its revision.",
+        "The watch cannot continue: the cluster has been recreated or restored, or has accepted data loss. Changes that were already delivered may be "
+        + "lost, and their revisions may be reused. Read the current state, and watch from its revision.",
         ErrorCodes.HistoryChanged);
 
-    public static DEngineException TimesNeedUpgrade() => Refusal.NeedsLevel("The times of revisions", FeatureLevel.Fourth).ToException();
+    public static DEngineException TimesNeedUpgrade() => Refusal.NeedsLevel("Revision timestamps", FeatureLevel.Fourth).ToException();
 
     public static DEngineException UpgradeRequired() => Refusal.StoreNeedsUpgrade.ToException();
 }

@@ -11,7 +11,7 @@ internal static class Timeouts
     public static TimeSpan Finite(TimeSpan timeout, [CallerArgumentExpression(nameof(timeout))] string name = "") =>
         timeout == Timeout.InfiniteTimeSpan || timeout > Century ? Century
         : timeout > TimeSpan.Zero ? timeout
-        : throw new ArgumentOutOfRangeException(name, timeout, "A timeout is above 0, or Timeout.InfiniteTimeSpan.");
+        : throw new ArgumentOutOfRangeException(name, timeout, "The timeout must be greater than 0, or Timeout.InfiniteTimeSpan.");
 
     /// <summary>For a wait that must not end early. One of more than 24 days does.</summary>
     public static int Milliseconds(TimeSpan left) => (int)Math.Clamp(Math.Ceiling(left.TotalMilliseconds), 0, int.MaxValue);

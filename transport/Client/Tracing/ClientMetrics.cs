@@ -21,15 +21,17 @@ internal sealed class ClientMetrics : IDisposable
     public ClientMetrics(string cluster, Func<bool> isConnected, Func<int> waiting)
     {
         _cluster = new("dengine.cluster", cluster);
-        _duration = _meter.CreateHistogram("db.client.operation.duration", "s", "Time of a request, with its retries.", tags: null, Seconds);
+        _duration = _meter.CreateHistogram("db.client.operation.duration", "s", "Duration of a request, including retries.", tags: null, Seconds);
 
         // OpenTelemetry's conventions require a pool and a state. A client is a pool of one connection that all its requests share, so it is never idle.
         KeyValuePair<string, object?> pool = new("db.client.connection.pool.name", cluster);
         KeyValuePair<string, object?> used = new("db.client.connection.state", "used");
         _meter.CreateObservableUpDownCounter(
-            "db.client.connection.count", () => new Measurement<int>(isConnected() ? 1 : 0, _cluster, pool, used), "{connection}", "1 while the client has a node.");
+            "db.client.connection.count", () => new Measurement<int>(isConnected() ? 1 : 0, _cluster, pool, used), "{connection}",
+            "1 while the client is connected to a node, otherwise 0.");
         _meter.CreateObservableUpDownCounter(
-            "db.client.connection.pending_requests", () => new Measurement<int>(waiting(), _cluster, pool), "{request}", "Requests that wait for an answer.");
+            "db.client.connection.pending_requests", () => new Measurement<int>(waiting(), _cluster, pool), "{request}",
+            "Requests that are waiting for a response.");
     }
 
     public bool IsEnabled => _duration.Enabled;

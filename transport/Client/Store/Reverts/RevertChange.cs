@@ -1,34 +1,38 @@
 namespace DEngine;
 
-/// <summary>What a revert does with a key.</summary>
+/// <summary>Specifies what a revert does to a key.</summary>
 public enum RevertAction
 {
-    /// <summary>The key has been deleted since, and is put back.</summary>
+    /// <summary>The key has been deleted since the target revision, and is restored.</summary>
     Restore,
 
-    /// <summary>The key has another value now, and gets its old one.</summary>
+    /// <summary>The key has a different value now, and its old value is restored.</summary>
     Replace,
 
-    /// <summary>The key has been created since, and is deleted.</summary>
+    /// <summary>The key has been created since the target revision, and is deleted.</summary>
     Delete,
 
-    /// <summary>The key has a lease, or had one then, so it is left alone: it is a lock or a registration, and belongs to a running process.</summary>
+    /// <summary>
+    /// The key is skipped because it has a lease, or had one at the target revision. Such a key is typically a lock or a registration of a running process.
+    /// </summary>
     Leased,
 }
 
-/// <summary>One key of a <see cref="RevertPlan"/>.</summary>
-/// <param name="Action">What the revert does with it.</param>
+/// <summary>The change to one key in a <see cref="RevertPlan"/>.</summary>
+/// <param name="Action">What the revert does to the key.</param>
 /// <param name="Key">The key's bytes.</param>
-/// <param name="Value">The value that it gets; empty if it is deleted or left alone.</param>
-/// <param name="Revision">The revision that the key had when the plan was made; 0: it did not exist. With any other, the key is left alone.</param>
+/// <param name="Value">The value to restore. It is empty if the key is deleted or skipped.</param>
+/// <param name="Revision">
+/// The key's revision when the plan was created, or 0 if the key did not exist. If the key has a different revision when the plan is applied, it is skipped.
+/// </param>
 public readonly record struct RevertChange(RevertAction Action, ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value, long Revision)
 {
     /// <inheritdoc cref="KeyValueEntry.KeyText"/>
     public string KeyText => System.Text.Encoding.UTF8.GetString(Key.Span);
 }
 
-/// <summary>What a revert has done.</summary>
-/// <param name="Reverted">Keys that are as they were.</param>
-/// <param name="Conflicts">Keys that have changed since the plan was made, and were left alone.</param>
-/// <param name="Revision">The revision of its last transaction, for which a view can wait; 0: there was none.</param>
+/// <summary>The result of applying a <see cref="RevertPlan"/>.</summary>
+/// <param name="Reverted">The number of keys that were reverted.</param>
+/// <param name="Conflicts">The number of keys that were skipped because they changed after the plan was created.</param>
+/// <param name="Revision">The revision of the revert's last transaction, which a view can wait for, or 0 if there was no transaction.</param>
 public readonly record struct RevertResult(long Reverted, long Conflicts, long Revision);

@@ -1,11 +1,11 @@
 namespace DEngine;
 
-/// <summary>Puts keys back as they were, from the store's history, while the cluster serves.</summary>
+/// <summary>Extension methods that revert keys to an earlier state from the store's history, while the cluster stays online.</summary>
 public static class RevertExtensions
 {
-    /// <summary>Compares a range with what it was at a revision. Nothing changes until <see cref="RevertPlan.ApplyAsync"/>.</summary>
-    /// <exception cref="RevisionCompactedException">The store no longer keeps the revision. An archive may have it.</exception>
-    /// <exception cref="DEngineException">The keys could not be read; trying again is always safe.</exception>
+    /// <summary>Creates a plan that reverts a range to its state at a revision. Nothing changes until you call <see cref="RevertPlan.ApplyAsync"/>.</summary>
+    /// <exception cref="RevisionCompactedException">The revision has been compacted. It may still be available in an archive.</exception>
+    /// <exception cref="DEngineException">The keys could not be read. It is always safe to retry.</exception>
     /// <exception cref="IOException">The temporary file of a large plan cannot be written.</exception>
     public static Task<RevertPlan> PlanRevertAsync(this IKeyValueClient client, KeyRange keys, long revision, CancellationToken cancellationToken = default)
     {
@@ -14,10 +14,12 @@ public static class RevertExtensions
         return RevertPlan.MakeAsync(client, keys, revision, client.ScanAllAsync(keys, RevertPlan.Pages with { Revision = revision }, cancellationToken), cancellationToken);
     }
 
-    /// <summary>Compares a range with what it was at a time. Nothing changes until <see cref="RevertPlan.ApplyAsync"/>.</summary>
-    /// <exception cref="TimeUnavailableException">The cluster cannot tell exactly which revision it had then.</exception>
-    /// <exception cref="RevisionCompactedException">The store no longer keeps that revision. An archive may have it.</exception>
-    /// <exception cref="DEngineException">The keys could not be read; trying again is always safe.</exception>
+    /// <summary>
+    /// Creates a plan that reverts a range to its state at a point in time. Nothing changes until you call <see cref="RevertPlan.ApplyAsync"/>.
+    /// </summary>
+    /// <exception cref="TimeUnavailableException">The exact revision at that time cannot be determined.</exception>
+    /// <exception cref="RevisionCompactedException">The revision at that time has been compacted. It may still be available in an archive.</exception>
+    /// <exception cref="DEngineException">The keys could not be read. It is always safe to retry.</exception>
     /// <exception cref="IOException">The temporary file of a large plan cannot be written.</exception>
     public static async Task<RevertPlan> PlanRevertAsync(this IKeyValueClient client, KeyRange keys, DateTimeOffset time, CancellationToken cancellationToken = default)
     {

@@ -4,10 +4,11 @@ using DEngine.Store;
 
 namespace DEngine;
 
-/// <summary>
-/// What it takes to put a range of keys back as it was. Making a plan changes nothing. The plan holds the old values itself, so it can be applied after history
-/// has been compacted; beyond 4 MiB they are in a temporary file, until the plan is disposed of. One call at a time.
-/// </summary>
+/// <summary>The changes that revert a range of keys to an earlier state. Creating a plan changes nothing. This type is not thread-safe.</summary>
+/// <remarks>
+/// The plan holds the old values, so it can be applied after the history has been compacted. If they exceed 4 MiB, they are kept in a temporary file until the
+/// plan is disposed.
+/// </remarks>
 public sealed class RevertPlan : IDisposable
 {
     private readonly RevertSpool _spool = new();
@@ -23,22 +24,25 @@ public sealed class RevertPlan : IDisposable
     private RevertPlan(IKeyValueClient client, KeyRange keys, long revision, long undoRevision) =>
         (_client, _keys, _writer, Revision, UndoRevision) = (client, keys, new RevertWriter(client, _spool.Read()), revision, undoRevision);
 
-    /// <summary>The revision whose state the keys get. A revert that was broken off is completed by a new plan for this revision.</summary>
+    /// <summary>Gets the revision that the keys are reverted to. To complete an interrupted revert, create a new plan for this revision.</summary>
     public long Revision { get; }
 
-    /// <summary>The store's revision when the plan was begun. A revert to it undoes this revert.</summary>
+    /// <summary>Gets the store's revision when planning began. Reverting to this revision undoes this revert.</summary>
     public long UndoRevision { get; }
 
-    /// <summary>How many keys the plan would change.</summary>
+    /// <summary>Gets the number of keys that the plan would change.</summary>
     public long Count => _counts.Sum() - CountOf(RevertAction.Leased);
 
-    /// <summary>Whether all changes fit into one revision: up to 127 keys and 1 MiB. If not, readers see the revert in parts.</summary>
+    /// <summary>
+    /// Gets whether all changes fit in one transaction: up to 127 keys and 1 MiB, or a single key of any size. If they do not, readers can observe a partial
+    /// revert.
+    /// </summary>
     public bool IsAtomic => RevertWriter.FitsOneTransaction(Count, _bytes);
 
-    /// <summary>What <see cref="ApplyAsync"/> has certainly done so far, also after it has thrown.</summary>
+    /// <summary>Gets the confirmed progress of <see cref="ApplyAsync"/>, even after it has thrown an exception.</summary>
     public RevertResult Progress => _writer.Progress;
 
-    /// <summary>After <see cref="ApplyAsync"/> has thrown: how many further keys it may have changed.</summary>
+    /// <summary>Gets the number of additional keys whose outcome is unknown after <see cref="ApplyAsync"/> has thrown an exception.</summary>
     public int KeysInDoubt => _writer.KeysInDoubt;
 
     internal static RangeOptions Pages { get; } = new() { Limit = StoreLimits.PageEntriesMax };
@@ -49,20 +53,22 @@ public sealed class RevertPlan : IDisposable
     /// <summary>Told the progress after each transaction.</summary>
     internal Action<RevertResult>? OnProgress { get; set; }
 
-    /// <summary>How many keys have this action.</summary>
+    /// <summary>Returns the number of keys in the plan that have the specified action.</summary>
     public long CountOf(RevertAction action) => _counts[(int)action];
 
-    /// <summary>Every key that the plan would change, and every key that it leaves alone because of a lease, in order of key.</summary>
+    /// <summary>Enumerates, in key order, every key that the plan would change and every key that it skips because of a lease.</summary>
     /// <exception cref="IOException">The temporary file cannot be read.</exception>
     public IEnumerable<RevertChange> ReadChanges() => _spool.Read();
 
     /// <summary>
-    /// Makes the changes, as ordinary transactions under the client's rights. A key that has changed since the plan was made is left alone. After an exception or
-    /// a cancellation, call it again: it goes on where it was.
+    /// Applies the plan as ordinary transactions, with the client's permissions. A key that has changed since the plan was created is skipped. After an
+    /// exception or a cancellation, call this method again to continue where it stopped.
     /// </summary>
-    /// <param name="onConflict">Told each key that is left alone because it has changed.</param>
-    /// <param name="cancellationToken">Stops the revert. What has been changed stays.</param>
-    /// <exception cref="DEngineException">A transaction was refused, or has failed several times. See <see cref="Progress"/> and <see cref="KeysInDoubt"/>.</exception>
+    /// <param name="onConflict">A callback for each key that is skipped because it has changed.</param>
+    /// <param name="cancellationToken">Cancels the revert. Changes that were already applied remain.</param>
+    /// <exception cref="DEngineException">
+    /// A transaction was rejected, or failed several times. See <see cref="Progress"/> and <see cref="KeysInDoubt"/>.
+    /// </exception>
     public async Task<RevertResult> ApplyAsync(Action<RevertChange>? onConflict = null, CancellationToken cancellationToken = default)
     {
         while (await _writer.WriteNextAsync(cancellationToken).ConfigureAwait(false) is { } conflicts)
@@ -76,10 +82,10 @@ public sealed class RevertPlan : IDisposable
     }
 
     /// <summary>
-    /// Reads the range again, and gives the reverted keys that another writer has changed since, in order of key. Call it some seconds after
-    /// <see cref="ApplyAsync"/>, so that programs which watch the keys have had time to react.
+    /// Reads the range again, and returns the reverted keys that another writer has changed since, in key order. Call it a few seconds after
+    /// <see cref="ApplyAsync"/>, so that applications that watch the keys have had time to react.
     /// </summary>
-    /// <exception cref="DEngineException">The keys could not be read; trying again is always safe.</exception>
+    /// <exception cref="DEngineException">The keys could not be read. It is always safe to retry.</exception>
     public IAsyncEnumerable<RevertChange> ReadUndoneAsync(CancellationToken cancellationToken = default) =>
         RevertDifference.ReadUndoneAsync(_client, _keys, ReadReverted(), cancellationToken);
 

@@ -80,7 +80,8 @@ internal sealed class RevertSpool : IDisposable
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            throw new IOException($"The plan of a large revert needs a temporary file, which cannot be made: {error.Message} Set TMPDIR to a directory with room.", error);
+            throw new IOException(
+                $"Cannot create the temporary file for a large revert plan: {error.Message} Set TMPDIR to a directory with free space.", error);
         }
     }
 }

@@ -3,32 +3,35 @@ using DEngine.Store;
 
 namespace DEngine;
 
-/// <summary>The cluster cannot tell exactly which revision it had at a time. The message says why. Take one of the nearest times that it can tell.</summary>
+/// <summary>
+/// The exception that is thrown when the cluster cannot determine its exact revision at a point in time. The message gives the reason. Retry with
+/// <see cref="Earlier"/> or <see cref="Later"/>.
+/// </summary>
 public sealed class TimeUnavailableException(string message, DateTimeOffset? earlier = null, DateTimeOffset? later = null)
     : DEngineException(ErrorCodes.TimeUnavailable, message)
 {
-    /// <summary>The nearest earlier time that has an exact answer; null: none was found.</summary>
+    /// <summary>Gets the nearest earlier time whose exact revision is known, or null if none was found.</summary>
     public DateTimeOffset? Earlier => earlier;
 
-    /// <summary>The nearest later time that has an exact answer; null: none was found.</summary>
+    /// <summary>Gets the nearest later time whose exact revision is known, or null if none was found.</summary>
     public DateTimeOffset? Later => later;
 
     internal static TimeUnavailableException Of(DateTimeOffset asked, TimeAnswer refusal)
     {
         string reason = refusal.Verdict switch
         {
-            TimeVerdict.Future => "it lies in the future by the cluster's date",
-            TimeVerdict.Ambiguous => "the cluster's date has stepped back, and has passed that time more than once",
-            TimeVerdict.Inexact => "it lies inside a group of changes that are dated together",
-            _ => refusal.EarlierMs == 0 ? "the cluster knows no date that old" : "the cluster's date has stepped over that time more than once",
+            TimeVerdict.Future => "that time is in the future according to the cluster's clock",
+            TimeVerdict.Ambiguous => "the cluster's clock was set back, and has passed that time more than once",
+            TimeVerdict.Inexact => "that time falls within a group of changes whose individual times are not recorded",
+            _ => refusal.EarlierMs == 0 ? "the cluster has no timestamps that old" : "the cluster's clock has jumped over that time more than once",
         };
         (DateTimeOffset? before, DateTimeOffset? after) = (TimeOrNone(refusal.EarlierMs), TimeOrNone(refusal.LaterMs));
         string advice = (before, after) switch
         {
-            ({ } first, { } second) => $"The nearest times that can be told are {TimeText.Of(first)} and {TimeText.Of(second)}.",
-            _ => (before ?? after) is { } only ? $"The nearest time that can be told is {TimeText.Of(only)}." : "Name a revision instead.",
+            ({ } first, { } second) => $"The nearest available times are {TimeText.Of(first)} and {TimeText.Of(second)}.",
+            _ => (before ?? after) is { } only ? $"The nearest available time is {TimeText.Of(only)}." : "Specify a revision instead.",
         };
-        return new($"The revision at {TimeText.Of(asked)} cannot be told: {reason}. {advice}", before, after);
+        return new($"The revision at {TimeText.Of(asked)} cannot be determined: {reason}. {advice}", before, after);
     }
 
     private static DateTimeOffset? TimeOrNone(long dateMs) => dateMs == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(dateMs);
