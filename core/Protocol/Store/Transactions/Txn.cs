@@ -21,6 +21,21 @@ public abstract class TxnOperation
 /// All conditions, nested ones too, look at the store as it was before the transaction. A get sees the writes before it. One branch may not put a key twice,
 /// nor put and delete it.
 /// </remarks>
+/// <example>
+/// <code>
+/// using DEngine;
+///
+/// await using DEngineClient client = DEngineClient.Connect("127.0.0.1:9081");
+///
+/// // Claim the job if it has no owner. Otherwise, read the current owner.
+/// Txn claim = Txn.If(Txn.Absent("jobs/7/owner"))
+///     .Then(Txn.Put("jobs/7/owner", "worker-1"), Txn.Put("jobs/7/state", "running"))
+///     .Else(Txn.Get("jobs/7/owner"));
+///
+/// TxnResult result = await client.CommitAsync(claim);
+/// Console.WriteLine(result.Succeeded ? "Claimed" : $"Owned by {result.Responses[0].Entry?.ValueText}");
+/// </code>
+/// </example>
 public sealed class Txn : TxnOperation
 {
     internal Txn(TxnCondition[] conditions, TxnOperation[] success, TxnOperation[] failure) => (Conditions, Success, Failure) = (conditions, success, failure);
