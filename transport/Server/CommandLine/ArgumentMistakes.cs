@@ -18,13 +18,13 @@ internal static class ArgumentMistakes
         if (parsed.Action is HelpAction)
             return AmbiguousHelp(parsed) is { } help ? [help] : [];
         if (parsed.Action is ParseErrorAction && command is not RootCommand && arguments[0].StartsWith('-') && arguments[0] != "--version")
-            return [$"options follow the command: {NameOf(parsed)} ... {ScreenText.Quote(arguments[0])}"];
+            return [$"options must come after the command: {NameOf(parsed)} ... {ScreenText.Quote(arguments[0])}"];
         if ((UnknownOption(parsed) ?? FlagWithValue(command, arguments)) is { } option)
             return [option];
         if (command.Name == "txn" && parsed.UnmatchedTokens is [var file, ..])
-            return [$"txn reads standard input or a file: write 'dengine txn --file' before {ScreenText.Quote(file)}"];
+            return [$"txn reads from standard input or a file: to read a file, put 'dengine txn --file' before {ScreenText.Quote(file)}"];
         return parsed.Action is ParseErrorAction
-            ? [.. parsed.Errors.Select(error => error.Message).Distinct(), $"'{NameOf(parsed)} --help' says what there is"]
+            ? [.. parsed.Errors.Select(error => error.Message).Distinct(), $"run '{NameOf(parsed)} --help' for usage"]
             : [];
     }
 
@@ -34,9 +34,9 @@ internal static class ArgumentMistakes
         Command command = parsed.CommandResult.Command;
         int given = parsed.Tokens.Count(token => token.Type == TokenType.Argument && !IsOfOption(parsed, token));
         if (command.Name is "lock" && given > 0)
-            return "nothing was run: -h, -? and --help ask for help. If one belongs to COMMAND, write -- before COMMAND; for help, run 'dengine lock --help'";
+            return "nothing was run: -h, -? and --help request help. To pass one to COMMAND, put -- before COMMAND; for help, run 'dengine lock --help'";
         return command.Name is "put" or "cas" && given > 0 && given < command.Arguments.Sum(argument => argument.Arity.MaximumNumberOfValues)
-            ? $"nothing was written: -h, -? and --help ask for help. If one is a key or a value, write -- before it; for help, run '{NameOf(parsed)} --help'"
+            ? $"nothing was written: -h, -? and --help request help. To use one as a key or a value, put -- before it; for help, run '{NameOf(parsed)} --help'"
             : null;
     }
 
@@ -52,11 +52,11 @@ internal static class ArgumentMistakes
         string name = unknown.Value.Split('=')[0];
         string reason = (command.Name, name) switch
         {
-            ("cas", "--ttl" or "--lease") => ": 'dengine txn' compares and writes a key that expires",
+            ("cas", "--ttl" or "--lease") => ": use 'dengine txn' to compare and write a key that expires",
             ("get", "--rev") => " (did you mean --revision?)",
             ("watch", "--rev" or "--revision") => " (did you mean --from-revision?)",
-            ("scan", "--prefix") => ": write 'dengine scan PREFIX'",
-            _ when command is RootCommand && parsed.Tokens.Count > 1 => ": options follow the command",
+            ("scan", "--prefix") => ": use 'dengine scan PREFIX'",
+            _ when command is RootCommand && parsed.Tokens.Count > 1 => ": options must come after the command",
             (_, "--write-out") => " (did you mean --json?)",
             (_, "--command-timeout" or "--dial-timeout") => " (did you mean --timeout?)",
             _ => NearMisses.Nearest(name, command.Options.Where(option => !option.Hidden).Select(option => option.Name)) is { } meant
@@ -65,8 +65,8 @@ internal static class ArgumentMistakes
         };
         string escape = command.Name switch
         {
-            "put" or "get" or "delete" or "cas" or "scan" or "watch" => "; if that is a key or a value, write -- before it",
-            "lock" => "; if that belongs to COMMAND, write -- before COMMAND",
+            "put" or "get" or "delete" or "cas" or "scan" or "watch" => "; if that is a key or a value, put -- before it",
+            "lock" => "; if that belongs to COMMAND, put -- before COMMAND",
             _ => "",
         };
         return $"{NameOf(parsed)} has no option {ScreenText.Show(System.Text.Encoding.UTF8.GetBytes(name))}{reason}{escape}";
@@ -76,7 +76,7 @@ internal static class ArgumentMistakes
     private static string? FlagWithValue(Command command, IReadOnlyList<string> arguments) => arguments.TakeWhile(argument => argument != "--")
         .Select(argument => argument.Split(['=', ':'], 2))
         .Where(parts => parts.Length == 2 && !bool.TryParse(parts[1], out _) && command.Options.Any(option => option is Option<bool> && option.Name == parts[0]))
-        .Select(parts => $"{parts[0]} takes no value, and has {ScreenText.Quote(parts[1])}")
+        .Select(parts => $"{parts[0]} does not take a value, but was given {ScreenText.Quote(parts[1])}")
         .FirstOrDefault();
 
     private static bool IsOfOption(ParseResult parsed, Token token) =>

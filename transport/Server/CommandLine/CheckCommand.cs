@@ -13,7 +13,8 @@ internal sealed class CheckCommand(Terminal terminal)
 
     public Command Build()
     {
-        Command command = new("check", "Check a node's configuration and certificates without starting it\nIt exits with 2 and every mistake, or with 0.")
+        Command command = new("check", "Check a node's configuration and certificates without starting it\n"
+            + "Exits with 0 if they are valid. Otherwise, prints every error and exits with 2.")
         {
             _arguments.Config, _arguments.Assignments,
         };
@@ -35,17 +36,18 @@ internal sealed class CheckCommand(Terminal terminal)
             return terminal.Fail(ExitCode.WrongUse, changed.Message);
         }
 
-        terminal.Out.WriteLine($"the configuration of node {options.Cluster.NodeId} has no mistakes");
+        terminal.Out.WriteLine($"the configuration of node {options.Cluster.NodeId} is valid");
         return ExitCode.Done;
     }
 
     /// <summary>A root that has come along in a bundle is no mistake, but admits more than its owner may think.</summary>
     private void Describe(CertificateSet set)
     {
-        terminal.Out.WriteLine($"shows {Show(set.Own!.TargetCertificate)}");
+        terminal.Out.WriteLine($"presents the certificate {Show(set.Own!.TargetCertificate)}");
         foreach (X509Certificate2 authority in set.Authorities!)
-            terminal.Out.WriteLine($"admits all below {Show(authority)}");
+            terminal.Out.WriteLine($"trusts every certificate that chains to {Show(authority)}");
 
-        static string Show(X509Certificate2 certificate) => $"\"{CertificateChecks.Show(certificate.Subject)}\", until {CertificateChecks.Show(certificate.NotAfter)}";
+        static string Show(X509Certificate2 certificate) =>
+            $"\"{CertificateChecks.Show(certificate.Subject)}\", valid until {CertificateChecks.Show(certificate.NotAfter)}";
     }
 }

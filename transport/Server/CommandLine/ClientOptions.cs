@@ -24,22 +24,22 @@ internal sealed class ClientOptions(Terminal terminal, bool oneNode, bool isLeng
     private readonly Option<string> _endpoints = new("--endpoints", "-e")
     {
         Description = oneNode
-            ? "The one node that is meant: HOST:PORT"
-            : "Nodes to ask, the first that is ready: HOST:PORT or http(s)://HOST:PORT, with commas between (a port alone has the host of the one before it). "
-                + $"When left out: {EndpointsVariable}, or {EndpointsDefault}",
+            ? "The node to send the command to: HOST:PORT"
+            : "Comma-separated node addresses, as HOST:PORT or http(s)://HOST:PORT. The first node that is ready is used. "
+                + $"A port without a host uses the previous host. Default: {EndpointsVariable}, or else {EndpointsDefault}",
         HelpName = oneNode ? "HOST:PORT" : "HOST:PORT,…",
     };
 
     private readonly Option<double> _timeout = new("--timeout")
     {
-        Description = $"Give up after so many seconds: 10, 0.5, 10s or 500ms{(withoutTimeout is null ? "" : $". When left out: {withoutTimeout}")}",
+        Description = $"The timeout, such as 10, 0.5, 10s or 500ms{(withoutTimeout is null ? "" : $". By default, {withoutTimeout}")}",
         HelpName = "SECONDS",
         DefaultValueFactory = withoutTimeout is null ? _ => isLengthy ? SecondsMax : SecondsDefault : null,
         CustomParser = ParseSeconds,
     };
 
     private readonly Option<bool> _wait = new("--wait") { Description = "Wait for nodes that are down, until the timeout" };
-    private readonly Option<bool> _json = new("--json") { Description = "Print the answer as one line of JSON" };
+    private readonly Option<bool> _json = new("--json") { Description = "Print the response as one line of JSON" };
     private readonly TlsArguments _tls = new(terminal);
     private readonly LoginArguments _login = new(terminal);
 
@@ -49,11 +49,11 @@ internal sealed class ClientOptions(Terminal terminal, bool oneNode, bool isLeng
         {
             (string source, string text) = EndpointsOf(result);
             if (oneNode && result.GetResult(_endpoints) is null)
-                result.AddError($"{command.Name}: name the one node that it is for, --endpoints HOST:PORT (dengine cluster shows all of them)");
+                result.AddError($"{command.Name}: specify the target node with --endpoints HOST:PORT (dengine cluster lists all nodes)");
             else if (!ConnectionString.TryParseEndpoints(text, out IReadOnlyList<NodeAddress>? endpoints, out string? mistake))
                 result.AddError($"{source}: {mistake}");
             else if (oneNode && endpoints.Count > 1)
-                result.AddError($"--endpoints: found {endpoints.Count} nodes, allowed: one, HOST:PORT; the order is for that node alone");
+                result.AddError($"--endpoints: found {endpoints.Count} nodes, allowed: one, HOST:PORT; this command applies to a single node");
         });
         command.Add(_endpoints);
         command.Add(_timeout);
@@ -121,7 +121,7 @@ internal sealed class ClientOptions(Terminal terminal, bool oneNode, bool isLeng
         if (Duration.Seconds(text) is > 0 and <= SecondsMax and var seconds)
             return seconds;
 
-        string hint = text.Contains(',', StringComparison.Ordinal) ? "; write a decimal point, and no comma" : "";
+        string hint = text.Contains(',', StringComparison.Ordinal) ? "; use a decimal point instead of a comma" : "";
         string name = ((OptionResult)given.Parent!).Option.Name;
         given.AddError($"{name}: found {ScreenText.Quote(text)}, allowed: more than 0, at most {SecondsMax} seconds, such as 10, 0.5 or 500ms{hint}");
         return SecondsDefault;

@@ -86,8 +86,9 @@ internal sealed partial class ClusterClient : IDisposable
 
     /// <summary>What is true of a request that ends now without an answer.</summary>
     public string Outcome => !MayHaveChanged ? "Nothing was changed."
-        : IdempotencyKey is null ? "It may or may not have happened."
-        : $"It may or may not have happened. To have it applied once, repeat it with --idempotency-key {ScreenText.Quote(IdempotencyKey)}.";
+        : IdempotencyKey is null ? "The outcome is unknown: the request may or may not have been applied."
+        : "The outcome is unknown: the request may or may not have been applied. "
+            + $"To apply it exactly once, retry it with --idempotency-key {ScreenText.Quote(IdempotencyKey)}.";
 
     /// <summary>A request that changes something has left, and was not refused.</summary>
     public bool MayHaveChanged { get; private set; }
@@ -129,7 +130,8 @@ internal sealed partial class ClusterClient : IDisposable
             hint = null;
             TimeSpan now = Stopwatch.GetElapsedTime(start);
             if (!tries.MayBegin(now))
-                throw await FailureAsync(survey, $"not done within {_timeout.TotalSeconds:0.###} s{(refusal.Length == 0 ? "" : $": {refusal}")}").ConfigureAwait(false);
+                throw await FailureAsync(survey,
+                    $"the request timed out after {_timeout.TotalSeconds:0.###} s{(refusal.Length == 0 ? "" : $": {refusal}")}").ConfigureAwait(false);
 
             (ClusterReply? reply, string failure, TryEnd end) = patience == TimeSpan.Zero
                 ? new Attempt(null, "", TryEnd.NotSent)
@@ -138,7 +140,8 @@ internal sealed partial class ClusterClient : IDisposable
             if (end == TryEnd.Broken && patience == _timeout && refusal.Length == 0)
                 refusal = failure;
             if (isHinted && reply is null)
-                refusal = $"only the leader can do this, and its address {failure}. Name an address at which it can be reached with --endpoints";
+                refusal = $"only the leader can handle this request, and the leader at {failure}. "
+                    + "Use --endpoints to specify an address at which it is reachable";
             if (reply is { } answered && IsWorthRepeating(answered, path, method == HttpMethod.Post && mayRepeat, ref hint, ref failure))
             {
                 end = TryEnd.Refused;
@@ -155,7 +158,7 @@ internal sealed partial class ClusterClient : IDisposable
                 if (answered.Status == HttpStatusCode.TooManyRequests && (answeredAt - now).TotalMilliseconds >= RequestRates.RefusalPauseMsMin
                     && (_timeout - answeredAt - (Pause * 2)).TotalMilliseconds < RequestRates.RefusalPauseMsMax)
                 {
-                    throw await FailureAsync(survey, $"not done within {_timeout.TotalSeconds:0.###} s: {failure}").ConfigureAwait(false);
+                    throw await FailureAsync(survey, $"the request timed out after {_timeout.TotalSeconds:0.###} s: {failure}").ConfigureAwait(false);
                 }
             }
 
@@ -164,7 +167,8 @@ internal sealed partial class ClusterClient : IDisposable
                 case TryStep.Done:
                     return reply!.Value;
                 case TryStep.Unknown:
-                    throw new UnreachableException($"{failure}: it may or may not have happened; read it back before you repeat it");
+                    throw new UnreachableException(
+                        $"{failure}. The outcome is unknown: the request may or may not have been applied. Check its effect before you retry");
                 case TryStep.AgainLater:
                     await ThrowIfHopelessAsync(survey, Stopwatch.GetElapsedTime(start)).ConfigureAwait(false);
                     await WarnOfSilenceAsync(survey).ConfigureAwait(false);
@@ -218,7 +222,8 @@ internal sealed partial class ClusterClient : IDisposable
         if (await survey.MissingMajorityAsync().ConfigureAwait(false) is { } missing)
             throw await FailureAsync(survey, missing).ConfigureAwait(false);
         if (await survey.HasNoMemberAsync().ConfigureAwait(false))
-            throw await FailureAsync(survey, "no node that answers counts as a member: name another one with --endpoints").ConfigureAwait(false);
+            throw await FailureAsync(survey,
+                "none of the nodes that responded counts as a cluster member: specify another node with --endpoints").ConfigureAwait(false);
     }
 
     /// <summary>A frozen node cannot be told from a slow one, so it is waited for.</summary>
@@ -227,7 +232,7 @@ internal sealed partial class ClusterClient : IDisposable
         if (Waits || _hasWarnedOfSilence || !await survey.IsSilentAsync().ConfigureAwait(false))
             return;
         _hasWarnedOfSilence = true;
-        _warn($"no endpoint answers; trying for {_timeout.TotalSeconds:0.###} s in all{await survey.DescribeAsync().ConfigureAwait(false)}");
+        _warn($"no endpoint is responding; retrying for up to {_timeout.TotalSeconds:0.###} s in total{await survey.DescribeAsync().ConfigureAwait(false)}");
     }
 
     private async Task<UnreachableException> FailureAsync(ClusterSurvey survey, string reason) =>
@@ -263,7 +268,7 @@ internal sealed partial class ClusterClient : IDisposable
             HttpCompletionOption wait = receive is null ? HttpCompletionOption.ResponseContentRead : HttpCompletionOption.ResponseHeadersRead;
             using HttpResponseMessage response = await _http.SendAsync(request, wait, timeout.Token).ConfigureAwait(false);
             if (response.Headers.TryGetValues(NodeHandle.StandingHeader, out IEnumerable<string>? standing))
-                _warn($"{endpoint} does not count as a member ({standing.First()}): its data may be old or missing. Name another node with --endpoints");
+                _warn($"{endpoint} does not count as a member ({standing.First()}): its data may be stale or missing. Specify another node with --endpoints");
             if (receive is not null && response.StatusCode == HttpStatusCode.OK)
             {
                 if (response.Headers.TryGetValues(WatchApi.HistoryHeader, out IEnumerable<string>? history))
@@ -277,23 +282,24 @@ internal sealed partial class ClusterClient : IDisposable
         }
         catch (HttpRequestException e) when (e.HttpRequestError is HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError)
         {
-            string reason = e.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused } ? "refuses the connection"
-                : e.HttpRequestError == HttpRequestError.NameResolutionError ? "has a name that cannot be resolved"
-                : e.InnerException is TlsException tls ? $"cannot be used with TLS: {tls.Message}{(tls.IsUnanswered ? "" : " (compare --cacert and --endpoints)")}"
+            string reason = e.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused } ? "refused the connection"
+                : e.HttpRequestError == HttpRequestError.NameResolutionError ? "has a host name that cannot be resolved"
+                : e.InnerException is TlsException tls
+                    ? $"cannot be reached over TLS: {tls.Message}{(tls.IsUnanswered ? "" : " (check --cacert and --endpoints)")}"
                 : $"cannot be reached: {e.InnerException?.Message}";
             return new(null, $"{endpoint} {reason}", content is { IsSent: true } ? TryEnd.Broken : TryEnd.NotSent);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && content is { IsSent: false })
         {
-            return new(null, SlowLookupOf(endpoint) ?? $"{endpoint} did not take the connection in time", TryEnd.NotSent);
+            return new(null, SlowLookupOf(endpoint) ?? $"{endpoint} did not accept the connection in time", TryEnd.NotSent);
         }
         catch (HttpRequestException)
         {
-            return new(null, $"{endpoint} broke the connection off", content is { IsSent: false } ? TryEnd.NotSent : TryEnd.Broken);
+            return new(null, $"{endpoint} closed the connection unexpectedly", content is { IsSent: false } ? TryEnd.NotSent : TryEnd.Broken);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return new(null, SlowLookupOf(endpoint) ?? $"{endpoint} gave no answer in time", TryEnd.Broken);
+            return new(null, SlowLookupOf(endpoint) ?? $"{endpoint} did not respond in time", TryEnd.Broken);
         }
         catch (OperationCanceledException) when (content is { IsSent: true } && path != LoginPath)
         {
@@ -303,7 +309,7 @@ internal sealed partial class ClusterClient : IDisposable
     }
 
     private string? SlowLookupOf(NodeAddress endpoint) =>
-        Dialing.Names.IsPending(endpoint.Host) ? $"{endpoint} has a name whose look-up is slow (is a name server down?)" : null;
+        Dialing.Names.IsPending(endpoint.Host) ? $"{endpoint} has a host name that was not resolved in time (is a DNS server down?)" : null;
 
     private static bool NeedsLeader(string path) => path is "/replace" or "/upgrade";
 
@@ -326,11 +332,13 @@ internal sealed partial class ClusterClient : IDisposable
         }
         catch (Exception broken) when (broken is HttpRequestException or HttpIOException)
         {
-            throw new UnreachableException($"{endpoint} broke the connection off in the middle; nothing is left of what had come. Try again, or another node");
+            throw new UnreachableException(
+                $"{endpoint} closed the connection in the middle of the response; the partial data was discarded. Retry, or use another node");
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new UnreachableException($"{endpoint} sent nothing for {_timeout.TotalSeconds:0.###} s, in the middle; nothing is left of what had come");
+            throw new UnreachableException(
+                $"{endpoint} sent nothing for {_timeout.TotalSeconds:0.###} s in the middle of the response; the partial data was discarded");
         }
     }
 
@@ -363,7 +371,8 @@ internal sealed partial class ClusterClient : IDisposable
         catch (JsonException)
         {
             string text = Encoding.UTF8.GetString(reply.Body.AsSpan(0, Math.Min(reply.Body.Length, 200)));
-            return new ErrorAnswer("unexpected", $"status {(int)reply.Status}, and no answer of DEngine: {text.ReplaceLineEndings(" ")}", null);
+            return new ErrorAnswer("unexpected",
+                $"unexpected response with status {(int)reply.Status} that did not come from DEngine: {text.ReplaceLineEndings(" ")}", null);
         }
     }
 

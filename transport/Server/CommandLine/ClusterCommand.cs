@@ -77,12 +77,12 @@ internal abstract class ClusterCommand(Terminal terminal, bool oneNode = false, 
         }
         catch (IOException e)
         {
-            string what = isDone ? "the request was carried out, and its answer cannot be printed" : "the answer was lost on its way here, or cannot be printed";
+            string what = isDone ? "the request succeeded, but its response cannot be printed" : "the response was lost in transit, or cannot be printed";
             return Terminal.Fail(ExitCode.Unreachable, $"{what}: {e.Message}");
         }
         catch (OperationCanceledException)
         {
-            return Fail(ExitCode.Unreachable, "interrupted", $"interrupted before an answer came. {cluster.Outcome}");
+            return Fail(ExitCode.Unreachable, "interrupted", $"interrupted before a response arrived. {cluster.Outcome}");
         }
 
         int Fail(int exitCode, string code, string message) =>

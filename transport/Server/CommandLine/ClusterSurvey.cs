@@ -66,7 +66,8 @@ internal sealed class ClusterSurvey
     {
         { IsReady: true } => "",
         { Attempt.Reply: { } reply } =>
-            $"{Environment.NewLine}  {_endpoints[place]}{(sign.View is { } view ? $" (node {view.NodeId})" : "")} answers: {ClusterClient.ReadError(reply).Message}",
+            $"{Environment.NewLine}  {_endpoints[place]}{(sign.View is { } view ? $" (node {view.NodeId})" : "")} responded: "
+                + ClusterClient.ReadError(reply).Message,
         _ => $"{Environment.NewLine}  {sign.Attempt.Failure}",
     }));
 
@@ -80,14 +81,14 @@ internal sealed class ClusterSurvey
     {
         MemberAnswer[] voters = [.. view.Members.Where(member => member.Voter)];
         MemberAnswer[] away = [.. voters.Where(voter => IsDown(voter) || LacksDirectory(voter))];
-        string advice = away.All(LacksDirectory) ? "Put their data directories back"
+        string advice = away.All(LacksDirectory) ? "Restore their original data directories"
             : away.Any(LacksDirectory) ? "Start those that are down" : "Start them";
         int majority = (voters.Length / 2) + 1;
         return voters.Length - away.Length >= majority
             ? null
-            : $"a majority is missing: {majority} of {voters.Length} voters must run, and node {view.NodeId} lacks "
+            : $"the cluster has no quorum: {majority} of {voters.Length} voters must be running, and node {view.NodeId} is missing "
                 + string.Join(", ", away.Select(voter => string.IsNullOrEmpty(voter.Address) ? $"node {voter.Id} (no address: list it in initial_cluster)" : $"node {voter.Id} at {voter.Address}"))
-                + $". {advice}; if they are lost for good, see `dengine recover`";
+                + $". {advice}; if they are permanently lost, see `dengine recover`";
 
         bool IsDown(MemberAnswer voter) => voter.Problem == EngineMember.Unreachable || SignOf(voter)?.Attempt.End == TryEnd.Broken;
 

@@ -33,7 +33,7 @@ internal static class DEngineCommandLine
 
         // The runtime has put this in place of bytes that are no UTF-8: different keys would become one.
         if (arguments.Any(argument => argument.Contains('\uFFFD', StringComparison.Ordinal)))
-            return terminal.Fail(ExitCode.WrongUse, "an argument is not UTF-8; give the bytes of a value by - or --file");
+            return terminal.Fail(ExitCode.WrongUse, "an argument is not valid UTF-8; pass a binary value on standard input (-) or with --file");
 
         if (arguments[0] == "help")
             arguments = [.. arguments.Skip(1), "--help"];
@@ -103,7 +103,7 @@ internal static class DEngineCommandLine
         [
             MachineCommand.Build(terminal),
         ]),
-        new("Look after a cluster",
+        new("Manage a cluster",
         [
             new ShowClusterCommand(terminal).Build(),
             new TopCommand(terminal).Build(),
@@ -128,7 +128,7 @@ internal static class DEngineCommandLine
             AuthCommand.Build(terminal),
             QuotaCommands.Build(terminal),
         ]),
-        new("Dangerous (these can lose data or a majority)",
+        new("Dangerous (these can cause loss of data or quorum)",
         [
             new RevertCommand(terminal).Build(),
             new RemoveCommand(terminal).Build(),

@@ -8,7 +8,7 @@ internal sealed class DemoCommand(Terminal terminal)
 {
     public Command Build()
     {
-        Command command = new("demo", "Watch three nodes in one process elect a leader, lose it and fail over");
+        Command command = new("demo", "Run a demo of leader election and failover, with three nodes in one process");
         command.SetAction((_, cancellationToken) => RunAsync(cancellationToken));
         return command;
     }
@@ -26,7 +26,7 @@ internal sealed class DemoCommand(Terminal terminal)
         }
         catch (Exception e) when (e is DEngineException or ConfigurationException or IOException or OperationCanceledException)
         {
-            return terminal.Fail(ExitCode.Unreachable, $"demo: the cluster did not do what it should in time: {e.Message}");
+            return terminal.Fail(ExitCode.Unreachable, $"demo: the cluster failed or timed out: {e.Message}");
         }
     }
 }

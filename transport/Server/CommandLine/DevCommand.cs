@@ -15,14 +15,14 @@ internal sealed class DevCommand(Terminal terminal)
 
     private readonly Option<string> _listen = new("--listen")
     {
-        Description = "Where it listens; a port alone is on 127.0.0.1, and port 0 is any free one",
+        Description = "The address to listen on. A port without a host uses 127.0.0.1, and port 0 picks a free port",
         HelpName = "HOST:PORT",
         DefaultValueFactory = _ => AddressDefault,
     };
 
     public Command Build()
     {
-        Command command = new("dev", "Run one node to try things out: it needs no file, and its data ends with it") { _listen };
+        Command command = new("dev", "Run a development node that needs no configuration and deletes its data on exit") { _listen };
         command.SetAction((parsed, _) => RunAsync(parsed.GetRequiredValue(_listen)));
         return command;
     }
@@ -46,7 +46,8 @@ internal sealed class DevCommand(Terminal terminal)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return terminal.Fail(ExitCode.WrongUse, $"dev: a temporary directory in {Path.GetTempPath()} cannot be made or removed (TMPDIR names another place): {e.Message}");
+            return terminal.Fail(ExitCode.WrongUse,
+                $"dev: cannot create or remove a temporary directory in {Path.GetTempPath()} (set TMPDIR to use another location): {e.Message}");
         }
     }
 
@@ -65,7 +66,8 @@ internal sealed class DevCommand(Terminal terminal)
 
         return await new NodeProcess(configuration, options, terminal, LogLevel.Warning)
         {
-            Describe = mistake => $"dengine: dev cannot listen on {mistake.Found}. Choose another with --listen HOST:PORT, or --listen 0 for any free port",
+            Describe = mistake => $"dengine: dev cannot listen on {mistake.Found}. "
+                + "Choose another address with --listen HOST:PORT, or --listen 0 for any free port",
             Greeting = () => Greeting(member.Address),
         }.RunAsync().ConfigureAwait(false);
     }
@@ -91,7 +93,7 @@ internal sealed class DevCommand(Terminal terminal)
               await using var store = DEngineClient.Connect("{{address}}");
               await store.PutAsync("greeting", "hello");
 
-            The live page is at http://{{address}}/ui
+            The web UI is at http://{{address}}/ui
 
             """;
     }

@@ -9,19 +9,19 @@ internal sealed record CommandGroup(string Heading, IReadOnlyList<Command> Comma
 internal static class HelpOverview
 {
     private const string Introduction = """
-        DEngine is a Raft engine for .NET. It replicates services that you write in C#, and a key-value
-        store. This program runs a node of the store, and talks to any cluster.
+        DEngine is a Raft consensus engine for .NET. It replicates a key-value store and services that you
+        write in C#. This program runs a node of the store, and is the command-line client for any cluster.
 
         Usage: dengine COMMAND [options]
 
           dengine dev                   start one node to try things out
-          dengine put greeting hello    write, in a second terminal
-          dengine get greeting          read back
+          dengine put greeting hello    write a key, in a second terminal
+          dengine get greeting          read it back
         """;
 
     private const string Ending = """
         'dengine COMMAND --help' shows a command's options, and 'dengine --version' the version.
-        Exit codes: 0 done; 1 the answer is "no"; 2 wrong use; 3 no certain answer from the cluster.
+        Exit codes: 0 success; 1 negative result; 2 usage error; 3 cluster unavailable or outcome unknown.
         """;
 
     /// <summary>A command has one row, with the first line of its description.</summary>

@@ -49,9 +49,9 @@ internal static class NearMisses
             string[] names = [.. command.Subcommands.Select(static known => known.Name)];
             string? meant = Find(string.Join(' ', arguments.Take(2))) ?? Find(arguments[0]) ?? (Nearest(word, names) is { } near ? path + near : null);
             if (meant is null && names.Length == 0) return null;
-            string choice = command == root || names.Length == 0 ? "'dengine --help' says what there is"
-                : $"'dengine {path.TrimEnd()}' has {string.Join(", ", names)}";
-            return $"{ScreenText.Quote(path + word)} is no command{(meant is null ? "." : $"; did you mean '{meant}'?")} {choice}";
+            string choice = command == root || names.Length == 0 ? "Run 'dengine --help' for a list of commands"
+                : $"The subcommands of 'dengine {path.TrimEnd()}' are {string.Join(", ", names)}";
+            return $"{ScreenText.Quote(path + word)} is not a command{(meant is null ? "." : $"; did you mean '{meant}'?")} {choice}";
         }
 
         return null;

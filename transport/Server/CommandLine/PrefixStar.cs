@@ -22,8 +22,8 @@ internal static class PrefixStar
         if ((QuotaSubject.PrefixOf(parsed) ?? PrefixOf(parsed, option)) is not [.., '*'] given) return null;
         string flag = option is Option<bool> isPrefix && !parsed.GetValue(isPrefix) ? " with --prefix" : "";
         string undo = isOfQuota ? $", and remove this quota with: dengine quota remove prefix {ScreenText.Quote(given)}" : "";
-        return $"'*' is no wildcard, so {ScreenText.Quote(given)} covers only keys that have this star. "
-            + $"For the others, give the prefix {ScreenText.Quote(given.TrimEnd('*'))}{flag}{undo}";
+        return $"'*' is not a wildcard, so {ScreenText.Quote(given)} matches only keys that contain a literal '*'. "
+            + $"To match the other keys, use the prefix {ScreenText.Quote(given.TrimEnd('*'))}{flag}{undo}";
     }
 
     /// <summary>A prefix is the value of <c>--prefix</c>, the KEY of a command that has <c>--prefix</c> as a flag, or the argument PREFIX.</summary>

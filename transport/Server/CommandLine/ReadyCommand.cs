@@ -10,11 +10,12 @@ internal sealed class ReadyCommand(Terminal terminal)
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
-    private readonly Argument<string> _address = new("HOST:PORT") { Description = "The node's port for metrics and health, or its own port if that has no TLS" };
+    private readonly Argument<string> _address = new("HOST:PORT") { Description = "The node's metrics and health port, or its main port if TLS is disabled" };
 
     public Command Build()
     {
-        Command command = new("ready", "Ask one node whether it is ready, in clear text\nIt exits with 0, with 1 and the reason, or with 3 if no answer comes.")
+        Command command = new("ready", "Check whether one node is ready, without TLS\n"
+            + "Exits with 0 if the node is ready, with 1 and the reason if it is not, or with 3 if it does not respond.")
         {
             _address,
         };
@@ -27,7 +28,7 @@ internal sealed class ReadyCommand(Terminal terminal)
         string text = parsed.GetValue(_address)!;
         if (!ConnectionString.TryParseEndpoints(text, out IReadOnlyList<NodeAddress>? addresses, out string? mistake)) return terminal.Fail(ExitCode.WrongUse, mistake);
         if (addresses is not [var address] || text.StartsWith("https:", StringComparison.OrdinalIgnoreCase))
-            return terminal.Fail(ExitCode.WrongUse, "ready asks one node, without TLS; for a cluster there is `dengine cluster`");
+            return terminal.Fail(ExitCode.WrongUse, "ready checks a single node and does not support TLS; to check a cluster, use `dengine cluster`");
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false }) { Timeout = Patience, MaxResponseContentBufferSize = AnswerBytesMax };
         try
         {
@@ -39,7 +40,8 @@ internal sealed class ReadyCommand(Terminal terminal)
         }
         catch (Exception error) when (error is HttpRequestException or OperationCanceledException or UriFormatException)
         {
-            return terminal.Fail(ExitCode.Unreachable, $"{address} does not answer{(error is OperationCanceledException ? $" within {Patience.TotalSeconds} s" : $": {error.Message}")}");
+            return terminal.Fail(ExitCode.Unreachable,
+                $"{address} did not respond{(error is OperationCanceledException ? $" within {Patience.TotalSeconds} s" : $": {error.Message}")}");
         }
     }
 }

@@ -13,13 +13,14 @@ internal sealed class StartArguments(Terminal terminal)
 
     public Option<string?> Config { get; } = new("--config", "-c")
     {
-        Description = "The configuration: a file, a file without its .toml, or a directory with one .toml file in it",
+        Description = "The configuration file (the .toml extension is optional), or a directory that contains one .toml file",
         HelpName = "FILE",
     };
 
     public Argument<string[]> Assignments { get; } = new("NAME=VALUE")
     {
-        Description = "FILE or CONFIG_PATH=FILE names the configuration as --config does; DENGINE__SECTION__FIELD=… or section.field=… overrides a field",
+        Description = "FILE or CONFIG_PATH=FILE specifies the configuration file, like --config; "
+            + "DENGINE__SECTION__FIELD=… or section.field=… overrides a setting",
         Arity = ArgumentArity.ZeroOrMore,
     };
 

@@ -11,7 +11,7 @@ internal sealed class StartCommand(Terminal terminal)
 
     public Command Build()
     {
-        Command command = new("start", "Run a node\nLOG_LEVEL in the environment is trace, debug, info, warn (default), error or off.")
+        Command command = new("start", "Run a node\nSet the LOG_LEVEL environment variable to trace, debug, info, warn (default), error or off.")
         {
             _arguments.Config, _arguments.Assignments,
         };

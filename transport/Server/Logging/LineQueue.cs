@@ -79,7 +79,8 @@ internal sealed class LineQueue
         try
         {
             using Timer watch = new(_ => WarnOfHang(), null, WritePatience, Timeout.InfiniteTimeSpan);
-            string? loss = lost == 0 ? null : Warning($"{_name} is written again; {lost} lines were lost: {_fault ?? "they came faster than they could be written"}");
+            string? loss = lost == 0 ? null : Warning(
+                $"logging to {_name} has resumed; {lost} lines were lost: {_fault ?? "they arrived faster than they could be written"}");
             _write(loss is null ? lines : lines + loss + Environment.NewLine);
             _fault = null;
             if (loss is not null)
@@ -88,15 +89,15 @@ internal sealed class LineQueue
         catch (Exception e)
         {
             if (_fault is null)
-                _other?.Add(Warning($"{_name} cannot be written or rotated, and lacks its lines until it can: {e.Message}"));
+                _other?.Add(Warning($"cannot write or rotate the log file {_name}, so its lines are lost until this is fixed: {e.Message}"));
             _fault = e.Message;
             lock (_waiting) _lost += lost + lines.AsSpan().Count('\n');
         }
     }
 
     private void WarnOfHang() => _other?.Add(Warning(
-        $"{_name} has taken no line for {WritePatience.TotalSeconds} s: is it a pipe without a reader, or does its disk hang? "
-        + $"{WaitingCharactersMax >> 20} MiB of lines wait for it, and further ones are lost"));
+        $"writing to {_name} has been blocked for {WritePatience.TotalSeconds} s. It may be a pipe without a reader, or its disk may be hung. "
+        + $"Up to {WaitingCharactersMax >> 20} MiB of log lines are buffered, and further lines are lost"));
 
     private static string Warning(string text) => LogLine.Format(LogLevel.Warning, "DEngine.Log", text);
 }

@@ -24,9 +24,9 @@ internal sealed class Demonstration(TextWriter output) : IAsyncDisposable
         CancellationToken ct = patience.Token;
 
         LeaderInfo first = await StartAsync(ct).ConfigureAwait(false);
-        await WriteAsync("before", "any node takes a write and forwards it to the leader, which answers once a majority has it on disk", ct).ConfigureAwait(false);
+        await WriteAsync("before", "Each succeeds only after a majority of the nodes has it on disk", ct).ConfigureAwait(false);
         LeaderInfo second = await StopLeaderAsync(first, ct).ConfigureAwait(false);
-        await WriteAsync("after", "two of three are a majority, so the cluster goes on", ct).ConfigureAwait(false);
+        await WriteAsync("after", "Two of three nodes are a majority, so the cluster keeps working", ct).ConfigureAwait(false);
         await BringBackAsync(first.NodeId, second, ct).ConfigureAwait(false);
         return await ReadBackAsync(first.NodeId, ct).ConfigureAwait(false);
     }
@@ -41,13 +41,13 @@ internal sealed class Demonstration(TextWriter output) : IAsyncDisposable
     private async Task<LeaderInfo> StartAsync(CancellationToken ct)
     {
         _members = [.. FreePorts().Select((port, i) => new ClusterMember { Id = (uint)i + 1, Address = $"127.0.0.1:{port}" })];
-        Say("1. Start", $"three nodes, {string.Join(", ", _members.Select(m => m.Address))}; each has a log of its own on disk ({_directory.FullName}).");
+        Say("1. Start", $"Three nodes start on {string.Join(", ", _members.Select(m => m.Address))}. Each has its own log on disk.");
         long start = Stopwatch.GetTimestamp();
         foreach (ClusterMember member in _members)
             await StartNodeAsync(member.Id, ct).ConfigureAwait(false);
         LeaderInfo leader = await _running[1].WaitReadyAsync(ct).ConfigureAwait(false);
-        Say("2. Elect", $"there is no leader yet: each node waits a random time, and the first whose time is over asks for votes. "
-            + $"Node {leader.NodeId} has a majority and leads (term {leader.Term}), {Since(start)} after the start.");
+        Say("2. Elect",
+            $"The nodes hold an election. Node {leader.NodeId} wins a majority and becomes the leader (term {leader.Term}) after {Since(start)}.");
         return leader;
     }
 
@@ -57,12 +57,12 @@ internal sealed class Demonstration(TextWriter output) : IAsyncDisposable
         long start = Stopwatch.GetTimestamp();
         for (int i = 0; i < Writes; i++)
             _ = await engines[i % engines.Length].Client.PutAsync(Key(prefix, i), Value(prefix, i), ct).ConfigureAwait(false);
-        Say("   Write", $"{Writes} keys, one after the other, in {Since(start)}: {why}.");
+        Say("   Write", $"{Writes} sequential writes take {Since(start)}. {why}.");
     }
 
     private async Task<LeaderInfo> StopLeaderAsync(LeaderInfo leader, CancellationToken ct)
     {
-        Say("3. Lose the leader", $"node {leader.NodeId} is stopped. What was acknowledged is on a majority, so another node has all of it; it is asked to take over at once.");
+        Say("3. Stop the leader", $"Node {leader.NodeId} shuts down gracefully. It hands leadership to a node that has every acknowledged write.");
         _ = _running.Remove(leader.NodeId, out EmbeddedEngine? stopped);
         EmbeddedEngine other = _running.Values.First();
         long start = Stopwatch.GetTimestamp();
@@ -75,7 +75,7 @@ internal sealed class Demonstration(TextWriter output) : IAsyncDisposable
                 _ = await other.Client.PutAsync("failover", "done", ct).ConfigureAwait(false);
                 if (other.Leader is { } next && next.NodeId != leader.NodeId)
                 {
-                    Say("4. Fail over", $"node {next.NodeId} leads (term {next.Term}); the first write after the stop was acknowledged by it {Since(start)} after it.");
+                    Say("4. Fail over", $"Node {next.NodeId} is the new leader (term {next.Term}). A write succeeds {Since(start)} after the shutdown began.");
                     await stopping.WaitAsync(ct).ConfigureAwait(false);
                     return next;
                 }
@@ -93,7 +93,7 @@ internal sealed class Demonstration(TextWriter output) : IAsyncDisposable
         long start = Stopwatch.GetTimestamp();
         await StartNodeAsync(node, ct).ConfigureAwait(false);
         _ = await _running[node].WaitReadyAsync(ct).ConfigureAwait(false);
-        Say("5. Come back", $"node {node} starts again, reads its log, follows node {leader.NodeId} and has caught up {Since(start)} later.");
+        Say("5. Restart", $"Node {node} restarts from its log and follows node {leader.NodeId}. It catches up in {Since(start)}.");
     }
 
     private async Task<bool> ReadBackAsync(uint node, CancellationToken ct)
@@ -109,10 +109,10 @@ internal sealed class Demonstration(TextWriter output) : IAsyncDisposable
         }
 
         Say("6. Read back", wrong == 0
-            ? $"all {2 * Writes} acknowledged keys, read through node {node}, which was away for half of them: every value is right."
-            : $"{wrong} of {2 * Writes} acknowledged keys are WRONG. This must not happen: please report it.");
+            ? $"All {2 * Writes} keys are read through node {node}, which was down for half of the writes. Every value is correct."
+            : $"{wrong} of {2 * Writes} acknowledged keys are missing or WRONG. This is a bug: please report it.");
         output.WriteLine();
-        output.WriteLine("Your own cluster: 'dengine start --config FILE' on three machines, then 'dengine put KEY VALUE'.");
+        output.WriteLine("To run your own cluster, use 'dengine start --config FILE' on three machines, then 'dengine put KEY VALUE'.");
         return wrong == 0;
     }
 

@@ -27,7 +27,7 @@ internal static class HeapLimit
             }
             catch (InvalidOperationException refusal)
             {
-                return $"DOTNET_{setting}={text} cannot be kept to: {refusal.Message}";
+                return $"cannot apply the heap limit DOTNET_{setting}={text}: {refusal.Message}";
             }
         }
 

@@ -144,7 +144,8 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
         Message = "node {Node} listens on {Address} for peers, clients and HTTP ({Scheme}://{Address}); data in {Directory}; persistence {Strategy}")]
     private static partial void LogStart(ILogger logger, uint node, string address, string scheme, string directory, PersistenceStrategy strategy);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "DEngine serves etcd's clients on {Urls}, as a single member; data in {Directory}; persistence {Strategy}")]
+    [LoggerMessage(Level = LogLevel.Information,
+        Message = "DEngine serves etcd clients on {Urls}, as a single member; data in {Directory}; persistence {Strategy}")]
     private static partial void LogStartAsEtcd(ILogger logger, string urls, string directory, PersistenceStrategy strategy);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "{Notice}")]
@@ -153,10 +154,10 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
     [LoggerMessage(Level = LogLevel.Information, Message = "node {Node} stopped")]
     private static partial void LogStopped(ILogger logger, uint node);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "node {Node} did not stop within {Seconds} s and is ended; nothing acknowledged is lost by that")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "node {Node} did not stop within {Seconds} s and is being terminated; no acknowledged writes are lost")]
     private static partial void LogStopSlow(ILogger logger, uint node, double seconds);
 
-    [LoggerMessage(Level = LogLevel.Critical, Message = "node {Node} does not start: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Critical, Message = "node {Node} failed to start: {Reason}")]
     private static partial void LogRefused(ILogger logger, uint node, string reason);
 
     [LoggerMessage(Level = LogLevel.Critical, Message = "this node has to stop: {Reason}")]

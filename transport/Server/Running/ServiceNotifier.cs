@@ -30,7 +30,7 @@ internal sealed partial class ServiceNotifier(string address, ILogger log)
 
     public void ReportStop() => Send("STOPPING=1");
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "{State} cannot be sent to the service manager at {Address} (NOTIFY_SOCKET): {Reason}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "failed to send {State} to the service manager at {Address} (NOTIFY_SOCKET): {Reason}")]
     private static partial void LogUnsent(ILogger logger, string state, string address, string reason);
 
     private void Send(string state)

@@ -26,9 +26,10 @@ internal static class StartSettings
             int equals = assignment.IndexOf('=', StringComparison.Ordinal);
             string name = equals < 0 ? PathVariable : assignment[..equals];
             if (equals == 0)
-                mistakes.Add($"{ScreenText.Quote(assignment)} has no name before its =: write section.field=VALUE, without spaces");
+                mistakes.Add($"{ScreenText.Quote(assignment)} has no name before the '=': use section.field=VALUE, without spaces");
             else if (name == PathVariable && path is not null)
-                mistakes.Add($"{ScreenText.Quote(assignment)} would be a second configuration beside {ScreenText.Quote(path)}: name one file, and override a field by section.field=VALUE");
+                mistakes.Add($"{ScreenText.Quote(assignment)} specifies a second configuration file in addition to {ScreenText.Quote(path)}: "
+                    + "specify only one file, and override settings with section.field=VALUE");
             else if (name == PathVariable)
                 path = assignment[(equals + 1)..];
             else
@@ -37,7 +38,8 @@ internal static class StartSettings
 
         path ??= Environment.GetEnvironmentVariable(PathVariable);
         if (path is null)
-            mistakes.Add($"no configuration: run 'dengine {(purpose == ReadingPurpose.Check ? "check" : "start")} FILE', or name it with --config FILE or CONFIG_PATH=FILE");
+            mistakes.Add($"no configuration file was specified: run 'dengine {(purpose == ReadingPurpose.Check ? "check" : "start")} FILE', "
+                + "or use --config FILE or CONFIG_PATH=FILE");
         if (mistakes.Count > 0)
             return (null, mistakes);
 

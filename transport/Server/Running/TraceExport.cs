@@ -72,18 +72,19 @@ internal static partial class TraceExport
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {
-            LogMistake(log, $"one of the OTEL_ variables cannot be used: {error.Message.ReplaceLineEndings(" ")}");
+            LogMistake(log, $"an OTEL_ environment variable is invalid: {error.Message.ReplaceLineEndings(" ")}");
             return null;
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "traces go to {Collector}")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "exporting traces to {Collector}")]
     private static partial void LogExporting(ILogger logger, string collector);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "no traces are exported: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "trace export is disabled: {Reason}")]
     private static partial void LogMistake(ILogger logger, string reason);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "traces are dropped: {Collector} does not take them by {Used}. Check the collector, and {Variable}")]
+    [LoggerMessage(Level = LogLevel.Warning,
+        Message = "traces are being dropped: the export to {Collector} over {Used} failed. Check the collector and {Variable}")]
     private static partial void LogDropped(ILogger logger, string collector, string used, string variable);
 
     /// <summary>Says once for each outage that spans are lost; the library is silent.</summary>

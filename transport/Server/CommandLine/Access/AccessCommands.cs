@@ -44,7 +44,8 @@ internal static class AccessCommands
             }
             catch (OperationCanceledException)
             {
-                return Fail(ExitCode.Unreachable, "interrupted", "interrupted before an answer came. A change may or may not have happened.");
+                return Fail(ExitCode.Unreachable, "interrupted",
+                    "interrupted before a response arrived. The outcome is unknown: a change may or may not have been applied.");
             }
 
             int Fail(int exitCode, string code, string message)

@@ -6,15 +6,20 @@ namespace DEngine.Server.CommandLine.Access;
 /// <summary><c>auth</c>: the switch that requires logins.</summary>
 internal static class AuthCommand
 {
-    public static Command Build(Terminal terminal) => new("auth", "Require logins, or stop requiring them")
+    public static Command Build(Terminal terminal) => new("auth", "Enable or disable authentication")
     {
-        AccessCommands.Change(terminal, new("enable", "Require a login of every client; the user root gets the role root"), EnableAsync, _ => "authentication is on"),
         AccessCommands.Change(
-            terminal, new("disable", "Let every client do everything; users and roles are kept"), (auth, _, token) => auth.DisableAsync(token), _ => "authentication is off"),
-        AccessCommands.Define(terminal, new("status", "Say whether logins are required"), async (auth, _, token) =>
+            terminal, new("enable", "Require every client to authenticate; the root user is granted the root role"),
+            EnableAsync, _ => "authentication is enabled"),
+        AccessCommands.Change(
+            terminal, new("disable", "Disable authentication, which gives every client full access; users and roles are kept"),
+            (auth, _, token) => auth.DisableAsync(token), _ => "authentication is disabled"),
+        AccessCommands.Define(terminal, new("status", "Show whether authentication is enabled"), async (auth, _, token) =>
         {
             StoreAuthStatus status = await auth.GetStatusAsync(token).ConfigureAwait(false);
-            return new([$"authentication is {(status.IsEnabled ? "on" : "off")}"], new JsonObject { ["enabled"] = status.IsEnabled, ["revision"] = status.Revision });
+            return new(
+                [$"authentication is {(status.IsEnabled ? "enabled" : "disabled")}"],
+                new JsonObject { ["enabled"] = status.IsEnabled, ["revision"] = status.Revision });
         }),
     };
 

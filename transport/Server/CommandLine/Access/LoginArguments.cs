@@ -8,24 +8,24 @@ namespace DEngine.Server.CommandLine.Access;
 /// <param name="terminal">Has the environment, and asks for a password.</param>
 /// <param name="prefix">Of the variables PREFIX_USER and PREFIX_PASSWORD.</param>
 /// <param name="description">Whose user it is.</param>
-internal sealed class LoginArguments(Terminal terminal, string prefix = "DENGINE", string description = "Log in as this user")
+internal sealed class LoginArguments(Terminal terminal, string prefix = "DENGINE", string description = "Authenticate as this user")
 {
     /// <summary>The value of <see cref="User"/> where a command has taken it for its own use. The parser allows no null, and no argument can hold this.</summary>
     public const string NoLogin = "\0";
 
     public Option<string> User { get; } = new("--user")
     {
-        Description = $"{description}. When left out: {prefix}_USER. A missing password comes from {prefix}_PASSWORD, or is asked for",
+        Description = $"{description}. Default: {prefix}_USER. If the password is omitted, it is read from {prefix}_PASSWORD or prompted for",
         HelpName = "NAME[:PASSWORD]",
     };
 
     public Option<string> PasswordFile { get; } = new("--password-file")
     {
-        Description = $"Its first line is the password of --user. When left out: {prefix}_PASSWORD_FILE",
+        Description = $"A file whose first line is the password for --user. Default: {prefix}_PASSWORD_FILE",
         HelpName = "FILE",
     };
 
-    private string HintUnderLock => Variable("LOCK_KEY") is null ? "" : ". 'dengine lock' leaves that to its command only with --keep-password";
+    private string HintUnderLock => Variable("LOCK_KEY") is null ? "" : ". 'dengine lock' passes the password to its command only with --keep-password";
 
     /// <summary>Takes this program's password out of the environment of another.</summary>
     public static void RemovePassword(IDictionary<string, string?> environment)
@@ -41,15 +41,17 @@ internal sealed class LoginArguments(Terminal terminal, string prefix = "DENGINE
     {
         string? file = parsed.GetValue(PasswordFile);
         if ((parsed.GetValue(User) is { } named and not NoLogin ? named : Variable("USER")) is not { } text)
-            return file is null ? null : throw new CommandFailedException(ExitCode.WrongUse, "--password-file: name its user with --user");
+            return file is null ? null : throw new CommandFailedException(ExitCode.WrongUse, "--password-file: specify the user with --user");
         string[] parts = text.Split(':', 2);
-        if (parts[0].Length == 0) throw new CommandFailedException(ExitCode.WrongUse, "--user: the name is empty; give NAME or NAME:PASSWORD");
+        if (parts[0].Length == 0) throw new CommandFailedException(ExitCode.WrongUse, "--user: the name is empty; specify NAME or NAME:PASSWORD");
         string? password = parts is [_, var given] ? given
-            : FirstLineOf(file) ?? Variable("PASSWORD") ?? FirstLineOf(Variable("PASSWORD_FILE")) ?? terminal.AskSecret?.Invoke($"Password of {ScreenText.Quote(parts[0])}: ");
+            : FirstLineOf(file) ?? Variable("PASSWORD") ?? FirstLineOf(Variable("PASSWORD_FILE"))
+                ?? terminal.AskSecret?.Invoke($"Password for {ScreenText.Quote(parts[0])}: ");
         if (password is not null && PasswordText.IsMisread(password))
-            throw new CommandFailedException(ExitCode.WrongUse, $"--user: the password {PasswordText.Misread}; give it in UTF-8");
+            throw new CommandFailedException(ExitCode.WrongUse, $"--user: the password {PasswordText.Misread}; provide it as UTF-8");
         return string.IsNullOrEmpty(password)
-            ? throw new CommandFailedException(ExitCode.WrongUse, $"--user: the password is missing; give it as NAME:PASSWORD, or in {prefix}_PASSWORD{HintUnderLock}")
+            ? throw new CommandFailedException(ExitCode.WrongUse,
+                $"--user: the password is missing; provide it as NAME:PASSWORD, or in {prefix}_PASSWORD{HintUnderLock}")
             : new Login(parts[0], password);
     }
 
@@ -64,7 +66,7 @@ internal sealed class LoginArguments(Terminal terminal, string prefix = "DENGINE
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            throw new CommandFailedException(ExitCode.WrongUse, $"the password's file cannot be read: {error.Message}");
+            throw new CommandFailedException(ExitCode.WrongUse, $"the password file cannot be read: {error.Message}");
         }
     }
 

@@ -14,11 +14,11 @@ internal sealed class RoleCommand(Terminal terminal)
 
     private readonly Argument<string> _name = new("ROLE") { Description = "The role" };
     private readonly Argument<string> _access = new("ACCESS") { Description = $"read, write or readwrite; with --service: {ServiceAccessText.Allowed}" };
-    private readonly Argument<string?> _key = new("KEY") { Description = "The key, or the first of a range", Arity = ArgumentArity.ZeroOrOne };
-    private readonly Argument<string?> _end = new("END") { Description = "The first key behind the range", Arity = ArgumentArity.ZeroOrOne };
+    private readonly Argument<string?> _key = new("KEY") { Description = "The key, or the start of a range", Arity = ArgumentArity.ZeroOrOne };
+    private readonly Argument<string?> _end = new("END") { Description = "The end of the range (exclusive)", Arity = ArgumentArity.ZeroOrOne };
     private readonly Option<bool> _prefix = new("--prefix") { Description = "All keys that begin with KEY" };
-    private readonly Option<bool> _fromKey = new("--from-key") { Description = "All keys from KEY on" };
-    private readonly Option<string?> _service = new("--service") { Description = "A service, in place of keys", HelpName = "NAME" };
+    private readonly Option<bool> _fromKey = new("--from-key") { Description = "All keys greater than or equal to KEY" };
+    private readonly Option<string?> _service = new("--service") { Description = "Apply the permission to a service instead of keys", HelpName = "NAME" };
     private readonly Option<string?> _message = new("--message") { Description = "Only this command, query or event of the service", HelpName = "NAME" };
 
     public static AccessAnswer Describe(StoreRole role)
@@ -38,11 +38,11 @@ internal sealed class RoleCommand(Terminal terminal)
     public Command Build() => new("role", "Add, show, change and delete roles")
     {
         AccessCommands.Change(
-            terminal, new("add", "Add a role without a permission") { _name },
-            (auth, parsed, token) => auth.AddRoleAsync(parsed.GetRequiredValue(_name), token), parsed => $"{RoleOf(parsed)} is added"),
+            terminal, new("add", "Add a role with no permissions") { _name },
+            (auth, parsed, token) => auth.AddRoleAsync(parsed.GetRequiredValue(_name), token), parsed => $"{RoleOf(parsed)} was added"),
         AccessCommands.Change(
-            terminal, new("delete", "Delete a role, and take it from its users") { _name },
-            (auth, parsed, token) => auth.DeleteRoleAsync(parsed.GetRequiredValue(_name), token), parsed => $"{RoleOf(parsed)} is deleted"),
+            terminal, new("delete", "Delete a role, and revoke it from its users") { _name },
+            (auth, parsed, token) => auth.DeleteRoleAsync(parsed.GetRequiredValue(_name), token), parsed => $"{RoleOf(parsed)} was deleted"),
         AccessCommands.Define(terminal, new("get", "Show a role's permissions") { _name }, async (auth, parsed, token) => Describe(
             await auth.GetRoleAsync(parsed.GetRequiredValue(_name), token).ConfigureAwait(false)
             ?? throw new InvalidRequestException($"There is no {RoleOf(parsed)}. `dengine role list` shows the roles.", ErrorCodes.RoleNotFound))),
@@ -57,7 +57,8 @@ internal sealed class RoleCommand(Terminal terminal)
             GrantAsync),
         AccessCommands.Define(
             terminal,
-            new("revoke-permission", "Take back the permission on exactly this key, range, service or message") { _name, _key, _end, _prefix, _fromKey, _service, _message },
+            new("revoke-permission",
+                "Revoke the permission on exactly this key, range, service or message") { _name, _key, _end, _prefix, _fromKey, _service, _message },
             RevokeAsync),
     };
 
@@ -126,7 +127,7 @@ internal sealed class RoleCommand(Terminal terminal)
     {
         null when parsed.GetValue(_message) is not null => throw new CommandFailedException(ExitCode.WrongUse, "--message needs --service"),
         not null when parsed.GetValue(_key) is not null || parsed.GetValue(_prefix) || parsed.GetValue(_fromKey) =>
-            throw new CommandFailedException(ExitCode.WrongUse, "give keys or --service, not both"),
+            throw new CommandFailedException(ExitCode.WrongUse, "specify keys or --service, not both"),
         var service => service,
     };
 
@@ -142,7 +143,7 @@ internal sealed class RoleCommand(Terminal terminal)
 
     private KeyRange KeysOf(ParseResult parsed)
     {
-        string key = parsed.GetValue(_key) ?? throw new CommandFailedException(ExitCode.WrongUse, "give KEY, or --service NAME");
+        string key = parsed.GetValue(_key) ?? throw new CommandFailedException(ExitCode.WrongUse, "specify KEY or --service NAME");
         return (parsed.GetValue(_end), parsed.GetValue(_prefix), parsed.GetValue(_fromKey)) switch
         {
             (null, false, false) => KeyRange.Key(key),
@@ -151,7 +152,7 @@ internal sealed class RoleCommand(Terminal terminal)
 
             // An empty END, as from a variable that is not set, would open the range.
             ({ Length: > 0 } end, false, false) => KeyRange.Between(key, end),
-            _ => throw new CommandFailedException(ExitCode.WrongUse, "give at most one of END, --prefix and --from-key, and no empty END"),
+            _ => throw new CommandFailedException(ExitCode.WrongUse, "specify at most one of END, --prefix and --from-key; END must not be empty"),
         };
     }
 }

@@ -8,24 +8,34 @@ namespace DEngine.Server.CommandLine.Access;
 internal sealed class UserCommand(Terminal terminal)
 {
     private readonly Argument<string> _name = new("NAME") { Description = "The user" };
-    private readonly Argument<string> _login = new("NAME[:PASSWORD]") { Description = "The user; a missing password is asked for, or read from standard input" };
+    private readonly Argument<string> _login = new("NAME[:PASSWORD]")
+    {
+        Description = "The user. If the password is omitted, it is prompted for or read from standard input",
+    };
     private readonly Argument<string> _role = new("ROLE") { Description = "The role" };
-    private readonly Option<bool> _noPassword = new("--no-password") { Description = "Only a certificate with the user's name logs it in" };
-    private readonly Option<string> _password = new("--new-user-password") { Description = "The password; NAME may then hold a colon", HelpName = "PASSWORD" };
-    private readonly Option<bool> _detail = new("--detail") { Description = "Show the permissions of its roles too" };
+    private readonly Option<bool> _noPassword = new("--no-password")
+    {
+        Description = "Create the user without a password; it can authenticate only with a client certificate that has its name",
+    };
+    private readonly Option<string> _password = new("--new-user-password")
+    {
+        Description = "The password; NAME may then contain a colon",
+        HelpName = "PASSWORD",
+    };
+    private readonly Option<bool> _detail = new("--detail") { Description = "Also show the permissions of the user's roles" };
 
     private readonly Option<bool> _interactive = new("--interactive")
     {
-        Description = "With false, read the password from standard input even at a terminal",
+        Description = "If false, read the password from standard input instead of prompting, even in a terminal",
         DefaultValueFactory = _ => true,
     };
 
     public Command Build() => new("user", "Add, show, change and delete users")
     {
-        AccessCommands.Define(terminal, new("add", "Add a user without a role") { _login, _noPassword, _password, _interactive }, AddAsync),
+        AccessCommands.Define(terminal, new("add", "Add a user with no roles") { _login, _noPassword, _password, _interactive }, AddAsync),
         AccessCommands.Change(
-            terminal, new("delete", "Delete a user; its logins and watches end") { _name },
-            (auth, parsed, token) => auth.DeleteUserAsync(parsed.GetRequiredValue(_name), token), parsed => $"user {Quoted(parsed, _name)} is deleted"),
+            terminal, new("delete", "Delete a user, and end its sessions and watches") { _name },
+            (auth, parsed, token) => auth.DeleteUserAsync(parsed.GetRequiredValue(_name), token), parsed => $"user {Quoted(parsed, _name)} was deleted"),
         AccessCommands.Define(terminal, new("get", "Show a user's roles") { _name, _detail }, GetAsync),
         AccessCommands.Define(terminal, new("list", "List the users"), async (auth, _, token) =>
         {
@@ -33,15 +43,15 @@ internal sealed class UserCommand(Terminal terminal)
             return new(names, new JsonObject { ["users"] = AccessAnswer.ArrayOf(names) });
         }),
         AccessCommands.Change(
-            terminal, new("passwd", "Change a user's password; its logins end") { _name, _interactive },
+            terminal, new("passwd", "Change a user's password, and end its sessions") { _name, _interactive },
             (auth, parsed, token) => auth.ChangePasswordAsync(parsed.GetRequiredValue(_name), ReadPassword(parsed, parsed.GetRequiredValue(_name)), token),
             parsed => $"user {Quoted(parsed, _name)} has a new password"),
         AccessCommands.Change(
-            terminal, new("grant-role", "Give a user a role") { _name, _role },
+            terminal, new("grant-role", "Grant a role to a user") { _name, _role },
             (auth, parsed, token) => auth.GrantRoleAsync(parsed.GetRequiredValue(_name), parsed.GetRequiredValue(_role), token),
             parsed => $"user {Quoted(parsed, _name)} has the role {Quoted(parsed, _role)}"),
         AccessCommands.Change(
-            terminal, new("revoke-role", "Take a role from a user") { _name, _role },
+            terminal, new("revoke-role", "Revoke a role from a user") { _name, _role },
             (auth, parsed, token) => auth.RevokeRoleAsync(parsed.GetRequiredValue(_name), parsed.GetRequiredValue(_role), token),
             parsed => $"user {Quoted(parsed, _name)} no longer has the role {Quoted(parsed, _role)}"),
     };
@@ -55,9 +65,9 @@ internal sealed class UserCommand(Terminal terminal)
         (string name, string? password) = (parsed.GetRequiredValue(_login), parsed.GetValue(_password));
         if (password is null && name.Split(':', 2) is [var before, var behind]) (name, password) = (before, behind);
         if (!parsed.GetValue(_noPassword)) password ??= ReadPassword(parsed, name);
-        else if (password is not null) throw WrongUse("give a password or --no-password, not both");
+        else if (password is not null) throw WrongUse("specify a password or --no-password, not both");
         await auth.AddUserAsync(name, password, cancellationToken).ConfigureAwait(false);
-        return AccessAnswer.Done($"user {ScreenText.Quote(name)} is added");
+        return AccessAnswer.Done($"user {ScreenText.Quote(name)} was added");
     }
 
     private async Task<AccessAnswer> GetAsync(StoreAuth auth, ParseResult parsed, CancellationToken cancellationToken)

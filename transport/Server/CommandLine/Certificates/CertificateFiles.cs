@@ -17,7 +17,7 @@ internal static class CertificateFiles
     public static string? Write(string directory, IReadOnlyList<(string Name, string Text)> files, string adviceIfTaken)
     {
         if (files.Select(file => Path.GetFullPath(Path.Combine(directory, file.Name))).FirstOrDefault(Path.Exists) is { } taken)
-            return $"{taken} is there already, and nothing was written; {adviceIfTaken}";
+            return $"{taken} already exists, so nothing was written; {adviceIfTaken}";
         List<string> written = [];
         try
         {

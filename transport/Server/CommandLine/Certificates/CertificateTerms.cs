@@ -29,7 +29,7 @@ internal static class CertificateTerms
         string[] each = [.. (given ?? []).SelectMany(word => word.Split(',', StringSplitOptions.TrimEntries))];
         hosts = [.. each.Select(ToHost).OfType<string>().Distinct()];
         return Array.Find(each, host => ToHost(host) is null) is { } wrong
-            ? $"{argument}: found {ScreenText.Quote(wrong)}, allowed: a host's name or an IP address, such as node1, 10.0.0.1 or *.example.com"
+            ? $"{argument}: found {ScreenText.Quote(wrong)}, allowed: a host name or an IP address, such as node1, 10.0.0.1 or *.example.com"
             : null;
     }
 

@@ -9,20 +9,31 @@ namespace DEngine.Server.CommandLine.Certificates;
 /// <summary><c>certs issue</c>: a further certificate of an authority whose key was kept.</summary>
 internal sealed class IssueCertificateCommand(Terminal terminal)
 {
-    private readonly Argument<string> _directory = new("DIRECTORY") { Description = $"Has the authority: {CertificateFiles.Authority} and {CertificateFiles.AuthorityKey}" };
-    private readonly Argument<string> _name = new("NAME") { Description = "The common name, which is the user at a login. The files are NAME.pem and NAME-key.pem" };
+    private readonly Argument<string> _directory = new("DIRECTORY")
+    {
+        Description = $"The directory that contains the certificate authority (CA): {CertificateFiles.Authority} and {CertificateFiles.AuthorityKey}",
+    };
+    private readonly Argument<string> _name = new("NAME")
+    {
+        Description = "The common name (CN), which is the user name for authentication. The output files are NAME.pem and NAME-key.pem",
+    };
     private readonly Option<string[]> _hosts = new("--node-hosts")
     {
-        Description = "Issue a node's certificate, for these names and addresses. Its holder can join the cluster, and so has full access",
+        Description = "Issue a node certificate for these host names and IP addresses. Its holder can join the cluster, and so has full access",
         HelpName = "HOST,…",
     };
 
-    private readonly Option<int> _days = CertificateTerms.MakeDays("How long the certificate is valid; at most as long as the authority");
-    private readonly Option<string?> _out = new("--out") { Description = "Where the files go, if not to DIRECTORY; it is made if it is missing", HelpName = "DIR" };
+    private readonly Option<int> _days = CertificateTerms.MakeDays("How long the certificate is valid; it never outlives the CA certificate");
+    private readonly Option<string?> _out = new("--out")
+    {
+        Description = "The output directory, which is created if it does not exist. Default: DIRECTORY",
+        HelpName = "DIR",
+    };
 
     public Command Build()
     {
-        Command command = new("issue", "Write a further certificate, for a client or for nodes, from an authority whose key was kept") { _directory, _name, _hosts, _days, _out };
+        Command command = new("issue",
+            "Issue another client or node certificate from a CA whose private key was kept") { _directory, _name, _hosts, _days, _out };
         command.SetAction(Run);
         return command;
     }
@@ -34,9 +45,9 @@ internal sealed class IssueCertificateCommand(Terminal terminal)
             ?? CertificateTerms.MistakeInDays(days) ?? CertificateTerms.MistakeInName("NAME", name)) is { } mistake)
             return terminal.Fail(ExitCode.WrongUse, mistake);
         if (name.IndexOfAny(Path.GetInvalidFileNameChars()) >= 0)
-            return terminal.Fail(ExitCode.WrongUse, $"NAME: found {ScreenText.Quote(name)}, allowed: a name that a file can have; --out names the directory");
+            return terminal.Fail(ExitCode.WrongUse, $"NAME: found {ScreenText.Quote(name)}, allowed: a valid file name; use --out to specify the directory");
         if (OpenSsl.IsMissing)
-            return terminal.Fail(ExitCode.WrongUse, OpenSsl.Needed("making certificates"));
+            return terminal.Fail(ExitCode.WrongUse, OpenSsl.Needed("creating certificates"));
         try
         {
             using CertificateAuthority authority = Load(directory);
@@ -52,15 +63,17 @@ internal sealed class IssueCertificateCommand(Terminal terminal)
     {
         DateTimeOffset now = DateTimeOffset.UtcNow;
         if (authority.Until <= now)
-            return terminal.Fail(ExitCode.WrongUse, $"the authority has expired on {CertificateChecks.Show(authority.Until.UtcDateTime)}; make a new one with `dengine certs init`");
+            return terminal.Fail(ExitCode.WrongUse,
+                $"the CA certificate expired on {CertificateChecks.Show(authority.Until.UtcDateTime)}; create a new CA with `dengine certs init`");
         DateTimeOffset until = authority.Until < now.AddDays(days) ? authority.Until : now.AddDays(days);
         IssuedCertificate issued = authority.Issue(name, hosts, now - CertificateTerms.Backdating, until);
         (string certificate, string key) = ($"{name}.pem", $"{name}-key.pem");
-        if (CertificateFiles.Write(target, [(certificate, issued.Certificate), (key, issued.Key)], "give another NAME, or a new directory by --out") is { } failure)
+        if (CertificateFiles.Write(target, [(certificate, issued.Certificate), (key, issued.Key)],
+            "specify another NAME, or a new directory with --out") is { } failure)
             return terminal.Fail(ExitCode.WrongUse, failure);
 
         terminal.Out.WriteLine($"Wrote {Path.Combine(target, certificate)} and {key}; for {(hosts.Length == 0 ? $"the client {name}" : $"nodes at {string.Join(", ", hosts)}")}, "
-            + $"until {CertificateChecks.Show(until.UtcDateTime)}{(until == authority.Until ? ", when the authority expires" : "")}.");
+            + $"valid until {CertificateChecks.Show(until.UtcDateTime)}{(until == authority.Until ? ", when the CA certificate expires" : "")}.");
         return ExitCode.Done;
     }
 
@@ -68,15 +81,16 @@ internal sealed class IssueCertificateCommand(Terminal terminal)
     {
         (string certificates, string key) = (Path.Combine(directory, CertificateFiles.Authority), Path.Combine(directory, CertificateFiles.AuthorityKey));
         if (File.Exists(certificates) && !File.Exists(key))
-            throw Refusal($"{key} is missing, and only the authority's key can issue a certificate. `dengine certs init` writes it if you say --keep-ca-key");
+            throw Refusal(
+                $"{key} is missing, and a certificate cannot be issued without the CA's private key. `dengine certs init` writes it only with --keep-ca-key");
         try
         {
             return CertificateAuthority.Load(File.ReadAllText(certificates), File.ReadAllText(key))
-                ?? throw Refusal($"{key} is not the key of an authority in {certificates}, or it has a password");
+                ?? throw Refusal($"{key} is not the private key of a CA certificate in {certificates}, or it is password-protected");
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or CryptographicException)
         {
-            throw Refusal($"the authority in {ScreenText.Quote(directory)} cannot be read: {error.Message}");
+            throw Refusal($"the certificate authority in {ScreenText.Quote(directory)} cannot be read: {error.Message}");
         }
 
         static CommandFailedException Refusal(string message) => new(ExitCode.WrongUse, message);

@@ -10,10 +10,11 @@ internal sealed class TlsArguments(Terminal terminal)
 {
     private const string CertificateName = "--cert";
 
-    private readonly Option<string> _authority = Define("--cacert", "Use TLS, and trust the authorities in this PEM file");
-    private readonly Option<string> _certificate = Define(CertificateName, "Use TLS, and show this certificate, PEM or PFX");
+    private readonly Option<string> _authority = Define("--cacert", "Use TLS, and trust the CA certificates in this PEM file");
+    private readonly Option<string> _certificate = Define(CertificateName, "Use TLS, and present this client certificate (PEM or PFX)");
     private readonly Option<string> _key = Define("--key", "The private key of --cert");
-    private readonly Option<string> _password = Define("--key-password-file", $"Has the password of --key or of a PFX file, in place of {KeyPassword.Variable}");
+    private readonly Option<string> _password = Define("--key-password-file",
+        $"A file that contains the password for --key or for a PFX file, instead of {KeyPassword.Variable}");
 
     /// <summary>Null: clear text. Set when the command has been validated.</summary>
     public TlsCertificates? Certificates { get; private set; }
@@ -48,7 +49,7 @@ internal sealed class TlsArguments(Terminal terminal)
     }
 
     private static Option<string> Define(string name, string description) =>
-        new(name) { Description = $"{description}. When left out: {VariableOf(name)}", HelpName = "FILE" };
+        new(name) { Description = $"{description}. Default: {VariableOf(name)}", HelpName = "FILE" };
 
     private static string VariableOf(string option) => $"DENGINE_{option[2..].Replace('-', '_').ToUpperInvariant()}";
 

@@ -7,25 +7,28 @@ namespace DEngine.Server.CommandLine.Cluster;
 /// <summary>The operator's order for when a majority lacks what it acknowledged and cannot all be brought back: one node goes on with what there is.</summary>
 internal sealed class AcceptLossCommand(Terminal terminal) : ClusterCommand(terminal, oneNode: true)
 {
-    private readonly Option<bool> _yes = new("--yes") { Description = "Acknowledged writes may be lost, and that is accepted" };
-    private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Only say what would be lost" };
-    private readonly Option<bool> _emptyStore = new("--empty-store") { Description = "Go on even if no data is left, and every key is lost" };
+    private readonly Option<bool> _yes = new("--yes") { Description = "Confirm that acknowledged writes may be lost" };
+    private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Show what would be lost, without changing anything" };
+    private readonly Option<bool> _emptyStore = new("--empty-store") { Description = "Continue even if no data is left, which loses every key" };
     private readonly Option<uint[]> _giveUp = new("--give-up")
     {
-        Description = "A node whose longer log is gone for good; may be repeated",
+        Description = "A node that had a longer log and is permanently lost; may be repeated",
         HelpName = "NODE",
         CustomParser = WholeNumber.ManyFrom(1u),
     };
 
     protected override Command Define()
     {
-        var command = new Command("accept-loss", "Have a recovering node go on although acknowledged writes may be lost") { _yes, _dryRun, _giveUp, _emptyStore };
+        var command = new Command("accept-loss",
+            "Force a recovering node to continue, even though acknowledged writes may be lost") { _yes, _dryRun, _giveUp, _emptyStore };
         command.Validators.Add(result =>
         {
             if (!result.GetValue(_yes) && !result.GetValue(_dryRun))
             {
-                result.AddError("accept-loss may lose acknowledged writes; --dry-run says which. First try to bring every node back: then nothing needs to be accepted. "
-                    + "If you cannot, run it with --yes at a majority of the voters, one by one, beginning with the longest log: `dengine cluster --endpoints HOST:PORT` shows the last index of that node");
+                result.AddError("accept-loss may lose acknowledged writes; --dry-run shows which ones. "
+                    + "First try to bring every node back, which makes this command unnecessary. "
+                    + "If you cannot, run it with --yes on a majority of the voters, one at a time, starting with the node that has the longest log. "
+                    + "`dengine cluster --endpoints HOST:PORT` shows a node's last index");
             }
         });
         return command;

@@ -6,10 +6,14 @@ namespace DEngine.Server.CommandLine.Cluster;
 
 internal sealed class JoinCommand(Terminal terminal) : ClusterCommand(terminal)
 {
-    private readonly Argument<uint> _node = new("NODE") { Description = "The node; it runs", CustomParser = WholeNumber.From(1u) };
-    private readonly Option<string?> _address = new("--address") { Description = "Its address, as in its own initial_cluster", HelpName = "HOST:PORT" };
+    private readonly Argument<uint> _node = new("NODE") { Description = "The ID of the node, which must be running", CustomParser = WholeNumber.From(1u) };
+    private readonly Option<string?> _address = new("--address")
+    {
+        Description = "The node's address, as listed in its own initial_cluster",
+        HelpName = "HOST:PORT",
+    };
 
-    protected override Command Define() => new("join", "Add a node as a learner, or give a member that has moved its new address") { _node, _address };
+    protected override Command Define() => new("join", "Add a node as a learner, or update the address of a member that has moved") { _node, _address };
 
     protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
     {

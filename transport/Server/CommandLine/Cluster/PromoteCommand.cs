@@ -6,15 +6,20 @@ namespace DEngine.Server.CommandLine.Cluster;
 
 internal sealed class PromoteCommand(Terminal terminal) : ClusterCommand(terminal)
 {
-    private readonly Argument<uint[]> _nodes = new("NODE") { Description = "The learners", Arity = ArgumentArity.OneOrMore, CustomParser = WholeNumber.ManyFrom(1u) };
+    private readonly Argument<uint[]> _nodes = new("NODE")
+    {
+        Description = "The IDs of the learners",
+        Arity = ArgumentArity.OneOrMore,
+        CustomParser = WholeNumber.ManyFrom(1u),
+    };
     private readonly Option<uint[]> _remove = new("--remove")
     {
-        Description = "A member that leaves in the same change; may be repeated",
+        Description = "A member to remove in the same membership change; may be repeated",
         HelpName = "NODE",
         CustomParser = WholeNumber.ManyFrom(1u),
     };
 
-    protected override Command Define() => new("promote", "Make learners that have caught up voters, in one change") { _nodes, _remove };
+    protected override Command Define() => new("promote", "Promote learners that have caught up to voters, in one membership change") { _nodes, _remove };
 
     protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
     {
@@ -25,7 +30,7 @@ internal sealed class PromoteCommand(Terminal terminal) : ClusterCommand(termina
     protected override int Show(ParseResult parsed, byte[] body)
     {
         foreach (uint node in parsed.GetValue(_nodes)!) Terminal.Out.WriteLine($"node {node} is a voter");
-        foreach (uint node in parsed.GetValue(_remove) ?? []) Terminal.Out.WriteLine($"node {node} is removed, and can be stopped");
+        foreach (uint node in parsed.GetValue(_remove) ?? []) Terminal.Out.WriteLine($"node {node} was removed and can be stopped");
         return ExitCode.Done;
     }
 }

@@ -6,9 +6,14 @@ namespace DEngine.Server.CommandLine.Cluster;
 
 internal sealed class RemoveCommand(Terminal terminal) : ClusterCommand(terminal)
 {
-    private readonly Argument<uint[]> _nodes = new("NODE") { Description = "The members", Arity = ArgumentArity.OneOrMore, CustomParser = WholeNumber.ManyFrom(1u) };
+    private readonly Argument<uint[]> _nodes = new("NODE")
+    {
+        Description = "The IDs of the members",
+        Arity = ArgumentArity.OneOrMore,
+        CustomParser = WholeNumber.ManyFrom(1u),
+    };
 
-    protected override Command Define() => new("remove", "Remove members, in one change; a leader hands over first") { _nodes };
+    protected override Command Define() => new("remove", "Remove members in one membership change; a leader transfers leadership first") { _nodes };
 
     protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
     {
@@ -18,7 +23,7 @@ internal sealed class RemoveCommand(Terminal terminal) : ClusterCommand(terminal
 
     protected override int Show(ParseResult parsed, byte[] body)
     {
-        foreach (uint node in parsed.GetValue(_nodes)!) Terminal.Out.WriteLine($"node {node} is removed, and can be stopped");
+        foreach (uint node in parsed.GetValue(_nodes)!) Terminal.Out.WriteLine($"node {node} was removed and can be stopped");
         return ExitCode.Done;
     }
 }

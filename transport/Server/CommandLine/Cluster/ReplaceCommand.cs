@@ -6,15 +6,15 @@ using DEngine.Server.CommandLine.Shared;
 namespace DEngine.Server.CommandLine.Cluster;
 
 /// <summary>The operator's order for when the data directory of a voter is gone: the node that is there now under its number takes its place.</summary>
-internal sealed class ReplaceCommand(Terminal terminal) : ClusterCommand(terminal, withoutTimeout: "it waits for as long as the node makes progress")
+internal sealed class ReplaceCommand(Terminal terminal) : ClusterCommand(terminal, withoutTimeout: "the command waits as long as the node makes progress")
 {
     private readonly Argument<uint> _node = new("NODE")
     {
-        Description = "The node whose data directory was wiped or swapped; it runs",
+        Description = "The ID of the node whose data directory was wiped or swapped. The node must be running",
         CustomParser = WholeNumber.From(1u),
     };
 
-    protected override Command Define() => new("replace", "Let a node whose data directory was wiped come back as a new member under its number") { _node };
+    protected override Command Define() => new("replace", "Re-add a node whose data directory was wiped, as a new member with the same ID") { _node };
 
     protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
     {
@@ -25,7 +25,8 @@ internal sealed class ReplaceCommand(Terminal terminal) : ClusterCommand(termina
 
     protected override int Show(ParseResult parsed, byte[] body)
     {
-        Terminal.Out.WriteLine($"node {parsed.GetValue(_node)} has caught up on its new data directory, and has its old role again: see `dengine cluster`");
+        Terminal.Out.WriteLine(
+            $"node {parsed.GetValue(_node)} has caught up on its new data directory, and has its previous role again: see `dengine cluster`");
         return ExitCode.Done;
     }
 }

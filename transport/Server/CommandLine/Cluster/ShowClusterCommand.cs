@@ -7,7 +7,8 @@ internal sealed class ShowClusterCommand(Terminal terminal) : ClusterCommand(ter
 {
     private string _troubles = "";
 
-    protected override Command Define() => new("cluster", "Show members, leader, term and how far each one is") { Aliases = { "status" } };
+    protected override Command Define() =>
+        new("cluster", "Show the members, the leader, the term and each member's replication progress") { Aliases = { "status" } };
 
     protected override async Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
     {
@@ -26,16 +27,21 @@ internal sealed class ShowClusterCommand(Terminal terminal) : ClusterCommand(ter
             $"as node {answer.NodeId} sees it: committed {answer.CommitIndex}, applied {answer.AppliedIndex}, last {answer.LastIndex}, durable {answer.DurableIndex}");
         Terminal.Out.WriteLine($"its log begins at {answer.FirstIndex}, its newest snapshot ends at {answer.SnapshotIndex}; feature level {answer.FeatureLevel}");
         if (answer.Recovering is { } reason)
-            Terminal.Out.WriteLine($"it is recovering ({reason}): it lacks what it has acknowledged, and neither votes nor counts until it is up to date");
+            Terminal.Out.WriteLine(
+                $"it is recovering ({reason}): it has lost entries that it acknowledged, and does not vote or count toward a quorum until it has caught up");
         if (answer.Standing is { } standing && standing != EngineStatus.MemberStanding)
-            Terminal.Out.WriteLine($"IT DOES NOT COUNT ({standing}): it neither votes nor serves requests, and may know nothing of the cluster; ask another node with --endpoints, and see docs/operating/recovery.md");
+            Terminal.Out.WriteLine($"THIS NODE DOES NOT COUNT AS A MEMBER ({standing}): it neither votes nor serves requests, "
+                + "and may know nothing about the cluster; query another node with --endpoints, and see docs/operating/recovery.md");
         Terminal.Out.WriteLine($"its state has digest {answer.Digest ?? "-"}; a majority has confirmed its state up to entry {answer.ConfirmedDigestIndex}");
         if (answer.DoubtIndex > 0)
-            Terminal.Out.WriteLine($"IT DIFFERS from another node at entry {answer.DoubtIndex}, and serves nothing until a majority has decided which is right");
+            Terminal.Out.WriteLine($"THIS NODE HAS DIVERGED from another node at entry {answer.DoubtIndex}, "
+                + "and serves no requests until a majority has decided which state is correct");
         if (answer.BackupAgeSeconds >= 0)
-            Terminal.Out.WriteLine($"the archive {(answer.BackupRevision > 0 ? $"reaches revision {answer.BackupRevision}" : "has no known point yet")}, and is {answer.BackupAgeSeconds} s behind");
+            Terminal.Out.WriteLine("the archive "
+                + $"{(answer.BackupRevision > 0 ? $"reaches revision {answer.BackupRevision}" : "has no known restore point yet")}, "
+                + $"and is {answer.BackupAgeSeconds} s behind");
         if (answer.BackupLeftBehind is { } lineage)
-            Terminal.Out.WriteLine($"THE ARCHIVE HAS A LATER STATE than this cluster began with, in lineage {lineage}. See docs/operating/runbook.md");
+            Terminal.Out.WriteLine($"THE ARCHIVE HAS A LATER STATE than this cluster started with, in lineage {lineage}. See docs/operating/runbook.md");
         if (answer.BackupProblem is { } late)
             Terminal.Out.WriteLine($"THE ARCHIVE IS LATE. {late}");
         Terminal.Out.WriteLine($"the members as node {answer.MembersSeenBy} sees them:");
@@ -59,11 +65,11 @@ internal sealed class ShowClusterCommand(Terminal terminal) : ClusterCommand(ter
 
     private static string Describe(string stage) => stage switch
     {
-        "awaits_state" => "the leader prepares a state for it",
-        "receives_state" => "it receives the leader's state",
-        "builds_state" => "it has received the leader's state, and builds it",
-        "receives_log" => "it has the leader's state, and receives the entries since",
-        _ => "in a stage that this release does not know",
+        "awaits_state" => "the leader is preparing a snapshot for it",
+        "receives_state" => "it is receiving the leader's snapshot",
+        "builds_state" => "it has received the leader's snapshot and is building its state from it",
+        "receives_log" => "it has installed the leader's snapshot and is receiving the entries that follow it",
+        _ => "it is in a stage that this release does not recognize",
     };
 
     private static string Time(double? milliseconds) => milliseconds switch

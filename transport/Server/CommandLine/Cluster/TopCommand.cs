@@ -12,15 +12,23 @@ internal sealed class TopCommand(Terminal terminal) : ClusterCommand(terminal)
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
-    private readonly Option<bool> _once = new("--once") { Description = "Print all rows once. Otherwise those that fit the screen are printed every two seconds, until Ctrl+C" };
+    private readonly Option<bool> _once = new("--once")
+    {
+        Description = "Print all rows once. By default, the rows that fit the screen are refreshed every two seconds, until Ctrl+C",
+    };
 
     protected override Command Define() =>
-        new("top", "Show the callers and key prefixes with most load, errors, connections and data") { _once };
+        new("top", "Show the callers and key prefixes with the most load, errors, connections and data") { _once };
 
     protected override async Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
     {
         ClusterReply reply = await cluster.GetAsync(TopApi.Path, cancellationToken).ConfigureAwait(false);
-        if (reply.Status == HttpStatusCode.NotFound) throw new CommandFailedException(ExitCode.No, "this address has no top: it is a monitoring port, or a node of an older release. Name a newer node's own port with --endpoints");
+        if (reply.Status == HttpStatusCode.NotFound)
+        {
+            throw new CommandFailedException(ExitCode.No, "this endpoint does not support top: "
+                + "it is a monitoring port, or a node that runs an older release. Specify the main port of a newer node with --endpoints");
+        }
+
         if (parsed.GetValue(_once)) return reply;
         Terminal output = Terminal.NoticingClosedPipe();
         try

@@ -23,7 +23,9 @@ internal static class TopText
         Table("caller", [.. top.Callers.Select(row => Row(row.PerSecond, NameOf(row.User, row.Address, row.Addresses)))]);
         Table("keys", [
             .. top.Prefixes.Select(row => Row(row.PerSecond, NameOf(row.Keys))),
-            .. rest > RestShareMin * top.Total.Requests ? (string[])[$"{100 * rest / top.Total.Requests,3:0}% requests{Rate(rest),8}  name no key, or keys without a common prefix"] : [],
+            .. rest > RestShareMin * top.Total.Requests
+                ? (string[])[$"{100 * rest / top.Total.Requests,3:0}% requests{Rate(rest),8}  with no key, or with keys that share no prefix"]
+                : [],
         ]);
         if (top.Held is { Owners.Length: > 0 } held)
         {
@@ -35,7 +37,8 @@ internal static class TopText
 
         if (top.Data is { } data)
         {
-            string sum = $"{Size(data.Bytes)} in {data.Count:N0} {(data.Count == 1 ? "key" : "keys")}{(data.IsEstimate ? ", by prefix estimated from a sample" : "")}";
+            string sum = $"{Size(data.Bytes)} in {data.Count:N0} {(data.Count == 1 ? "key" : "keys")}"
+                + (data.IsEstimate ? "; sizes by prefix are estimated from a sample" : "");
             text.Add(
                 data.Prefixes.Length == 0 ? ["", sum] : ["", sum, $"{"share",-BarWidth}{"",5}{"size",12}{"count",12}  keys"],
                 data.Prefixes.Select(row => $"{Bar(row.Bytes, data.Bytes)}{Size(row.Bytes),12}{row.Count,12:N0}  {NameOf(row.Keys)}"));

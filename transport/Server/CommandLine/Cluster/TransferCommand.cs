@@ -8,12 +8,12 @@ internal sealed class TransferCommand(Terminal terminal) : ClusterCommand(termin
 {
     private readonly Argument<uint?> _node = new("NODE")
     {
-        Description = "The node to lead from now on; when left out, the voter with the longest log",
+        Description = "The ID of the new leader. Default: the voter with the longest log",
         Arity = ArgumentArity.ZeroOrOne,
         CustomParser = WholeNumber.OptionalFrom(1u),
     };
 
-    protected override Command Define() => new("transfer", "Hand leadership to another node") { _node };
+    protected override Command Define() => new("transfer", "Transfer leadership to another node") { _node };
 
     protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
         cluster.PostAsync("/transfer",
@@ -22,7 +22,9 @@ internal sealed class TransferCommand(Terminal terminal) : ClusterCommand(termin
     protected override int Show(ParseResult parsed, byte[] body)
     {
         TransferAnswer answer = JsonSerializer.Deserialize(body, ApiJson.Default.TransferAnswer)!;
-        Terminal.Out.WriteLine((parsed.GetValue(_node) ?? answer.Leader?.Id) is { } leader ? $"node {leader} leads now" : "handed over; the new leader is not known yet");
+        Terminal.Out.WriteLine((parsed.GetValue(_node) ?? answer.Leader?.Id) is { } leader
+            ? $"node {leader} is now the leader"
+            : "leadership was transferred; the new leader is not known yet");
         return ExitCode.Done;
     }
 }

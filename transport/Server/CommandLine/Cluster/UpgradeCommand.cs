@@ -7,7 +7,7 @@ namespace DEngine.Server.CommandLine.Cluster;
 /// <summary>The operator's order at the end of an update: every node runs the new version, so its formats may be used.</summary>
 internal sealed class UpgradeCommand(Terminal terminal) : ClusterCommand(terminal)
 {
-    protected override Command Define() => new("upgrade", "Use what is new in a version, once every node runs it; there is no way back");
+    protected override Command Define() => new("upgrade", "Enable a new release's features once every node runs it; this cannot be undone");
 
     protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
         cluster.PostUntilDoneAsync("/upgrade", "{}"u8.ToArray(), cancellationToken);
@@ -15,7 +15,7 @@ internal sealed class UpgradeCommand(Terminal terminal) : ClusterCommand(termina
     protected override int Show(ParseResult parsed, byte[] body)
     {
         UpgradeAnswer answer = Read(body);
-        Terminal.Out.WriteLine($"the cluster is at feature level {answer.FeatureLevel}, the newest that all its nodes know");
+        Terminal.Out.WriteLine($"the cluster is at feature level {answer.FeatureLevel}, the highest that all its nodes support");
         return WhyHeldBack(answer) is { } reason ? Terminal.Fail(ExitCode.No, reason) : ExitCode.Done;
     }
 
@@ -27,9 +27,11 @@ internal sealed class UpgradeCommand(Terminal terminal) : ClusterCommand(termina
     private static string? WhyHeldBack(UpgradeAnswer answer)
     {
         if (answer.HeldBackBy is [_, ..] older)
-            return $"node {string.Join(", ", older)} runs an older version, and holds the level back: update it, and run 'dengine upgrade' again";
+            return $"node {string.Join(", ", older)} runs an older version, which prevents a higher feature level: "
+                + "update that node, and run 'dengine upgrade' again";
         if (Version.Parse(answer.FeatureLevel) >= Version.Parse($"{FeatureLevel.Newest}")) return null;
-        return $"a node runs an older version than DEngine {FeatureLevel.Newest}, and holds the level back: update it, and run 'dengine upgrade' again. "
-            + "The leader's log names that node; if the log names none, every node is that old";
+        return $"a node runs an older version than DEngine {FeatureLevel.Newest}, which prevents a higher feature level: "
+            + "update that node, and run 'dengine upgrade' again. "
+            + "The leader's log identifies the node; if it identifies none, every node runs the older version";
     }
 }

@@ -21,23 +21,24 @@ internal sealed class LockCommand(Terminal terminal)
 
     private const string Description = """
         Run a command while holding a lock
-        The command gets DENGINE_LOCK_KEY and DENGINE_LOCK_FENCING_NUMBER, and its exit code is passed on. If the lock is lost, it is killed (exit code 3).
-        Signals are passed on to it, and the lock is held until it has ended.
-        The wait for the lock has no limit unless --timeout is given (exit code 1).
+        The command's environment has DENGINE_LOCK_KEY and DENGINE_LOCK_FENCING_NUMBER (the fencing token).
+        dengine exits with the command's exit code. If the lock is lost, the command is killed (exit code 3).
+        Signals are forwarded to the command, and the lock is held until the command exits.
+        dengine waits indefinitely for the lock, unless --timeout is specified (exit code 1 if it expires).
         """;
 
-    private readonly ClientOptions _options = new(terminal, oneNode: false, withoutTimeout: "the wait for the lock has no limit");
-    private readonly Argument<string> _name = new("NAME") { Description = "The lock; its keys begin with NAME/" };
+    private readonly ClientOptions _options = new(terminal, oneNode: false, withoutTimeout: "dengine waits indefinitely for the lock");
+    private readonly Argument<string> _name = new("NAME") { Description = "The name of the lock; its keys begin with NAME/" };
 
     private readonly Argument<string[]> _command = new("COMMAND")
     {
-        Description = "A program and its arguments; write -- before it if it has options",
+        Description = "A program and its arguments; put -- before it if it has options",
         Arity = ArgumentArity.OneOrMore,
     };
 
     private readonly Option<double> _timeToLive = new("--ttl")
     {
-        Description = "How long the lock outlives this process if it dies",
+        Description = "The TTL of the lock: how long it remains held if this process dies",
         HelpName = "SECONDS",
         DefaultValueFactory = _ => 10,
         CustomParser = ClientOptions.ParseSeconds,
@@ -45,7 +46,8 @@ internal sealed class LockCommand(Terminal terminal)
 
     private readonly Option<bool> _keepPassword = new("--keep-password")
     {
-        Description = "Leave DENGINE_PASSWORD, DENGINE_KEY_PASSWORD and a password in DENGINE_USER, to the command: for one that calls dengine itself",
+        Description = "Pass DENGINE_PASSWORD, DENGINE_KEY_PASSWORD and any password in DENGINE_USER to the command. "
+            + "Use this if the command runs dengine itself",
     };
 
     /// <summary>Ctrl+C has ended the command.</summary>
@@ -77,7 +79,7 @@ internal sealed class LockCommand(Terminal terminal)
     {
         string name = parsed.GetRequiredValue(_name);
         if (parsed.GetRequiredValue(_command)[0].Length == 0)
-            return Fail(parsed, ExitCode.WrongUse, ErrorCodes.InvalidRequest, "lock: COMMAND is empty; name a program to run");
+            return Fail(parsed, ExitCode.WrongUse, ErrorCodes.InvalidRequest, "lock: COMMAND is empty; specify a program to run");
 
         DEngineClient client;
         try
@@ -107,11 +109,11 @@ internal sealed class LockCommand(Terminal terminal)
             {
                 return giveUp.IsCancellationRequested
                     ? Fail(parsed, ExitCode.Unreachable, "interrupted", $"interrupted while waiting for the lock {ScreenText.Quote(name)}. The command was not run.")
-                    : Fail(parsed, ExitCode.No, "timeout", $"the lock {ScreenText.Quote(name)} was not free within --timeout. The command was not run.");
+                    : Fail(parsed, ExitCode.No, "timeout", $"the lock {ScreenText.Quote(name)} was not acquired within --timeout. The command was not run.");
             }
             catch (Win32Exception e)
             {
-                return Fail(parsed, CannotRun, "failed", $"the supervisor cannot be started: {e.Message}. The command was not run.");
+                return Fail(parsed, CannotRun, "failed", $"the lock supervisor process cannot be started: {e.Message}. The command was not run.");
             }
             catch (DEngineException e)
             {
@@ -169,12 +171,13 @@ internal sealed class LockCommand(Terminal terminal)
             return Fail(parsed, e.NativeErrorCode == NoSuchFile ? NotFound : CannotRun, "failed", $"{ScreenText.Quote(words[0])} cannot be run: {reason}");
         }
 
-        const string Advice = "Check how far the command came before you run it again.";
+        const string Advice = "Check how far the command got before you run it again.";
         if (supervisor is { HasDied: true })
-            return Fail(parsed, ExitCode.Unreachable, "failed", $"the command was killed because its supervisor died (code {supervisor.ExitCode}). {Advice}");
+            return Fail(parsed, ExitCode.Unreachable, "failed",
+                $"the command was killed because its supervisor process died (code {supervisor.ExitCode}). {Advice}");
         return exitCode ?? Fail(parsed, ExitCode.Unreachable, ErrorCodes.LockLost,
-            $"the lock {ScreenText.Quote(parsed.GetRequiredValue(_name))} was lost, and the command has been ended: the key was deleted, "
-            + $"the cluster did not answer within --ttl, or this process was suspended for too long. {Advice}");
+            $"the lock {ScreenText.Quote(parsed.GetRequiredValue(_name))} was lost, and the command was terminated: the lock's key was deleted, "
+            + $"the cluster did not respond within --ttl, or this process was suspended for too long. {Advice}");
     }
 
     /// <summary>For Windows, where the console itself gives Ctrl+C to the command.</summary>

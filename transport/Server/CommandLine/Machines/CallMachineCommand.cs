@@ -16,10 +16,14 @@ internal sealed class CallMachineCommand(Terminal terminal) : ClusterCommand(ter
 
     private readonly Argument<string> _name = MachineCommand.NameArgument();
     private readonly Argument<string> _message = new("MESSAGE") { Description = "A command or a query that the service exposes" };
-    private readonly Argument<string?> _json = new("JSON") { Description = "The message; - for standard input. When left out: {}", Arity = ArgumentArity.ZeroOrOne };
+    private readonly Argument<string?> _json = new("JSON")
+    {
+        Description = "The message body, or - to read it from standard input. Default: {}",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
     private readonly Option<string?> _key = new("--idempotency-key")
     {
-        Description = "A repeat of the command with this key gets the first reply, and changes nothing. When left out: a new key",
+        Description = "Retrying the command with the same key returns the first reply and changes nothing. Default: a new key",
         HelpName = "KEY",
     };
 
@@ -30,7 +34,8 @@ internal sealed class CallMachineCommand(Terminal terminal) : ClusterCommand(ter
         string path = $"/machines/{Segment(parsed, _name)}/{Segment(parsed, _message)}";
         string key = parsed.GetValue(_key) ?? Guid.NewGuid().ToString("N");
         if (key.Length == 0 || key.AsSpan().ContainsAnyExceptInRange('!', '~'))
-            throw new CommandFailedException(ExitCode.WrongUse, $"{_key.Name}: found {ScreenText.Quote(key)}, allowed: letters, digits and signs of ASCII, without spaces");
+            throw new CommandFailedException(ExitCode.WrongUse,
+                $"{_key.Name}: found {ScreenText.Quote(key)}, allowed: ASCII letters, digits and punctuation, without spaces");
         byte[] json = parsed.GetValue(_json) is "-" ? InputBytes.Read(Terminal, path: null, "the message", JsonMebibytesMax) : Encoding.UTF8.GetBytes(parsed.GetValue(_json) ?? "{}");
 
         cluster.IdempotencyKey = key;
@@ -38,7 +43,8 @@ internal sealed class CallMachineCommand(Terminal terminal) : ClusterCommand(ter
 
         // A refusal of the repeat says nothing about the attempt before it.
         return reply.Status == HttpStatusCode.OK || !cluster.MayHaveChanged ? reply
-            : throw new UnreachableException($"an attempt got no answer, and its repeat was refused: {ClusterClient.ReadError(reply).Message.TrimEnd('.')}. {cluster.Outcome}");
+            : throw new UnreachableException(
+                $"an attempt received no response, and its retry was rejected: {ClusterClient.ReadError(reply).Message.TrimEnd('.')}. {cluster.Outcome}");
     }
 
     protected override int Show(ParseResult parsed, byte[] body)

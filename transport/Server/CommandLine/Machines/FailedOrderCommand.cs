@@ -6,10 +6,10 @@ namespace DEngine.Server.CommandLine.Machines;
 /// <summary>An order about the timers and results of calls that have thrown: <c>NAME (INDEX | --all)</c>.</summary>
 internal abstract class FailedOrderCommand(Terminal terminal, string verb, string description) : MachineOrderCommand(terminal, $"/machines/{verb}")
 {
-    private readonly Option<bool> _all = new("--all") { Description = "All that have failed, the oldest first" };
+    private readonly Option<bool> _all = new("--all") { Description = "All failed timers and call results, oldest first" };
     private readonly Argument<long?> _index = new("INDEX")
     {
-        Description = "The failed timer or result, as `dengine machine show` lists it",
+        Description = "The index of the failed timer or call result, as listed by `dengine machine show`",
         Arity = ArgumentArity.ZeroOrOne,
         CustomParser = WholeNumber.OptionalFrom(1L),
     };
@@ -19,7 +19,7 @@ internal abstract class FailedOrderCommand(Terminal terminal, string verb, strin
         Command command = new(verb, description) { Name, _index, _all };
         command.Validators.Add(result =>
         {
-            if (result.GetResult(_index) is { Tokens.Count: > 0 } == result.GetValue(_all)) result.AddError($"{verb}: give either INDEX or --all");
+            if (result.GetResult(_index) is { Tokens.Count: > 0 } == result.GetValue(_all)) result.AddError($"{verb}: specify either INDEX or --all");
         });
         return command;
     }
@@ -27,30 +27,34 @@ internal abstract class FailedOrderCommand(Terminal terminal, string verb, strin
     protected override MachineOrder OrderOf(ParseResult parsed) => new(parsed.GetValue(Name)!, Index: parsed.GetValue(_index), All: parsed.GetValue(_all));
 
     protected int FailForNone(ParseResult parsed) => Terminal.Fail(ExitCode.No, parsed.GetValue(_index) is { } index
-        ? $"{parsed.GetValue(Name)} keeps no failed timer or result with the index {index}; `dengine machine show {parsed.GetValue(Name)}` lists those that it keeps"
-        : $"{parsed.GetValue(Name)} keeps no failed timer or result");
+        ? $"{parsed.GetValue(Name)} has no failed timer or call result with index {index}; `dengine machine show {parsed.GetValue(Name)}` lists the failed ones"
+        : $"{parsed.GetValue(Name)} has no failed timers or call results");
 }
 
 /// <summary><c>machine retry</c>.</summary>
 internal sealed class RetryFailedCommand(Terminal terminal)
-    : FailedOrderCommand(terminal, "retry", "Run a failed timer or result of a call once more; exit code 1 if it fails again")
+    : FailedOrderCommand(terminal, "retry", "Retry a failed timer or external call result; exit code 1 if it fails again")
 {
     protected override int Show(ParseResult parsed, byte[] body) => AnswerOf(body) switch
     {
         { Succeeded: 0, FailedAgain: 0 } => FailForNone(parsed),
-        { FailedAgain: 0 } answer => Say($"{parsed.GetValue(Name)} has applied {answer.Succeeded}"),
-        var answer => Terminal.Fail(ExitCode.No, $"{parsed.GetValue(Name)} has applied {answer.Succeeded}, and {answer.FailedAgain} failed again. "
-            + $"`dengine machine log {parsed.GetValue(Name)}` says why, and gives the new index of each"),
+        { FailedAgain: 0 } answer => Say($"{parsed.GetValue(Name)} applied {answer.Succeeded} of its failed timers and call results"),
+        var answer => Terminal.Fail(ExitCode.No,
+            $"{parsed.GetValue(Name)} applied {answer.Succeeded} of its failed timers and call results, and {answer.FailedAgain} failed again. "
+            + $"`dengine machine log {parsed.GetValue(Name)}` shows the reason and the new index of each"),
     };
 
     protected override int Judge(byte[] body) => AnswerOf(body) is { Succeeded: > 0, FailedAgain: 0 } ? ExitCode.Done : ExitCode.No;
 }
 
 /// <summary><c>machine drop</c>.</summary>
-internal sealed class DropFailedCommand(Terminal terminal) : FailedOrderCommand(terminal, "drop", "Forget a failed timer or result of a call; the service never gets it")
+internal sealed class DropFailedCommand(Terminal terminal)
+    : FailedOrderCommand(terminal, "drop", "Discard a failed timer or external call result; the service never receives it")
 {
     protected override int Show(ParseResult parsed, byte[] body) =>
-        AnswerOf(body).Dropped is > 0 and var dropped ? Say($"{parsed.GetValue(Name)} has dropped {dropped}") : FailForNone(parsed);
+        AnswerOf(body).Dropped is > 0 and var dropped
+            ? Say($"{parsed.GetValue(Name)} dropped {dropped} of its failed timers and call results")
+            : FailForNone(parsed);
 
     protected override int Judge(byte[] body) => AnswerOf(body).Dropped > 0 ? ExitCode.Done : ExitCode.No;
 }

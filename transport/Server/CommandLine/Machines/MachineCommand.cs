@@ -22,7 +22,7 @@ internal sealed record MachineOrderAnswer(int? Version, bool? Changed, int Succe
 /// <summary><c>machine</c>: the state machines of an application that embeds the engine.</summary>
 internal static class MachineCommand
 {
-    public static Command Build(Terminal terminal) => new("machine", "Show and call services and state machines, release a version, get past a halt")
+    public static Command Build(Terminal terminal) => new("machine", "Inspect, call and upgrade services and state machines, and recover from a halt")
     {
         new List(terminal).Build(),
         new ShowMachineCommand(terminal).Build(),
@@ -38,16 +38,17 @@ internal static class MachineCommand
         new DropFailedCommand(terminal).Build(),
     };
 
-    public static Argument<string> NameArgument() => new("NAME") { Description = "The state machine, as `dengine machine list` shows it" };
+    public static Argument<string> NameArgument() =>
+        new("NAME") { Description = "The name of the service or state machine, as listed by `dengine machine list`" };
 
     /// <summary>Prints its version, its members, and why it has halted.</summary>
     public static void Print(TextWriter output, MachineAnswer machine)
     {
-        string state = machine.Problem is null ? "" : "; serves nothing at the node that was asked";
+        string state = machine.Problem is null ? "" : "; not serving requests on the queried node";
         output.WriteLine($"{machine.Name}: version {machine.Version}, compared up to entry {machine.ComparedIndex}{state}");
         foreach (MachineMemberAnswer member in machine.Members)
         {
-            string code = member.Version is { } version ? $"has version {version}" : "has not announced it";
+            string code = member.Version is { } version ? $"has version {version}" : "has not announced a version";
             output.WriteLine($"  node {member.Id} {code}{(member.HaltedAt is { } index ? $", halted at entry {index}" : "")}");
         }
         foreach (string problem in machine.Members.Select(member => member.Problem).Prepend(machine.Problem).OfType<string>().Distinct())
@@ -56,7 +57,8 @@ internal static class MachineCommand
 
     private static MachineAnswer[] Read(byte[] body) => JsonSerializer.Deserialize(body, ApiJson.Default.MachinesAnswer)!.Machines;
 
-    private static Argument<string> HandlerArgument() => new("HANDLER") { Description = "The handler, as `dengine machine show` names it, such as Mailer:Sold" };
+    private static Argument<string> HandlerArgument() =>
+        new("HANDLER") { Description = "The name of the event handler, as listed by `dengine machine show`, such as Mailer:Sold" };
 
     private sealed class List(Terminal terminal) : ClusterCommand(terminal)
     {
@@ -69,7 +71,7 @@ internal static class MachineCommand
         {
             MachineAnswer[] machines = Read(body);
             if (machines.Length == 0)
-                Terminal.Out.WriteLine("this node has no state machine but the store");
+                Terminal.Out.WriteLine("this node has no state machines other than the key-value store");
             foreach (MachineAnswer machine in machines)
                 MachineCommand.Print(Terminal.Out, machine);
             return Judge(body);
@@ -83,7 +85,7 @@ internal static class MachineCommand
         private string? _halt;
 
         protected override Command Define() =>
-            new("raise", "Use the version that all members run; there is no way back. Exit code 1 if it has halted afterwards") { Name };
+            new("raise", "Upgrade a state machine to the version that all members run; this cannot be undone. Exit code 1 if it halts afterward") { Name };
 
         /// <summary>The answer says only that the order is in the log. The application's OnVersionRaised may have thrown.</summary>
         protected override async Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
@@ -100,10 +102,10 @@ internal static class MachineCommand
             }
             catch (UnreachableException)
             {
-                Terminal.Warn("the version is raised, but no node has said whether the state machine still runs: see `dengine machine list`");
+                Terminal.Warn("the version was upgraded, but no node reported whether the state machine is still running: see `dengine machine list`");
             }
 
-            if (_halt is not null) Terminal.Warn($"the version is raised, but {parsed.GetValue(Name)} has halted. {_halt}");
+            if (_halt is not null) Terminal.Warn($"the version was upgraded, but {parsed.GetValue(Name)} has halted. {_halt}");
             return reply;
         }
 
@@ -120,50 +122,58 @@ internal static class MachineCommand
 
     private sealed class Skip(Terminal terminal) : MachineOrderCommand(terminal, "/machines/skip")
     {
-        private readonly Argument<long> _entry = new("ENTRY") { Description = "The entry at which it has halted", CustomParser = WholeNumber.From(1L) };
+        private readonly Argument<long> _entry = new("ENTRY")
+        {
+            Description = "The index of the log entry at which the state machine halted",
+            CustomParser = WholeNumber.From(1L),
+        };
 
-        protected override Command Define() => new("skip", "Leave out, on all nodes, the command on which a state machine has halted") { Name, _entry };
+        protected override Command Define() => new("skip", "Skip the command that halted a state machine, on all nodes") { Name, _entry };
 
         protected override MachineOrder OrderOf(ParseResult parsed) => new(parsed.GetValue(Name)!, Index: parsed.GetValue(_entry));
 
-        protected override int Show(ParseResult parsed, byte[] body) => Say($"{parsed.GetValue(Name)} goes on without entry {parsed.GetValue(_entry)}");
+        protected override int Show(ParseResult parsed, byte[] body) => Say($"{parsed.GetValue(Name)} continues without entry {parsed.GetValue(_entry)}");
     }
 
     private sealed class Adopt(Terminal terminal) : MachineOrderCommand(terminal, "/machines/adopt")
     {
-        private readonly Argument<uint> _node = new("NODE") { Description = "The node whose state is right", CustomParser = WholeNumber.From(1u) };
+        private readonly Argument<uint> _node = new("NODE") { Description = "The ID of the node whose state is correct", CustomParser = WholeNumber.From(1u) };
 
-        protected override Command Define() => new("adopt", "Go on with one node's state of a halted state machine; the others lose theirs") { Name, _node };
+        protected override Command Define() =>
+            new("adopt", "Resume a halted state machine from one node's state; the other nodes discard theirs") { Name, _node };
 
         protected override MachineOrder OrderOf(ParseResult parsed) => new(parsed.GetValue(Name)!, NodeId: parsed.GetValue(_node));
 
-        protected override int Show(ParseResult parsed, byte[] body) => Say($"{parsed.GetValue(Name)} goes on with the state of node {parsed.GetValue(_node)}");
+        protected override int Show(ParseResult parsed, byte[] body) =>
+            Say($"{parsed.GetValue(Name)} continues with the state of node {parsed.GetValue(_node)}");
     }
 
     private sealed class SkipEvent(Terminal terminal) : MachineOrderCommand(terminal, "/machines/skip-event")
     {
         private readonly Argument<string> _handler = HandlerArgument();
-        private readonly Argument<string> _position = new("POSITION") { Description = "The event that the handler is at" };
+        private readonly Argument<string> _position = new("POSITION") { Description = "The position of the event that the handler is processing" };
 
-        protected override Command Define() => new("skip-event", "Have an event handler go on without the event on which it keeps failing") { Name, _handler, _position };
+        protected override Command Define() => new("skip-event", "Skip the event on which an event handler keeps failing") { Name, _handler, _position };
 
         protected override MachineOrder OrderOf(ParseResult parsed) => new(parsed.GetValue(Name)!, Handler: parsed.GetValue(_handler), Position: parsed.GetValue(_position));
 
         protected override int Show(ParseResult parsed, byte[] body) =>
-            Say($"{parsed.GetValue(_handler)} of {parsed.GetValue(Name)} {(HasChanged(body) ? "goes on without" : "is already past")} event {parsed.GetValue(_position)}");
+            Say($"{parsed.GetValue(_handler)} of {parsed.GetValue(Name)} {(HasChanged(body) ? "continues without" : "is already past")} "
+                + $"event {parsed.GetValue(_position)}");
     }
 
     private sealed class RemoveHandler(Terminal terminal) : MachineOrderCommand(terminal, "/machines/remove-handler")
     {
         private readonly Argument<string> _handler = HandlerArgument();
 
-        protected override Command Define() => new("remove-handler", "Give up the events that are kept for a handler that the application no longer has") { Name, _handler };
+        protected override Command Define() =>
+            new("remove-handler", "Discard the events that are retained for a handler that the application no longer registers") { Name, _handler };
 
         protected override MachineOrder OrderOf(ParseResult parsed) => new(parsed.GetValue(Name)!, Handler: parsed.GetValue(_handler));
 
         protected override int Show(ParseResult parsed, byte[] body) => HasChanged(body)
-            ? Say($"{parsed.GetValue(Name)} has given up the events of {parsed.GetValue(_handler)}")
-            : Terminal.Fail(ExitCode.No, $"{parsed.GetValue(Name)} has no such handler; `dengine machine show {parsed.GetValue(Name)}` names those that it has");
+            ? Say($"{parsed.GetValue(Name)} discarded the pending events of {parsed.GetValue(_handler)}")
+            : Terminal.Fail(ExitCode.No, $"{parsed.GetValue(Name)} has no such handler; `dengine machine show {parsed.GetValue(Name)}` lists its handlers");
 
         protected override int Judge(byte[] body) => HasChanged(body) ? ExitCode.Done : ExitCode.No;
     }

@@ -9,14 +9,15 @@ internal sealed class MachineLogCommand(Terminal terminal) : ClusterCommand(term
     private readonly Argument<string> _name = MachineCommand.NameArgument();
     private readonly Option<int> _limit = new("--limit")
     {
-        Description = "Only the last so many; a node keeps 100",
+        Description = "Show only the last N entries; a node keeps 100",
         HelpName = "N",
         DefaultValueFactory = _ => 100,
         CustomParser = WholeNumber.From(1),
     };
 
     protected override Command Define() =>
-        new("log", "Show a state machine's recent commands, timers and results of calls, with their replies; exit code 1 if it has halted") { _name, _limit };
+        new("log",
+            "Show a state machine's recent commands, timers and external call results, with their replies; exit code 1 if it has halted") { _name, _limit };
 
     protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
         cluster.GetAsync($"/machines/log?name={Uri.EscapeDataString(parsed.GetRequiredValue(_name))}&limit={parsed.GetValue(_limit)}", cancellationToken);
@@ -26,7 +27,7 @@ internal sealed class MachineLogCommand(Terminal terminal) : ClusterCommand(term
         var answer = AnswerFields.Parse(body);
         AnswerFields[] commands = answer.List("commands");
         foreach (AnswerFields command in commands) Terminal.Out.WriteLine(LineOf(command));
-        if (commands.Length == 0) Terminal.Warn($"node {answer.Number("node_id")} has given it no command since the node started");
+        if (commands.Length == 0) Terminal.Warn($"node {answer.Number("node_id")} has not applied any command to this state machine since the node started");
         if (answer.Text("problem") is { } problem) Terminal.Warn(problem);
         return Judge(body);
     }
@@ -40,7 +41,7 @@ internal sealed class MachineLogCommand(Terminal terminal) : ClusterCommand(term
         {
             "timer" => $"(timer {command.Text("key")})  {message}",
             "call_result" => $"(result of call {command.Text("key")})  {message}",
-            "version" => "-  the version is raised",
+            "version" => "-  version upgrade",
             _ => $"{command.Text("caller") ?? "-"}  {message}{(command.Text("key") is { } key ? $"  (key {key})" : "")}",
         };
         string outcome = command.Text("outcome") switch

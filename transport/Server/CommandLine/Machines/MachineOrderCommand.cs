@@ -20,7 +20,8 @@ internal abstract class MachineOrderCommand(Terminal terminal, string path) : Cl
         byte[] order = JsonSerializer.SerializeToUtf8Bytes(OrderOf(parsed), ApiJson.Default.MachineOrder);
         ClusterReply reply = await cluster.PostAsync(path, order, cancellationToken).ConfigureAwait(false);
         return reply.Status != HttpStatusCode.NotFound ? reply : throw new CommandFailedException(ExitCode.WrongUse,
-            $"this address has no {path}: it is a node of an older release, or a monitoring port. Name a newer node's own port with --endpoints");
+            $"this endpoint does not support {path}: it is a node that runs an older release, or a monitoring port. "
+                + "Specify the main port of a newer node with --endpoints");
     }
 
     protected int Say(string line)

@@ -6,7 +6,7 @@ namespace DEngine.Server.CommandLine.Machines;
 /// <summary>The part of <c>machine show</c> about what a service has under way and what has failed, with what to type next.</summary>
 internal sealed class ServiceWorkText(TextWriter output, AnswerFields answer, string machine)
 {
-    private string WithoutLeader => answer.Is("handlers_are_from_leader") ? "" : " (only the leader knows their failures, and it has not answered)";
+    private string WithoutLeader => answer.Is("handlers_are_from_leader") ? "" : " (only the leader knows their failures, and it did not respond)";
 
     public void Print(AnswerFields events)
     {
@@ -32,7 +32,8 @@ internal sealed class ServiceWorkText(TextWriter output, AnswerFields answer, st
         };
     }
 
-    private static string Listed(long count, AnswerFields[] rows, string which) => count > rows.Length ? $"; the {which} {rows.Length} (--timers COUNT)" : "";
+    private static string Listed(long count, AnswerFields[] rows, string which) =>
+        count > rows.Length ? $"; showing the {which} {rows.Length} (use --timers COUNT for more)" : "";
 
     private static string MessageOf(AnswerFields row, string json) => $"{row.Text("message")} {row.Excerpt(json)}".TrimStart();
 
@@ -48,7 +49,8 @@ internal sealed class ServiceWorkText(TextWriter output, AnswerFields answer, st
         }
 
         if (timers.Any(timer => timer.Is("is_overdue")))
-            output.WriteLine("  timers are overdue. They wait while there is no leader, the service has halted, the leader is held, a disk is full, or handlers are far behind");
+            output.WriteLine("  timers are overdue. They do not fire while there is no leader, the service is halted, the leader has handlers.hold set, "
+                + "a disk is full, or event handlers are far behind");
     }
 
     private void PrintCalls()
@@ -61,13 +63,15 @@ internal sealed class ServiceWorkText(TextWriter output, AnswerFields answer, st
         {
             output.WriteLine($"  {call.Text("key")}  for {Span(call.Number("age_ms"))}  {MessageOf(call, "request")}");
             if (call.Text("last_failure") is not { } failure) continue;
-            output.WriteLine(call.Is("has_outcome") ? $"    has its outcome, which waits for the log. Do not give it up: {failure}"
-                : $"    attempt {call.Number("failures")} has failed: {failure}");
+            output.WriteLine(call.Is("has_outcome")
+                ? $"    the call has completed, and its outcome is waiting to be written to the log. Do not give it up: {failure}"
+                : $"    attempt {call.Number("failures")} failed: {failure}");
         }
 
         if (calls.Where(call => call.Number("failures") > 0 && !call.Is("has_outcome")).Select(call => call.RawText("key")).FirstOrDefault() is { } failing)
         {
-            output.WriteLine("  a call is tried until it has an outcome, or its GiveUpAfter is over. Mend the cause, or end one as unknown, although it may have happened:");
+            output.WriteLine("  an external call is retried until it has an outcome or its GiveUpAfter expires. "
+                + "Fix the cause, or end the call with an unknown outcome (it may have taken effect):");
             output.WriteLine($"    dengine machine give-up {machine} {(failing.StartsWith('-') ? "-- " : "")}{ScreenText.Quote(failing)}");
         }
 
@@ -76,13 +80,14 @@ internal sealed class ServiceWorkText(TextWriter output, AnswerFields answer, st
         {
             output.WriteLine($"  {handler.Text("message")}: {handler.Number("pending")} pending");
             if (handler.Text("problem") is { } problem) output.WriteLine($"    stuck: {problem}");
-            else if (!handler.Is("is_registered")) output.WriteLine("    the application does not have this handler, so such calls wait");
+            else if (!handler.Is("is_registered")) output.WriteLine("    the application has not registered this handler, so these calls remain pending");
         }
     }
 
     private void PrintFailed()
     {
-        if (answer.FindNumber("dropped_timers") is > 0 and var dropped) output.WriteLine($"dropped: {dropped} failed timers so far, because too many were kept");
+        if (answer.FindNumber("dropped_timers") is > 0 and var dropped)
+            output.WriteLine($"dropped: {dropped} failed timers so far, because the limit on retained failures was reached");
         if (answer.FindNumber("failed_count") is not (> 0 and var count)) return;
         AnswerFields[] failed = answer.List("failed");
         output.WriteLine($"failed: {count} kept{Listed(count, failed, "oldest")}");
@@ -94,7 +99,7 @@ internal sealed class ServiceWorkText(TextWriter output, AnswerFields answer, st
             output.WriteLine($"  {row.Number("index")}  {row.Date("date")}  ({kind} {row.Text("key")})  {MessageOf(row, "command")}{outcome}  -> {row.Text("error")}");
         }
 
-        output.WriteLine("  the nodes' logs have each exception under its index. Mend the code and retry, or drop what must never run:");
+        output.WriteLine("  search the node logs for an index to find its exception. Fix the code and retry, or drop what must never run:");
         output.WriteLine($"    dengine machine retry {machine} --all");
         output.WriteLine($"    dengine machine drop {machine} INDEX");
     }
@@ -103,17 +108,18 @@ internal sealed class ServiceWorkText(TextWriter output, AnswerFields answer, st
     {
         (string? name, string? position) = (handler.Text("name"), handler.Text("position"));
         output.WriteLine($"  {name}: {(position is null ? "no event pending" : $"{handler.Number("pending")} pending, at event {position} {handler.Excerpt("event")}")}");
-        if (handler.Is("is_blocking")) output.WriteLine("    its events have reached their bound, so commands are refused");
-        if (handler.Text("last_failure") is { } failure) output.WriteLine($"    attempt {handler.Number("failures")} has failed: {failure}");
+        if (handler.Is("is_blocking")) output.WriteLine("    its pending events have reached the limit, so commands are rejected");
+        if (handler.Text("last_failure") is { } failure) output.WriteLine($"    attempt {handler.Number("failures")} failed: {failure}");
         if (!handler.Is("is_registered"))
         {
-            output.WriteLine("    the application does not have this handler, and its events are kept for it. Add it again, or give them up:");
+            output.WriteLine("    the application has not registered this handler, and its events are retained. Register it again, or discard them:");
             output.WriteLine($"      dengine machine remove-handler {machine} {name}");
         }
         else if (position is not null && (handler.Number("failures") > 0 || handler.Is("is_stuck") || handler.Is("is_blocking")))
         {
-            string how = handler.Number("failures") > 0 ? "it is tried until it succeeds" : handler.Is("is_stuck") ? "its call does not return" : "it has not caught up";
-            output.WriteLine($"    {how}. Mend the cause, or go on without this event:");
+            string how = handler.Number("failures") > 0 ? "the event is retried until the handler succeeds"
+                : handler.Is("is_stuck") ? "the handler has not returned" : "the handler has not caught up";
+            output.WriteLine($"    {how}. Fix the cause, or skip this event:");
             output.WriteLine($"      dengine machine skip-event {machine} {name} {position}");
         }
     }

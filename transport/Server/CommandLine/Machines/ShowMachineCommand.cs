@@ -14,10 +14,10 @@ internal sealed class ShowMachineCommand(Terminal terminal) : ClusterCommand(ter
     private const int ScreenStateLengthMax = 2000;
 
     private readonly Argument<string> _name = MachineCommand.NameArgument();
-    private readonly Option<bool> _state = new("--state") { Description = "Print only the state, all of it, as JSON" };
+    private readonly Option<bool> _state = new("--state") { Description = "Print only the complete state, as JSON" };
     private readonly Option<int> _timers = new("--timers")
     {
-        Description = $"List so many of the timers, and as many calls and failures; at most {InspectionApi.TimersMax}",
+        Description = $"The number of timers, external calls and failures to list, of each kind; at most {InspectionApi.TimersMax}",
         HelpName = "COUNT",
         DefaultValueFactory = _ => InspectionApi.TimersDefault,
         CustomParser = WholeNumber.From(0),
@@ -42,8 +42,8 @@ internal sealed class ShowMachineCommand(Terminal terminal) : ClusterCommand(ter
         ShowState(answer, machine);
         if (answer.FindNumber("bytes") is { } bytes) Terminal.Out.WriteLine($"size: {bytes} bytes, when it was last saved or compared");
         if (answer.Is("handlers_are_held"))
-            Terminal.Out.WriteLine($"HELD: node {answer.Number("node_id")} fires no timer, runs no event handler and makes no call. "
-                + "To end that, remove handlers.hold and restart it");
+            Terminal.Out.WriteLine($"HELD: node {answer.Number("node_id")} does not fire timers, run event handlers or make external calls. "
+                + "To resume them, remove handlers.hold and restart the node");
         if (answer.Object("events") is { } events) new ServiceWorkText(Terminal.Out, answer, machine.Name).Print(events);
         return Judge(body);
     }
@@ -64,7 +64,7 @@ internal sealed class ShowMachineCommand(Terminal terminal) : ClusterCommand(ter
         catch (UnreachableException) when (hasBegun)
         {
             Terminal.Out.WriteLine();
-            throw new UnreachableException("the answer broke off, so what was printed is only the beginning of the state. Try again, or another node");
+            throw new UnreachableException("the response was interrupted, so the printed state is incomplete. Retry, or use another node");
         }
 
         void Print(ReadOnlyMemory<byte> piece)
@@ -88,6 +88,7 @@ internal sealed class ShowMachineCommand(Terminal terminal) : ClusterCommand(ter
         Terminal.Out.WriteLine($"state at node {answer.Number("node_id")}, {moment}{(answer.Is("is_current") ? "" : " (the node may be behind)")}:");
         bool isTooLong = Terminal.IsOutScreen && state.Length > ScreenStateLengthMax;
         Terminal.Out.WriteLine(isTooLong ? $"  {state[..(ScreenStateLengthMax - (char.IsLowSurrogate(state[ScreenStateLengthMax]) ? 1 : 0))]}…" : $"  {state}");
-        if (isTooLong || answer.Is("state_is_cut")) Terminal.Out.WriteLine($"  the state is cut here; for all of it: dengine machine show {machine.Name} --state");
+        if (isTooLong || answer.Is("state_is_cut"))
+            Terminal.Out.WriteLine($"  the state is truncated; to print all of it, run: dengine machine show {machine.Name} --state");
     }
 }

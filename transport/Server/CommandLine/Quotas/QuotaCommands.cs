@@ -43,18 +43,18 @@ internal static class QuotaCommands
 
     private sealed class Set(Terminal terminal) : OfOneQuota(terminal)
     {
-        private readonly Option<long?> _rate = Count("--requests-per-second", "Of the user, at each node", min: 1);
-        private readonly Option<long?> _leases = Count("--leases", "That the user has granted", min: 0);
-        private readonly Option<long?> _keys = Count("--keys", "Under the prefix", min: 0);
+        private readonly Option<long?> _rate = Count("--requests-per-second", "The user's rate limit, on each node", min: 1);
+        private readonly Option<long?> _leases = Count("--leases", "The maximum number of leases that the user has granted", min: 0);
+        private readonly Option<long?> _keys = Count("--keys", "The maximum number of keys under the prefix", min: 0);
 
         private readonly Option<long?> _bytes = new("--bytes")
         {
-            Description = "Of the keys and values under the prefix: 2000000, 2MB or 2MiB",
+            Description = "The maximum total size of the keys and values under the prefix, such as 2000000, 2MB or 2MiB",
             HelpName = "SIZE",
             CustomParser = ByteSize.Parse,
         };
 
-        protected override Command Define() => new("set", "Set the limits that are given; a quota's other limits stay") { _rate, _leases, _bytes, _keys };
+        protected override Command Define() => new("set", "Set the specified limits; the quota's other limits are unchanged") { _rate, _leases, _bytes, _keys };
 
         protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) => cluster.PostUntilDoneAsync(
             "/quota/set",
@@ -86,7 +86,7 @@ internal static class QuotaCommands
         protected override int Show(ParseResult parsed, byte[] body)
         {
             if (Judge(body) != ExitCode.Done)
-                return Terminal.Fail(ExitCode.No, "there is no such quota; `dengine quota list` shows them");
+                return Terminal.Fail(ExitCode.No, "there is no such quota; `dengine quota list` shows all quotas");
             Terminal.Out.WriteLine("deleted");
             return ExitCode.Done;
         }
@@ -94,7 +94,7 @@ internal static class QuotaCommands
 
     private sealed class List(Terminal terminal) : ClusterCommand(terminal)
     {
-        protected override Command Define() => new("list", "Show each limit, and what is used of it");
+        protected override Command Define() => new("list", "Show each limit and its current usage");
 
         protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
             cluster.GetAsync("/quotas", cancellationToken);

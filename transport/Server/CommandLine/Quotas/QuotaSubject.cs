@@ -13,8 +13,12 @@ internal sealed class QuotaSubject
 {
     private const string KindName = "user|prefix", OfUser = "user", OfPrefix = "prefix";
 
-    private readonly Argument<string?> _kind = new(KindName) { Description = "Whether the quota is of a user or of a prefix", Arity = ArgumentArity.ZeroOrOne };
-    private readonly Argument<string?> _name = new("NAME") { Description = "The user, or what the keys begin with", Arity = ArgumentArity.ZeroOrOne };
+    private readonly Argument<string?> _kind = new(KindName)
+    {
+        Description = "Whether the quota applies to a user or to a key prefix",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
+    private readonly Argument<string?> _name = new("NAME") { Description = "The user name or the key prefix", Arity = ArgumentArity.ZeroOrOne };
     private readonly Option<string?> _prefix = new("--prefix") { Hidden = true };
 
     /// <summary>Null: the command was not given the words <c>prefix PREFIX</c>.</summary>
@@ -50,12 +54,14 @@ internal sealed class QuotaSubject
 
     private string? MistakeOf(CommandResult given)
     {
-        string usage = $"name the quota: 'dengine quota {given.Command.Name} user NAME' or 'dengine quota {given.Command.Name} prefix PREFIX'";
+        string usage = $"specify the quota: 'dengine quota {given.Command.Name} user NAME' or 'dengine quota {given.Command.Name} prefix PREFIX'";
         (string? kind, bool hasPrefix) = (WordOf(given, _kind), given.GetResult(_prefix) is not null);
         (string? subject, List<string> logins) = Users(given);
         if (kind is not (null or OfUser or OfPrefix)) return $"found {ScreenText.Quote(kind)}; {usage}";
         if (kind is null ? !hasPrefix && subject is null : WordOf(given, _name) is null) return usage;
-        return logins.Count > 1 || (kind is not null && hasPrefix) ? $"a quota is of one user or of one prefix, and one --user logs in; {usage}" : null;
+        return logins.Count > 1 || (kind is not null && hasPrefix)
+            ? $"a quota applies to one user or one prefix, and only one --user can be given for authentication; {usage}"
+            : null;
     }
 
     private (string? Subject, List<string> Logins) Users(SymbolResult given)

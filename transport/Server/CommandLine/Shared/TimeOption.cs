@@ -22,7 +22,7 @@ internal static class TimeOption
     public static void Exclude(Command command, Option revision, Option time) => command.Validators.Add(result =>
     {
         if (result.GetResult(revision) is not null && result.GetResult(time) is not null)
-            result.AddError($"{command.Name}: give {revision.Name} or {time.Name}, not both");
+            result.AddError($"{command.Name}: specify {revision.Name} or {time.Name}, not both");
     });
 
     /// <summary>As the option reads it back: in UTC, with milliseconds only if it has some.</summary>
@@ -38,8 +38,9 @@ internal static class TimeOption
             return DateTimeOffset.FromUnixTimeSeconds(now.AddSeconds(-seconds).ToUnixTimeSeconds());
 
         mistake = TimeText.ReadWithoutZone(text) is { } zoneless && Text(zoneless) is var utc
-            ? $"found {ScreenText.Quote(text)}, which has no time zone; write {utc} for UTC, or an offset such as {utc[..^1]}+02:00"
-            : $"found {ScreenText.Quote(text)}, allowed: a time with a zone, such as {TimeText.Example}, or how long ago, such as 30s, 10m, 2h or 1d";
+            ? $"found {ScreenText.Quote(text)}, which has no time zone; use {utc} for UTC, or an offset such as {utc[..^1]}+02:00"
+            : $"found {ScreenText.Quote(text)}, allowed: a time with a time zone, such as {TimeText.Example}, "
+                + "or a duration before now, such as 30s, 10m, 2h or 1d";
         return null;
     }
 

@@ -23,9 +23,9 @@ internal static class WholeNumber
         string name = given.Parent is OptionResult option ? option.Option.Name : given.Argument.Name;
         string range = BigInteger.TryParse(text, CultureInfo.InvariantCulture, out BigInteger large) && large > BigInteger.CreateChecked(T.MaxValue)
             ? $"from {min} to {T.MaxValue}"
-            : T.IsNegative(min) ? "in digits alone" : $"from {min}, in digits alone";
+            : T.IsNegative(min) ? "(digits only)" : $"of at least {min} (digits only)";
         string several = given.Argument.Arity.MaximumNumberOfValues == 1 ? ""
-            : given.Parent is OptionResult ? "; repeat the option for several" : "; put spaces between several";
+            : given.Parent is OptionResult ? "; repeat the option for multiple values" : "; separate multiple values with spaces";
         given.AddError($"{name}: found {ScreenText.Quote(text)}, allowed: a whole number {range}{several}");
         return min;
     }
