@@ -26,7 +26,7 @@ internal sealed class EtcdArguments
         ReadWords(new Queue<string>(words));
         foreach ((EtcdFlag flag, string source, string value) in _given.Values)
         {
-            if (flag.Treatment == FlagTreatment.Refused && value.Length > 0 && value != flag.Neutral) _mistakes.Add($"{source} is refused. {flag.Note}");
+            if (flag.Treatment == FlagTreatment.Refused && value.Length > 0 && value != flag.Neutral) _mistakes.Add($"{source} is not supported. {flag.Note}");
         }
     }
 
@@ -63,7 +63,8 @@ internal sealed class EtcdArguments
         {
             if (word is not ['-', _, ..])
             {
-                _mistakes.Add($"{ScreenText.Quote(word)} is no flag. etcd's subcommands are not offered, and a switch takes its value behind =, as in --debug=false");
+                _mistakes.Add($"{ScreenText.Quote(word)} is not a flag. etcd's subcommands are not supported, and a Boolean flag takes its value after =, "
+                    + "as in --debug=false");
                 return;
             }
 
@@ -74,7 +75,7 @@ internal sealed class EtcdArguments
                 // The next word may be its value.
                 if (parts.Length == 1 && words.TryPeek(out string? next) && !next.StartsWith('-')) _ = words.Dequeue();
                 string nearest = NearestName.Of(parts[0], EtcdFlags.All.Select(known => known.Name));
-                _mistakes.Add($"{ScreenText.Quote(source)} is no flag that DEngine knows of etcd. The nearest is --{nearest}, and --help lists those that it takes");
+                _mistakes.Add($"{ScreenText.Quote(source)} is not a known etcd flag. The closest match is --{nearest}, and --help lists the supported flags");
             }
             else if ((parts is [_, var value] ? value : flag.IsSwitch ? "true" : words.TryDequeue(out string? next) ? next : null) is { } given)
             {

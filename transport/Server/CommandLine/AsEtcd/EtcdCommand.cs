@@ -14,7 +14,7 @@ internal sealed class EtcdCommand(Terminal terminal)
 {
     public const string Name = "etcd";
 
-    private const string Description = "Run a single member by etcd's flags and ETCD_* variables";
+    private const string Description = "Run a single-member cluster configured with etcd's flags and ETCD_* variables";
 
     /// <summary>Only for the list of commands. Flags in Go's syntax never reach the parser of the other commands.</summary>
     public static Command Build() => new(Name, Description);
@@ -40,7 +40,11 @@ internal sealed class EtcdCommand(Terminal terminal)
 
         EtcdSettings settings = new(given);
         if (given.UnknownVariables.Count > 0)
-            terminal.Warn($"these variables name no flag of etcd, and are not read: {string.Join(", ", given.UnknownVariables.Select(ScreenText.Quote))}");
+        {
+            terminal.Warn("ignoring environment variables that do not match an etcd flag: "
+                + string.Join(", ", given.UnknownVariables.Select(ScreenText.Quote)));
+        }
+
         if (given.Mistakes.Count > 0) return Refuse(given.Mistakes);
 
         // This makes the data directory, in which a socket may lie.
@@ -70,7 +74,7 @@ internal sealed class EtcdCommand(Terminal terminal)
     }
 
     private static IEnumerable<string> NoticesOf(IEnumerable<EtcdUrl> urls) => urls.Where(url => url is { IsUnix: false, HasTls: false, Host.IsLoopback: false })
-        .Select(url => $"{url}: can be reached from other machines, and without TLS or logins whoever reaches it can read and write everything");
+        .Select(url => $"{url}: can be reached from other machines. Without TLS or authentication, anyone who can connect can read and write all data");
 
     /// <summary>Scripts take the third word of the first line.</summary>
     private static string Version() =>
@@ -85,8 +89,8 @@ internal sealed class EtcdCommand(Terminal terminal)
         return $"""
             Usage: dengine etcd [flags]
 
-            {Description}. A link to this program with the name etcd does the same.
-            Each flag is also a variable: ETCD_DATA_DIR for --data-dir. Flags that are not listed here are refused (docs/reference/etcd-flags.md).
+            {Description}. Running this program through a link named etcd does the same.
+            Each flag has an environment variable, such as ETCD_DATA_DIR for --data-dir. Unlisted flags are rejected (docs/reference/etcd-flags.md).
 
             {string.Concat(rows)}
             """;

@@ -23,7 +23,8 @@ internal sealed partial class EtcdSettings
         _given = given;
         ClientUrls = ReadUrls("listen-client-urls", byDefault: "http://localhost:2379");
         MonitoringUrls = ReadUrls("listen-metrics-urls");
-        if (MonitoringUrls.Any(url => url.HasTls)) given.Report("listen-metrics-urls", "URLs without TLS. With TLS, ask a URL of --listen-client-urls for metrics");
+        if (MonitoringUrls.Any(url => url.HasTls))
+            given.Report("listen-metrics-urls", "URLs without TLS. To get metrics over TLS, use one of the URLs in --listen-client-urls");
         ReadMember();
         ReadTls();
         ReadTlsVersion();
@@ -32,13 +33,14 @@ internal sealed partial class EtcdSettings
         ReadHistory();
         foreach (string name in (string[])["enable-grpc-gateway", "strict-reconfig-check"])
         {
-            if (given[name] == "false") given.Report(name, "true, because it cannot be turned off");
+            if (given[name] == "false") given.Report(name, "true, because it cannot be disabled");
         }
 
         string? level = given.IsOn("debug") ? "debug" : given["log-level"];
         if (!LogLevelName.TryParse(level is "dpanic" or "panic" or "fatal" ? "error" : level, out LogLevel parsed)) given.Report("log-level", "debug, info, warn, error, panic or fatal");
         Level = parsed;
-        if (given["log-outputs"] is not (null or "default" or "stderr" or "stdout")) given.Report("log-outputs", "default, stderr or stdout. For a file, redirect the output");
+        if (given["log-outputs"] is not (null or "default" or "stderr" or "stdout"))
+            given.Report("log-outputs", "default, stderr or stdout. To log to a file, redirect the output");
     }
 
     public DEngineOptions Options { get; } = new();
@@ -86,7 +88,7 @@ internal sealed partial class EtcdSettings
 
         // A member with several URLs is named once for each.
         if (_given["initial-cluster"]?.Split(',').Select(member => member.Split('=')[0].Trim()).Distinct().Count() > 1)
-            _given.Report("initial-cluster", "one member. For a cluster, use 'dengine start' (docs/operating/operations.md)");
+            _given.Report("initial-cluster", "one member. For a multi-member cluster, use 'dengine start' (docs/operating/operations.md)");
         CheckDirectory();
     }
 
@@ -99,16 +101,19 @@ internal sealed partial class EtcdSettings
         if (Directory.Exists(ofEtcd))
         {
             _given.Report(
-                $"{ScreenText.Quote(ofEtcd)} holds the data of a real etcd, which DEngine cannot read. Nothing has been changed. To keep that data, start etcd on it, run "
-                + "'dengine import --from-etcd ENDPOINT FILE' and 'dengine snapshot restore FILE --data-dir NEW/1', and give --data-dir NEW. To begin empty, give another directory");
+                $"{ScreenText.Quote(ofEtcd)} contains data written by etcd, which DEngine cannot read. Nothing has been changed. "
+                + "To keep that data, start etcd on it, run "
+                + "'dengine import --from-etcd ENDPOINT FILE' and 'dengine snapshot restore FILE --data-dir NEW/1', and specify --data-dir NEW. "
+                + "To start with an empty store, specify another directory");
         }
         else if (ForeignData.IsDataDirectory(directory))
         {
-            _given.Report("data-dir", $"the folder above {ScreenText.Quote(directory)}, because the member keeps its files in DIRECTORY/1");
+            _given.Report("data-dir", $"the parent directory of {ScreenText.Quote(directory)}, because the member stores its files in DIRECTORY/1");
         }
         else if (ForeignData.FindOtherNodeIn(directory, Options.Cluster.NodeId) is { } other)
         {
-            _given.Report($"{ScreenText.Quote(other)} holds the data of a cluster's node, which only 'dengine start' can run. Nothing has been changed. To begin empty, give another directory");
+            _given.Report($"{ScreenText.Quote(other)} contains the data of a cluster node, which only 'dengine start' can run. Nothing has been changed. "
+                + "To start with an empty store, specify another directory");
         }
         else if (state is not (null or "new" or "existing"))
         {
@@ -116,7 +121,8 @@ internal sealed partial class EtcdSettings
         }
         else if (state == "existing" && !ForeignData.IsDataDirectory(EngineStorage.DirectoryOf(Options)))
         {
-            _given.Report("initial-cluster-state", $"new, because {ScreenText.Quote(directory)} has no data and a single member joins no cluster. To join one, use 'dengine start'");
+            _given.Report("initial-cluster-state", $"new, because {ScreenText.Quote(directory)} has no data and a single member cannot join a cluster. "
+                + "To join one, use 'dengine start'");
         }
     }
 
@@ -130,12 +136,17 @@ internal sealed partial class EtcdSettings
         if (missing.Length > TlsFiles.Length && !ClientUrls.Any(url => url.HasTls)) return;
         if (missing.Length > 0)
         {
-            _given.Report($"TLS lacks {string.Join(", ", missing.Select(name => $"--{name}"))}: under the name etcd it is always mutual. For TLS without client "
-                + "certificates, use 'dengine start' (docs/operating/security.md)");
+            _given.Report($"the TLS configuration is missing {string.Join(", ", missing.Select(name => $"--{name}"))}: "
+                + "when DEngine runs as etcd, it supports only mutual TLS. "
+                + "For TLS without client certificates, use 'dengine start' (docs/operating/security.md)");
         }
 
         if (ClientUrls.FirstOrDefault(url => !url.HasTls) is { } clear)
-            _given.Report($"{_given.SourceOf("listen-client-urls")}: {clear} would be open without TLS. Give only https or unixs; --listen-metrics-urls serves health in clear text");
+        {
+            _given.Report($"{_given.SourceOf("listen-client-urls")}: {clear} would be open without TLS. Use only https or unixs URLs; "
+                + "to serve health checks without TLS, use --listen-metrics-urls");
+        }
+
         Options.Tls = new TlsOptions
         {
             EnableTls = true,
@@ -156,7 +167,7 @@ internal sealed partial class EtcdSettings
     {
         string[] gates = _given["feature-gates"]?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) ?? [];
         if (!gates.All(gate => gate.Split('=', StringSplitOptions.TrimEntries) is [var name, var value] && AlwaysOnGates.Contains(name) && bool.TryParse(value, out _)))
-            _given.Report("feature-gates", $"NAME=true for {string.Join(", ", AlwaysOnGates)}. etcd's other features cannot be switched, so leave them out");
+            _given.Report("feature-gates", $"NAME=true for {string.Join(", ", AlwaysOnGates)}. etcd's other feature gates are not supported, so remove them");
     }
 
     private void ReadLimits()
@@ -185,7 +196,7 @@ internal sealed partial class EtcdSettings
             case null or "periodic":
                 string text = _given[Retention] ?? "0";
                 if (MillisecondsOf(text.All(char.IsAsciiDigit) ? $"{text}h" : text) is { } age) Options.Store.KeepMinutes = (int)Math.Min(Math.Ceiling(age / 60_000), 5_256_000);
-                else _given.Report(Retention, "hours, or a duration such as 30m");
+                else _given.Report(Retention, "a number of hours, or a duration such as 30m");
                 break;
             default:
                 _given.Report("auto-compaction-mode", "periodic or revision");
@@ -204,7 +215,7 @@ internal sealed partial class EtcdSettings
     private EtcdUrl[] ReadUrls(string name, string? byDefault = null)
     {
         EtcdUrl?[] urls = [.. (_given[name] ?? byDefault)?.Split(',', StringSplitOptions.TrimEntries).Select(EtcdUrl.Parse) ?? []];
-        if (urls.Contains(null)) _given.Report(name, "URLs with commas between them, such as http://127.0.0.1:2379 or unix:///run/etcd.sock");
+        if (urls.Contains(null)) _given.Report(name, "comma-separated URLs, such as http://127.0.0.1:2379 or unix:///run/etcd.sock");
         return [.. urls.OfType<EtcdUrl>()];
     }
 }

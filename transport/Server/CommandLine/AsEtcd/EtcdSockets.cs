@@ -74,8 +74,10 @@ internal sealed class EtcdSockets : IDisposable
         {
             string reason = error switch
             {
-                SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse } => "it is in use. Stop the process that has it, or choose another",
-                SocketException { SocketErrorCode: SocketError.AddressNotAvailable } => url.IsUnix ? "its directory does not exist" : "the address is not this machine's",
+                SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse } =>
+                    "the address is already in use. Stop the process that uses it, or choose another address",
+                SocketException { SocketErrorCode: SocketError.AddressNotAvailable } =>
+                    url.IsUnix ? "its directory does not exist" : "the address does not belong to this machine",
                 ArgumentException when url.IsUnix => "the path is too long for a socket. Choose a shorter one",
                 _ => TcpSockets.ReasonOf(error),
             };

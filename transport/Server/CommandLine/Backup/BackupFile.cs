@@ -21,7 +21,12 @@ internal sealed class BackupFile : IDisposable
     /// <exception cref="UnauthorizedAccessException">It may not be written there.</exception>
     public BackupFile(string path, bool? replaces)
     {
-        if (path == "-") throw new IOException("The name - stands for standard output, which cannot take this: it is checked before it is kept. Name a file; ./- is one.");
+        if (path == "-")
+        {
+            throw new IOException("Cannot write a backup to standard output (-), because it is verified before it is saved. Specify a file; "
+                + "for a file named -, use ./- as the path.");
+        }
+
         _path = Path.GetFullPath(path);
         _replaces = replaces;
         ThrowIfTaken();
@@ -85,6 +90,7 @@ internal sealed class BackupFile : IDisposable
 
     private void ThrowIfTaken()
     {
-        if (_replaces != true && Path.Exists(_path)) throw new IOException($"There is a file {_path} already. Name another one{(_replaces is null ? "" : ", or give --force")}.");
+        if (_replaces != true && Path.Exists(_path))
+            throw new IOException($"The file {_path} already exists. Specify another file{(_replaces is null ? "" : ", or use --force")}.");
     }
 }

@@ -32,10 +32,10 @@ internal static class SalvageReport
             foreach (JsonElement key in report.GetProperty(field).EnumerateArray()) output.WriteLine($"{label}: {key.GetString()}");
         }
 
-        if (report.GetProperty("history_from").GetInt64() is > 0 and var from) output.WriteLine($"The history before revision {from} is left out.");
+        if (report.GetProperty("history_from").GetInt64() is > 0 and var from) output.WriteLine($"The history before revision {from} was not saved.");
         string[] pages = [.. report.GetProperty("damaged_pages").EnumerateArray().Select(static page => page.GetString()!)];
         if (pages.Length == 0) return;
-        output.WriteLine($"Missing or damaged: {string.Join(", ", pages)}.");
+        output.WriteLine($"Missing or corrupted: {string.Join(", ", pages)}.");
         output.WriteLine($"Keys: {string.Join(", ", Kinds.Select(kind => $"{report.GetProperty(kind.Field).GetArrayLength()} {kind.Label}"))}.");
         if (report.GetProperty("unnamed_versions").GetInt64() is > 0 and var unnamed)
             output.WriteLine($"Up to {unnamed} more keys are lost, and cannot be listed: their names were in those files too.");

@@ -5,7 +5,7 @@ namespace DEngine.Server.CommandLine.Snapshots;
 /// <summary><c>snapshot</c>: backups of a whole cluster.</summary>
 internal static class SnapshotCommand
 {
-    public static Command Build(Terminal terminal) => new("snapshot", "Back a cluster up, look at a backup, begin a new cluster from one")
+    public static Command Build(Terminal terminal) => new("snapshot", "Back up a cluster, inspect a backup, or restore a backup to a new cluster")
     {
         new SnapshotSaveCommand(terminal).Build(),
         new SnapshotRestoreCommand(terminal).Build(),

@@ -10,13 +10,16 @@ namespace DEngine.Server.CommandLine.Snapshots;
 /// <summary><c>snapshot inspect FILE</c>: what is in a snapshot, and whether it is whole. Changes nothing, and needs no node.</summary>
 internal sealed class SnapshotInspectCommand(Terminal terminal)
 {
-    private readonly Argument<string> _file = new("FILE") { Description = "A backup, or a snapshot-*.snap of a node's data directory" };
-    private readonly Option<bool> _chunks = new("--chunks") { Description = "List every chunk, not the damaged ones only" };
-    private readonly Option<bool> _json = new("--json") { Description = "Print it as one line of JSON" };
+    private readonly Argument<string> _file = new("FILE") { Description = "A backup file, or a snapshot-*.snap file from a node's data directory" };
+    private readonly Option<bool> _chunks = new("--chunks") { Description = "List every chunk, not only the corrupted ones" };
+    private readonly Option<bool> _json = new("--json") { Description = "Print the result as one line of JSON" };
 
     public Command Build()
     {
-        Command command = new("inspect", "Say what is in a snapshot's file, and whether it is damaged (exit code 1) and where") { _file, _chunks, _json };
+        Command command = new("inspect", "Show the contents of a snapshot file and any corruption in it; exit code 1 if it is corrupted")
+        {
+            _file, _chunks, _json,
+        };
         command.SetAction(parsed => Inspect(parsed.GetValue(_file)!, parsed.GetValue(_chunks), parsed.GetValue(_json)));
         return command;
     }
@@ -33,7 +36,7 @@ internal sealed class SnapshotInspectCommand(Terminal terminal)
             foreach (string damage in content.Damage)
                 _ = terminal.Fail(ExitCode.No, $"{path}: {damage}");
             if (content.IsOfEtcd)
-                _ = terminal.Fail(ExitCode.No, $"{path} is a snapshot of etcd. {OfflineBackups.EtcdAdvice}");
+                _ = terminal.Fail(ExitCode.No, $"{path} is an etcd snapshot. {OfflineBackups.EtcdAdvice}");
             return content.Damage.Count == 0 ? ExitCode.Done : ExitCode.No;
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
@@ -52,14 +55,14 @@ internal sealed class SnapshotInspectCommand(Terminal terminal)
         if (content.Store is { } store)
             terminal.Out.WriteLine($"revision {store.Revision}, history from revision {store.CompactRevision} in {store.HistoryBytes} bytes, {store.Leases} leases");
         if (verifier.IsOld)
-            terminal.Out.WriteLine("format 1, of release 0.1.0-preview: a restore translates it, and its sessions end");
+            terminal.Out.WriteLine("format 1, from release 0.1.0-preview: restoring converts it, and closes its sessions");
         SnapshotChunkFound[] listed = [.. content.Chunks.Where(chunk => all || !chunk.IsSound)];
         if (listed.Length > 0)
             terminal.Out.WriteLine($"{"offset",12}  {"section",-10}{"bytes",12}  checksum");
         foreach (SnapshotChunkFound chunk in listed)
-            terminal.Out.WriteLine($"{chunk.Offset,12}  {NameOf(chunk),-10}{chunk.Length,12}  {chunk.Checksum:x8} {(chunk.IsSound ? "holds" : "DOES NOT HOLD")}");
+            terminal.Out.WriteLine($"{chunk.Offset,12}  {NameOf(chunk),-10}{chunk.Length,12}  {chunk.Checksum:x8} {(chunk.IsSound ? "ok" : "MISMATCH")}");
         if (content.Damage.Count == 0)
-            terminal.Out.WriteLine("whole: every checksum holds, and a node can start from it");
+            terminal.Out.WriteLine("the snapshot is intact: all checksums match, and a node can start from it");
     }
 
     private static string NameOf(in SnapshotChunkFound chunk) => chunk.Section.ToString().ToLowerInvariant();

@@ -14,26 +14,41 @@ namespace DEngine.Server.CommandLine.Snapshots;
 /// <summary><c>snapshot restore</c>: the data directory of one node of a new cluster, which begins with a backup or with a point of an archive.</summary>
 internal sealed class SnapshotRestoreCommand(Terminal terminal)
 {
-    private readonly Argument<string?> _file = new("FILE") { Description = "A backup, the same for every node of the new cluster", Arity = ArgumentArity.ZeroOrOne };
+    private readonly Argument<string?> _file = new("FILE")
+    {
+        Description = "The backup file; use the same file for every node of the new cluster",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
+
     private readonly ArchivePointOptions _archive = new();
     private readonly Option<string?> _key = KeyOption.Make();
-    private readonly Option<string> _config = new("--config") { Description = "The node's configuration, which says where its data directory is", HelpName = "FILE" };
-    private readonly Option<string> _directory = new("--data-dir") { Description = "The node's data directory itself: db_root_dir and its id, such as db/1", HelpName = "DIR" };
+    private readonly Option<string> _config = new("--config")
+    {
+        Description = "The node's configuration file, which specifies its data directory",
+        HelpName = "FILE",
+    };
+
+    private readonly Option<string> _directory = new("--data-dir")
+    {
+        Description = "The node's data directory: db_root_dir followed by the node ID, such as db/1",
+        HelpName = "DIR",
+    };
+
     private readonly Option<long> _bump = new("--bump-revision")
     {
-        Description = "Go on N revisions above the backup, and drop its history, so that revisions never fall; the same for every node",
+        Description = "Increase the backup's revision by N and discard its history, so that revisions never decrease; use the same N for every node",
         HelpName = "N",
         CustomParser = WholeNumber.From(0L),
     };
 
     private readonly Option<bool> _ifNew = new("--if-new")
     {
-        Description = "With --config, before every start: restore only if the node would form a new cluster, and else do nothing and exit with 0",
+        Description = "With --config: restore only if the node would form a new cluster, and otherwise exit with code 0. Safe to run before every startup",
     };
 
     public Command Build()
     {
-        Command command = new("restore", "Make the data directory of a node of a new cluster from a backup or an archive; for each of its nodes")
+        Command command = new("restore", "Create a node's data directory from a backup or an archive; run it for each node of the new cluster")
         {
             _file, _config, _directory, _bump, _ifNew,
         };
@@ -42,8 +57,9 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
         command.Validators.Add(result =>
         {
             if (result.GetResult(_key) is not null && result.GetResult(_archive.From) is null)
-                result.AddError("--archive-key is for an archive: a backup FILE is not encrypted");
-            if (result.GetResult(_ifNew) is { Implicit: false } && result.GetResult(_config) is null) result.AddError("--if-new goes by the node's configuration: add --config FILE");
+                result.AddError("--archive-key applies only to an archive: a backup FILE is not encrypted");
+            if (result.GetResult(_ifNew) is { Implicit: false } && result.GetResult(_config) is null)
+                result.AddError("--if-new requires the node's configuration: add --config FILE");
         });
         command.SetAction(Run);
         return command;
@@ -58,9 +74,9 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
     {
         (string? file, string? config, string? directory) = (parsed.GetValue(_file), parsed.GetValue(_config), parsed.GetValue(_directory));
         if (file is null == parsed.GetValue(_archive.From) is null)
-            return terminal.Fail(ExitCode.WrongUse, "say what to restore, a backup FILE or --from ARCHIVE, one of the two");
+            return terminal.Fail(ExitCode.WrongUse, "specify what to restore: either a backup FILE or --from ARCHIVE");
         if (config is null == directory is null)
-            return terminal.Fail(ExitCode.WrongUse, "say where to restore, by --config FILE or by --data-dir DIR, one of the two");
+            return terminal.Fail(ExitCode.WrongUse, "specify where to restore: either --config FILE or --data-dir DIR");
         try
         {
             ClusterOptions? cluster = config is null ? null : DataDirectory.ClusterOf(config, terminal);
@@ -71,7 +87,7 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
             }
 
             if (cluster is not null && cluster.InitialCluster.Any(member => member.Witness && member.Id == cluster.NodeId))
-                return terminal.Fail(ExitCode.WrongUse, $"node {cluster.NodeId} is a witness, and nothing was restored: start it on an empty directory");
+                return terminal.Fail(ExitCode.WrongUse, $"node {cluster.NodeId} is a witness, so nothing was restored: start it with an empty data directory");
 
             using ArchiveTask? task = file is null ? new ArchiveTask(terminal) : null;
             using OfflineDirectory target = new(directory ?? DataDirectory.Of(config!, terminal));
@@ -86,9 +102,11 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
             return refused.Cause switch
             {
                 RestoreRefusal.Bump => terminal.Fail(ExitCode.WrongUse, $"--bump-revision: {refused.Message}"),
-                RestoreRefusal.OfEtcd => terminal.Fail(ExitCode.No, $"{refused.File} is a snapshot of etcd, and nothing was restored. {OfflineBackups.EtcdAdvice}"),
+                RestoreRefusal.OfEtcd => terminal.Fail(
+                    ExitCode.No, $"{refused.File} is an etcd snapshot, so nothing was restored. {OfflineBackups.EtcdAdvice}"),
                 RestoreRefusal.Damaged or RestoreRefusal.Unusable => terminal.Fail(
-                    ExitCode.No, $"{refused.File} is damaged or of no use here, and nothing was restored: {refused.Message}. 'dengine snapshot inspect' says more"),
+                    ExitCode.No, $"{refused.File} is corrupted or unusable, so nothing was restored: {refused.Message}. "
+                        + "Run 'dengine snapshot inspect' for details"),
                 _ => throw new InvariantViolationException($"unknown refusal {refused.Cause}"),
             };
         }
@@ -102,8 +120,9 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
         }
         catch (IOException full) when (full is DiskFullException || RealDisk.IsFull(full))
         {
-            string cause = file is null ? "From an archive it takes two to three times the size of a full backup." : full.Message;
-            return terminal.Fail(ExitCode.WrongUse, $"the backup does not fit on the volume of the data directory, and nothing was restored. Free room there, and restore again. ({cause})");
+            string cause = file is null ? "Restoring from an archive needs two to three times the size of a full backup." : full.Message;
+            return terminal.Fail(ExitCode.WrongUse, "the backup does not fit on the volume of the data directory, and nothing was restored. "
+                + $"Free disk space on that volume, and retry. ({cause})");
         }
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException or InvalidDataException)
         {
@@ -115,7 +134,7 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
     {
         (SnapshotContent content, string? warning) = OfflineBackups.Restore(target, () => file, bump);
         string next = bump == 0 ? "Restore the same file"
-            : $"Revisions go on from {content.Verifier.Last.Index + bump}. Restore the same file with --bump-revision {bump}";
+            : $"Revisions continue from {content.Verifier.Last.Index + bump}. Restore the same file with --bump-revision {bump}";
         return ($"restored everything up to entry {content.Verifier.Last.Index} of term {content.Verifier.Last.Term} to {target.FullPath}: "
             + $"{content.Keys} keys, {content.Sessions} sessions. {next} for every node of the new cluster, then start them{NeedsOf(content)}", warning, content.Machines);
     }
@@ -133,8 +152,9 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
         task.EndBar();
         string key = parsed.GetValue(_key) is { } keyFile ? $" --archive-key {WordOf(keyFile)}" : "";
         string where = parsed.GetValue(_config) is null ? "--data-dir DIR" : "--config FILE";
-        return ($"restored revision {point.Revision} of lineage {point.History}, the state of {PointFinder.Show(time)}, to {target.FullPath}: "
-            + $"{content.Keys} keys, {content.Sessions} sessions.{(bump == 0 ? "" : $" Revisions go on from {point.Revision + bump}.")}{NeedsOf(content)}{Environment.NewLine}"
+        return ($"restored revision {point.Revision} of lineage {point.History}, the state as of {PointFinder.Show(time)}, to {target.FullPath}: "
+            + $"{content.Keys} keys, {content.Sessions} sessions."
+            + $"{(bump == 0 ? "" : $" Revisions continue from {point.Revision + bump}.")}{NeedsOf(content)}{Environment.NewLine}"
             + $"Restore exactly this point for every other node of the new cluster, then start them:{Environment.NewLine}"
             + $"  dengine snapshot restore --from {WordOf(location)}{key} --revision {point.Revision} --lineage {point.History}"
             + $"{(bump == 0 ? "" : $" --bump-revision {bump}")} {where}", warning, content.Machines);

@@ -16,30 +16,37 @@ namespace DEngine.Server.CommandLine.Snapshots;
 /// <summary><c>snapshot save FILE</c>: everything replicated, from a running cluster, the directory of a stopped node or an archive, into a file.</summary>
 internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(terminal)
 {
-    private readonly Argument<string> _file = new("FILE") { Description = "Where to; its directory has to be there" };
-    private readonly Option<bool> _force = new("--force") { Description = "Replace FILE when it is there" };
+    private readonly Argument<string> _file = new("FILE") { Description = "The backup file to write; its directory must exist" };
+    private readonly Option<bool> _force = new("--force") { Description = "Overwrite FILE if it exists" };
 
     private readonly Option<string?> _consistency = ConsistencyOption.Make(
-        "linearizable: everything that was acknowledged before (when left out). eventual: what the node that answers has applied, also where no leader can be elected any more");
+        "linearizable (default): include every write acknowledged so far. "
+        + "eventual: include what the responding node has applied, which works even if no leader can be elected");
 
     private readonly Option<string?> _directory = new("--data-dir")
     {
-        Description = "Save what the directory of a stopped node holds, its whole log included: for a cluster that cannot elect a leader any more",
+        Description = "Save from the data directory of a stopped node, including its entire log. Use this if the cluster can no longer elect a leader",
         HelpName = "DIR",
     };
 
-    private readonly Option<bool> _salvage = new("--salvage") { Description = "With --data-dir: leave out what is damaged, and list the keys that are lost or may be old" };
+    private readonly Option<bool> _salvage = new("--salvage")
+    {
+        Description = "With --data-dir: skip corrupted data, and list the keys that are lost or may be old",
+    };
 
     private readonly ArchivePointOptions _archive = new();
 
     protected override Command Define()
     {
-        var command = new Command("save", "Save everything in the cluster, as of one instant, to a file") { _file, _force, _consistency, _directory, _salvage };
+        var command = new Command("save", "Save a consistent snapshot of all the cluster's data to a file")
+        {
+            _file, _force, _consistency, _directory, _salvage,
+        };
         _archive.AddTo(command);
         command.Validators.Add(result =>
         {
             if (result.GetResult(_archive.From) is not null && (result.GetResult(_directory) ?? result.GetResult(_consistency)) is { Implicit: false } other)
-                result.AddError($"save: give --from or {other.Option.Name}, not both");
+                result.AddError($"save: specify --from or {other.Option.Name}, not both");
             if (result.GetValue(_salvage) && result.GetResult(_directory) is null) result.AddError("--salvage reads the directory of a stopped node: add --data-dir DIR");
         });
         return command;
@@ -73,7 +80,11 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(te
             if (!verifier.IsWhole && ending.Find() is { } json && ClusterClient.ReadError(reply with { Body = json }) is var error)
                 throw new UnreachableException($"nothing was saved: {error.Message}", error.Error);
             if (!verifier.IsWhole)
-                throw new CommandFailedException(ExitCode.No, $"what came is not a whole snapshot, and was not kept: {verifier.Damage[0]}. Try again, or another node");
+            {
+                throw new CommandFailedException(ExitCode.No, $"the received snapshot is incomplete or corrupted, and was discarded: {verifier.Damage[0]}. "
+                    + "Retry, or use another node");
+            }
+
             file.Complete();
             return reply with { Body = Describe(path, verifier, missing ?? "", salvage?.Keys, archived) };
         }
@@ -91,13 +102,13 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(te
         if (isSalvage) SalvageReport.Show(Terminal.Out, report);
         Terminal.Out.WriteLine(
             $"saved {(isSalvage ? "what can be read" : "everything")} up to entry {saved.GetProperty("index").GetInt64()} of term {saved.GetProperty("term").GetInt64()} to {saved.GetProperty("file").GetString()}: "
-            + $"{saved.GetProperty("bytes").GetInt64()} bytes, checked");
+            + $"{saved.GetProperty("bytes").GetInt64()} bytes, verified");
         if (saved.TryGetProperty("history", out JsonElement history))
-            Terminal.Out.WriteLine($"it is the state of {saved.GetProperty("time").GetString()} in lineage {history.GetString()}");
+            Terminal.Out.WriteLine($"the backup contains the state as of {saved.GetProperty("time").GetString()} in lineage {history.GetString()}");
         if (missing.Length == 0)
             return ExitCode.Done;
-        Terminal.Error.WriteLine($"This may not be all that the node has acknowledged. {missing}. The directory of another node may have more."
-            + (isSalvage ? "" : " If a page is damaged or missing, --salvage saves more of this one."));
+        Terminal.Error.WriteLine($"The backup may be missing writes that the node acknowledged. {missing}. Another node's data directory may be more complete."
+            + (isSalvage ? "" : " If a page is corrupted or missing, --salvage saves more data from this directory."));
         return isSalvage ? ExitCode.Done : ExitCode.No;
     }
 
@@ -117,7 +128,8 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(te
         catch (IOException full) when (full is DiskFullException || RealDisk.IsFull(full))
         {
             throw new CommandFailedException(
-                ExitCode.WrongUse, $"the volume of {path} is full, and nothing was saved. With its temporary files the backup takes two to three times its size");
+                ExitCode.WrongUse, $"the volume of {path} is full, and nothing was saved. "
+                    + "Including temporary files, saving needs two to three times the size of the backup");
         }
     }
 

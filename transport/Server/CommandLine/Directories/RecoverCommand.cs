@@ -14,13 +14,22 @@ namespace DEngine.Server.CommandLine.Directories;
 /// </summary>
 internal sealed class RecoverCommand(Terminal terminal)
 {
-    private readonly Option<string> _config = new("--config") { Description = "The node's configuration, with this node alone in initial_cluster", HelpName = "FILE", Required = true };
-    private readonly Option<bool> _yes = new("--yes") { Description = "Writes that only the other nodes have are given up, and that is wanted" };
-    private readonly Option<bool> _resetRoot = new("--reset-root-password") { Description = "Give root a new password, which is asked for, or read from standard input" };
+    private readonly Option<string> _config = new("--config")
+    {
+        Description = "The node's configuration file, which must list only this node in initial_cluster",
+        HelpName = "FILE",
+        Required = true,
+    };
+
+    private readonly Option<bool> _yes = new("--yes") { Description = "Confirm that writes that exist only on the other nodes will be lost" };
+    private readonly Option<bool> _resetRoot = new("--reset-root-password")
+    {
+        Description = "Set a new password for root, which is read from a prompt or from standard input",
+    };
 
     public Command Build()
     {
-        Command command = new("recover", "When a majority is lost for good: make a stopped node a new cluster of one\nThe node keeps its data.")
+        Command command = new("recover", "Turn a stopped node into a new single-node cluster after permanent loss of quorum\nThe node keeps its data.")
         {
             _config, _yes, _resetRoot,
         };
@@ -34,14 +43,22 @@ internal sealed class RecoverCommand(Terminal terminal)
         {
             ClusterOptions cluster = DataDirectory.ClusterOf(config, terminal);
             if (cluster.InitialCluster.Count > 1)
-                return terminal.Fail(ExitCode.WrongUse, $"the new cluster begins with node {cluster.NodeId} alone: list only it in initial_cluster of {config}, as a voter. Nothing was done");
+            {
+                return terminal.Fail(ExitCode.WrongUse, $"the new cluster must start with only node {cluster.NodeId}: "
+                    + $"list only that node in initial_cluster of {config}, as a voter. Nothing was done");
+            }
+
             if (!isMeant)
-                return terminal.Fail(ExitCode.WrongUse, "recover gives up every write that this node lacks. Stop all nodes, choose the one with the longest log, and say --yes for that one only");
+            {
+                return terminal.Fail(ExitCode.WrongUse, "recover discards every write that this node does not have. "
+                    + "Stop all nodes, choose the one with the longest log, and run recover with --yes on that node only");
+            }
+
             string directory = Path.GetFullPath(DataDirectory.Of(cluster));
             if (ForeignData.FindHalfRecoverBeside(directory) is { } half)
                 return terminal.Fail(ExitCode.WrongUse, half);
             if (!Directory.Exists(directory))
-                return terminal.Fail(ExitCode.WrongUse, $"there is no directory {directory}: nothing to recover");
+                return terminal.Fail(ExitCode.WrongUse, $"the directory {directory} does not exist, so there is nothing to recover");
             return Recover(directory, resetsRoot ? SecretPrompt.ReadNewPassword(terminal, RoleCommand.Root) : null);
         }
         catch (CommandFailedException refused)
@@ -62,20 +79,29 @@ internal sealed class RecoverCommand(Terminal terminal)
         {
             (long last, string missing, string? warning) = OfflineBackups.Recover(directory, rootPassword);
             terminal.Out.WriteLine(
-                $"{path} begins a new cluster with everything up to entry {last}; the old files are kept in {directory.KeptPath}. Start the node. "
-                + "The others join it as learners, on empty directories. The new cluster has the newest feature level of the program that starts it first");
+                $"{path} now contains a new cluster with everything up to entry {last}; the old files are kept in {directory.KeptPath}. Start the node. "
+                + "Then join the other nodes as learners, with empty data directories. "
+                + "The new cluster uses the newest feature level of the DEngine version that first starts it");
             if (warning is not null) terminal.Warn(warning);
             if (wasBegun && rootPassword is not null)
-                terminal.Warn("this has finished an interrupted recover, so root's password is the one that was given then, or the old one if none was");
-            return missing.Length == 0 ? ExitCode.Done : terminal.Fail(ExitCode.No, $"This may not be all that the node had acknowledged: {missing}");
+            {
+                terminal.Warn("this run completed an interrupted recovery, so root's password is the one that was set in the interrupted run, "
+                    + "or the old password if none was set");
+            }
+
+            return missing.Length == 0
+                ? ExitCode.Done
+                : terminal.Fail(ExitCode.No, $"The recovered data may be missing writes that the node had acknowledged: {missing}");
         }
         catch (IOException full) when (full is DiskFullException || RealDisk.IsFull(full))
         {
             return terminal.Fail(ExitCode.WrongUse, DirectoryChange.FindUnfinished(directory.Disk) is not null
-                ? $"the volume of {path} is full. Nothing is lost: free some room, and run recover again"
-                : $"the volume of {path} has no room for a copy of the data, and nothing was changed. Free as much as the log takes; or, if that is not enough, "
-                    + $"three times what the whole directory takes. Or run 'dengine snapshot save FILE --data-dir {path}' with FILE on another volume, and restore that. "
-                    + "'dengine reset' frees this volume for 'dengine snapshot restore FILE': see docs/operating/sizing.md for what it has to hold");
+                ? $"the volume of {path} is full. Nothing is lost: free disk space, and run recover again"
+                : $"the volume of {path} does not have enough space for a copy of the data, and nothing was changed. "
+                    + "Free as much space as the log uses or, if that is not enough, "
+                    + "three times the size of the whole directory. Alternatively, "
+                    + $"run 'dengine snapshot save FILE --data-dir {path}' with FILE on another volume, and restore that file. "
+                    + "'dengine reset' frees this volume for 'dengine snapshot restore FILE': see docs/operating/sizing.md for the space required");
         }
     }
 }

@@ -6,9 +6,19 @@ namespace DEngine.Server.CommandLine.Directories;
 /// <summary><c>reset</c>: empties the data directory of a node that does not run, so that the node can come back as a new member under its number.</summary>
 internal sealed class ResetCommand(Terminal terminal)
 {
-    private readonly Option<string> _config = new("--config") { Description = "The node's configuration, which says where its data directory is", HelpName = "FILE" };
-    private readonly Option<string> _directory = new("--data-dir") { Description = "The node's data directory itself: db_root_dir and its id, such as db/1", HelpName = "DIR" };
-    private readonly Option<bool> _yes = new("--yes") { Description = "Everything in it is removed for good, and that is wanted" };
+    private readonly Option<string> _config = new("--config")
+    {
+        Description = "The node's configuration file, which specifies its data directory",
+        HelpName = "FILE",
+    };
+
+    private readonly Option<string> _directory = new("--data-dir")
+    {
+        Description = "The node's data directory: db_root_dir followed by the node ID, such as db/1",
+        HelpName = "DIR",
+    };
+
+    private readonly Option<bool> _yes = new("--yes") { Description = "Confirm that all of the node's data will be permanently deleted" };
 
     public Command Build()
     {
@@ -23,25 +33,26 @@ internal sealed class ResetCommand(Terminal terminal)
     private int Run(string? config, string? directory, bool isMeant)
     {
         if (config is null == directory is null)
-            return terminal.Fail(ExitCode.WrongUse, "say which directory, by --config FILE or by --data-dir DIR, one of the two");
+            return terminal.Fail(ExitCode.WrongUse, "specify the directory: either --config FILE or --data-dir DIR");
         try
         {
             directory ??= DataDirectory.Of(config!, terminal);
             if (!Directory.Exists(directory))
-                return terminal.Fail(ExitCode.WrongUse, $"there is no directory {directory}: nothing to empty");
+                return terminal.Fail(ExitCode.WrongUse, $"the directory {directory} does not exist, so there is nothing to reset");
             if (!isMeant)
             {
                 return terminal.Fail(
                     ExitCode.WrongUse,
-                    $"reset removes everything that this node has stored in {directory}, for good; what the cluster has acknowledged must be on a majority of the other nodes. Add --yes if "
-                    + "that is meant");
+                    $"reset permanently deletes everything that this node has stored in {directory}. "
+                    + "Every acknowledged write must be on a majority of the other nodes. Add --yes to confirm");
             }
 
             using OfflineDirectory stopped = new(directory);
             string[] left = stopped.Reset();
-            string remains = left.Length == 0 ? "" : $" Left there, for it is not the node's: {string.Join(", ", left)}.";
+            string remains = left.Length == 0 ? "" : $" These entries were kept, because they do not belong to the node: {string.Join(", ", left)}.";
             terminal.Out.WriteLine($"{directory} is empty.{remains} Start the node, then run 'dengine replace {Path.GetFileName(Path.TrimEndingDirectorySeparator(directory))}': the node does not vote until then. "
-                + "But a node that is the only voter in its cluster.initial_cluster begins a new, empty cluster: if there are other voters, list them first");
+                + "However, a node that is the only voter in its cluster.initial_cluster forms a new, empty cluster: "
+                + "if there are other voters, list them there first");
             return ExitCode.Done;
         }
         catch (CommandFailedException refused)

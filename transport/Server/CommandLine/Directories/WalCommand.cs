@@ -13,21 +13,21 @@ internal sealed class WalCommand(Terminal terminal)
     private readonly Argument<string> _directory = new("DIR") { Description = "A node's data directory, such as db/1" };
     private readonly Option<long> _from = new("--from-index", "--from")
     {
-        Description = "Entries with a lower index are left out",
+        Description = "Omit entries with a lower index",
         HelpName = "INDEX",
         CustomParser = WholeNumber.From(long.MinValue),
     };
 
-    private readonly Option<bool> _summary = new("--summary") { Description = "Only what there is in all, and whether it is damaged" };
+    private readonly Option<bool> _summary = new("--summary") { Description = "Print only a summary of the log, and whether it is corrupted" };
 
     public Command Build()
     {
-        Command inspect = new("inspect", "Print every record of a node's log, where it ends and whether it is damaged (exit code 1)")
+        Command inspect = new("inspect", "Print every record of a node's log, and where the log ends; exit code 1 if it is corrupted")
         {
             _directory, _from, _summary,
         };
         inspect.SetAction(parsed => Inspect(parsed.GetValue(_directory)!, parsed.GetValue(_from), parsed.GetValue(_summary)));
-        return new Command("wal", "Look at the log in a data directory") { inspect };
+        return new Command("wal", "Inspect the write-ahead log (WAL) in a data directory") { inspect };
     }
 
     private int Inspect(string directory, long from, bool onlySummary)
@@ -41,12 +41,12 @@ internal sealed class WalCommand(Terminal terminal)
             if (found.Damage.Length > 0) return terminal.Fail(ExitCode.No, found.Damage);
             return found.Repairable == 0
                 ? ExitCode.Done
-                : terminal.Fail(ExitCode.No, $"Damaged places that the next start puts right: {found.Repairable}. Look after the disk.");
+                : terminal.Fail(ExitCode.No, $"Corrupted locations that will be repaired at the next startup: {found.Repairable}. Check the disk.");
         }
         catch (FileNotFoundException nothing)
         {
-            return terminal.Fail(ExitCode.WrongUse, $"{directory}: {nothing.Message} A node's directory is db_root_dir and its id, such as db/1. "
-                + "A log on FASTER cannot be inspected.");
+            return terminal.Fail(ExitCode.WrongUse, $"{directory}: {nothing.Message} A node's data directory is db_root_dir followed by the node ID, "
+                + "such as db/1. A log stored in FASTER cannot be inspected.");
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {
@@ -57,12 +57,12 @@ internal sealed class WalCommand(Terminal terminal)
     private static string Summary(LogInspection found)
     {
         string entries = found.LastIndex < found.FirstIndex ? "no entries" : $"entries {found.FirstIndex} to {found.LastIndex}";
-        string torn = found.TornBytes == 0 ? "" : $"; {found.TornBytes} torn bytes behind it, which were never acknowledged";
+        string torn = found.TornBytes == 0 ? "" : $"; {found.TornBytes} bytes of a torn write follow, which were never acknowledged";
         string end = $"{(found.Damage.Length == 0 ? "ends at" : "read up to")} {found.End.Offset} of {found.End.File}";
         string recovering = found.Recovery switch
         {
             RecoveryReason.None => "",
-            RecoveryReason.Superseded => "; an older image of its directory: the node does not count until it is replaced",
+            RecoveryReason.Superseded => "; this is an outdated copy of the data directory: the node does not count toward a quorum until it is replaced",
             _ => $"; recovering ({found.Recovery}): acknowledged entries may be missing",
         };
         return $"{entries}, {found.HardState}, {found.Records} records in {found.Segments.Count} segments; {end}{torn}{recovering}";

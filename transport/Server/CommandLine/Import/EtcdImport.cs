@@ -40,7 +40,10 @@ internal sealed class EtcdImport(EtcdSource source, ImportedAccess access, Termi
     {
         if (content.Damage.Count > 0) throw new InvalidDataException($"the file cannot be read back: {content.Damage[0]}");
         if ((content.Keys, content.Store?.Leases, content.Store?.Revision) != (expected.Keys, expected.Leases, expected.Revision))
-            throw new InvalidDataException($"it has {expected.Keys} keys and {expected.Leases} leases, and the file {content.Keys} and {content.Store?.Leases}");
+        {
+            throw new InvalidDataException($"etcd has {expected.Keys} keys and {expected.Leases} leases, "
+                + $"but the file has {content.Keys} keys and {content.Store?.Leases} leases");
+        }
     }
 
     private async Task<ImportResult> CopyAsync(BackupFile file, IDisk scratch, CancellationToken cancellationToken)
@@ -53,7 +56,8 @@ internal sealed class EtcdImport(EtcdSource source, ImportedAccess access, Termi
         if ((await source.CountAsync(cancellationToken).ConfigureAwait(false)).Revision is var now && now > revision)
         {
             terminal.Warn(
-                $"etcd has gone on to revision {now} meanwhile, and those writes are not in the file. For a move without loss, stop its writers and import again");
+                $"etcd advanced to revision {now} during the import, and those writes are not in the file. "
+                + "To migrate without data loss, stop all writes to etcd and import again");
         }
 
         store.Write(bytes =>
@@ -86,7 +90,8 @@ internal sealed class EtcdImport(EtcdSource source, ImportedAccess access, Termi
 
     private void JudgeLength(string what, int longest, int byDefault, int atMost)
     {
-        if (longest > atMost) throw new InvalidDataException($"its longest {what} has {longest} bytes, and a node takes at most {atMost}. Delete or shorten it");
+        if (longest > atMost)
+            throw new InvalidDataException($"its longest {what} has {longest} bytes, but a node accepts at most {atMost}. Delete or shorten it");
         if (longest > byDefault) terminal.Warn($"the longest {what} has {longest} bytes: set raft.limits.max_{what}_bytes to at least that on every node");
     }
 

@@ -143,7 +143,9 @@ internal sealed class EtcdSource : IDisposable
             // Only an exception carries the reason out of the handshake.
             RemoteCertificateValidationCallback = (_, shown, chain, errors) => set.CheckShown(shown, chain, errors, CertificateChecks.ServerUsage) is { } problem
                 ? throw new AuthenticationException($"its certificate {problem}")
-                : errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch) ? throw new AuthenticationException($"its certificate is not for {endpoint.Host}") : true,
+                : errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch)
+                    ? throw new AuthenticationException($"its certificate is not valid for {endpoint.Host}")
+                    : true,
         };
     }
 }

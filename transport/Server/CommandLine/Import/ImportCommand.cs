@@ -18,27 +18,32 @@ internal sealed class ImportCommand(Terminal terminal)
         Required = true,
     };
 
-    private readonly Argument<string> _file = new("FILE") { Description = "Where to; its directory has to be there" };
-    private readonly Option<bool> _force = new("--force") { Description = "Replace FILE when it is there" };
-    private readonly Option<string?> _authority = new("--cacert") { Description = "The authority of etcd's certificate (PEM)", HelpName = "FILE" };
-    private readonly Option<string?> _certificate = new("--cert") { Description = "The certificate to show to etcd (PEM or PFX)", HelpName = "FILE" };
+    private readonly Argument<string> _file = new("FILE") { Description = "The backup file to write; its directory must exist" };
+    private readonly Option<bool> _force = new("--force") { Description = "Overwrite FILE if it exists" };
+    private readonly Option<string?> _authority = new("--cacert")
+    {
+        Description = "The certificate authority (CA) that issued etcd's certificate (PEM)",
+        HelpName = "FILE",
+    };
+
+    private readonly Option<string?> _certificate = new("--cert") { Description = "The client certificate to present to etcd (PEM or PFX)", HelpName = "FILE" };
     private readonly Option<string?> _key = new("--key") { Description = "The private key of --cert (PEM)", HelpName = "FILE" };
-    private readonly LoginArguments _login = new(terminal, "ETCDCTL", "A user of etcd with the role root, or one that may read every key");
+    private readonly LoginArguments _login = new(terminal, "ETCDCTL", "An etcd user with the root role, or with permission to read every key");
 
     private readonly Option<bool> _withoutLogins = new("--without-logins")
     {
-        Description = "Leave users and roles out. The new cluster then requires no logins, even if etcd does",
+        Description = "Do not import users and roles. Authentication is then disabled in the new cluster, even if it is enabled in etcd",
     };
 
     private readonly Option<string?> _keyPassword = new("--key-password-file")
     {
-        Description = $"Has the password of --key or of a PFX file, in place of {KeyPassword.Variable}",
+        Description = $"A file that contains the password of --key or of a PFX file; overrides {KeyPassword.Variable}",
         HelpName = "FILE",
     };
 
     private readonly Option<double> _timeout = new("--timeout")
     {
-        Description = "Give up when one request has taken so many seconds",
+        Description = "Give up if a single request takes longer than this many seconds",
         HelpName = "SECONDS",
         DefaultValueFactory = _ => 30,
         CustomParser = ClientOptions.ParseSeconds,
@@ -46,7 +51,7 @@ internal sealed class ImportCommand(Terminal terminal)
 
     public Command Build()
     {
-        Command command = new("import", "Copy a running etcd into a backup: keys with their revisions, leases, users and roles")
+        Command command = new("import", "Copy keys, revisions, leases, users and roles from a running etcd to a backup file")
         {
             _endpoint, _file, _force, _authority, _certificate, _key, _keyPassword, _login.User, _login.PasswordFile, _withoutLogins, _timeout,
         };
@@ -59,7 +64,10 @@ internal sealed class ImportCommand(Terminal terminal)
         string path = parsed.GetValue(_file)!;
         bool hasCertificates = (parsed.GetValue(_authority) ?? parsed.GetValue(_certificate)) is not null;
         if (ToUri(parsed.GetValue(_endpoint)!, hasCertificates) is not { } endpoint)
-            return terminal.Fail(ExitCode.WrongUse, "--from-etcd: give one member as HOST:PORT, http://HOST:PORT or https://HOST:PORT, such as 127.0.0.1:2379");
+        {
+            return terminal.Fail(ExitCode.WrongUse, "--from-etcd: specify one member as HOST:PORT, http://HOST:PORT or https://HOST:PORT, "
+                + "such as 127.0.0.1:2379");
+        }
 
         string failure = $"nothing was imported from etcd at {endpoint.Authority}";
         try
@@ -74,12 +82,14 @@ internal sealed class ImportCommand(Terminal terminal)
             ImportedAccess access = parsed.GetValue(_withoutLogins) ? new() : await logins.RunAsync(cancellationToken).ConfigureAwait(false);
             ImportResult result = await new EtcdImport(source, access, terminal).RunAsync(file, cancellationToken).ConfigureAwait(false);
             logins.Warnings.ForEach(terminal.Warn);
-            if (parsed.GetValue(_withoutLogins) && login is not null) terminal.Warn("the file has no users, so anyone can read and write the new cluster until 'dengine auth enable'");
+            if (parsed.GetValue(_withoutLogins) && login is not null)
+                terminal.Warn("the file has no users, so anyone can read and write the new cluster until you run 'dengine auth enable'");
             if (parsed.GetValue(_certificate) is not null && !access.RequiresLogins)
-                terminal.Warn("if only clients with a certificate may reach the data, set tls.enable_mtls on every node: a backup cannot demand that");
+                terminal.Warn("to require client certificates in the new cluster, set tls.enable_mtls on every node: a backup does not contain that setting");
             terminal.Out.WriteLine(
-                $"imported {result.Keys} keys and {result.Leases} leases of etcd's revision {result.SourceRevision} to {path}, and verified the file. "
-                + $"{Describe(access)}Revisions go on from {result.Revision}. For each node of the new cluster: dengine snapshot restore {ScreenText.Quote(path)} --config FILE");
+                $"imported {result.Keys} keys and {result.Leases} leases from etcd revision {result.SourceRevision} to {path}, and verified the file. "
+                + $"{Describe(access)}Revisions continue from {result.Revision}. For each node of the new cluster, run: "
+                + $"dengine snapshot restore {ScreenText.Quote(path)} --config FILE");
             return ExitCode.Done;
         }
         catch (Exception error) when (error is RpcException or OperationCanceledException && cancellationToken.IsCancellationRequested)
@@ -107,7 +117,7 @@ internal sealed class ImportCommand(Terminal terminal)
 
     private static string Describe(ImportedAccess access) => access is { Users.Count: 0, Roles.Count: 0 }
         ? ""
-        : $"It has {access.Users.Count} users and {access.Roles.Count} roles. Logins stay {(access.RequiresLogins ? "required" : "off")}. ";
+        : $"It has {access.Users.Count} users and {access.Roles.Count} roles. Authentication remains {(access.RequiresLogins ? "enabled" : "disabled")}. ";
 
     private static Uri? ToUri(string text, bool hasCertificates)
     {
@@ -119,13 +129,14 @@ internal sealed class ImportCommand(Terminal terminal)
 
     private static (int ExitCode, string Reason) Explain(Status status) => status.StatusCode switch
     {
-        StatusCode.OutOfRange => (ExitCode.Unreachable, "it has compacted the revision while it was read. Pause its compaction or its writers, and import again"),
-        StatusCode.DeadlineExceeded => (ExitCode.Unreachable, "it has not answered in time. See that it has a leader, or raise --timeout"),
+        StatusCode.OutOfRange => (ExitCode.Unreachable, "etcd compacted the revision while it was being read. "
+            + "Pause compaction or writes in etcd, and import again"),
+        StatusCode.DeadlineExceeded => (ExitCode.Unreachable, "etcd did not respond in time. Check that it has a leader, or increase --timeout"),
         StatusCode.PermissionDenied or StatusCode.Unauthenticated or StatusCode.InvalidArgument =>
-            (ExitCode.WrongUse, $"{status.Detail}. Give a user with the role root, or one that may read every key, by --user NAME:PASSWORD"),
+            (ExitCode.WrongUse, $"{status.Detail}. Use --user NAME:PASSWORD to specify a user with the root role, or with permission to read every key"),
         _ when status.DebugException?.GetBaseException() is { } cause => (ExitCode.Unreachable,
-            $"{(cause is ObjectDisposedException ? "it has closed the connection" : cause.Message.TrimEnd('.'))}. "
-            + "Name its port for clients (2379 by default); with TLS give --cacert, and --cert and --key if it asks for them"),
+            $"{(cause is ObjectDisposedException ? "etcd closed the connection" : cause.Message.TrimEnd('.'))}. "
+            + "Use etcd's client port (2379 by default). For TLS, specify --cacert, and also --cert and --key if etcd requires a client certificate"),
         _ => (ExitCode.Unreachable, status.Detail),
     };
 }

@@ -35,7 +35,8 @@ internal sealed class LoginImport(EtcdSource source, Login? login)
         {
             isRequired = true;
             await CopyOwnUserAsync(cancellationToken).ConfigureAwait(false);
-            Warnings.Add("etcd does not show this user the other users and roles, so the file lacks them. To have them, import again as a user with the role root");
+            Warnings.Add("this user may not list etcd's other users and roles, so they were not imported. "
+                + "To include them, import again as a user with the root role");
         }
         catch (RpcException absent) when (absent.StatusCode == StatusCode.Unimplemented)
         {
@@ -76,7 +77,7 @@ internal sealed class LoginImport(EtcdSource source, Login? login)
     private bool IsUsable(string what, string name)
     {
         if (ImportedAccess.MistakeOfName(what, name) is not { } mistake) return true;
-        Warnings.Add($"the {what} {ScreenText.Quote(name)} is left out. {mistake}");
+        Warnings.Add($"the {what} {ScreenText.Quote(name)} was not imported. {mistake}");
         return false;
     }
 
@@ -85,11 +86,17 @@ internal sealed class LoginImport(EtcdSource source, Login? login)
         string[] names = [.. users.Where(user => !user.HasPassword).Select(user => ScreenText.Quote(user.Name))];
         if (names.Length == 0) return;
         Warnings.Add(
-            $"{(names.Length == 1 ? "1 user has" : $"{names.Length} users have")} no password, because etcd gives none out: {string.Join(", ", names.Take(NamesShownMax))}"
-            + $"{(names.Length > NamesShownMax ? " and others" : "")}. Certificates log them in as before. Set passwords in the new cluster with 'dengine user passwd NAME'"
-            + (isRequired ? "" : ", before 'dengine auth enable'"));
-        Warnings.Add("in a cluster, a certificate with both serverAuth and clientAuth marks a member, and has full access. If etcd's users have such certificates, use a new authority");
+            $"{(names.Length == 1 ? "1 user has" : $"{names.Length} users have")} no password, because etcd does not export passwords: "
+            + $"{string.Join(", ", names.Take(NamesShownMax))}"
+            + $"{(names.Length > NamesShownMax ? " and others" : "")}. Certificate authentication works as before. "
+            + "Set passwords in the new cluster with 'dengine user passwd NAME'"
+            + (isRequired ? "" : " before you run 'dengine auth enable'"));
+        Warnings.Add("in a DEngine cluster, a certificate with both serverAuth and clientAuth identifies a member, and has full access. "
+            + "If etcd's users have such certificates, use a new certificate authority (CA)");
         if (isRequired && !users.Any(user => user.HasPassword && user.Roles.Contains(ImportedAccess.Root)))
-            Warnings.Add("no user with the role root has a password, so only a certificate lets an administrator in. Without one, import again with --user root");
+        {
+            Warnings.Add("no user with the root role has a password, so an administrator can authenticate only with a certificate. "
+                + "If you do not have one, import again with --user root");
+        }
     }
 }

@@ -17,17 +17,21 @@ internal sealed class RolloutCommand(Terminal terminal)
 
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1), NodePatience = TimeSpan.FromSeconds(3);
 
-    private readonly Argument<string> _set = new("STATEFULSET") { Description = "In this pod's namespace, with the update strategy OnDelete" };
+    private readonly Argument<string> _set = new("STATEFULSET")
+    {
+        Description = "The StatefulSet to update. It must be in this pod's namespace, and use the OnDelete update strategy",
+    };
+
     private readonly Option<string> _state = new("--state")
     {
-        Description = $"The ConfigMap that gets {BootstrapVariable}=false as soon as the cluster has formed",
+        Description = $"The ConfigMap in which to set {BootstrapVariable}=false as soon as the cluster has formed",
         HelpName = "CONFIGMAP",
         Required = true,
     };
 
     private readonly Option<int> _settle = new("--settle")
     {
-        Description = "How long the other pods must have been ready before a ready pod is stopped; longer than the cluster's DNS keeps an old address",
+        Description = "How long the other pods must have been ready before a ready pod is stopped; must be longer than the cluster's DNS caches an old address",
         HelpName = "SECONDS",
         CustomParser = WholeNumber.From(0),
         Required = true,
@@ -38,7 +42,7 @@ internal sealed class RolloutCommand(Terminal terminal)
 
     public Command Build()
     {
-        Command command = new("rollout", "For the Helm chart's Job: replace outdated pods one at a time, and never one that the majority needs") { _set, _state, _settle };
+        Command command = new("rollout", "Replace outdated pods one at a time without losing quorum; used by the Helm chart's Job") { _set, _state, _settle };
         command.SetAction(RunAsync);
         return command;
     }
@@ -46,7 +50,7 @@ internal sealed class RolloutCommand(Terminal terminal)
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
         using KubernetesApi? api = KubernetesApi.OfThisPod(terminal.Variable);
-        if (api is null) return terminal.Fail(ExitCode.WrongUse, "rollout runs in a pod with the token of a service account; `helm upgrade` starts it there");
+        if (api is null) return terminal.Fail(ExitCode.WrongUse, "rollout must run in a pod that has a service account token; `helm upgrade` starts it there");
         using HttpClient nodes = new(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false }) { Timeout = NodePatience, MaxResponseContentBufferSize = MetricsBytesMax };
         PodHistory history = new(TimeSpan.FromSeconds(parsed.GetValue(_settle)));
         for (string? said = null; !cancellationToken.IsCancellationRequested;)
@@ -70,14 +74,14 @@ internal sealed class RolloutCommand(Terminal terminal)
             await Task.Delay(Pause, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        return terminal.Fail(ExitCode.Unreachable, "interrupted; the next `helm upgrade` goes on from here");
+        return terminal.Fail(ExitCode.Unreachable, "interrupted; the next `helm upgrade` resumes the rollout");
     }
 
     private async Task<RolloutStep> StepAsync(KubernetesApi api, HttpClient nodes, PodHistory history, string name, string state, CancellationToken cancellationToken)
     {
         JsonNode set = await api.GetStatefulSetAsync(name, cancellationToken).ConfigureAwait(false);
         if ((long?)set["status"]?["observedGeneration"] != (long?)set["metadata"]?["generation"] || (string?)set["status"]?["updateRevision"] is not { } revision)
-            return new(RolloutAction.Wait, "waiting for Kubernetes to see the new template");
+            return new(RolloutAction.Wait, "waiting for Kubernetes to observe the new pod template");
 
         IEnumerable<int> ordinals = Enumerable.Range((int?)set["spec"]?["ordinals"]?["start"] ?? 0, (int?)set["spec"]?["replicas"] ?? 0);
         Pod[] pods = await Task.WhenAll(ordinals.Select(ordinal => ReadAsync($"{name}-{ordinal}"))).ConfigureAwait(false);
@@ -85,7 +89,7 @@ internal sealed class RolloutCommand(Terminal terminal)
         {
             await api.SetAsync(state, name, BootstrapVariable, "false", cancellationToken).ConfigureAwait(false);
             _isFormed = true;
-            terminal.Out.WriteLine($"the cluster has formed, and {state} says so: empty volumes form no other");
+            terminal.Out.WriteLine($"the cluster has formed, and this is recorded in {state}: pods with empty volumes will not form a new cluster");
         }
 
         var step = RolloutStep.Choose([.. pods.Select(pod => history.Observe(pod, Stopwatch.GetElapsedTime(_startedAt)))]);

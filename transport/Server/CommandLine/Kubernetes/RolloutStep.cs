@@ -20,17 +20,21 @@ internal sealed record RolloutStep(RolloutAction Action, string Text, Pod? Pod =
         // No majority counts on such a pod, and the new template may be what mends it.
         // A pod that has served is only restarting. Its old template works, and the new one may not.
         if (pods.FirstOrDefault(pod => pod is { IsOutdated: true, Phase: PodPhase.Idle, Node: null, HasServed: false }) is { } idle)
-            return new(RolloutAction.Delete, $"replacing {idle.Name}, whose node does not run", idle);
+            return new(RolloutAction.Delete, $"replacing {idle.Name}, whose node is not running", idle);
 
         Pod[] down = [.. pods.Where(pod => !pod.Serves)];
         if (down.Any(pod => !pod.IsOutdated) || down.Length > pods.Count / 2)
-            return new(RolloutAction.Wait, $"waiting for {string.Join(", ", down.Select(pod => pod.Name))} to be ready; `kubectl describe pod` and `kubectl logs` say why not");
+        {
+            return new(RolloutAction.Wait, $"waiting for {string.Join(", ", down.Select(pod => pod.Name))} to be ready; "
+                + "see `kubectl describe pod` and `kubectl logs` for details");
+        }
 
         // The leader is last, so that leadership moves once.
         if ((down.FirstOrDefault() ?? pods.Where(pod => pod.IsOutdated).MinBy(pod => pod.Node!.IsLeader)) is not { } next)
         {
             return pods.Any(pod => pod.Node!.Voters > pods.Count)
-                ? new(RolloutAction.Wait, $"waiting, because the cluster has more voters than its {pods.Count} pods; `dengine remove` the voters without a pod, or raise replicas again")
+                ? new(RolloutAction.Wait, $"waiting, because the cluster has more voters than its {pods.Count} pods; "
+                    + "run `dengine remove` for each voter without a pod, or increase replicas again")
                 : new(RolloutAction.Finish, $"all {pods.Count} pods are up to date and ready");
         }
 
@@ -40,7 +44,10 @@ internal sealed record RolloutStep(RolloutAction Action, string Text, Pod? Pod =
         foreach (int voters in staying.Select(pod => pod.Node!.Voters))
         {
             if (Math.Min(voters, pods.Count) - absent <= voters / 2)
-                return new(RolloutAction.Wait, $"waiting, because the cluster has {voters} voters and {pods.Count} pods, so its majority may need {next.Name}; see `dengine cluster`");
+            {
+                return new(RolloutAction.Wait, $"waiting, because the cluster has {voters} voters and {pods.Count} pods, "
+                    + $"so it may need {next.Name} for a quorum; see `dengine cluster`");
+            }
         }
 
         // A pod is ready once the leader reaches it. A follower may still dial its old address, and then the two could not elect a leader.

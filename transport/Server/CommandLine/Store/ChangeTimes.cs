@@ -17,10 +17,10 @@ internal sealed class ChangeTimes
 {
     private readonly Dictionary<long, TimeSpanAnswer?> _times = [];
 
-    public static Option<bool> MakeOption() => new("--show-time") { Description = "Print when each key changed, in a first column" };
+    public static Option<bool> MakeOption() => new("--show-time") { Description = "Print the time at which each key changed, in the first column" };
 
     public static CommandFailedException NodeTooOld() =>
-        new(ExitCode.No, "this node does not know the times of revisions; update every node to 0.4 or later, then run 'dengine upgrade'");
+        new(ExitCode.No, "this node does not record revision timestamps; update every node to 0.4 or later, then run 'dengine upgrade'");
 
     /// <summary>
     /// The whole second after which the change was made, so that <c>--at</c> with it reads what was there before. Where only a longer span is known, both

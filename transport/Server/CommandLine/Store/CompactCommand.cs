@@ -6,7 +6,7 @@ namespace DEngine.Server.CommandLine.KeyValue;
 
 internal sealed class CompactCommand(Terminal terminal) : ClusterCommand(terminal)
 {
-    private readonly Option<DateTimeOffset?> _at = TimeOption.Make("In place of REVISION, the oldest time that stays readable");
+    private readonly Option<DateTimeOffset?> _at = TimeOption.Make("Instead of REVISION, the oldest time that stays readable");
     private readonly Argument<long?> _revision = new("REVISION")
     {
         Description = "The oldest revision that stays readable",
@@ -16,11 +16,11 @@ internal sealed class CompactCommand(Terminal terminal) : ClusterCommand(termina
 
     protected override Command Define()
     {
-        Command command = new("compact", "Forget the history before a revision; the cluster also does this by itself") { _revision, _at };
+        Command command = new("compact", "Discard the history before a revision; the cluster also compacts automatically") { _revision, _at };
         command.Validators.Add(result =>
         {
             if (result.GetResult(_revision) is { Tokens.Count: > 0 } == result.GetResult(_at) is not null)
-                result.AddError("compact: give either REVISION or --at TIME");
+                result.AddError("compact: specify either REVISION or --at TIME");
         });
         return command;
     }

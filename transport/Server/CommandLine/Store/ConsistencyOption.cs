@@ -6,7 +6,7 @@ namespace DEngine.Server.CommandLine.KeyValue;
 /// <summary>What a read may rely on.</summary>
 internal static class ConsistencyOption
 {
-    public static Option<string?> Make(string description = "What the read may rely on: linearizable, lease or eventual; as the node is configured when left out")
+    public static Option<string?> Make(string description = "The read consistency: linearizable, lease or eventual. Default: the node's configured policy")
     {
         Option<string?> option = new("--consistency")
         {

@@ -4,7 +4,7 @@ namespace DEngine.Server.CommandLine.KeyValue;
 
 internal sealed class DefragCommand(Terminal terminal) : ClusterCommand(terminal)
 {
-    protected override Command Define() => new("defrag", "After 'compact REVISION', also forget what this revision replaced or deleted");
+    protected override Command Define() => new("defrag", "After 'compact REVISION', also discard the values that REVISION replaced or deleted");
 
     protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
         cluster.PostAsync("/defrag", [], cancellationToken);

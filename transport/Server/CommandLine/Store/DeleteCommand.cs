@@ -9,11 +9,14 @@ internal sealed class DeleteCommand(Terminal terminal) : ClusterCommand(terminal
     private const int PieceKeys = 10_000;
 
     private readonly Argument<string> _key = new("KEY") { Description = "The key" };
-    private readonly Option<bool> _prefix = new("--prefix") { Description = "All keys that begin with KEY, in one revision" };
-    private readonly Option<bool> _inPieces = new("--in-pieces") { Description = "With --prefix: any number of keys, in many revisions. If it fails, give it again" };
+    private readonly Option<bool> _prefix = new("--prefix") { Description = "Delete all keys that begin with KEY, in one revision" };
+    private readonly Option<bool> _inPieces = new("--in-pieces")
+    {
+        Description = "With --prefix: delete any number of keys in batches, using multiple revisions. If the command fails, run it again",
+    };
 
     protected override Command Define() =>
-        new("delete", "Delete a key; exit code 1 when there was none") { Arguments = { _key }, Options = { _prefix, _inPieces }, Aliases = { "del" } };
+        new("delete", "Delete a key; exit code 1 if the key does not exist") { Arguments = { _key }, Options = { _prefix, _inPieces }, Aliases = { "del" } };
 
     protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
     {
@@ -24,13 +27,14 @@ internal sealed class DeleteCommand(Terminal terminal) : ClusterCommand(terminal
         if (request.Prefix is "")
         {
             throw new CommandFailedException(
-                ExitCode.WrongUse, """an empty prefix would delete every key; if that is meant, give 'dengine txn' {"success":[{"delete":{"prefix":""}}]}""");
+                ExitCode.WrongUse,
+                """an empty prefix would delete every key; to do that, pass this to 'dengine txn': {"success":[{"delete":{"prefix":""}}]}""");
         }
         if (!parsed.GetValue(_inPieces))
             return SendAsync(cluster, request, cancellationToken);
         return request.Prefix is not null
             ? DeletePiecesAsync(cluster, request with { Limit = PieceKeys }, cancellationToken)
-            : throw new CommandFailedException(ExitCode.WrongUse, "delete: --in-pieces goes with --prefix");
+            : throw new CommandFailedException(ExitCode.WrongUse, "delete: --in-pieces requires --prefix");
     }
 
     protected override int Show(ParseResult parsed, byte[] body)
@@ -67,7 +71,7 @@ internal sealed class DeleteCommand(Terminal terminal) : ClusterCommand(terminal
         finally
         {
             if (!isDone && deleted > 0)
-                Terminal.Warn($"{deleted} keys are deleted, and more are left; what follows is about the next piece");
+                Terminal.Warn($"{deleted} keys were deleted, and more remain; the following error applies to the next batch");
         }
     }
 }

@@ -11,15 +11,19 @@ internal sealed class GetCommand(Terminal terminal) : ClusterCommand(terminal)
 
     private readonly Argument<string> _key = new("KEY") { Description = "The key" };
     private readonly Option<string?> _consistency = ConsistencyOption.Make();
-    private readonly Option<bool> _raw = new("--raw") { Description = "The bytes of the value alone, without a newline" };
-    private readonly Option<bool> _prefix = new("--prefix") { Description = "All keys that begin with KEY, at one revision: key, tab, value" };
+    private readonly Option<bool> _raw = new("--raw") { Description = "Print only the bytes of the value, without a trailing newline" };
+    private readonly Option<bool> _prefix = new("--prefix")
+    {
+        Description = "Read all keys that begin with KEY at one revision, and print each key and value separated by a tab",
+    };
+
     private readonly Option<bool> _keysOnly = new("--keys-only") { Description = "With --prefix: leave the values out" };
     private readonly Option<bool> _showTime = ChangeTimes.MakeOption();
     private readonly RevisionOptions _past = new();
 
     protected override Command Define()
     {
-        Command command = new("get", "Read a key: its value on standard output, exit code 1 when there is no such key")
+        Command command = new("get", "Print the value of a key; exit code 1 if the key does not exist")
         {
             _key, _prefix, _keysOnly, _showTime, _consistency, _raw,
         };
@@ -27,11 +31,11 @@ internal sealed class GetCommand(Terminal terminal) : ClusterCommand(terminal)
         command.Validators.Add(result =>
         {
             if (result.GetValue(_raw) && result.GetValue(_prefix))
-                result.AddError("get: --raw prints one value, and does not go with --prefix");
+                result.AddError("get: --raw prints one value, and cannot be used with --prefix");
             if (result.GetValue(_raw) && result.GetValue(_showTime))
-                result.AddError("get: --raw prints the value alone, and does not go with --show-time");
+                result.AddError("get: --raw prints only the value, and cannot be used with --show-time");
             if (result.GetValue(_keysOnly) && !result.GetValue(_prefix))
-                result.AddError("get: --keys-only goes with --prefix");
+                result.AddError("get: --keys-only requires --prefix");
         });
         return command;
     }

@@ -15,7 +15,9 @@ internal static class InputBytes
             using Stream source = path is null ? terminal.In : File.OpenRead(path);
             byte[] bytes = new byte[(mebibytesMax << 20) + 1];
             int count = source.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
-            return count < bytes.Length ? bytes[..count] : throw new IOException($"{what} has more than {mebibytesMax} MiB, which no node takes");
+            return count < bytes.Length
+                ? bytes[..count]
+                : throw new IOException($"{what} is larger than {mebibytesMax} MiB, which is more than any node accepts");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {

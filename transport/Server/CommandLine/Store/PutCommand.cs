@@ -9,11 +9,27 @@ internal sealed class PutCommand(Terminal terminal) : ClusterCommand(terminal)
 {
     private const int ValueMebibytesMax = 16;
 
-    private readonly Argument<string> _key = new("KEY") { Description = "The key, 1 to 4096 bytes of UTF-8" };
-    private readonly Argument<string?> _value = new("VALUE") { Description = "The value, up to 1 MiB; - for the bytes of standard input", Arity = ArgumentArity.ZeroOrOne };
-    private readonly Option<string?> _file = new("--file") { Description = "The value is the bytes of this file", HelpName = "FILE" };
-    private readonly Option<double?> _ttl = new("--ttl") { Description = "Delete the key after so many seconds", HelpName = "SECONDS", CustomParser = LeaseArguments.Seconds };
-    private readonly Option<long?> _lease = new("--lease") { Description = "Delete the key when this lease ends", HelpName = "ID", CustomParser = LeaseArguments.Id };
+    private readonly Argument<string> _key = new("KEY") { Description = "The key, in UTF-8: 1 to 4096 bytes by default" };
+    private readonly Argument<string?> _value = new("VALUE")
+    {
+        Description = "The value, up to 1.5 MiB by default; use - to read it from standard input",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
+
+    private readonly Option<string?> _file = new("--file") { Description = "Read the value from this file", HelpName = "FILE" };
+    private readonly Option<double?> _ttl = new("--ttl")
+    {
+        Description = "Delete the key after this many seconds",
+        HelpName = "SECONDS",
+        CustomParser = LeaseArguments.Seconds,
+    };
+
+    private readonly Option<long?> _lease = new("--lease")
+    {
+        Description = "Delete the key when this lease expires or is revoked",
+        HelpName = "ID",
+        CustomParser = LeaseArguments.Id,
+    };
 
     protected override Command Define()
     {
@@ -21,9 +37,9 @@ internal sealed class PutCommand(Terminal terminal) : ClusterCommand(terminal)
         command.Validators.Add(result =>
         {
             if (result.GetResult(_value) is { Tokens.Count: > 0 } == result.GetResult(_file) is not null)
-                result.AddError("put: give KEY VALUE, KEY - for standard input, or KEY --file FILE");
+                result.AddError("put: specify KEY VALUE, KEY - for standard input, or KEY --file FILE");
             if (result.GetResult(_ttl) is not null && result.GetResult(_lease) is not null)
-                result.AddError("put: give --ttl or --lease, not both");
+                result.AddError("put: specify --ttl or --lease, not both");
         });
         return command;
     }

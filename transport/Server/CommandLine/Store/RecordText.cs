@@ -33,8 +33,8 @@ internal sealed class RecordText(TextWriter output, long fromIndex)
     private static string Content(EntryKind kind, ReadOnlySpan<byte> payload)
     {
         if (kind == EntryKind.Omitted) return "witnessed";
-        if (kind != EntryKind.Command) return kind == EntryKind.Noop ? "noop" : kind == EntryKind.Membership ? "names the members" : "opens a session";
-        if (!SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)) return $"{payload.Length} bytes that are no command";
+        if (kind != EntryKind.Command) return kind == EntryKind.Noop ? "noop" : kind == EntryKind.Membership ? "sets the membership" : "opens a session";
+        if (!SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)) return $"{payload.Length} bytes that are not a valid command";
         if (envelope.Closes) return $"closes session {envelope.SessionId}";
         string session = envelope.SessionId == 0 ? "" : $"  session {envelope.SessionId} request {envelope.Sequence}";
         return $"{Command(envelope.Command)}{session}";

@@ -8,27 +8,30 @@ internal sealed class ScanCommand(Terminal terminal) : ClusterCommand(terminal)
 {
     private readonly Argument<string> _prefix = new("PREFIX")
     {
-        Description = "What the keys begin with; everything when left out",
+        Description = "The key prefix; omit it to read all keys",
         Arity = ArgumentArity.ZeroOrOne,
         DefaultValueFactory = _ => "",
     };
 
     private readonly Option<int> _limit = new("--limit")
     {
-        Description = "The most entries",
+        Description = "Print at most this many entries",
         HelpName = "N",
         DefaultValueFactory = _ => 100,
         CustomParser = WholeNumber.From(1),
     };
 
-    private readonly Option<string?> _after = new("--after") { Description = "Only keys behind this one", HelpName = "KEY" };
+    private readonly Option<string?> _after = new("--after") { Description = "Read only the keys that sort after this key", HelpName = "KEY" };
     private readonly Option<bool> _keysOnly = new("--keys-only") { Description = "Leave the values out" };
     private readonly Option<string?> _consistency = ConsistencyOption.Make();
     private readonly RevisionOptions _past = new();
 
     protected override Command Define()
     {
-        Command command = new("scan", "Read the keys that begin with PREFIX, in order: key, tab, value") { _prefix, _limit, _after, _keysOnly, _consistency };
+        Command command = new("scan", "Print the keys that begin with PREFIX and their values, tab-separated, in key order")
+        {
+            _prefix, _limit, _after, _keysOnly, _consistency,
+        };
         _past.AddTo(command);
         return command;
     }
@@ -48,12 +51,12 @@ internal sealed class ScanCommand(Terminal terminal) : ClusterCommand(terminal)
         foreach (EntryAnswer entry in answer.Entries)
             entry.WriteLine(Terminal);
         if (answer.More)
-            Terminal.Warn($"there are more; {Continuation(answer.Entries[^1])}");
+            Terminal.Warn($"there are more keys; {Continuation(answer.Entries[^1])}");
         return ExitCode.Done;
     }
 
     /// <summary>An argument can hold neither a zero byte nor bytes that are not UTF-8.</summary>
     private string Continuation(EntryAnswer last) => last.KeyEncoding is not null || last.Key.Contains('\0', StringComparison.Ordinal)
-        ? "the last key is not text, so --after cannot name it: raise --limit"
-        : $"go on with --after {(Terminal.IsErrorScreen ? ScreenText.Quote(last.Key) : last.Key)}";
+        ? "the last key is not text, so --after cannot specify it: increase --limit"
+        : $"continue with --after {(Terminal.IsErrorScreen ? ScreenText.Quote(last.Key) : last.Key)}";
 }

@@ -8,7 +8,7 @@ internal sealed class SwapCommand(Terminal terminal) : ClusterCommand(terminal)
     private readonly Argument<string> _key = new("KEY") { Description = "The key" };
     private readonly Argument<string[]> _values = new("OLD NEW")
     {
-        Description = "What must be there now, and what is to be there; with --absent only the new value",
+        Description = "The expected current value and the new value; with --absent, only the new value",
         Arity = new ArgumentArity(1, 2),
     };
 
@@ -16,12 +16,12 @@ internal sealed class SwapCommand(Terminal terminal) : ClusterCommand(terminal)
 
     protected override Command Define()
     {
-        Command command = new("cas", "Compare and swap: write NEW if the value is OLD; exit code 1 when it is not") { _key, _values, _absent };
+        Command command = new("cas", "Compare and swap: write NEW if the value is OLD; exit code 1 if it is not") { _key, _values, _absent };
         command.Validators.Add(result =>
         {
             int wanted = result.GetValue(_absent) ? 1 : 2;
             if ((result.GetValue(_values)?.Length ?? wanted) != wanted)
-                result.AddError("cas: give KEY OLD NEW, or KEY NEW --absent");
+                result.AddError("cas: specify KEY OLD NEW, or KEY NEW --absent");
         });
         return command;
     }

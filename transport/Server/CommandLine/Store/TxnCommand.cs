@@ -18,7 +18,7 @@ internal sealed record TxnGetAnswer(EntryAnswer[]? Entries, long? Count, bool Mo
 internal sealed class TxnCommand(Terminal terminal) : ClusterCommand(terminal)
 {
     private const string Description = """
-        Run a transaction, as JSON on standard input; exit code 1 when a comparison fails
+        Run a JSON transaction from standard input; exit code 1 if a comparison fails
           {"compare":[{"key":"a","target":"value","op":"=","value":"1"}],
            "success":[{"put":{"key":"a","value":"2"}}],
            "failure":[{"get":{"key":"a"}}]}
@@ -26,7 +26,7 @@ internal sealed class TxnCommand(Terminal terminal) : ClusterCommand(terminal)
 
     private const int MebibytesMax = 65;
 
-    private readonly Option<string?> _file = new("--file") { Description = "Read this file, and not standard input", HelpName = "FILE" };
+    private readonly Option<string?> _file = new("--file") { Description = "Read the transaction from this file instead of standard input", HelpName = "FILE" };
 
     protected override Command Define() => new("txn", Description) { _file };
 
@@ -39,7 +39,11 @@ internal sealed class TxnCommand(Terminal terminal) : ClusterCommand(terminal)
         Terminal.Out.WriteLine($"{OutcomeOf(answer)}, revision {answer.Revision}");
         Show(answer.Responses, indent: "");
         if (answer.ValuesUnavailable)
-            Terminal.Warn("the transaction is done, but the values that it asked for are unavailable: read the keys again, and do not repeat it");
+        {
+            Terminal.Warn("the transaction was applied, but the values that it requested are unavailable: "
+                + "read the keys again, and do not retry the transaction");
+        }
+
         return answer.Succeeded ? ExitCode.Done : ExitCode.No;
     }
 
@@ -54,7 +58,7 @@ internal sealed class TxnCommand(Terminal terminal) : ClusterCommand(terminal)
         }
         catch (DecoderFallbackException)
         {
-            throw new CommandFailedException(ExitCode.WrongUse, "the transaction begins like UTF-16, and is none; save it as UTF-8");
+            throw new CommandFailedException(ExitCode.WrongUse, "the transaction has a UTF-16 byte order mark, but is not valid UTF-16; save it as UTF-8");
         }
     }
 
@@ -72,7 +76,7 @@ internal sealed class TxnCommand(Terminal terminal) : ClusterCommand(terminal)
                 { Txn: { } nested } => ($"txn: {OutcomeOf(nested)}", null, false),
                 _ => ("get: unavailable", null, false),
             };
-            Terminal.Out.WriteLine($"{indent}{line}{(more ? "; there are more than these" : "")}");
+            Terminal.Out.WriteLine($"{indent}{line}{(more ? "; more keys are not shown" : "")}");
             foreach (EntryAnswer entry in entries ?? [])
             {
                 Terminal.Out.Write($"{indent}  ");

@@ -19,21 +19,25 @@ internal sealed class WatchCommand(Terminal terminal) : ClusterCommand(terminal)
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     private readonly Argument<string> _key = new("KEY") { Description = "The key" };
-    private readonly Option<bool> _prefix = new("--prefix") { Description = "All keys that begin with KEY" };
-    private readonly Option<bool> _previous = new("--previous") { Description = "Print the value that each change replaces too, in a last column" };
-    private readonly Option<bool> _progress = new("--progress") { Description = "Print a line when the watch is established, and now and then while nothing changes" };
+    private readonly Option<bool> _prefix = new("--prefix") { Description = "Watch all keys that begin with KEY" };
+    private readonly Option<bool> _previous = new("--previous") { Description = "Also print the previous value of each changed key, in the last column" };
+    private readonly Option<bool> _progress = new("--progress")
+    {
+        Description = "Print a line when the watch is established, and periodically while nothing changes",
+    };
+
     private readonly Option<bool> _showTime = ChangeTimes.MakeOption();
-    private readonly Option<DateTimeOffset?> _at = TimeOption.Make("Begin with the first change after this time");
+    private readonly Option<DateTimeOffset?> _at = TimeOption.Make("Start with the first change after this time");
     private readonly Option<long?> _from = new("--from-revision")
     {
-        Description = "Begin with the changes of this revision; from now when left out",
+        Description = "Start with the changes in this revision. Default: only new changes",
         HelpName = "N",
         CustomParser = WholeNumber.OptionalFrom(0L),
     };
 
     protected override Command Define()
     {
-        Command command = new("watch", "Print changes until interrupted\nA line has revision, put or delete, key and value, with tabs between.")
+        Command command = new("watch", "Print changes until interrupted\nEach line has the revision, put or delete, the key and the value, separated by tabs.")
         {
             _key, _prefix, _from, _at, _previous, _progress, _showTime,
         };
@@ -72,7 +76,7 @@ internal sealed class WatchCommand(Terminal terminal) : ClusterCommand(terminal)
         catch (UnreachableException e) when (cluster.LastEventId is { } seen)
         {
             throw new UnreachableException(
-                $"no node of --endpoints serves the watch any more; go on with --from-revision {seen + 1}. The last attempt: {e.Message}", e.Code);
+                $"no node in --endpoints can serve the watch anymore; resume with --from-revision {seen + 1}. The last error: {e.Message}", e.Code);
         }
     }
 

@@ -6,11 +6,11 @@ namespace DEngine.Server.CommandLine.Archive;
 /// <summary>The options of a command that can take its state from a point of an archive.</summary>
 internal sealed class ArchivePointOptions
 {
-    private readonly Option<DateTimeOffset?> _at = TimeOption.Make("With --from: the state at this time");
+    private readonly Option<DateTimeOffset?> _at = TimeOption.Make("With --from: use the state at this time");
     private readonly Option<string?> _history = MakeHistory();
     private readonly Option<long?> _revision = new("--revision")
     {
-        Description = "With --from: the state after this revision. Without it and --at: the last state that the archive has",
+        Description = "With --from: use the state after this revision. Without --revision or --at, the latest state in the archive is used",
         HelpName = "N",
         CustomParser = WholeNumber.OptionalFrom(1L),
     };
@@ -18,9 +18,9 @@ internal sealed class ArchivePointOptions
     public Option<string?> From { get; } = MakeFrom();
 
     public static Option<string?> MakeFrom() =>
-        new("--from") { Description = "The archive, as backup.to names it: a directory, or s3://BUCKET/PREFIX", HelpName = "ARCHIVE" };
+        new("--from") { Description = "The archive location, as set in backup.to: a directory, or s3://BUCKET/PREFIX", HelpName = "ARCHIVE" };
 
-    public static Option<string?> MakeHistory(string description = "With --from: the lineage in which to look, if the point lies in several") =>
+    public static Option<string?> MakeHistory(string description = "With --from: the lineage to use, if the restore point exists in more than one") =>
         new("--lineage", "--history") { Description = description, HelpName = "ID" };
 
     public void AddTo(Command command)
@@ -31,7 +31,7 @@ internal sealed class ArchivePointOptions
         command.Validators.Add(result =>
         {
             if (result.GetResult(From) is null && Array.Find(ofPoint, option => result.GetResult(option) is not null) is { } given)
-                result.AddError($"{given.Name} chooses a point in an archive: add --from ARCHIVE");
+                result.AddError($"{given.Name} selects a restore point in an archive: add --from ARCHIVE");
         });
     }
 

@@ -21,14 +21,14 @@ internal abstract class BackupCommand(Terminal terminal, bool replays)
     private readonly Option<bool> _json = new("--json") { Description = "Print JSON" };
     private readonly Option<string?> _scratch = new("--scratch-dir")
     {
-        Description = "Where temporary files go, which take about as much as the store. When left out: the system's directory for them",
+        Description = "The directory for temporary files, which need about as much space as the store. Default: the system's temporary directory",
         HelpName = "DIR",
     };
 
     protected Terminal Terminal { get; } = terminal;
 
     public static Command Build(Terminal terminal) =>
-        new("backup", "Look into the archive of continuous backups, which backup.to turns on\n'dengine snapshot' saves and restores.")
+        new("backup", "Manage the continuous backup archive, which backup.to enables\nTo save or restore a backup, use 'dengine snapshot'.")
         {
             new BackupNowCommand(terminal).Build(),
             new ListBackupsCommand(terminal).Build(),
@@ -99,7 +99,11 @@ internal abstract class BackupCommand(Terminal terminal, bool replays)
         {
             using var task = new ArchiveTask(Terminal);
             if (replays && !Directory.Exists(within))
-                throw new CommandFailedException(ExitCode.WrongUse, $"there is no directory {within} for temporary files. Name one with --scratch-dir");
+            {
+                throw new CommandFailedException(ExitCode.WrongUse, $"the directory {within} for temporary files does not exist. "
+                    + "Specify another with --scratch-dir");
+            }
+
             using ScratchFolder? scratch = replays ? new ScratchFolder(Path.Combine(within, Path.GetRandomFileName())) : null;
             using BackupArchive archive = ArchiveFactory.Open(parsed, task, scratch?.Path);
             return Run(archive, task, parsed);
@@ -110,11 +114,12 @@ internal abstract class BackupCommand(Terminal terminal, bool replays)
         }
         catch (OperationCanceledException)
         {
-            return Fail(ExitCode.Unreachable, "interrupted", "interrupted before the end");
+            return Fail(ExitCode.Unreachable, "interrupted", "interrupted before completion");
         }
         catch (IOException full) when (full is DiskFullException || RealDisk.IsFull(full))
         {
-            return Fail(ExitCode.WrongUse, "failed", $"no room is left for the output, or for temporary files in {within}. Free some, or name another place with --scratch-dir");
+            return Fail(ExitCode.WrongUse, "failed", $"not enough disk space for the output, or for temporary files in {within}. "
+                + "Free disk space, or specify another directory with --scratch-dir");
         }
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
         {

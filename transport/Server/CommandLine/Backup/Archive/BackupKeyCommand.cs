@@ -6,11 +6,11 @@ namespace DEngine.Server.CommandLine.Archive;
 /// <summary><c>backup key FILE</c>: a new key for the archive, in a new key file or behind the keys that the file has.</summary>
 internal sealed class BackupKeyCommand(Terminal terminal)
 {
-    private readonly Argument<string> _file = new("FILE") { Description = "The key file. If it is there, it keeps its keys and gets one more" };
+    private readonly Argument<string> _file = new("FILE") { Description = "The key file. If it exists, the new key is added to its existing keys" };
 
     public Command Build()
     {
-        Command command = new("key", "Write a new key with which the nodes encrypt the archive") { _file };
+        Command command = new("key", "Generate a new encryption key for the archive") { _file };
         command.SetAction(Run);
         return command;
     }
@@ -29,9 +29,10 @@ internal sealed class BackupKeyCommand(Terminal terminal)
 
         terminal.Out.WriteLine(keys.Keys.Count == 1
             ? $"wrote the key {keys.Newest.Id} to {keys.Location}"
-            : $"added the key {keys.Newest.Id} to {keys.Location}, which now has {keys.Keys.Count} keys. The new one encrypts, and the others still read their files");
-        terminal.Out.WriteLine("Keep a copy of this file away from the nodes and the archive: without it nothing can be restored.");
-        terminal.Out.WriteLine("Then give every node this same file as backup.encryption_key_path, and restart the nodes one at a time.");
+            : $"added the key {keys.Newest.Id} to {keys.Location}, which now has {keys.Keys.Count} keys. "
+                + "The new key encrypts new files, and the older keys still decrypt existing files");
+        terminal.Out.WriteLine("Store a copy of this file separately from the nodes and the archive: without it, nothing can be restored.");
+        terminal.Out.WriteLine("Then copy this file to every node, set backup.encryption_key_path to it, and restart the nodes one at a time.");
         return ExitCode.Done;
     }
 }

@@ -14,14 +14,19 @@ internal sealed class BackupLogCommand(Terminal terminal) : BackupCommand(termin
     /// <summary>A log that begins at once needs no bar above it.</summary>
     private const long BarDelayMs = 1000;
 
-    private readonly Option<string?> _prefix = new("--prefix") { Description = "Only keys that begin with this, and no changes of users or state machines", HelpName = "PREFIX" };
-    private readonly Option<DateTimeOffset?> _since = TimeOption.Make("Only changes from this time on", "--since");
-    private readonly Option<DateTimeOffset?> _until = TimeOption.Make("Only changes up to this time", "--until");
-    private readonly Option<long?> _first = MakeRevision("--from-revision", "Only changes from this revision on");
-    private readonly Option<long?> _last = MakeRevision("--to-revision", "Only changes up to this revision");
+    private readonly Option<string?> _prefix = new("--prefix")
+    {
+        Description = "Show only keys that begin with this prefix, and omit changes to users and state machines",
+        HelpName = "PREFIX",
+    };
+
+    private readonly Option<DateTimeOffset?> _since = TimeOption.Make("Show only changes at or after this time", "--since");
+    private readonly Option<DateTimeOffset?> _until = TimeOption.Make("Show only changes up to this time", "--until");
+    private readonly Option<long?> _first = MakeRevision("--from-revision", "Show only changes at or after this revision");
+    private readonly Option<long?> _last = MakeRevision("--to-revision", "Show only changes up to this revision");
 
     protected override Command Define() =>
-        new("log", "Show who has changed which keys when: time, revision, user, kind of change and key; never values") { _prefix, _since, _until, _first, _last };
+        new("log", "Show who changed which keys and when: time, revision, user, change type and key (no values)") { _prefix, _since, _until, _first, _last };
 
     protected override int Run(BackupArchive archive, ArchiveTask task, ParseResult parsed)
     {
@@ -35,7 +40,8 @@ internal sealed class BackupLogCommand(Terminal terminal) : BackupCommand(termin
             History = HistoryOf(parsed),
         };
         if (filter.Since > filter.Until) throw new CommandFailedException(ExitCode.WrongUse, "--since is later than --until, so no change can match");
-        if (filter.FromRevision > filter.ToRevision) throw new CommandFailedException(ExitCode.WrongUse, "--from-revision is above --to-revision, so no change can match");
+        if (filter.FromRevision > filter.ToRevision)
+            throw new CommandFailedException(ExitCode.WrongUse, "--from-revision is greater than --to-revision, so no change can match");
         task.BeginBar("replaying the archive", BarDelayMs);
         return task.Wait(PrintAsync(archive.ReadChangesAsync(filter, task, task.Interrupted), task, IsJson(parsed)));
     }
@@ -93,7 +99,7 @@ internal sealed class BackupLogCommand(Terminal terminal) : BackupCommand(termin
             if (isHole) Warn(change.Description);
             if (isHole && !isJson) continue;
             if (!isJson && history is not null && history != change.History)
-                Warn($"the lines above are of lineage {history}, and those below of {change.History}; --lineage chooses one");
+                Warn($"the lines above belong to lineage {history}, and those below to lineage {change.History}; use --lineage to select one");
             history = change.History;
 
             // The lines would break the bar, unless they go to a file.

@@ -6,7 +6,7 @@ namespace DEngine.Server.CommandLine.Archive;
 /// <summary><c>backup now</c>: has a running node write a full backup into its archive, and waits for it.</summary>
 internal sealed class BackupNowCommand(Terminal terminal) : ClusterCommand(terminal, isLengthy: true)
 {
-    protected override Command Define() => new("now", "Take a full backup into the cluster's archive, and wait for it");
+    protected override Command Define() => new("now", "Write a full backup to the cluster's archive, and wait for it to complete");
 
     protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
         cluster.PostUntilDoneAsync("/backup", "{}"u8.ToArray(), cancellationToken);

@@ -12,7 +12,7 @@ namespace DEngine.Server.CommandLine.Archive;
 internal static class KeyOption
 {
     private const string Name = "--archive-key", TlsName = "--key";
-    private const string OfArchive = "With --from: the key file of an encrypted archive, as backup.encryption_key_path names it";
+    private const string OfArchive = "With --from: the key file of an encrypted archive, as set in backup.encryption_key_path";
 
     /// <summary>For a command that talks to no cluster.</summary>
     public static Option<string?> Make() => new(Name, TlsName) { Description = OfArchive, HelpName = "FILE" };
@@ -32,9 +32,9 @@ internal static class KeyOption
         command.Validators.Add(result =>
         {
             if (result.GetResult(ofArchive) is not null && result.GetResult(from) is null)
-                result.AddError($"{Name} is for an archive: add --from ARCHIVE");
+                result.AddError($"{Name} applies only to an archive: add --from ARCHIVE");
             if (Read(result, terminal).IsTooMany)
-                result.AddError($"give one {Name} for --from, whose file may have several keys, and one {TlsName} for --cert");
+                result.AddError($"specify at most one {Name} for --from (the file can contain several keys), and one {TlsName} for --cert");
         });
     }
 

@@ -10,7 +10,7 @@ internal sealed class ListBackupsCommand(Terminal terminal) : BackupCommand(term
 {
     private static readonly string[] Units = ["KiB", "MiB", "GiB", "TiB"];
 
-    protected override Command Define() => new("list", "Show the revisions and times that can be restored, and the holes between them");
+    protected override Command Define() => new("list", "Show the revisions and times that can be restored, and the gaps between them");
 
     protected override int Run(BackupArchive archive, ArchiveTask task, ParseResult parsed)
     {
@@ -57,9 +57,10 @@ internal sealed class ListBackupsCommand(Terminal terminal) : BackupCommand(term
     private static string TextOf(ArchiveFinding hole) => hole.Kind switch
     {
         ArchiveFindingKind.Gap => "gap: never archived, because the archive did not keep up",
-        ArchiveFindingKind.NoFullBackup => hole.IsFailure ? "NO FULL BACKUP YET: cannot be restored" : "no full backup leads to these: cannot be restored",
+        ArchiveFindingKind.NoFullBackup =>
+            hole.IsFailure ? "NO FULL BACKUP YET: cannot be restored" : "no full backup precedes these revisions: cannot be restored",
         ArchiveFindingKind.MissingKey => $"CANNOT BE RESTORED. {hole.Message}",
-        _ => $"MISSING: the file {hole.FirstRevision:D12}-*.log is not there",
+        _ => $"MISSING: the file {hole.FirstRevision:D12}-*.log was not found",
     };
 
     private static bool LocksPartOf(ArchiveFinding hole, RestorableSpan span) => hole.Kind == ArchiveFindingKind.MissingKey && hole.History == span.History

@@ -38,14 +38,18 @@ internal sealed class VerifyBackupsCommand(Terminal terminal) : BackupCommand(te
     private void Show(ArchiveReport report)
     {
         foreach (ArchiveFinding finding in report.Findings) Terminal.Out.WriteLine($"{(finding.IsFailure ? "FAULT" : "note")} in lineage {finding.History}: {finding.Message}");
-        if (report.DeletedFiles > 0) Terminal.Out.WriteLine($"note: {Count(report.DeletedFiles, "file was", "files were")} deleted meanwhile, and not read");
+        if (report.DeletedFiles > 0)
+            Terminal.Out.WriteLine($"note: {Count(report.DeletedFiles, "file was", "files were")} deleted during verification, and not read");
         if (report.UncheckedStateMachines.Count > 0)
         {
-            Terminal.Out.WriteLine($"not checked: whether your code restores {string.Join(", ", report.UncheckedStateMachines.Select(static name => $"\"{name}\""))}. "
-                + "This command does not run services; a drill does, and so does MachineReplay in a test");
+            Terminal.Out.WriteLine("not checked: whether your code can restore "
+                + $"{string.Join(", ", report.UncheckedStateMachines.Select(static name => $"\"{name}\""))}. "
+                + "This command does not run services. To check them, run a restore drill, or use MachineReplay in a test");
         }
 
-        string verdict = report.IsSound ? "the archive is sound" : $"the archive has {Count(report.Findings.Count(static finding => finding.IsFailure), "fault", "faults")}";
+        string verdict = report.IsSound
+            ? "the archive is intact"
+            : $"the archive has {Count(report.Findings.Count(static finding => finding.IsFailure), "fault", "faults")}";
         Terminal.Out.WriteLine($"read {Count(report.FullBackups, "full backup", "full backups")} and replayed {Count(report.Entries, "entry", "entries")}: {verdict}");
     }
 }

@@ -19,7 +19,8 @@ internal static class LeaseArguments
             : null;
         if (given.Tokens.Count == 0) return null;
         if (long.TryParse(hex ?? given.Tokens[0].Value, hex is null ? NumberStyles.Integer : NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out long id)) return id;
-        given.AddError($"{NameOf(given)}: found {ScreenText.Quote(given.Tokens[0].Value)}, allowed: a whole number, 16 hexadecimal digits as etcdctl prints them, or 0x and such digits");
+        given.AddError($"{NameOf(given)}: found {ScreenText.Quote(given.Tokens[0].Value)}, allowed: "
+            + "a whole number, 16 hexadecimal digits as etcdctl prints them, or hexadecimal digits with the prefix 0x");
         return null;
     }
 

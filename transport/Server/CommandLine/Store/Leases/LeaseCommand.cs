@@ -19,7 +19,7 @@ internal sealed record LeasesAnswer(LeaseAnswer[] Leases);
 /// <summary><c>lease</c>: grants, renews, ends and shows leases.</summary>
 internal static class LeaseCommand
 {
-    public static Command Build(Terminal terminal) => new("lease", "Leases: their keys are deleted when they end")
+    public static Command Build(Terminal terminal) => new("lease", "Manage leases, whose keys are deleted when the lease expires or is revoked")
     {
         new Grant(terminal).Build(),
         new KeepAlive(terminal).Build(),
@@ -40,12 +40,12 @@ internal static class LeaseCommand
     {
         private readonly Argument<double?> _seconds = new("SECONDS")
         {
-            Description = "How long it lives after each renewal",
+            Description = "The time to live (TTL), which restarts at each renewal",
             Arity = ArgumentArity.ExactlyOne,
             CustomParser = LeaseArguments.Seconds,
         };
 
-        protected override Command Define() => new("grant", "Make a lease, and print its id") { _seconds };
+        protected override Command Define() => new("grant", "Create a lease, and print its ID") { _seconds };
 
         protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
             cluster.PostAsync("/lease/grant", Body(new LeaseRequest(TtlSecs: parsed.GetValue(_seconds))), cancellationToken);
@@ -59,7 +59,7 @@ internal static class LeaseCommand
 
     private abstract class OfOneLease(Terminal terminal) : ClusterCommand(terminal)
     {
-        protected Argument<long?> Id { get; } = new("ID") { Description = "The lease", Arity = ArgumentArity.ExactlyOne, CustomParser = LeaseArguments.Id };
+        protected Argument<long?> Id { get; } = new("ID") { Description = "The lease ID", Arity = ArgumentArity.ExactlyOne, CustomParser = LeaseArguments.Id };
 
         protected byte[] BodyOf(ParseResult parsed) => Body(new LeaseRequest($"{parsed.GetValue(Id)}"));
     }
@@ -68,9 +68,9 @@ internal static class LeaseCommand
     {
         private const double PauseSecondsMax = 3_600;
 
-        private readonly Option<bool> _repeat = new("--repeat") { Description = "Go on renewing it, three times in each time to live, until interrupted" };
+        private readonly Option<bool> _repeat = new("--repeat") { Description = "Keep renewing the lease, three times per TTL, until interrupted" };
 
-        protected override Command Define() => new("keepalive", "Renew a lease once; exit code 1 when it has ended") { Id, _repeat };
+        protected override Command Define() => new("keepalive", "Renew a lease once; exit code 1 if it has expired or been revoked") { Id, _repeat };
 
         protected override async Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
         {
@@ -103,18 +103,26 @@ internal static class LeaseCommand
 
     private sealed class Revoke(Terminal terminal) : OfOneLease(terminal)
     {
-        private readonly Option<string> _owner = new("--owner") { Description = "End all leases that this user has granted, in place of one", HelpName = "NAME" };
-        private readonly Option<bool> _ownerless = new("--ownerless") { Description = "End all leases that have no owner, in place of one" };
+        private readonly Option<string> _owner = new("--owner")
+        {
+            Description = "Revoke all leases that this user has granted, instead of a single lease",
+            HelpName = "NAME",
+        };
+
+        private readonly Option<bool> _ownerless = new("--ownerless") { Description = "Revoke all leases that have no owner, instead of a single lease" };
 
         protected override Command Define()
         {
             Id.Arity = ArgumentArity.ZeroOrOne;
-            Command command = new("revoke", "End a lease, and delete its keys; exit code 1 when it had ended") { Id, _owner, _ownerless };
+            Command command = new("revoke", "Revoke a lease, and delete its keys; exit code 1 if it has already expired or been revoked")
+            {
+                Id, _owner, _ownerless,
+            };
             command.Validators.Add(given =>
             {
                 bool[] choices = [given.GetResult(Id) is { Tokens.Count: > 0 }, given.GetResult(_owner) is not null, given.GetValue(_ownerless)];
                 if (choices.Count(static isGiven => isGiven) != 1)
-                    given.AddError("give either the ID of a lease, --owner NAME or --ownerless");
+                    given.AddError("specify exactly one of a lease ID, --owner NAME or --ownerless");
             });
             return command;
         }
@@ -143,7 +151,7 @@ internal static class LeaseCommand
             long? count = IsOfMany(parsed) ? ReadOwned(body).Revoked : null;
             Terminal.Out.WriteLine(count is null ? "revoked" : $"revoked {count} {(count == 1 ? "lease" : "leases")}");
             if (count == 0)
-                Terminal.Warn("`dengine lease list` shows the owners. A key with a time to live is listed without one, and is not revoked");
+                Terminal.Warn("`dengine lease list` shows the owners. The lease of a key with its own TTL is listed without an owner, and is not revoked");
             return ExitCode.Done;
         }
 
@@ -154,7 +162,8 @@ internal static class LeaseCommand
 
     private sealed class ShowOne(Terminal terminal) : OfOneLease(terminal)
     {
-        protected override Command Define() => new("show", "Show the time that a lease has left, and its keys") { Arguments = { Id }, Aliases = { "timetolive" } };
+        protected override Command Define() =>
+            new("show", "Show the remaining TTL of a lease, and its keys") { Arguments = { Id }, Aliases = { "timetolive" } };
 
         protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
             cluster.GetAsync($"/lease?id={parsed.GetValue(Id)}&keys=true", cancellationToken);
@@ -171,7 +180,7 @@ internal static class LeaseCommand
 
     private sealed class List(Terminal terminal) : ClusterCommand(terminal)
     {
-        protected override Command Define() => new("list", "Show all leases: id, time left, number of keys and owner");
+        protected override Command Define() => new("list", "Show all leases: ID, remaining TTL, number of keys and owner");
 
         protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
             cluster.GetAsync("/leases", cancellationToken);

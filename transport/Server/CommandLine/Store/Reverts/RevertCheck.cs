@@ -4,8 +4,8 @@ namespace DEngine.Server.CommandLine.Reverts;
 internal static class RevertCheck
 {
     public const string KubernetesWarning =
-        "these keys are Kubernetes' objects. Stop every kube-controller-manager and your operators first, and start them when the revert is done: "
-        + "the garbage collector deletes objects that come back before their owners";
+        "these keys are Kubernetes objects. Stop every kube-controller-manager and your operators first, and restart them when the revert is done: "
+        + "the garbage collector deletes objects that are restored before their owners";
 
     /// <summary>A writer that never rests must not keep the command from ending.</summary>
     private const int ReadingsMax = 5;

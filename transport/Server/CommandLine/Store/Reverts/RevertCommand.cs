@@ -12,26 +12,32 @@ namespace DEngine.Server.CommandLine.Reverts;
 internal sealed class RevertCommand(Terminal terminal)
 {
     private const string Description = """
-        Put the keys of a prefix back as they were, while the cluster serves
-        It takes the old values from history, or with --from from an archive. It lists what it would change, and asks.
-        Keys with a lease, now or then, are left alone. So is a key that changes after it was listed (exit code 1).
-        At the end it reads the keys again, and lists those that did not stay (exit code 1).
+        Roll back the keys with a prefix to an earlier state, while the cluster is running
+        The old values come from the history, or from an archive (--from). The command lists the changes, and asks for confirmation.
+        It skips keys that have a lease now or had one in the earlier state, and keys that change after they were listed (exit code 1).
+        Finally, it reads the keys again, and lists those that another writer has changed again (exit code 1).
         """;
 
     private const string NothingChanged = "Nothing was changed.";
 
     private readonly ClientOptions _options = new(terminal, oneNode: false);
-    private readonly Option<string?> _prefix = new("--prefix") { Description = "What the keys begin with", HelpName = "PREFIX" };
-    private readonly Option<bool> _all = new("--all") { Description = "In place of --prefix: every key of the store" };
-    private readonly Option<long?> _revision = new("--revision") { Description = "Back to this revision", HelpName = "N", CustomParser = WholeNumber.OptionalFrom(1L) };
-    private readonly Option<DateTimeOffset?> _at = TimeOption.Make("Back to this time");
+    private readonly Option<string?> _prefix = new("--prefix") { Description = "Revert the keys that begin with this prefix", HelpName = "PREFIX" };
+    private readonly Option<bool> _all = new("--all") { Description = "Revert every key in the store, instead of using --prefix" };
+    private readonly Option<long?> _revision = new("--revision")
+    {
+        Description = "Revert to this revision",
+        HelpName = "N",
+        CustomParser = WholeNumber.OptionalFrom(1L),
+    };
+
+    private readonly Option<DateTimeOffset?> _at = TimeOption.Make("Revert to this time");
     private readonly Option<string?> _from = ArchivePointOptions.MakeFrom();
     private readonly Option<string?> _history = ArchivePointOptions.MakeHistory();
     private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Only list what would change" };
-    private readonly Option<bool> _yes = new("--yes") { Description = "Do not ask" };
+    private readonly Option<bool> _yes = new("--yes") { Description = "Do not ask for confirmation" };
     private readonly Option<TimeSpan?> _settle = new("--settle")
     {
-        Description = "Wait so long before the keys are read again. Default: 1s, and 10s for Kubernetes' keys",
+        Description = "How long to wait before reading the keys again. Default: 1s, or 10s for Kubernetes keys",
         HelpName = "SECONDS",
         CustomParser = ParsePause,
     };
@@ -49,7 +55,7 @@ internal sealed class RevertCommand(Terminal terminal)
     private static TimeSpan? ParsePause(ArgumentResult result)
     {
         if (Duration.Seconds(result.Tokens[0].Value) is >= 0 and <= 3600 and var seconds) return TimeSpan.FromSeconds(seconds);
-        result.AddError("--settle takes a time from 0 to 1h, such as 30s");
+        result.AddError("--settle must be a duration from 0 to 1h, such as 30s");
         return null;
     }
 
@@ -66,23 +72,24 @@ internal sealed class RevertCommand(Terminal terminal)
     {
         OperationCanceledException => "interrupted.",
         RevisionCompactedException compacted =>
-            $"history no longer has that state: it begins at revision {compacted.CompactRevision}. If the cluster has an archive (backup.to), add --from ARCHIVE.",
-        TimeUnavailableException { Later: not null } => $"{error.Message} An archive (--from ARCHIVE) has the time of every change.",
+            $"that state has been compacted: the history begins at revision {compacted.CompactRevision}. "
+                + "If the cluster has an archive (backup.to), add --from ARCHIVE.",
+        TimeUnavailableException { Later: not null } => $"{error.Message} An archive (--from ARCHIVE) records the time of every change.",
         _ => $"{error.Message.TrimEnd('.')}.",
     };
 
     private void Validate(CommandResult result)
     {
         if (result.GetValue(_all) == result.GetResult(_prefix) is not null)
-            result.AddError("revert: give either --prefix PREFIX or --all");
+            result.AddError("revert: specify either --prefix PREFIX or --all");
 
         // In a script it is most likely a variable that is not set.
         if (result.GetResult(_prefix) is { Tokens: [{ Value: "" }] })
-            result.AddError("revert: an empty prefix would revert every key; if that is meant, give --all");
+            result.AddError("revert: an empty prefix would revert every key; to do that, use --all");
         if (result.GetResult(_revision) is null && result.GetResult(_at) is null)
-            result.AddError("revert: give --revision N or --at TIME; 'dengine watch PREFIX --prefix --at 10m --show-time' shows recent changes");
+            result.AddError("revert: specify --revision N or --at TIME; 'dengine watch PREFIX --prefix --at 10m --show-time' shows recent changes");
         if (result.GetResult(_history) is not null && result.GetResult(_from) is null)
-            result.AddError("revert: --lineage goes with --from");
+            result.AddError("revert: --lineage requires --from");
     }
 
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
@@ -92,7 +99,10 @@ internal sealed class RevertCommand(Terminal terminal)
         {
             bool asks = !parsed.GetValue(_yes) && !parsed.GetValue(_dryRun);
             if (asks && (terminal.AskSecret is null || _options.IsJson(parsed)))
-                throw new CommandFailedException(ExitCode.WrongUse, "revert asks only at a terminal, and not with --json: add --yes, or --dry-run to see what would change");
+            {
+                throw new CommandFailedException(ExitCode.WrongUse, "revert can ask for confirmation only in a terminal, and not with --json: "
+                    + "add --yes, or --dry-run to see what would change");
+            }
 
             DEngineClient client = _options.Connect(parsed, hasLimits: false);
             await using (client.ConfigureAwait(false))
@@ -106,7 +116,7 @@ internal sealed class RevertCommand(Terminal terminal)
                 if (parsed.GetValue(_dryRun))
                     return ExitCode.Done;
                 if (asks && plan.Count > 0 && !await AskAsync(plan, cancellationToken).ConfigureAwait(false))
-                    return terminal.Fail(ExitCode.No, $"the answer was not yes. {NothingChanged}");
+                    return terminal.Fail(ExitCode.No, $"the revert was not confirmed. {NothingChanged}");
                 RevertResult result = await ApplyAsync(plan, report, cancellationToken).ConfigureAwait(false);
                 TimeSpan pause = parsed.GetValue(_settle) ?? RevertCheck.DefaultPause(isOfKubernetes);
                 return report.ShowResult(result, await RevertCheck.FindUndoneAsync(plan, pause, cancellationToken).ConfigureAwait(false));

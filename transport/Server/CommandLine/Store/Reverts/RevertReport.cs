@@ -20,8 +20,8 @@ internal sealed class RevertReport(Terminal terminal, bool isJson, RevertPlan pl
         get
         {
             if (plan.Progress.Reverted + plan.KeysInDoubt == 0) return "Nothing was changed.";
-            string doubt = plan.KeysInDoubt == 0 ? "" : $", and {plan.KeysInDoubt} more may be";
-            return $"{plan.Progress.Reverted} of {Keys(plan.Count)} are reverted{doubt}.\nto go on: {again}\nto undo: {undo}";
+            string doubt = plan.KeysInDoubt == 0 ? "" : $", and {plan.KeysInDoubt} more may have been";
+            return $"{plan.Progress.Reverted} of {Keys(plan.Count)} were reverted{doubt}.\nto continue: {again}\nto undo: {undo}";
         }
     }
 
@@ -48,12 +48,13 @@ internal sealed class RevertReport(Terminal terminal, bool isJson, RevertPlan pl
         terminal.Out.WriteLine(plan.Count == 0 ? $"nothing to revert: no key without a lease differs from revision {plan.Revision}"
             : $"back to revision {plan.Revision}: {plan.CountOf(RevertAction.Restore)} to restore, {plan.CountOf(RevertAction.Replace)} to replace, "
                 + $"{plan.CountOf(RevertAction.Delete)} to delete");
-        if (plan.CountOf(RevertAction.Leased) > 0) terminal.Out.WriteLine($"left alone because of a lease, now or then: {Keys(plan.CountOf(RevertAction.Leased))}");
+        if (plan.CountOf(RevertAction.Leased) > 0)
+            terminal.Out.WriteLine($"skipped because of a lease, now or at that revision: {Keys(plan.CountOf(RevertAction.Leased))}");
         if (plan.IsAtomic) return;
 
         // These come before the first write, so that they are there if this process is killed.
         terminal.Out.WriteLine("this is not atomic: it takes several revisions, and readers see each of them");
-        terminal.Out.WriteLine($"if it is interrupted, go on with: {again}");
+        terminal.Out.WriteLine($"if it is interrupted, continue with: {again}");
         terminal.Out.WriteLine($"or undo it with: {undo}");
     }
 
@@ -82,9 +83,13 @@ internal sealed class RevertReport(Terminal terminal, bool isJson, RevertPlan pl
         }
 
         if (result.Conflicts > 0)
-            terminal.Warn($"{Keys(result.Conflicts)} changed after the plan was made, and stayed as the other writer left them. To revert those too: {again}");
+            terminal.Warn($"{Keys(result.Conflicts)} changed after the plan was made, and kept the other writer's changes. To revert those too: {again}");
         if (undone.Count > 0)
-            terminal.Warn($"{Keys(undone.Count)} did not stay reverted, because of another writer. If that is not wanted, stop the writer, and revert again: {again}");
+        {
+            terminal.Warn($"{Keys(undone.Count)} did not stay reverted, because of another writer. "
+                + $"If that is not intended, stop the writer, and revert again: {again}");
+        }
+
         return result.Conflicts + undone.Count == 0 ? ExitCode.Done : ExitCode.No;
     }
 
