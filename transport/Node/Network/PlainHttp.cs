@@ -13,16 +13,16 @@ internal static class PlainHttp
     public const int HeadBytesMax = 4096;
 
     public static readonly ReadOnlyMemory<byte> NoApi = Answer("400 Bad Request", ErrorCodes.InvalidRequest,
-        "This node runs inside an application and has no HTTP API. Nothing was done. Turn it on there with AddDEngineHttpApi() or WithHttpApi() of the package "
-        + "DEngine.AspNetCore, or call the method of EmbeddedEngine, such as GetStatusAsync or ReplaceMemberAsync (docs/guides/embedding.md).");
+        "This node is embedded in an application and has no HTTP API. Nothing was done. Enable the API with AddDEngineHttpApi() or WithHttpApi() from the "
+        + "DEngine.AspNetCore package, or call the equivalent EmbeddedEngine method, such as GetStatusAsync or ReplaceMemberAsync (docs/guides/embedding.md).");
 
     public static readonly ReadOnlyMemory<byte> NoPlace = Answer("429 Too Many Requests\r\nRetry-After: 1", ErrorCodes.Overloaded, $"Nothing was done. {ConnectionPlaces.Refusal}");
 
     public static readonly ReadOnlyMemory<byte> LongHead = Answer("431 Request Header Fields Too Large", ErrorCodes.TooLarge,
-        "A request to the port of the metrics has at most 4 KiB. Leave out cookies and tokens: none is looked at.");
+        "The request headers are too large: the metrics port accepts at most 4 KiB. Omit cookies and tokens, which this port ignores.");
 
     public static readonly ReadOnlyMemory<byte> NeedsTls = Answer("400 Bad Request", ErrorCodes.InvalidRequest,
-        "This node speaks only TLS (tls.enable_tls). Nothing was done. Use https://, and give its authority with --cacert.");
+        "This node requires TLS (tls.enable_tls). Nothing was done. Use https://, and pass the CA certificate with --cacert.");
 
     private static readonly TimeSpan HeadPause = TimeSpan.FromMilliseconds(50);
 
@@ -65,7 +65,8 @@ internal static class PlainHttp
     public static byte[] BadCertificate(string reason) => Answer("401 Unauthorized", BadCertificateBody(reason));
 
     public static byte[] BadCertificateBody(string reason) =>
-        Body(ErrorCodes.Unauthenticated, JsonEncodedText.Encode($"The node refuses the connection: {reason}.", JavaScriptEncoder.UnsafeRelaxedJsonEscaping).Value);
+        Body(ErrorCodes.Unauthenticated,
+            JsonEncodedText.Encode($"The node rejected the connection: {reason}.", JavaScriptEncoder.UnsafeRelaxedJsonEscaping).Value);
 
     private static byte[] Answer(string status, string code, string message) => Answer(status, Body(code, message));
 

@@ -11,7 +11,7 @@ namespace DEngine.Network;
 /// <content>Connections that begin with TLS, and those that should have.</content>
 public sealed partial class TcpPort
 {
-    private const string NeedsTls = "the node speaks only TLS; a node needs tls.enable_tls, a client https:// and the authority (cacert)";
+    private const string NeedsTls = "the node requires TLS; set tls.enable_tls on a peer, or use https:// and the CA certificate (cacert) in a client";
 
     /// <summary>By the kind too, so that one wrong client does not hide a wrong node on the same machine.</summary>
     private readonly Throttle<(IPAddress, TlsFault)> _tlsRefused = new(RefusalInterval);
@@ -83,8 +83,8 @@ public sealed partial class TcpPort
         if (http is not null && isForClient) return http(tls);
         if (http is not null && PlainHttp.IsHealthCheck(tls.Received.Span)) return await _places.OnHealthCheckAsync(tls.Socket).ConfigureAwait(false) && http(tls);
         if (http is not null && TryStay(tls.Socket)) return http(tls);
-        if (http is null) Refuse(source, "it speaks HTTP, which a node inside an application does not");
-        ReadOnlyMemory<byte> answer = tls.IsHttp2 ? Http2Refusal.GoAway(http is null ? "the node has no HTTP API" : "the node has as many connections as it may")
+        if (http is null) Refuse(source, "it sent an HTTP request, but this embedded node has no HTTP API");
+        ReadOnlyMemory<byte> answer = tls.IsHttp2 ? Http2Refusal.GoAway(http is null ? "the node has no HTTP API" : "the node has reached its connection limit")
             : http is null ? PlainHttp.NoApi
             : PlainHttp.NoPlace;
         await AnswerAsync(tls, answer, buffer, deadline).ConfigureAwait(false);
@@ -97,7 +97,7 @@ public sealed partial class TcpPort
         int count = await FirstBytes.ReceiveAsync(socket, buffer, SocketFlags.None, deadline).ConfigureAwait(false);
         _ = Handshake.Parse(buffer.AsSpan(0, count), out ClientHello? hello, out _);
         RefuseTls(source, hello is null ? TlsFault.ClearHttp : TlsFault.ClearNative,
-            $"{Sender(hello)} does not use TLS; turn it on there, or set tls.allow_clear_text here while the cluster moves to TLS");
+            $"{Sender(hello)} does not use TLS; enable TLS there, or set tls.allow_clear_text on this node while the cluster migrates to TLS");
         ReadOnlyMemory<byte> answer = buffer[0] == Handshake.FirstByte ? TlsRefusal.Write(NeedsTls)
             : buffer.AsSpan().StartsWith("PRI "u8) ? Http2Refusal.GoAway(NeedsTls)
             : PlainHttp.NeedsTls;

@@ -189,8 +189,8 @@ public sealed partial class TcpPort : IAsyncDisposable
         Interlocked.Increment(ref _beyondLimit);
         if (!_refused.IsDue(IPAddress.Any, _clock.Now, out _)) return;
         _services.Observer.OnListenerTrouble(
-            $"{_options.ConnectionsMax} connections are open already (raft.limits.max_connections, the memory budget, ulimit -n). "
-            + "The caller that has most gives way, and `dengine top` names it. Members and health checks still get in");
+            $"the limit of {_options.ConnectionsMax} open connections is reached (raft.limits.max_connections, the memory budget, ulimit -n). "
+            + "The client with the most connections loses some to make room, and `dengine top` identifies it. Members and health checks can still connect");
     }
 
     private async Task RunAsync(Socket socket, IPAddress source, bool isForClient, Task started)
@@ -246,8 +246,8 @@ public sealed partial class TcpPort : IAsyncDisposable
 
         if (char.IsAsciiLetterUpper((char)first)) return await ServeHttpAsync(socket, source, isForClient, deadline.Token).ConfigureAwait(false);
         Refuse(source, first == TlsHandshake
-            ? "it speaks TLS, and this node does not (tls.enable_tls)"
-            : $"what it sends begins with 0x{first:X2}, and so neither as HTTP does nor as nodes and native clients do");
+            ? "it uses TLS, but TLS is not enabled on this node (tls.enable_tls)"
+            : $"it uses an unknown protocol: its first byte is 0x{first:X2}, which is neither HTTP nor DEngine's native protocol");
         return false;
     }
 
@@ -270,7 +270,7 @@ public sealed partial class TcpPort : IAsyncDisposable
         byte[] head = new byte[PlainHttp.HeadBytesMax];
         if (http is null)
         {
-            Refuse(source, "it speaks HTTP, which a node inside an application does not");
+            Refuse(source, "it sent an HTTP request, but this embedded node has no HTTP API");
         }
         else if (await PlainHttp.PeekHeadAsync(socket, head, deadline).ConfigureAwait(false) is var count && PlainHttp.IsHealthCheck(head.AsSpan(0, count)))
         {
@@ -303,7 +303,8 @@ public sealed partial class TcpPort : IAsyncDisposable
 
         if (!_services.AdmitsPeers && hello is { Role: not ConnectionRole.Client })
         {
-            Refuse(source, $"it says it is node {hello.Sender.Value}, and this node was started as a single member; start it with `dengine start` to add others");
+            Refuse(source, $"it claims to be node {hello.Sender.Value}, but this node was started as a single member; start this node with `dengine start` to "
+                + "add other members");
             return;
         }
 
@@ -409,18 +410,20 @@ public sealed partial class TcpPort : IAsyncDisposable
     private string Describe(HandshakeStatus status, ClientHello? hello) => status switch
     {
         HandshakeStatus.WrongCluster =>
-            $"{Sender(hello)} asks for cluster \"{hello?.ClusterId}\", this node belongs to \"{_identity.ClusterId}\"; compare cluster_id",
+            $"{Sender(hello)} expects cluster \"{hello?.ClusterId}\", but this node belongs to \"{_identity.ClusterId}\"; compare cluster_id",
         HandshakeStatus.WrongNode =>
-            $"{Sender(hello)} asks for node {hello?.Target.Value}, this is node {_identity.Node.Value}; compare the addresses in initial_cluster",
+            $"{Sender(hello)} expects node {hello?.Target.Value}, but this is node {_identity.Node.Value}; compare the addresses in initial_cluster",
         HandshakeStatus.NumberTaken =>
-            $"it says it is node {hello?.Sender.Value}, and another node runs under that number; give the new one a node_id of its own",
+            $"it claims to be node {hello?.Sender.Value}, but another node is running with that ID; give the new node a unique node_id",
         HandshakeStatus.OtherHistory =>
-            $"{Sender(hello)} has a log of another history ({hello?.Directory.History}) than this node ({_identity.Directory.History}): one of the two was restored "
-            + $"from a backup, or formed anew; stop the one that is wrong, empty its data directory, and say `dengine replace` for it",
+            $"{Sender(hello)} has a log from a different cluster history ({hello?.Directory.History}) than this node ({_identity.Directory.History}): "
+            + "one of the two was restored from a backup, or formed a new cluster; stop the node with the wrong data, empty its data directory, "
+            + "and run `dengine replace` for it",
         HandshakeStatus.UnsupportedVersion =>
-            $"it speaks versions {hello?.VersionMin} to {hello?.VersionMax} of the wire format, this node {_identity.VersionMin} to {_identity.VersionMax}",
-        HandshakeStatus.BadHello or HandshakeStatus.Ok or HandshakeStatus.Stopping => "its greeting was damaged, or is that of release 0.1.0-preview",
-        _ => $"its greeting was answered {status}",
+            $"it supports wire protocol versions {hello?.VersionMin} to {hello?.VersionMax}, "
+            + $"but this node supports {_identity.VersionMin} to {_identity.VersionMax}",
+        HandshakeStatus.BadHello or HandshakeStatus.Ok or HandshakeStatus.Stopping => "its handshake was corrupted, or came from release 0.1.0-preview",
+        _ => $"its handshake was rejected with status {status}",
     };
 
     private static string Sender(ClientHello? hello) => hello is { Role: not ConnectionRole.Client } ? $"node {hello.Sender.Value}" : "a client";

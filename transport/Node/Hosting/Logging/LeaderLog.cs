@@ -33,8 +33,8 @@ internal sealed partial class LeaderLog(NodeId self, ILoggerFactory loggers)
                 break;
             case CommitsStalled stalled:
                 string lacking = string.Join(", ", stalled.Lacking.Select(node => node.Value));
-                string reason = _whyStalled = $"This node leads and commits nothing: entry {stalled.Index} waits for node {lacking}. "
-                    + "Check the disks there, and whether the links pass large packets (MTU, tunnels, proxies).";
+                string reason = _whyStalled = $"This node is the leader but cannot commit: entry {stalled.Index} has not been acknowledged by node {lacking}. "
+                    + "Check the disks of those nodes, and whether the network passes large packets (MTU, tunnels, proxies).";
                 Stalled(_roles, self.Value, reason);
                 break;
             case CommitsResumed:
@@ -49,35 +49,36 @@ internal sealed partial class LeaderLog(NodeId self, ILoggerFactory loggers)
                 break;
             case TransferRestarted restarted when _restarts.IsDue(restarted, _clock.Now, out _):
                 TransferRestarts(_roles, self.Value, restarted.Peer.Value, restarted.IsDiskShort
-                    ? "this node's disk is short of room, so it cannot keep the entries that follow that state. Free some space in its data directory"
-                    : "clients have written more during the transfer than the log may keep. If this repeats, raise max_bandwidth_mbps, or "
-                        + "max_log_bytes_before_snapshot and the node's memory, or pause the writers");
+                    ? "this node is low on disk space, so it cannot keep the entries that follow that state. Free up space in its data directory"
+                    : "clients wrote more during the transfer than the log can keep. If this happens again, increase max_bandwidth_mbps, "
+                        + "increase max_log_bytes_before_snapshot and the node's memory, or pause the writers");
                 break;
         }
     }
 
     private static string Describe(LeaderTrouble trouble) => trouble switch
     {
-        LeaderTrouble.LogHangs => "its disk has not finished a write within election_timeout_max. Check the disk, or raise the election timeouts",
-        LeaderTrouble.SnapshotHangs => "it has long been unable to read the snapshot that another node needs. Check the disk, unless this log names a state machine's call that has not returned",
-        LeaderTrouble.StateDamaged => "a value in its pages is damaged or cannot be read. It asks the other members for such a value. Check the disk",
-        LeaderTrouble.DiskFull => "its disk is full, and the others have room. Make room in its data directory",
-        LeaderTrouble.NoCommit => "the others answer its heartbeats and do not acknowledge its entries. It leaves the next election to them",
+        LeaderTrouble.LogHangs => "its disk did not complete a write within election_timeout_max. Check the disk, or increase the election timeouts",
+        LeaderTrouble.SnapshotHangs => "it has been unable to read the snapshot that another node needs for a long time. "
+            + "Check the disk, unless this log reports a state machine call that has not returned",
+        LeaderTrouble.StateDamaged => "a value in its pages is corrupted or unreadable. It requests such values from the other members. Check the disk",
+        LeaderTrouble.DiskFull => "its disk is full, and other nodes have free space. Free up space in its data directory",
+        LeaderTrouble.NoCommit => "the followers respond to its heartbeats but do not acknowledge its entries. It leaves the next election to them",
         _ => throw new InvariantViolationException($"unknown trouble {trouble}"),
     };
 
     [LoggerMessage(212, LogLevel.Warning, "[Node {Node}] {Reason}")]
     private static partial void Stalled(ILogger logger, uint node, string reason);
 
-    [LoggerMessage(213, LogLevel.Information, "[Node {Node}] Replication moves again")]
+    [LoggerMessage(213, LogLevel.Information, "[Node {Node}] Replication has resumed")]
     private static partial void Resumed(ILogger logger, uint node);
 
-    [LoggerMessage(214, LogLevel.Warning, "[Node {Node}] Steps down: {Reason}")]
+    [LoggerMessage(214, LogLevel.Warning, "[Node {Node}] Stepping down as leader: {Reason}")]
     private static partial void StepsDown(ILogger logger, uint node, string reason);
 
-    [LoggerMessage(215, LogLevel.Warning, "[Node {Node}] Hands leadership to node {Successor}: {Reason}")]
+    [LoggerMessage(215, LogLevel.Warning, "[Node {Node}] Transferring leadership to node {Successor}: {Reason}")]
     private static partial void HandsOver(ILogger logger, uint node, uint successor, string reason);
 
-    [LoggerMessage(216, LogLevel.Warning, "[Node {Node}] The transfer of the state to node {Peer} begins again: {Reason}")]
+    [LoggerMessage(216, LogLevel.Warning, "[Node {Node}] Restarting the state transfer to node {Peer}: {Reason}")]
     private static partial void TransferRestarts(ILogger logger, uint node, uint peer, string reason);
 }

@@ -25,11 +25,11 @@ internal sealed partial class LevelLog(NodeId self, ILoggerFactory loggers)
         if (_outdated.IsDue(program.Node, _clock.Now, out _)) Outdated(_engine, self.Value, program.Node.Value, program.Known, program.Needed);
     }
 
-    [LoggerMessage(200, LogLevel.Error, "[Node {Node}] Node {Peer} takes no entries and does not count: its program reads up to feature level {Known}, and the cluster "
-        + "is at {Needed}. Install DEngine {Needed} or later on it, and start it again")]
+    [LoggerMessage(200, LogLevel.Error, "[Node {Node}] Node {Peer} runs an outdated release, so it receives no entries and does not count toward a quorum: "
+        + "it supports feature levels up to {Known}, and the cluster is at {Needed}. Install DEngine {Needed} or later on that node, and restart it")]
     private static partial void Outdated(ILogger logger, uint node, uint peer, FeatureLevel known, FeatureLevel needed);
 
-    [LoggerMessage(201, LogLevel.Warning, "[Node {Node}] The cluster stays at feature level {Level}: node {Peer} runs a program that does not know {Newest}. "
-        + "Install DEngine {Newest} or later on it, start it again, and repeat the upgrade")]
+    [LoggerMessage(201, LogLevel.Warning, "[Node {Node}] The cluster stays at feature level {Level}: node {Peer} runs a release that does not support "
+        + "{Newest}. Install DEngine {Newest} or later on that node, restart it, and retry the upgrade")]
     private static partial void HoldsBack(ILogger logger, uint node, FeatureLevel level, uint peer, FeatureLevel newest);
 }

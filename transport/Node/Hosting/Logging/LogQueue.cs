@@ -122,6 +122,6 @@ internal sealed partial class LogQueue
         }
     }
 
-    [LoggerMessage(262, LogLevel.Warning, "{Count} lines of DEngine were dropped, because the application's logger did not keep up")]
+    [LoggerMessage(262, LogLevel.Warning, "{Count} DEngine log messages were dropped, because the application's logger did not keep up")]
     private static partial void Dropped(ILogger logger, int count);
 }

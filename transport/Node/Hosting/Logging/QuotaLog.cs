@@ -33,17 +33,18 @@ internal sealed partial class QuotaLog(ILogger logger, uint node, long startInde
     }
 
     [LoggerMessage(362, LogLevel.Warning,
-        "[Node {Node}] New data is refused, because it would exceed the memory budget of node {FullNode}: a state machine of the application has {MachineBytes} bytes "
-        + "when saved, and the store takes {DataBytes}. Shrink that state machine (dengine_state_machine_bytes names it), or give that node more memory")]
+        "[Node {Node}] New data is rejected, because it would exceed the memory budget of node {FullNode}: one of the application's state machines is "
+        + "{MachineBytes} bytes when serialized, and the store uses {DataBytes} bytes. Shrink that state machine (dengine_state_machine_bytes identifies it), "
+        + "or give that node more memory")]
     private static partial void MachineHasMemory(ILogger logger, uint node, long fullNode, long machineBytes, long dataBytes);
 
     [LoggerMessage(361, LogLevel.Warning,
-        "[Node {Node}] New data is refused, because it would exceed the memory budget of node {FullNode}: the store takes {DataBytes} bytes. "
+        "[Node {Node}] New data is rejected, because it would exceed the memory budget of node {FullNode}: the store uses {DataBytes} bytes. "
         + "Delete keys, or give that node more memory (its container's limit, memory.max_bytes)")]
     private static partial void MemoryIsFull(ILogger logger, uint node, long fullNode, long dataBytes);
 
     [LoggerMessage(360, LogLevel.Warning,
-        "[Node {Node}] The store has refused a write that would exceed store.max_bytes ({QuotaBytes}): its keys and values take {LiveBytes} bytes. "
-        + "Delete keys, or raise that setting on every node")]
+        "[Node {Node}] The store rejected a write that would exceed store.max_bytes ({QuotaBytes}): its keys and values use {LiveBytes} bytes. "
+        + "Delete keys, or increase that setting on every node")]
     private static partial void Refuses(ILogger logger, uint node, long quotaBytes, long liveBytes);
 }

@@ -16,7 +16,7 @@ internal sealed partial class SlowDiskLog(ILogger log, uint node)
     {
         if (duration < SlowFrom) return;
         SlowSync sync = _last = new SlowSync(duration, now);
-        if (_lines.IsDue(node, now, out int more)) Slow(log, node, sync.Text, more == 0 ? "" : $" ({more} more since the last such line)");
+        if (_lines.IsDue(node, now, out int more)) Slow(log, node, sync.Text, more == 0 ? "" : $" ({more} similar messages suppressed)");
     }
 
     /// <summary>Sentences with a space in front; empty if no sync has lately been slow.</summary>
@@ -27,7 +27,7 @@ internal sealed partial class SlowDiskLog(ILogger log, uint node)
 
     private sealed record SlowSync(TimeSpan Duration, TimeSpan EndedAt)
     {
-        public string Text => $"The disk of this node is slow: a sync of the log took {(long)Duration.TotalMilliseconds} ms. Writes and elections wait for such syncs. "
-            + "Give the data directory a faster disk, or one of its own.";
+        public string Text => $"The disk of this node is slow: an fsync of the log took {(long)Duration.TotalMilliseconds} ms. "
+            + "Writes and elections wait for fsync. Move the data directory to a faster or dedicated disk.";
     }
 }

@@ -25,7 +25,7 @@ internal sealed partial class StallLog(ILogger log, uint node, ICollection<strin
         long milliseconds = (long)stall.Duration.TotalMilliseconds;
         if (stall.Cause == StallCause.StateMachineHangs) Hangs(log, node, CallOf(stall), milliseconds);
         else if (stall.Cause == StallCause.BlockedPool) PoolBlocked(log, node, milliseconds);
-        else HeldUp(log, node, milliseconds, CauseOf(stall), more == 0 ? "" : $" ({more} more since the last such line)");
+        else HeldUp(log, node, milliseconds, CauseOf(stall), more == 0 ? "" : $" ({more} similar messages suppressed)");
     }
 
     public string Describe(in MachineCall call)
@@ -38,21 +38,25 @@ internal sealed partial class StallLog(ILogger log, uint node, ICollection<strin
     private string CauseOf(in LoopStall stall) => stall.Cause switch
     {
         StallCause.StateMachine or StallCause.StateMachineHangs => $"{CallOf(stall)}. {KeepItShort}",
-        StallCause.GarbageCollection => "a pause of the garbage collector. Give the process more memory, or raise the election timeout",
-        StallCause.NotScheduled => "the system, which did not schedule its thread. Look for a CPU limit, swapping, or a process or machine that was suspended",
-        StallCause.LongPass => "a long pass outside the application's code. Look for a CPU limit or swapping, and for a slow disk if the store is on FASTER",
+        StallCause.GarbageCollection => "a garbage collection pause. Give the process more memory, or increase the election timeout",
+        StallCause.NotScheduled =>
+            "the operating system, which did not schedule its thread. Check for a CPU limit, swapping, or a suspended process or machine",
+        StallCause.LongPass =>
+            "a slow iteration outside the application's code. Check for a CPU limit or swapping, and for a slow disk if the store uses FASTER",
         _ => throw new InvariantViolationException($"unknown cause {stall.Cause}"),
     };
 
     private string CallOf(in LoopStall stall) => Describe(new MachineCall(stall.Member!, stall.Machine, stall.Index));
 
-    [LoggerMessage(260, LogLevel.Warning, "[Node {Node}] The loop was held up for {Milliseconds} ms by {Cause}{More}")]
+    [LoggerMessage(260, LogLevel.Warning, "[Node {Node}] The event loop was blocked for {Milliseconds} ms by {Cause}{More}")]
     private static partial void HeldUp(ILogger logger, uint node, long milliseconds, string cause, string more);
 
-    [LoggerMessage(261, LogLevel.Error, "[Node {Node}] {Call} has not returned for {Milliseconds} ms or more. This node sends and answers nothing until it does")]
+    [LoggerMessage(261, LogLevel.Error,
+        "[Node {Node}] {Call} has not returned for {Milliseconds} ms or more. This node sends no messages and responds to no requests until it returns")]
     private static partial void Hangs(ILogger logger, uint node, string call, long milliseconds);
 
-    [LoggerMessage(266, LogLevel.Warning, "[Node {Node}] The thread pool has left work waiting for {Milliseconds} ms. New connections, also those of peers, and watches "
-        + "wait with it. Look for code that blocks its threads, or raise ThreadPool.SetMinThreads")]
+    [LoggerMessage(266, LogLevel.Warning, "[Node {Node}] Thread pool starvation: queued work has waited for {Milliseconds} ms. "
+        + "This delays watches and new connections, including those from peers. Check for code that blocks thread pool threads, "
+        + "or increase ThreadPool.SetMinThreads")]
     private static partial void PoolBlocked(ILogger logger, uint node, long milliseconds);
 }

@@ -19,7 +19,7 @@ internal sealed partial class WatchLimitLog(ILogger logger, uint node)
         LogFull(logger, node, watches.Count, largest.Count(), largest.Key.User is { } user ? $"the user {PlainText.OneLine(user)}, mostly at {origin}," : origin);
     }
 
-    [LoggerMessage(523, LogLevel.Warning, "[Node {Node}] All {Count} watches are in use, and {Origin} has {Most} of them. "
-        + "Clients lose watches or are refused new ones. Look for a leak there, or raise raft.watch.max_watcher_count")]
+    [LoggerMessage(523, LogLevel.Warning, "[Node {Node}] The watch limit is reached: all {Count} watches are in use, and {Origin} has {Most} of them. "
+        + "Existing watches may be canceled, and new ones rejected. Check that client for a watch leak, or increase raft.watch.max_watcher_count")]
     private static partial void LogFull(ILogger logger, uint node, int count, int most, string origin);
 }

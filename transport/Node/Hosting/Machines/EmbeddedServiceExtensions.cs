@@ -3,17 +3,17 @@ using DEngine.StateMachines;
 
 namespace DEngine;
 
-/// <summary>Calls the services of a node from its own process.</summary>
+/// <summary>Provides extension methods for calling the replicated services of an embedded node from the same process.</summary>
 public static class EmbeddedServiceExtensions
 {
     /// <summary>
-    /// One of the node's services. The application needs no login, and may use messages that are not exposed. Of a <c>JsonStateMachine</c> it reads the stored
-    /// events.
+    /// Returns a client for one of the node's replicated services. The client needs no credentials, and can use messages that are not exposed. For a
+    /// <c>JsonStateMachine</c>, it reads the stored events.
     /// </summary>
-    /// <param name="engine">The node.</param>
-    /// <param name="name">Under which the service is registered.</param>
-    /// <param name="json">For replies, results and events; null: the options that the service was given.</param>
-    /// <exception cref="ArgumentException">No service can have this name.</exception>
+    /// <param name="engine">The embedded node.</param>
+    /// <param name="name">The name under which the service is registered.</param>
+    /// <param name="json">The serializer options for replies, query results and events, or null to use the service's own options.</param>
+    /// <exception cref="ArgumentException">The name is not a valid service name.</exception>
     public static IServiceClient Service(this EmbeddedEngine engine, string name, JsonSerializerOptions? json = null)
     {
         ArgumentNullException.ThrowIfNull(engine);

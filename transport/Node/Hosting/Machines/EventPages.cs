@@ -60,7 +60,7 @@ internal sealed class EventPages(StoreService service, MachineReader reader)
         try
         {
             if (isCounted && Interlocked.Increment(ref _waiters) > WaitersMax)
-                throw new OverloadedException($"{WaitersMax} readers wait for events at this node already. Ask again later, or ask another node.");
+                throw new OverloadedException($"Too many event readers: {WaitersMax} are already waiting on this node. Retry later, or use another node.");
 
             // The timeout is not thrown, because an idle reader meets it with every request.
             using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);

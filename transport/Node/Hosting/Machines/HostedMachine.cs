@@ -100,7 +100,7 @@ internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObse
         }
     }
 
-    public void OnRestored() => EndWatchers("This node has caught up by a snapshot, which holds no events");
+    public void OnRestored() => EndWatchers("This node caught up from a snapshot, which contains no events");
 
     public void OnFailed(long index, Exception failure) => Failed(_log, failure, Name, index);
 
@@ -155,11 +155,11 @@ internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObse
         finally
         {
             lock (_gate) _watchers.Remove(channel);
-            channel.Writer.TryComplete(Lost("An earlier enumeration has ended this watch"));
+            channel.Writer.TryComplete(Lost("This watch has already been enumerated"));
         }
     }
 
-    private static EventsLostException Lost(string why) => new($"{why}. Watch again, then read the state.");
+    private static EventsLostException Lost(string why) => new($"{why}. Start a new watch, then read the state.");
 
     /// <param name="Outage">Why the state machine serves no reads; null: it does.</param>
     internal sealed record Standing(string? Outage);
@@ -170,10 +170,11 @@ internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObse
     [LoggerMessage(251, LogLevel.Warning, "The state machine {Name} halts if its state cannot be saved. {Warning}")]
     private static partial void MayHalt(ILogger logger, string name, string warning);
 
-    [LoggerMessage(252, LogLevel.Warning, "The replicas of the state machine {Name} are not compared, so they may drift apart unseen: it has no version and no StateDigest. "
-        + "Implement IVersionedStateMachine, and let equal states write equal pieces (docs/guides/own-state-machine.md)")]
+    [LoggerMessage(252, LogLevel.Warning, "The replicas of the state machine {Name} are not compared, so they can diverge undetected: it has no version and no "
+        + "StateDigest. Implement IVersionedStateMachine, and make sure that equal states write identical snapshot pieces (docs/guides/own-state-machine.md)")]
     private static partial void NotCompared(ILogger logger, string name);
 
-    [LoggerMessage(87, LogLevel.Warning, "The state machine {Name} has thrown at entry {Index}; that command has changed nothing. A restart that replays the entry says this again")]
+    [LoggerMessage(87, LogLevel.Warning,
+        "The state machine {Name} threw an exception at entry {Index}; that command changed nothing. This is logged again if a restart replays the entry")]
     private static partial void Failed(ILogger logger, Exception failure, string name, long index);
 }

@@ -20,7 +20,8 @@ internal sealed class HostedMachines
         ILogger log = new ForgivingLoggers(services?.LoggerFactory ?? NullLoggerFactory.Instance).CreateLogger(EngineLog.EngineCategory);
         _all = [.. services?.StateMachines.Select(named => new HostedMachine(named.Key, named.Value, log, services.RunningCalls)) ?? []];
         if (Array.Find(_all, hosted => !Taken.TryAdd(hosted.Machine, hosted.Name)) is { } used)
-            throw new InvalidOperationException($"The state machine \"{used.Name}\" has been used before: its function must make a new instance each time.");
+            throw new InvalidOperationException(
+                $"The instance of the state machine \"{used.Name}\" has already been used: its factory must return a new instance each time.");
         Named = Array.ConvertAll(_all, hosted => new NamedStateMachine(hosted.Name, hosted.Machine, hosted));
     }
 

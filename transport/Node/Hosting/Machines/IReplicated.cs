@@ -4,41 +4,63 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine;
 
-/// <summary>A state machine in the cluster, through this node. Any thread. Requests throw as those of <see cref="IKeyValueClient"/> do.</summary>
+/// <summary>
+/// Provides access to a replicated state machine through this node. All members are thread-safe. Requests throw the same exceptions as those of
+/// <see cref="IKeyValueClient"/>.
+/// </summary>
 public interface IReplicated<out TMachine>
     where TMachine : class, IStateMachine
 {
-    /// <summary>This node's replica. Only the engine may change it; read it with <see cref="ReadAsync"/>.</summary>
+    /// <summary>Gets this node's replica of the state machine. Only the engine may modify it; use <see cref="ReadAsync"/> to read it.</summary>
     TMachine Local { get; }
 
-    /// <summary>Has a command applied on every node. It is repeated across changes of the leader, and applied once.</summary>
-    /// <param name="command">Copied. At most <c>raft.limits.max_value_bytes</c>.</param>
-    /// <param name="cancellationToken">Stops the waiting; the outcome is unknown then.</param>
-    /// <returns>The reply; the caller's.</returns>
-    /// <exception cref="InvalidRequestException">It is too long, or some member's application could not apply it. Nothing has happened.</exception>
-    /// <exception cref="StateMachineHaltedException">The state machine has halted. Nothing has happened.</exception>
-    /// <exception cref="UnknownOutcomeException">It may have been applied, or may still be. Also if it has been, and its reply was above 32 KiB.</exception>
+    /// <summary>
+    /// Proposes a command to be applied on every node, and returns its reply. The command is retried across leader changes, and is applied exactly once.
+    /// </summary>
+    /// <param name="command">The command, which is copied. It can be at most <c>raft.limits.max_value_bytes</c> long.</param>
+    /// <param name="cancellationToken">A token that cancels the wait. After a cancellation, the outcome of the command is unknown.</param>
+    /// <returns>The state machine's reply. The caller owns the memory.</returns>
+    /// <exception cref="InvalidRequestException">
+    /// The command is too large, or the application on some member would be unable to apply it. It was not applied.
+    /// </exception>
+    /// <exception cref="StateMachineHaltedException">The state machine has halted. The command was not applied.</exception>
+    /// <exception cref="UnknownOutcomeException">
+    /// The command may have been applied, or may still be. Also thrown if it was applied but its reply was larger than 32 KiB.
+    /// </exception>
     ValueTask<ReadOnlyMemory<byte>> ProposeBytesAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default);
 
-    /// <summary>Waits until this node's published state is as new as asked for, then runs a query on it.</summary>
-    /// <param name="consistency">Null: the configured default.</param>
-    /// <param name="query">Runs beside the loop thread, so it reads only what the state machine has published.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
+    /// <summary>Waits until this node's published state satisfies the requested consistency level, then runs a query on it.</summary>
+    /// <param name="consistency">The consistency level, or null for the configured default.</param>
+    /// <param name="query">The query. It runs concurrently with the event loop, so it must read only state that the state machine has published.</param>
+    /// <param name="cancellationToken">A token that cancels the wait.</param>
     /// <exception cref="StateMachineHaltedException">The state machine has halted on this node.</exception>
     ValueTask<TResult> ReadAsync<TResult>(ReadConsistency? consistency, Func<TMachine, TResult> query, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// The events that commands emit on this node from this call on, in the order of the log. Enumerate it once. It ends when the node stops, and throws
-    /// <see cref="EventsLostException"/> rather than leave one out.
+    /// Returns the events that commands emit on this node after this call, in log order. The sequence can be enumerated only once, and ends when the node
+    /// stops. It throws <see cref="EventsLostException"/> instead of skipping an event.
     /// </summary>
     IAsyncEnumerable<StateMachineEvent> WatchAsync(CancellationToken cancellationToken = default);
 }
 
-/// <summary>Typed commands.</summary>
+/// <summary>Provides extension methods for proposing typed commands to a JSON state machine.</summary>
 public static class ReplicatedExtensions
 {
-    /// <inheritdoc cref="IReplicated{TMachine}.ProposeBytesAsync"/>
-    /// <exception cref="ApplyFailedException">The state machine has thrown. Its state is unchanged.</exception>
+    /// <summary>
+    /// Proposes a typed command to a JSON state machine, and returns its reply. The command is retried across leader changes, and is applied exactly once.
+    /// </summary>
+    /// <param name="replicated">The replicated state machine.</param>
+    /// <param name="command">The command. As JSON, it can be at most <c>raft.limits.max_value_bytes</c> long.</param>
+    /// <param name="cancellationToken">A token that cancels the wait. After a cancellation, the outcome of the command is unknown.</param>
+    /// <returns>The state machine's reply.</returns>
+    /// <exception cref="InvalidRequestException">
+    /// The command is too large, or the application on some member would be unable to apply it. It was not applied.
+    /// </exception>
+    /// <exception cref="StateMachineHaltedException">The state machine has halted. The command was not applied.</exception>
+    /// <exception cref="UnknownOutcomeException">
+    /// The command may have been applied, or may still be. Also thrown if it was applied but its reply was larger than 32 KiB.
+    /// </exception>
+    /// <exception cref="ApplyFailedException">The state machine threw an exception. Its state is unchanged.</exception>
     public static async ValueTask<TReply> ProposeAsync<TState, TCommand, TReply>(
         this IReplicated<JsonStateMachine<TState, TCommand, TReply>> replicated, TCommand command, CancellationToken cancellationToken = default)
     {
@@ -47,7 +69,8 @@ public static class ReplicatedExtensions
         TReply? reply = replicated.Local.DecodeReply(bytes.Span, out string? failure);
         if (failure is null) return reply!;
         string? message = NamedStateMachine.FailureBefore(bytes);
-        throw new ApplyFailedException($"The command has thrown {failure}, and changed nothing{(message is null ? ". The log of each node has the exception." : $": {message}")}")
+        throw new ApplyFailedException(
+            $"The command threw {failure} and changed nothing{(message is null ? ". See any node's log output for the exception." : $": {message}")}")
         {
             ExceptionType = failure,
             ExceptionMessage = message,

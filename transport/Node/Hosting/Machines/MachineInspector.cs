@@ -47,7 +47,8 @@ internal sealed class MachineInspector(LoopCalls loop, NodeLogins logins, NodeHa
         ArgumentNullException.ThrowIfNull(name);
 
         // A refusal and its line in the audit log quote the name.
-        if (!NamePrefix.IsValid(name)) throw new InvalidRequestException($"The name of a state machine is 1 to {NamePrefix.NameLengthMax} letters, digits, '_', '-' and '.'.");
+        if (!NamePrefix.IsValid(name))
+            throw new InvalidRequestException($"Invalid state machine name: use 1 to {NamePrefix.NameLengthMax} letters, digits, '_', '-' and '.'.");
         bool isCurrent = await Access.CatchUpAsync(cancellationToken).ConfigureAwait(false);
         bool isRemote = caller != Caller.Trusted;
 
@@ -69,7 +70,7 @@ internal sealed class MachineInspector(LoopCalls loop, NodeLogins logins, NodeHa
         }
 
         if (found is not null) return (found, isCurrent);
-        string others = isRemote && Access.IsEnabled ? "`dengine machine list` shows them" : $"It has: [{string.Join(", ", names)}]";
+        string others = isRemote && Access.IsEnabled ? "`dengine machine list` shows the available ones" : $"Available: [{string.Join(", ", names)}]";
         throw new InvalidRequestException($"This node has no state machine of that name. {others}.") { IsConfidential = true };
     }
 }

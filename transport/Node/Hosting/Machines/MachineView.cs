@@ -39,11 +39,11 @@ internal sealed class MachineView
 
         // These halts leave an initial or outdated state in memory, which must not pass for the cluster's.
         if (replica.Code is null || (!replica.IsRunning && replica.Fault?.Kind is null or HaltKind.Restore or HaltKind.Outdated))
-            _whyNoState = $"This node does not hold the state of \"{replica.Name}\" now. Ask another node.";
+            _whyNoState = $"This node does not currently have the state of \"{replica.Name}\". Use another node.";
         else if (replica.Code.Service is { } service)
             (_data, _registered, _state) = (service.Applied, service.Setup.Handlers, service.CaptureJson());
         else
-            _whyNoState = $"\"{replica.Name}\" is an IStateMachine of the application's own, and only the application can read its state.";
+            _whyNoState = $"\"{replica.Name}\" is a custom IStateMachine, so only the application can read its state.";
     }
 
     /// <param name="isCurrent">See <see cref="StateMachineDetails.IsCurrent"/>.</param>

@@ -8,7 +8,8 @@ namespace DEngine.StateMachines;
 /// <summary>Logs that a state machine halts or runs again.</summary>
 internal static partial class MachinesLog
 {
-    private const string IfCauseIsLocal = "If the cause is this node's own, such as a full disk, only remove it: the node then takes the state from a member that runs.";
+    private const string IfCauseIsLocal =
+        "If the cause is local to this node, such as a full disk, just fix it: the node then copies the state from a healthy member.";
 
     public static void OnEvent(ILogger logger, uint node, NodeEvent happened)
     {
@@ -18,7 +19,7 @@ internal static partial class MachinesLog
         else if (happened is LoneHaltChanged { Halt: { Fault: not null } lone }) NotReady(logger, node, lone.Describe());
     }
 
-    [LoggerMessage(300, LogLevel.Error, "{Reason} The store and other state machines go on")]
+    [LoggerMessage(300, LogLevel.Error, "{Reason} The store and the other state machines keep running")]
     private static partial void Halted(ILogger logger, Exception? failure, string reason);
 
     [LoggerMessage(301, LogLevel.Information, "The state machine \"{Name}\" runs again on node {Node}, as of entry {Index}")]

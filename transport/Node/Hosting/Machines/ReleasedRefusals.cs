@@ -44,7 +44,8 @@ internal sealed class ReleasedRefusals(StoreService service, LoopCalls loop)
     private StorageFullException? OfPassedBound(HostedMachine machine) =>
         service.Loop.Counters[NodeNumber.DiskPressure] == (long)DiskPressure.None
         && machine.Service?.Published.Events is { Handlers.IsEmpty: false, Dropped.Number: > 0 } events
-            ? new($"Nothing was written: \"{machine.Name}\" had no room, and DEngine 0.4 does not say where. Its events may have reached their bound of {events.BytesMax} "
-                + "bytes until a handler caught up. Try again. If this lasts, the leader's disk may be nearly full; the leader's log says so.")
+            ? new($"Nothing was written: \"{machine.Name}\" ran out of space, and DEngine 0.4 does not report which limit was reached. "
+                + $"Its stored events may have been at their limit of {events.BytesMax} bytes until a handler caught up. Retry the request. "
+                + "If the error persists, check the leader's log output: its disk may be nearly full.")
             : null;
 }

@@ -23,7 +23,8 @@ internal sealed class Replicated<TMachine>(
     private async Call<ReadOnlyMemory<byte>> ProposeAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken)
     {
         if (command.Length > commandBytesMax)
-            throw new InvalidRequestException($"The command has {command.Length} bytes; at most {commandBytesMax} are allowed (raft.limits.max_value_bytes).", ErrorCodes.TooLarge);
+            throw new InvalidRequestException($"The command is too large: it has {command.Length} bytes, "
+                + $"and at most {commandBytesMax} are allowed (raft.limits.max_value_bytes).", ErrorCodes.TooLarge);
         var buffer = new CommandBuffer(hosted.Prefix.Length + command.Length);
         hosted.Prefix.CopyTo(buffer.Span);
         command.Span.CopyTo(buffer.Span[hosted.Prefix.Length..]);
@@ -39,7 +40,8 @@ internal sealed class Replicated<TMachine>(
         }
 
         return NamedStateMachine.TryReadReply(kept, out ReadOnlyMemory<byte> reply) ? reply : throw new UnknownOutcomeException(NamedStateMachine.DeferralOf(kept)
-            ?? $"The command has been applied, and its reply is lost: it was longer than {NamedStateMachine.ReplyBytesMax} bytes. Reply with less, and read the rest.");
+            ?? $"The command was applied, but its reply was discarded because it was larger than {NamedStateMachine.ReplyBytesMax} bytes. "
+                + "Return a smaller reply, and read the rest with a query.");
     }
 
     public async ValueTask<TResult> ReadAsync<TResult>(

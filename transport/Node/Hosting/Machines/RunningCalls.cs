@@ -60,7 +60,8 @@ internal sealed partial class RunningCalls(ILogger log, uint node)
         await ((Task)work).WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await ((Task)work).WaitAsync(CancelPatience, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (work.IsCompleted) return await work.ConfigureAwait(false);
-        string text = $"{(Blocked is { } call ? $"{call} has not returned, and is left behind" : "The cancelled work has not ended yet, and is left behind")}. {consequence}";
+        string text =
+            $"{(Blocked is { } call ? $"{call} has not returned" : "The canceled operation has not finished yet")}, and is left running. {consequence}";
         LeftBehind(log, node, text);
         throw new OperationCanceledException(text, cancellationToken);
     }
@@ -86,7 +87,8 @@ internal sealed partial class RunningCalls(ILogger log, uint node)
         foreach (Running running in late) Hangs(log, node, running.Name, (long)running.Time.TotalMilliseconds);
     }
 
-    [LoggerMessage(267, LogLevel.Error, "[Node {Node}] {Call} has not returned for {Milliseconds} ms or more. Whatever needs it waits, such as the start, a snapshot or a backup")]
+    [LoggerMessage(267, LogLevel.Error,
+        "[Node {Node}] {Call} has not returned for {Milliseconds} ms or more. Anything that depends on it is blocked, such as startup, a snapshot or a backup")]
     private static partial void Hangs(ILogger logger, uint node, string call, long milliseconds);
 
     [LoggerMessage(268, LogLevel.Error, "[Node {Node}] {Text}")]

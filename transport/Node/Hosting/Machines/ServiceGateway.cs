@@ -187,7 +187,8 @@ internal sealed class ServiceGateway(
         }
 
         return result.Length <= ServiceRead.ResultBytesMax ? result : throw new InvalidRequestException(
-            $"The result of {type.Name} has {result.Length} bytes as JSON; at most {ServiceRead.ResultBytesMax} are allowed. Ask for it in pages.", ErrorCodes.TooLarge);
+            $"The result of {type.Name} is too large: it has {result.Length} bytes as JSON, and at most {ServiceRead.ResultBytesMax} are allowed. "
+            + "Request it in pages.", ErrorCodes.TooLarge);
     }
 
     private bool Allows(RequestContext context, string service, ServiceAccess access, string message) =>
@@ -199,7 +200,8 @@ internal sealed class ServiceGateway(
         if (node.Metrics.IsWitness && store.Errors.Refusal() is { } refusal) throw refusal;
         if (machines.TryFind(service) is { Service: { } core } machine && (!context.IsRemote || core.Messages.IsAnyExposed)) return machine;
         if (context.IsRemote) throw Refusal.UnknownService(service).At(new(node.NodeId)).ToException();
-        string message = $"This node has no service \"{service}\". It has: [{string.Join(", ", machines.All.Where(static known => known.Service is not null).Select(static known => known.Name))}].";
+        string message = $"This node has no service \"{service}\". "
+            + $"Available: [{string.Join(", ", machines.All.Where(static known => known.Service is not null).Select(static known => known.Name))}].";
         throw new InvalidRequestException(message, ErrorCodes.NotFound) { IsConfidential = true };
     }
 
@@ -242,7 +244,8 @@ internal sealed class ServiceGateway(
         HostedMachine machine = Find(read.Service, context);
         MessageTable messages = machine.Service!.Messages;
         if (context.IsRemote && !messages.All.Any(static type => type is { Role: MessageRole.Event, IsExposed: true }))
-            throw new InvalidRequestException($"The service \"{read.Service}\" exposes no events. An event is exposed by AddEvent<T>().Expose().", ErrorCodes.NotFound);
+            throw new InvalidRequestException(
+                $"The service \"{read.Service}\" exposes no events. To expose an event, call AddEvent<T>().Expose().", ErrorCodes.NotFound);
         if (read is ServiceRead.Events events) return await _events.ReadAsync(machine, events, context.IsRemote ? IsVisible : null, cancellationToken).ConfigureAwait(false);
         EventPosition newest = (await _events.PublishedAsync(machine, cancellationToken).ConfigureAwait(false)).Newest;
         return new EventPage(EventPageStatus.Ok, [], newest, newest);

@@ -1,67 +1,69 @@
 namespace DEngine;
 
-/// <summary>What has caused a <see cref="StateMachineCommand"/>.</summary>
+/// <summary>Specifies what caused a <see cref="StateMachineCommand"/>.</summary>
 public enum StateMachineCommandKind
 {
-    /// <summary>A caller has sent it.</summary>
+    /// <summary>A client sent the command.</summary>
     Command,
 
-    /// <summary>A timer has fired.</summary>
+    /// <summary>A timer fired.</summary>
     Timer,
 
-    /// <summary>The version was raised, which runs <c>OnVersionRaised</c>.</summary>
+    /// <summary>The state machine's version was upgraded, which runs <c>OnVersionRaised</c>.</summary>
     Version,
 
-    /// <summary>A call to the outside world has ended. The command is its answer, or says that it has failed or was given up.</summary>
+    /// <summary>An external call ended. The command contains its response, or reports that the call failed or was given up.</summary>
     CallResult,
 }
 
-/// <summary>What came of a <see cref="StateMachineCommand"/>.</summary>
+/// <summary>Specifies the outcome of a <see cref="StateMachineCommand"/>.</summary>
 public enum StateMachineCommandOutcome
 {
-    /// <summary>It was answered. A repeat with an idempotency key counts too, although it has changed nothing.</summary>
+    /// <summary>The command was applied. This includes a retry that was deduplicated by its idempotency key, and so changed nothing.</summary>
     Applied,
 
-    /// <summary>It has changed nothing, and its caller got an error.</summary>
+    /// <summary>The command changed nothing, and its caller received an error.</summary>
     Failed,
 
-    /// <summary>The state machine has halted on it, on this node.</summary>
+    /// <summary>The state machine halted on the command on this node.</summary>
     Halted,
 
-    /// <summary>An operator has left it out.</summary>
+    /// <summary>An operator skipped the command.</summary>
     Skipped,
 }
 
-/// <summary>One of the last commands that a node has given to a state machine, as <c>dengine machine log</c> prints it.</summary>
+/// <summary>Describes a recent command that a node passed to a state machine, as shown by <c>dengine machine log</c>.</summary>
 public sealed record StateMachineCommand
 {
-    /// <summary>Of its entry in the log.</summary>
+    /// <summary>Gets the index of the command's log entry.</summary>
     public required long Index { get; init; }
 
-    /// <summary>Of its entry; null: the entry was written below feature level 0.4.</summary>
+    /// <summary>Gets the date and time of the command's log entry, or null if the entry was written below feature level 0.4.</summary>
     public DateTimeOffset? Date { get; init; }
 
-    /// <summary>The user who has sent it. Null: logins were off, or it is a timer's or the embedding application's.</summary>
+    /// <summary>
+    /// Gets the user who sent the command. Returns null if authentication was disabled, or if the command came from a timer or the embedding application.
+    /// </summary>
     public string? Caller { get; init; }
 
-    /// <summary>What has caused it.</summary>
+    /// <summary>Gets what caused the command.</summary>
     public required StateMachineCommandKind Kind { get; init; }
 
-    /// <summary>The name of a service's command; null in other state machines.</summary>
+    /// <summary>Gets the name of the command, or null if the state machine is not a service.</summary>
     public string? Message { get; init; }
 
-    /// <summary>The first 128 bytes of the key of the timer or the call, or of the caller's idempotency key; null: it has none.</summary>
+    /// <summary>Gets the first 128 bytes of the timer's key, the external call's key or the caller's idempotency key, or null if there is no key.</summary>
     public string? Key { get; init; }
 
-    /// <summary>Its first 512 bytes: JSON, or the bytes of the application's own <c>IStateMachine</c>. Null for the raise of a version.</summary>
+    /// <summary>Gets the first 512 bytes of the command: JSON, or raw bytes for a custom <c>IStateMachine</c>. Returns null for a version upgrade.</summary>
     public ByteExcerpt? Command { get; init; }
 
-    /// <summary>What came of it.</summary>
+    /// <summary>Gets the outcome of the command.</summary>
     public required StateMachineCommandOutcome Outcome { get; init; }
 
-    /// <summary>The first 256 bytes of its reply; null: it has none.</summary>
+    /// <summary>Gets the first 256 bytes of the command's reply, or null if there is no reply.</summary>
     public ByteExcerpt? Reply { get; init; }
 
-    /// <summary>Why it has failed, or halted the state machine; null: it has not, or the halt is over.</summary>
+    /// <summary>Gets the reason why the command failed or halted the state machine. Returns null if it did neither, or if the halt is over.</summary>
     public string? Failure { get; init; }
 }

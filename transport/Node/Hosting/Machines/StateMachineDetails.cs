@@ -2,116 +2,128 @@ using System.Text;
 
 namespace DEngine;
 
-/// <summary>What one node holds of a state machine, as <c>dengine machine show</c> prints it.</summary>
+/// <summary>Describes a state machine's state, timers, events and external calls on one node, as shown by <c>dengine machine show</c>.</summary>
 public sealed record StateMachineDetails
 {
-    /// <summary>Its versions, and where it has halted.</summary>
+    /// <summary>Gets the state machine's versions, and the members on which it has halted.</summary>
     public required StateMachineStatus Status { get; init; }
 
-    /// <summary>The last entry that the node has applied. A state machine that has halted is behind that.</summary>
+    /// <summary>Gets the index of the last log entry that the node has applied. A halted state machine is behind this index.</summary>
     public required long AppliedIndex { get; init; }
 
-    /// <summary>False: no leader has confirmed in time that the node has all committed entries.</summary>
+    /// <summary>Gets a value indicating whether a leader confirmed in time that the node has all committed entries.</summary>
     public required bool IsCurrent { get; init; }
 
-    /// <summary>The first 64 KiB of the state as JSON; null: see <see cref="StateProblem"/>. <see cref="EmbeddedEngine.WriteStateAsync(string, Stream, CancellationToken)"/> gives all.</summary>
+    /// <summary>
+    /// Gets the first 64 KiB of the state as JSON, or null if it was not requested or cannot be shown (see <see cref="StateProblem"/>). Use
+    /// <see cref="EmbeddedEngine.WriteStateAsync(string, Stream, CancellationToken)"/> to get the whole state.
+    /// </summary>
     public ByteExcerpt? State { get; init; }
 
-    /// <summary>Why the state cannot be shown; null: it can.</summary>
+    /// <summary>Gets the reason why the state cannot be shown, or null if it can.</summary>
     public string? StateProblem { get; init; }
 
-    /// <summary>How many timers are pending.</summary>
+    /// <summary>Gets the number of pending timers.</summary>
     public int TimerCount { get; init; }
 
-    /// <summary>The timers that fire first, in that order.</summary>
+    /// <summary>Gets the timers that fire next, in firing order.</summary>
     public IReadOnlyList<StateMachineTimer> Timers { get; init; } = [];
 
-    /// <summary>Null: it is the application's own <c>IStateMachine</c>, or the node does not hold its state.</summary>
+    /// <summary>Gets a summary of the stored events. Returns null for a custom <c>IStateMachine</c>, or if the node does not have the state.</summary>
     public StoredEventRange? Events { get; init; }
 
-    /// <summary>The event handlers that the log knows.</summary>
+    /// <summary>Gets the progress of each event handler that is recorded in the log.</summary>
     public IReadOnlyList<EventHandlerProgress> Handlers { get; init; } = [];
 
-    /// <summary>This node runs with <c>handlers.hold</c>, so while it leads no timer fires, no event is handled and no call is made.</summary>
+    /// <summary>
+    /// Gets a value indicating whether this node runs with <c>handlers.hold</c>. While such a node is the leader, no timers fire, no events are handled and no
+    /// external calls are made.
+    /// </summary>
     public bool AreHandlersHeld { get; init; }
 
-    /// <summary>The bytes of its state with its timers, calls and events, when this node last saved or compared it; 0: it has not yet.</summary>
+    /// <summary>
+    /// Gets the size in bytes of the state, including its timers, external calls and events, when this node last saved or compared it. Returns 0 if the node
+    /// has done neither yet.
+    /// </summary>
     public long Bytes { get; init; }
 
-    /// <summary>Each type of call that the service has, with the number that are pending.</summary>
+    /// <summary>Gets the status of each of the service's external call types, including the number of pending calls.</summary>
     public IReadOnlyList<CallHandlerProgress> CallHandlers { get; init; } = [];
 
-    /// <summary>The oldest pending calls. As many are listed as timers.</summary>
+    /// <summary>Gets the oldest pending external calls. The list has the same length limit as <see cref="Timers"/>.</summary>
     public IReadOnlyList<StateMachineCall> Calls { get; init; } = [];
 
-    /// <summary>How many timers and results of calls have failed, and wait for an operator.</summary>
+    /// <summary>Gets the number of timers and external call results that have failed and are waiting for an operator.</summary>
     public int FailedCount { get; init; }
 
-    /// <summary>The oldest of those. As many are listed as timers.</summary>
+    /// <summary>Gets the oldest failed timers and external call results. The list has the same length limit as <see cref="Timers"/>.</summary>
     public IReadOnlyList<StateMachineFailure> Failed { get; init; } = [];
 
-    /// <summary>How many failed timers have ever been dropped because too many were kept.</summary>
+    /// <summary>Gets the total number of failed timers that were dropped because too many were being kept.</summary>
     public long DroppedTimers { get; init; }
 }
 
-/// <summary>A timer that has not fired yet.</summary>
-/// <param name="Key">By which it is replaced or cancelled.</param>
-/// <param name="TimeLeft">Negative if it is overdue.</param>
-/// <param name="Message">The name of its command; null in a JSON state machine.</param>
-/// <param name="Command">As JSON.</param>
+/// <summary>Describes a timer that has not fired yet.</summary>
+/// <param name="Key">The key by which the timer is replaced or canceled.</param>
+/// <param name="TimeLeft">The time until the timer fires. It is negative if the timer is overdue.</param>
+/// <param name="Message">The name of the timer's command, or null for a JSON state machine.</param>
+/// <param name="Command">The first 512 bytes of the timer's command, as JSON.</param>
 public sealed record StateMachineTimer(string Key, TimeSpan TimeLeft, string? Message, ByteExcerpt Command)
 {
-    /// <summary>At which it fires; null: it was set with a delay.</summary>
+    /// <summary>Gets the date and time at which the timer fires, or null if it was set with a delay.</summary>
     public DateTimeOffset? Date { get; init; }
 }
 
-/// <summary>The events that a state machine keeps.</summary>
-/// <param name="Count">How many they are.</param>
-/// <param name="Oldest">Null: there is none.</param>
-/// <param name="Newest">Null: there is none.</param>
-/// <param name="Bytes">What they count against the bound.</param>
-/// <param name="BytesMax">Beyond this bound the oldest are dropped. If a handler still needs them, commands are refused instead.</param>
+/// <summary>Summarizes the stored events of a state machine.</summary>
+/// <param name="Count">The number of stored events.</param>
+/// <param name="Oldest">The position of the oldest event, or null if there are no events.</param>
+/// <param name="Newest">The position of the newest event, or null if there are no events.</param>
+/// <param name="Bytes">The size of the events in bytes, as counted against the limit.</param>
+/// <param name="BytesMax">The size limit in bytes. Above it the oldest events are dropped or, if a handler still needs them, commands are rejected.</param>
 public sealed record StoredEventRange(int Count, EventPosition? Oldest, EventPosition? Newest, long Bytes, long BytesMax);
 
-/// <summary>How far an event handler has come.</summary>
+/// <summary>Describes the progress of an event handler.</summary>
 public sealed record EventHandlerProgress
 {
-    /// <summary>The handler and its type of event, such as <c>Mailer:Sold</c>.</summary>
+    /// <summary>Gets the name of the handler and its event type, such as <c>Mailer:Sold</c>.</summary>
     public required string Name { get; init; }
 
-    /// <summary>How many of its events the log does not record as handled.</summary>
+    /// <summary>Gets the number of the handler's events that the log does not yet record as handled.</summary>
     public required long Pending { get; init; }
 
-    /// <summary>False: the log has the handler, and this node's program does not.</summary>
+    /// <summary>Gets a value indicating whether this node's application registers the handler. If false, the handler is only recorded in the log.</summary>
     public required bool IsRegistered { get; init; }
 
-    /// <summary>The events have reached their bound because of this handler, so commands are refused.</summary>
+    /// <summary>Gets a value indicating whether commands are being rejected because this handler keeps the stored events at their size limit.</summary>
     public required bool IsBlocking { get; init; }
 
-    /// <summary>Of the event that it is at; null: none is pending.</summary>
+    /// <summary>Gets the position of the handler's current event, or null if no event is pending.</summary>
     public EventPosition? Position { get; init; }
 
-    /// <summary>That event as JSON.</summary>
+    /// <summary>Gets the first 512 bytes of the handler's current event as JSON, or null if no event is pending.</summary>
     public ByteExcerpt? Event { get; init; }
 
-    /// <summary>It keeps failing, a call does not return, or the program lacks it. Handlers run on the leader, and only the leader knows this.</summary>
+    /// <summary>
+    /// Gets a value indicating whether the handler keeps failing, does not return, or is not registered. Handlers run on the leader, so only the leader reports
+    /// this.
+    /// </summary>
     public bool IsStuck { get; init; }
 
-    /// <summary>How often that event has failed. Only the leader knows this.</summary>
+    /// <summary>Gets the number of times that the handler has failed on its current event. Only the leader reports this.</summary>
     public int Failures { get; init; }
 
-    /// <summary>The type and the message of the last of those failures; null: there is none.</summary>
+    /// <summary>Gets the exception type and message of the last failure on the current event, or null if there is none.</summary>
     public string? LastFailure { get; init; }
 }
 
-/// <summary>The first bytes of a state, a command or a reply.</summary>
-/// <param name="Start">All of it, unless <see cref="IsCut"/>. A cut may lie inside a character.</param>
-/// <param name="Length">Of the whole; null: it is longer, and was not measured.</param>
+/// <summary>Represents the first bytes of a state, a command or a reply.</summary>
+/// <param name="Start">The first bytes, which are the whole content unless <see cref="IsCut"/> is true. Truncation can split a UTF-8 character.</param>
+/// <param name="Length">The length of the whole content in bytes, or null if it is longer than the excerpt and was not measured.</param>
 public sealed record ByteExcerpt(ReadOnlyMemory<byte> Start, long? Length)
 {
-    /// <summary>Whether there is more than <see cref="Start"/>.</summary>
+    /// <summary>Gets a value indicating whether the content is longer than <see cref="Start"/>.</summary>
     public bool IsCut => Length != Start.Length;
 
-    /// <summary>The bytes as UTF-8, with an ellipsis behind them if they are cut.</summary>
+    /// <summary>Returns the bytes decoded as UTF-8, followed by an ellipsis if they are truncated.</summary>
     public override string ToString() => Encoding.UTF8.GetString(Start.Span) + (IsCut ? "…" : "");
 }

@@ -1,36 +1,38 @@
 namespace DEngine;
 
-/// <summary>One of the application's state machines, as a node sees it. See docs/guides/releases.md.</summary>
+/// <summary>Describes the status of one of the application's state machines, as seen by one node. See docs/guides/releases.md.</summary>
 public sealed record StateMachineStatus
 {
-    /// <summary>As it is in the log.</summary>
+    /// <summary>Gets the name of the state machine, as recorded in the log.</summary>
     public required string Name { get; init; }
 
-    /// <summary>The cluster's version, under which new commands are written; 0: none is declared.</summary>
+    /// <summary>Gets the cluster's version of the state machine, under which new commands are written. Returns 0 if no version is declared.</summary>
     public required int Version { get; init; }
 
-    /// <summary>Why it serves nothing on this node, and what to do; null: it serves.</summary>
+    /// <summary>Gets the reason why the state machine is unavailable on this node and what to do about it, or null if it is available.</summary>
     public string? Problem { get; init; }
 
-    /// <summary>The newest entry at which a majority was found to have given the same replies; 0: there is none yet.</summary>
+    /// <summary>
+    /// Gets the index of the newest log entry at which a majority was confirmed to have produced the same replies, or 0 if there is none yet.
+    /// </summary>
     public required long ComparedIndex { get; init; }
 
-    /// <summary>The members with data, in order of id.</summary>
+    /// <summary>Gets the state machine's status on each member except witnesses, ordered by node ID.</summary>
     public required IReadOnlyList<StateMachineMember> Members { get; init; }
 }
 
-/// <summary>What a member has last said of a state machine.</summary>
+/// <summary>Describes the status of a state machine on one member, as that member last reported it.</summary>
 public sealed record StateMachineMember
 {
-    /// <summary>The member's number.</summary>
+    /// <summary>Gets the member's node ID.</summary>
     public required uint NodeId { get; init; }
 
-    /// <summary>Of its code; null: it lacks the state machine, or has not announced it.</summary>
+    /// <summary>Gets the version of the member's state machine code, or null if the member does not have the state machine or has not announced it.</summary>
     public int? Version { get; init; }
 
-    /// <summary>The entry at which the state machine has halted there; null: it has not.</summary>
+    /// <summary>Gets the index of the log entry at which the state machine halted on the member, or null if it has not halted.</summary>
     public long? HaltedAt { get; init; }
 
-    /// <summary>Why it has halted, and what to do; null: it has not.</summary>
+    /// <summary>Gets the reason why the state machine halted on the member and what to do about it, or null if it has not halted.</summary>
     public string? Problem { get; init; }
 }

@@ -1,53 +1,61 @@
 namespace DEngine;
 
-/// <summary>The answer to <see cref="EmbeddedEngine.AcceptLossAsync(IEnumerable{uint}, CancellationToken)"/>.</summary>
+/// <summary>Represents the result of <see cref="EmbeddedEngine.AcceptLossAsync(IEnumerable{uint}, CancellationToken)"/>.</summary>
 public sealed record LossAcceptance
 {
-    /// <summary>The node that goes on with what there is.</summary>
+    /// <summary>Gets the ID of the node that was told to accept the data loss.</summary>
     public required uint NodeId { get; init; }
 
-    /// <summary>Where its log ends.</summary>
+    /// <summary>Gets the index of the last entry in the log of node <see cref="NodeId"/>.</summary>
     public required long LastIndex { get; init; }
 
-    /// <summary>The voter with the longest log that is known and not given up. If it is another node, this one waits for it.</summary>
+    /// <summary>Gets the ID of the voter with the longest known log that has not been given up. If it is another node, this node waits for it.</summary>
     public required uint LongestNodeId { get; init; }
 
-    /// <summary>Where that log ends.</summary>
+    /// <summary>Gets the index of the last entry in the log of node <see cref="LongestNodeId"/>.</summary>
     public required long LongestIndex { get; init; }
 
-    /// <summary>Up to here its disk has entries behind a damaged place, which no node could join to the log: they are given up. 0: there are none.</summary>
+    /// <summary>
+    /// Gets the index of the last entry that this node's disk holds after a corrupted part of the log, or 0 if there is none. Such entries are discarded if no
+    /// node can connect them to its log.
+    /// </summary>
     public required long ReadableIndex { get; init; }
 
-    /// <summary>Damage has left no data in the longest log, so the cluster goes on with an empty store.</summary>
+    /// <summary>Gets a value indicating whether corruption has left no data in the longest log, so that the cluster continues with an empty store.</summary>
     public bool EmptiesStore { get; init; }
 
-    /// <summary>Nothing has happened: this is what the order would do.</summary>
+    /// <summary>Gets a value indicating whether this was a dry run, which changes nothing and only reports what would happen.</summary>
     public bool IsDryRun { get; init; }
 
-    /// <summary>What has happened, what it costs, and what is to be done next, in words.</summary>
+    /// <summary>Gets a description of what happened, which data is lost, and what to do next.</summary>
     public string Message => IsDryRun ? Preview : $"{Outcome} {Cost}";
 
     internal static string WhyNotEmptied(uint node) =>
-        $"Nothing was given up: damage has left node {node} no data, and it knows no node with more, so this order would lose every key. {BetterWays} "
-        + "To go on with an empty store all the same, add `--empty-store` to the order (over HTTP \"empty_store\": true; in an application, AcceptEmptyStoreAsync).";
+        $"Accepting the loss would delete every key, so nothing was changed: corruption has left node {node} with no data, and it knows of no node that has "
+        + $"more. {BetterWays} To continue with an empty store anyway, add `--empty-store` to the command "
+        + "(over HTTP, \"empty_store\": true; in an application, AcceptEmptyStoreAsync).";
 
     private static string BetterWays =>
-        "The node's log names the damaged or missing files: put sound copies back, and restart it. Or stop the node, "
-        + $"{Core.Recovery.NodeRecovery.WaysOut} A salvage saves the keys of sound pages, but no entry behind a gap in the log.";
+        "The node's log output lists the corrupted or missing files: put intact copies back, and restart the node. "
+        + $"Or stop the node, {Core.Recovery.NodeRecovery.WaysOut} A salvage saves the keys in intact pages, but no entries after a gap in the log.";
 
-    private string Preview => $"Nothing was changed. With this order the cluster would go on with the log of node {LongestNodeId}, which ends at entry {LongestIndex}. {Cost}"
-        + (ReadableIndex > LongestIndex ? $" The disk of node {NodeId} has entries up to {ReadableIndex} that would be given up." : "")
+    private string Preview => $"Nothing was changed. If you accept the loss, the cluster would continue with the log of node {LongestNodeId}, "
+        + $"which ends at entry {LongestIndex}. {Cost}"
+        + (ReadableIndex > LongestIndex ? $" The disk of node {NodeId} has entries up to {ReadableIndex} that would be discarded." : "")
         + (EmptiesStore || ReadableIndex > LongestIndex ? $" {BetterWays}" : "");
 
-    private string Cost => EmptiesStore ? "The cost: every key is lost." : $"The cost: every write after revision {LongestIndex} is lost, if there was any.";
+    private string Cost => EmptiesStore ? "Data loss: every key is lost." : $"Data loss: any write after revision {LongestIndex} is lost.";
 
     private string Outcome => LongestNodeId == NodeId
-        ? $"Node {NodeId} goes on with its log, which ends at entry {LastIndex}. No longer one is known.{Behind}"
-        : $"Node {NodeId} waits for node {LongestNodeId}, which has the longest log that is known: it ends at entry {LongestIndex}, and that of node {NodeId} at {LastIndex}. "
-            + $"Start node {LongestNodeId} if it is down; if it is recovering too, give it the same order; if it lacks nothing, it leads by itself. Only if its log is gone for good, repeat this order with `--give-up {LongestNodeId}` "
-            + "when it has been silent for some seconds." + Behind;
+        ? $"Node {NodeId} continues with its log, which ends at entry {LastIndex}. It is the longest known log.{Behind}"
+        : $"Node {NodeId} is waiting for node {LongestNodeId}, which has the longest known log: that log ends at entry {LongestIndex}, "
+            + $"and the log of node {NodeId} ends at entry {LastIndex}. Start node {LongestNodeId} if it is down. "
+            + "If it is also recovering, accept the loss on that node too; if it has lost nothing, it becomes the leader automatically. "
+            + $"Only if its log is permanently lost, repeat this command with `--give-up {LongestNodeId}` after it has been unreachable "
+            + "for a few seconds." + Behind;
 
     private string Behind => ReadableIndex > LongestIndex
-        ? $" Behind the damage its disk has entries up to {ReadableIndex}, which no node could join to a log; they are given up. If they matter, copy its data directory now."
+        ? $" The disk of node {NodeId} has entries up to {ReadableIndex} after the corrupted part. No node could connect them to a log, so they are discarded. "
+            + "If you need them, copy its data directory now."
         : "";
 }

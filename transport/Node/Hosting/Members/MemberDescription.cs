@@ -1,8 +1,8 @@
 namespace DEngine;
 
-/// <summary>A member as the log names it.</summary>
-/// <param name="Id">Its number.</param>
-/// <param name="Address">Where the other nodes reach it, HOST:PORT.</param>
-/// <param name="IsVoter">False: it is a learner.</param>
-/// <param name="IsWitness">It keeps no data.</param>
+/// <summary>Describes a cluster member, as recorded in the log.</summary>
+/// <param name="Id">The member's node ID.</param>
+/// <param name="Address">The address at which the other nodes reach the member, as HOST:PORT.</param>
+/// <param name="IsVoter">True if the member is a voter; false if it is a learner.</param>
+/// <param name="IsWitness">True if the member is a witness, which stores no data.</param>
 public sealed record MemberDescription(uint Id, string Address, bool IsVoter, bool IsWitness);

@@ -16,7 +16,8 @@ internal sealed class MemberOrders(
     NodeContext context, LoopCalls loop, StoreService service, ClusterView view, EngineObserver observer, LeaderServices leaderServices)
 {
     public static MemberOrder JoinOrder(uint node, string? address) =>
-        MemberOrder.Join(new NodeId(node), address is null ? null : EngineSettings.ToAddress(address) ?? throw new InvalidRequestException("An address is HOST:PORT."));
+        MemberOrder.Join(new NodeId(node), address is null ? null : EngineSettings.ToAddress(address)
+            ?? throw new InvalidRequestException("The address must have the form HOST:PORT."));
 
     public static MemberOrder ChangeOrder(IEnumerable<uint> promote, IEnumerable<uint> remove) =>
         MemberOrder.Change(promote.Select(node => new NodeId(node)), remove.Select(node => new NodeId(node)));
@@ -34,7 +35,7 @@ internal sealed class MemberOrders(
     public async Task<bool> OrderAsync(
         Administrator? by, MemberOrder order, TimeSpan patience, Func<OrderStatus, string, Exception>? errorOf, CancellationToken cancellationToken)
     {
-        if (!order.IsWellFormed) throw new InvalidRequestException($"Name 1 to {MemberOrder.NodesMax} nodes, each once, by numbers from 1 on.");
+        if (!order.IsWellFormed) throw new InvalidRequestException($"Specify 1 to {MemberOrder.NodesMax} distinct node IDs, each greater than 0.");
         cancellationToken.ThrowIfCancellationRequested();
         (OrderAnswer answer, bool mayHaveActed) = await SubmitAsync(by, order, patience, cancellationToken).ConfigureAwait(false);
 
@@ -43,7 +44,8 @@ internal sealed class MemberOrders(
             (answer, mayHaveActed) = await SubmitAsync(by, order, longer, cancellationToken).ConfigureAwait(false);
         if (answer.Status == OrderStatus.Done) return mayHaveActed;
         string reason = context.Advise(OrderText.Of(order, answer));
-        if (mayHaveActed) throw new UnknownOutcomeException($"The order may have been carried out, or may still be: give it again. The last answer was: {reason}");
+        if (mayHaveActed)
+            throw new UnknownOutcomeException($"The outcome is unknown: the operation may have taken effect, or still may. Retry it. Last response: {reason}");
         if (by is not null && answer.Status is OrderStatus.Unauthenticated or OrderStatus.Denied)
             throw service.Access.Refuse(by.Caller, answer.Status == OrderStatus.Denied ? AccessVerdict.Denied : AccessVerdict.Unauthenticated, StoreRequest.OfRoot(by.Operation));
         throw answer.Status is OrderStatus.NoLeader or OrderStatus.Confirming
@@ -91,9 +93,10 @@ internal sealed class MemberOrders(
             }
 
             if (status == MembershipStatus.NotLeader)
-                throw new InvalidRequestException(string.Create(CultureInfo.InvariantCulture, $"Node {context.NodeId} does not lead the cluster. Ask the leader."));
+                throw new InvalidRequestException(string.Create(CultureInfo.InvariantCulture,
+                    $"Node {context.NodeId} is not the leader. Retry on the leader."));
             if (status == MembershipStatus.NotCaughtUp) throw SilentMembers(await view.GetStatusAsync(cancellationToken).ConfigureAwait(false));
-            if (context.Clock.Now >= deadline) throw new UnknownOutcomeException("The new feature level is not committed in time. Ask again.");
+            if (context.Clock.Now >= deadline) throw new UnknownOutcomeException("The new feature level was not committed in time. Retry the upgrade.");
             await Task.Delay(LoopCalls.Pause, cancellationToken).ConfigureAwait(false);
         }
     }
@@ -102,8 +105,8 @@ internal sealed class MemberOrders(
     {
         uint[] silent = [.. status.Members.Where(member => member.Problem is EngineMember.Unreachable or EngineMember.Replaced).Select(member => member.Id)];
         string subject = silent.Length == 0 ? "A member" : $"Node {string.Join(", ", silent)}";
-        return new($"{subject} is silent or has another data directory, so the version that it will run is not known. Start it with the new version, "
-            + "or replace or remove it, and ask again.");
+        return new($"{subject} is unreachable or has a different data directory, so the release that it will run is unknown. "
+            + "Start it with the new release, or replace or remove it, then retry.");
     }
 
     private Task<(MembershipStatus Status, UpgradeOutcome Outcome)> RaiseFeatureLevelAsync(Administrator? by, CancellationToken cancellationToken) =>
@@ -126,7 +129,7 @@ internal sealed class MemberOrders(
         }
         catch (ObjectDisposedException)
         {
-            throw new UnknownOutcomeException("This node has stopped. The order may have been carried out: give it again at another node.");
+            throw new UnknownOutcomeException("This node has stopped. The operation may have been performed: retry it on another node.");
         }
     }
 
@@ -135,12 +138,12 @@ internal sealed class MemberOrders(
         if (!replacement.HasBegun && step.Reason == ReplacementReason.NotHeard)
         {
             return observer.RefusalOf(node) is { } refusal
-                ? new InvalidRequestException($"Node {node} refuses this node: {refusal}.")
-                : new NotReadyException($"Node {node} has not answered: start it on its new directory, then ask again.");
+                ? new InvalidRequestException($"Node {node} rejects connections from this node: {refusal}.")
+                : new NotReadyException($"Node {node} has not responded. Start it on its new data directory, then retry.");
         }
 
         string wait = step.Reason == ReplacementReason.NotCaughtUp && replacement.HasProgressed ? ReplacementText.MakesProgress : ReplacementText.WaitOf(step.Reason);
         return new UnknownOutcomeException(
-            $"Node {node} does not vote on a new directory yet: {wait}. The cluster has {voters} voters until it does; ask again to go on.");
+            $"The replacement of node {node} is incomplete: {wait}. The cluster has {voters} voters until that node can vote. Retry to continue.");
     }
 }

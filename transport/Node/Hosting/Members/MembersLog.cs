@@ -52,7 +52,7 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
             OwnCluster(_engine, self.Value, founder.Value);
         if (members.Find(self)?.Address is not { } logged || listed.Find(self)?.Address is not { } own || logged == own) return;
         Moved(_engine, self.Value, own, logged);
-        _whyNotJoined = $"The members know this node at {logged}. If it has moved, say `dengine join {self.Value} --address {own}`.";
+        _whyNotJoined = $"The cluster membership records this node at {logged}. If it has moved, run `dengine join {self.Value} --address {own}`.";
     }
 
     /// <summary>Loop thread.</summary>
@@ -100,10 +100,12 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
     }
 
     private string DescribeWait(NodeId member) => member.IsNone
-        ? "This node's data directory is empty and cluster.bootstrap is false, so it forms no cluster and waits for the members to reach it. "
-            + $"If it has lost its data, say `dengine replace {self.Value}` to them. To begin a new cluster, start every voter once with bootstrap = true."
-        : $"This node's data directory is empty and node {member.Value} belongs to a cluster, so it forms none and waits for that cluster's leader. "
-            + $"Start the other members, and say `dengine replace {self.Value}` to them. To begin a new cluster, stop all of them and restart this node.";
+        ? "This node's data directory is empty and cluster.bootstrap is false, so it does not form a cluster, and waits for the members to contact it. "
+            + $"If it has lost its data, run `dengine replace {self.Value}` against the cluster. "
+            + "To create a new cluster, start every voter once with bootstrap = true."
+        : $"This node's data directory is empty and node {member.Value} already belongs to a cluster, so this node does not form a new one, "
+            + $"and waits for that cluster's leader. Start the other members, and run `dengine replace {self.Value}` against them. "
+            + "To create a new cluster, stop all of them and restart this node.";
 
     private void OnWitness(WitnessEvent happened)
     {
@@ -111,12 +113,15 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
         string text = happened.Stage switch
         {
             WitnessStage.ReliedOn =>
-                "A server is missing or behind, so a witness counts in its place: this node may hold the only full copy of new writes. See `dengine cluster`",
-            WitnessStage.Relieved => "No witness counts in place of a server any more",
-            WitnessStage.Ahead => $"Node {peer}, a witness, has seen entries up to {happened.Index}, which this node lacks: only a server that has them can lead. Start that server. "
-                + "If it runs and is recovering, say `dengine accept-loss` to it: that is refused unless its log is the longest. "
-                + "If its data is gone, so is the only full copy of those writes: `dengine recover` goes on with what this node has.",
-            _ => $"Node {peer} takes this node for a witness, and sends no data. Say witness = true in this node's own entry of initial_cluster, or remove it and let it join anew",
+                "A server is down or lagging, so a witness counts toward the quorum in its place: this node may hold the only full copy of new writes. "
+                + "See `dengine cluster`",
+            WitnessStage.Relieved => "The quorum no longer relies on a witness in place of a server",
+            WitnessStage.Ahead => $"Node {peer}, a witness, has seen entries up to {happened.Index} that this node does not have. "
+                + "Only a server that has them can become the leader, so start that node. If it is running and recovering, run `dengine accept-loss` against "
+                + "it; the command is rejected unless its log is the longest. If its data is lost, so is the only full copy of those writes: "
+                + "`dengine recover` continues with the data that this node has.",
+            _ => $"Node {peer} treats this node as a witness, and sends it no data. Set witness = true in this node's own initial_cluster entry, "
+                + "or remove the node and add it again",
         };
         if (happened.Stage == WitnessStage.Ahead) _whyNotJoined = text;
         bool isRelieved = happened.Stage == WitnessStage.Relieved;
@@ -128,9 +133,11 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
     private void WarnOfWitnesses(Membership members)
     {
         string? text = listed.IsWitness(self) && members.IdentityOf(self) == directory && !members.IsWitness(self)
-            ? "initial_cluster says that this node is a witness, and the members do not: it gets all data. To make it one, remove it and let it join on an empty directory"
+            ? "initial_cluster lists this node as a witness, but the cluster membership does not, so it receives all data. "
+                + "To make it a witness, remove it and let it join with an empty data directory"
             : IsMemFirst && members.Members.ToArray().Any(member => member.IsWitness)
-                ? "The cluster has a witness, and this node runs MemFirst: a power cut of the servers can lose writes, and then needs an operator. Use DiskFirst"
+                ? "The cluster has a witness, and this node uses MemFirst: a power loss on the servers can lose writes, and then requires manual recovery. "
+                    + "Use DiskFirst"
                 : null;
         if (text is not null && text != _witnessWarning) OfWitness(_engine, LogLevel.Warning, self.Value, _witnessWarning = text);
     }
@@ -156,7 +163,7 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
     {
         { Target: MembershipTarget.Removed } when proposed.Order is null => $"Removing learner {change.Node.Value}: it has made no progress for stale_learner_threshold",
         { Target: MembershipTarget.Removed } => $"Removing node {change.Node.Value}",
-        { NewDirectory: not null } => $"Replacing node {change.Node.Value}: it has answered with an empty data directory for replace_empty_after_secs",
+        { NewDirectory: not null } => $"Replacing node {change.Node.Value}: it has reported an empty data directory for replace_empty_after_secs",
         { Address: null } => $"Promoting node {change.Node.Value}, which has caught up",
         _ when proposed.Before.IsMember(change.Node) => $"Moving node {change.Node.Value} to {change.Address}",
         _ => $"Adding node {change.Node.Value} at {change.Address} as a learner",
@@ -165,16 +172,17 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
     [LoggerMessage(210, LogLevel.Warning, "[Node {Node}] {Reason}")]
     private static partial void Waits(ILogger logger, uint node, string reason);
 
-    [LoggerMessage(211, LogLevel.Warning, "[Node {Node}] By its data directory this node is a cluster of one, so it does not join node {Founder} of its initial_cluster. "
-        + "If it is to join, stop it, say `dengine reset`, and start it")]
+    [LoggerMessage(211, LogLevel.Warning, "[Node {Node}] This node's data directory belongs to a single-node cluster, so the node does not join node {Founder} "
+        + "from its initial_cluster. To make it join, stop it, run `dengine reset`, and start it")]
     private static partial void OwnCluster(ILogger logger, uint node, uint founder);
 
-    [LoggerMessage(240, LogLevel.Warning, "[Node {Node}] Node {Peer} answers with an empty data directory. It is replaced if that lasts {Seconds} s, "
-        + "a majority of the voters is healthy, and no other member is being replaced. To keep its old directory, stop it now and put that back")]
+    [LoggerMessage(240, LogLevel.Warning, "[Node {Node}] Node {Peer} reports an empty data directory. "
+        + "It will be replaced if this lasts {Seconds} s, a majority of the voters is healthy, and no other member is being replaced. "
+        + "To keep its original directory, stop the node now and put that directory back")]
     private static partial void Empty(ILogger logger, uint node, uint peer, long seconds);
 
-    [LoggerMessage(241, LogLevel.Warning, "[Node {Node}] Node {Peer} answers with an empty data directory. replace_empty_after_secs needs feature level 0.5, "
-        + "and the cluster is at {Level}. Say `dengine replace {Peer}`, and then `dengine upgrade`")]
+    [LoggerMessage(241, LogLevel.Warning, "[Node {Node}] Node {Peer} reports an empty data directory. replace_empty_after_secs requires feature level 0.5, "
+        + "but the cluster is at {Level}. Run `dengine replace {Peer}`, and then `dengine upgrade`")]
     private static partial void EmptyBelowLevel(ILogger logger, uint node, uint peer, string level);
 
     [LoggerMessage(EventId = 86, Message = "[Node {Node}] {Text}")]
@@ -186,20 +194,23 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
     [LoggerMessage(81, LogLevel.Information, "[Node {Node}] {Change}")]
     private static partial void Proposed(ILogger logger, uint node, string change);
 
-    [LoggerMessage(82, LogLevel.Warning, "[Node {Node}] Learner {Peer} makes no progress, and lacks {Lag} entries. It is removed after stale_learner_threshold: see that it runs, and read its log")]
+    [LoggerMessage(82, LogLevel.Warning, "[Node {Node}] Learner {Peer} is making no progress, and is {Lag} entries behind. "
+        + "It will be removed after stale_learner_threshold. Check that it is running, and read its log output")]
     private static partial void Stalls(ILogger logger, uint node, uint peer, long lag);
 
     [LoggerMessage(83, LogLevel.Warning, "[Node {Node}] Node {Peer} at {Address} has not joined. {Reason}")]
     private static partial void NotJoined(ILogger logger, uint node, uint peer, string? address, string reason);
 
-    [LoggerMessage(84, LogLevel.Warning, "[Node {Node}] initial_cluster gives this node the address {Own}, and the members know it at {Logged}. If it has moved, say `dengine join {Node} --address {Own}`")]
+    [LoggerMessage(84, LogLevel.Warning, "[Node {Node}] initial_cluster gives this node the address {Own}, but the cluster membership records it at {Logged}. "
+        + "If it has moved, run `dengine join {Node} --address {Own}`")]
     private static partial void Moved(ILogger logger, uint node, string own, string logged);
 
-    [LoggerMessage(85, LogLevel.Warning, "[Node {Node}] The cluster has grown. List the other voters in this node's initial_cluster, or set cluster.bootstrap = false (no restart is needed): "
-        + "as the file is, the node would form a new cluster if it lost its data directory")]
+    [LoggerMessage(85, LogLevel.Warning, "[Node {Node}] The cluster has grown. List the other voters in this node's initial_cluster, "
+        + "or set cluster.bootstrap = false (no restart is needed). "
+        + "With its current configuration, the node would form a new cluster if it lost its data directory")]
     private static partial void Grown(ILogger logger, uint node);
 
-    [LoggerMessage(53, LogLevel.Warning, "[Node {Node}] initial_cluster lists nodes that are not members: {Absent}. The log counts, and its members are {Members}. "
-        + "Correct initial_cluster, or add a node with `dengine join N`")]
+    [LoggerMessage(53, LogLevel.Warning, "[Node {Node}] initial_cluster lists nodes that are not members: {Absent}. "
+        + "The membership in the log takes precedence, and is {Members}. Correct initial_cluster, or add a node with `dengine join N`")]
     private static partial void OthersListed(ILogger logger, uint node, string absent, string members);
 }

@@ -134,7 +134,8 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
             : throw new UnauthenticatedException("Only a valid token can be renewed. Log in with a password.");
     }
 
-    private static InvalidRequestException NotEnabled() => new("Authentication is off, so there is no login. `dengine auth enable` turns it on.", ErrorCodes.AuthNotEnabled);
+    private static InvalidRequestException NotEnabled() => new(
+        "Authentication is not enabled, so you cannot log in. Run `dengine auth enable` to enable it.", ErrorCodes.AuthNotEnabled);
 
     private static RequestSummary SummaryOf(in StoreRequest request)
     {
@@ -149,12 +150,12 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
         return summary with { Operation = request.Operation ?? summary.Operation };
     }
 
-    private static UnauthenticatedException WrongPassword(string password) => new("The login has failed: the user's name or its password is wrong."
+    private static UnauthenticatedException WrongPassword(string password) => new("Authentication failed: the user name or password is incorrect."
         + (PasswordText.IsMisread(password) ? $" The password {PasswordText.Misread}: save the file or variable that it comes from as UTF-8." : ""));
 
     private static NotReadyException Lags() => new(
-        "Nothing was done: this node has not caught up with its leader, so it cannot tell who may log in. Ask another node. "
-        + "To save what this one holds, stop it and say `dengine snapshot save FILE --data-dir DIR`.");
+        "This node has not caught up with the leader, so it cannot authenticate requests. Nothing was done. Use another node. "
+        + "To save this node's data, stop it and run `dengine snapshot save FILE --data-dir DIR`.");
 
     private CallerMark MarkOf(Admission admission, Caller caller, in StoreRequest request) => admission.IsAllowed ? admission.Mark : throw Refuse(caller, admission.Verdict, request);
 
@@ -166,8 +167,9 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
         if (verdict == AccessVerdict.Allowed) return null;
         DEngineException refusal = Refuse(by.Caller, verdict, request);
         return verdict != AccessVerdict.Unauthenticated || !RootAccount.IsPresumed(rights) || by.HasCaughtUp ? refusal : new UnauthenticatedException(
-            $"Nothing was done: this node has no leader to ask, and logins may be required. So {by.Operation} needs root's password (--user root) or certificate. "
-            + "If there is neither, stop the node: `dengine recover --reset-root-password` and `dengine snapshot save --data-dir` need no login.");
+            $"This node cannot reach a leader, and authentication may be enabled, so {by.Operation} requires root's password (--user root) or certificate. "
+            + "Nothing was done. If you have neither, stop the node: `dengine recover --reset-root-password` and "
+            + "`dengine snapshot save --data-dir` need no credentials.");
     }
 
     private async Task<AccessState?> DecidingAsync(bool hasCaughtUp, bool isJudgedAgain, CancellationToken cancellationToken)
@@ -188,10 +190,11 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
         bool hasCaughtUp = await CatchUpAsync(cancellationToken).ConfigureAwait(false);
         AccessState state = await DecidingAsync(hasCaughtUp, isJudgedAgain, cancellationToken).ConfigureAwait(false) ?? throw Lags();
         if (!state.IsEnabled) throw NotEnabled();
-        if (OpenSsl.IsMissing) throw new NotReadyException($"Ask another node: on this one, {OpenSsl.Needed("checking a login")}.");
+        if (OpenSsl.IsMissing) throw new NotReadyException($"Use another node: on this one, {OpenSsl.Needed("verifying credentials")}.");
         Account? user = state.FindUser(name);
         if (user?.Password is null && RootAccount.IsPresumed(state))
-            throw new NotReadyException("This node lacks the entries about users, so it cannot check that login. Ask another node. If none has them, see docs/operating/recovery.md.");
+            throw new NotReadyException("This node cannot verify the credentials, because it is missing the log entries that define the users. "
+                + "Use another node. If no node has them, see docs/operating/recovery.md.");
         try
         {
             if (!await _logins.VerifyAsync(user, name, password, origin, cancellationToken).ConfigureAwait(false))

@@ -45,7 +45,7 @@ internal sealed class PasswordLogins(NodeLoop loop)
         Outcome outcome = await Begin(attempt, hash, bytes.Length > PasswordHash.PasswordBytesMax ? null : bytes).WaitAsync(cancellationToken).ConfigureAwait(false);
         return outcome.Wait <= TimeSpan.Zero
             ? outcome.IsRight
-            : throw new OverloadedException($"Too many logins from this address have failed. Try again in {Math.Ceiling(outcome.Wait.TotalSeconds)} s.");
+            : throw new OverloadedException($"Too many failed login attempts from this address. Retry in {Math.Ceiling(outcome.Wait.TotalSeconds)} s.");
     }
 
     private Task<Outcome> Begin(Attempt attempt, PasswordHash hash, byte[]? password)
@@ -56,7 +56,7 @@ internal sealed class PasswordLogins(NodeLoop loop)
             if (_refused.Contains(attempt)) return Task.FromResult(new Outcome(IsRight: false));
             if (_waiting.TryGetValue(attempt, out Task<Outcome>? same)) return same;
             if (MayOvertake(attempt) && loop.LoginProofs.Knows(attempt.Proof)) return Task.FromResult(new Outcome(IsRight: true));
-            if (_waiting.Count >= WaitingMax) throw new OverloadedException("Too many logins are waiting on this node. Try again.");
+            if (_waiting.Count >= WaitingMax) throw new OverloadedException("Too many login attempts are pending on this node. Retry later.");
             return _waiting[attempt] = InTurnAsync(attempt, hash, password);
         }
     }

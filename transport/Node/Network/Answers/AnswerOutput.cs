@@ -100,7 +100,8 @@ internal sealed class AnswerOutput(PipeWriter body, AnswerRoom room, Cancellatio
         slow?.CancelAfter(PieceTimeout!.Value);
         try
         {
-            if ((await body.FlushAsync(slow?.Token ?? cancellationToken).ConfigureAwait(false)).IsCompleted) throw new OperationCanceledException("The client has left.");
+            if ((await body.FlushAsync(slow?.Token ?? cancellationToken).ConfigureAwait(false)).IsCompleted)
+                throw new OperationCanceledException("The client has disconnected.");
         }
         finally
         {

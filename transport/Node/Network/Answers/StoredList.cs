@@ -130,7 +130,7 @@ internal abstract class StoredList(AnswerScope scope, long revision)
     {
         if (!NeedsTrees) return new RevisionCompactedException(Math.Max(root.Header.CompactRevision, revision + 1));
         scope.Service.OnAnswerOvertaken?.Invoke(revision);
-        return new NotReadyException("history is compacted faster than this range is read; try again, or read fewer keys");
+        return new NotReadyException("history was compacted while this range was being read; retry, or read fewer keys");
     }
 
     private T Read<T>(Func<PublishedRoot, T> read)

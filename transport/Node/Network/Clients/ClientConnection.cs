@@ -146,7 +146,7 @@ internal sealed partial class ClientConnection : IFlushable
             }
 
             reader.Consume(verified);
-            if (error != FrameError.None) return CountUnreadable($"a frame is damaged ({error})");
+            if (error != FrameError.None) return CountUnreadable($"a frame is corrupted ({error})");
             bool wasLong = _requestShare > 0;
             bool isStranger = !wasLong && reader.NeededBytes > ByteBudget.FreeBytes && await IsStrangerAsync().ConfigureAwait(false);
             bool hasRoom = !isStranger && _memory.TryHold(ref _requestShare, reader.NeededBytes);

@@ -33,7 +33,7 @@ internal sealed class LongFrame(long payloadBytes, Action<FrameBuffer> write)
         }
         catch (DEngineException error)
         {
-            throw new IOException("A long answer cannot be read again.", error);
+            throw new IOException("A large response could not be read from the store again.", error);
         }
     }
 }

@@ -18,8 +18,8 @@ internal sealed class ConnectionPlaces(
     int clientsMax, int spare, Func<Socket, Owner> ownerOf, Func<Socket, bool>? isLoggingIn = null, Func<Socket, ConnectionUse?>? useOf = null)
 {
     /// <summary>What a client without a place is told.</summary>
-    public const string Refusal = "This node has as many connections as it may (raft.limits.max_connections, the memory budget, ulimit -n), and no other caller has "
-        + "clearly more than this one. Close connections that are not used, or ask another node.";
+    public const string Refusal = "This node has reached its connection limit (raft.limits.max_connections, the memory budget, ulimit -n), "
+        + "and no other client has significantly more connections than this one. Close unused connections, or use another node.";
 
     /// <summary>Two connections each of a member, of its life before, and of a copy of it.</summary>
     private const int OfMember = 6;

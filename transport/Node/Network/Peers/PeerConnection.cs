@@ -54,7 +54,7 @@ internal sealed class PeerConnection(Stream stream, ClientHello hello, NodeLoop 
             FrameError error = reader.Scan(out int verified);
             if (!_sendsReceipts) ReportKinds(reader.Buffer, verified);
             if (verified > 0 && !await DeliverAsync(reader.Detach(verified), verified).ConfigureAwait(false)) return null;
-            if (error != FrameError.None) return $"a frame of peer {hello.Sender} is damaged ({error})";
+            if (error != FrameError.None) return $"a frame from peer {hello.Sender} is corrupted ({error})";
         }
         while (await reader.ReceiveAsync().ConfigureAwait(false));
         return null;

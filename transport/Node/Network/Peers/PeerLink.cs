@@ -279,8 +279,8 @@ internal sealed class PeerLink
         while (await ticks.WaitForNextTickAsync().ConfigureAwait(false))
         {
             if (_watch.Tick() is not { } silentTicks) continue;
-            string reason = $"the connection was open, but nothing got through for {(ticks.Period * silentTicks).TotalSeconds:0.#} s "
-                + "(the node is frozen, its thread pool is blocked, or a proxy or the network drops what is sent)";
+            string reason = $"the connection was open, but no data got through for {(ticks.Period * silentTicks).TotalSeconds:0.#} s (the node is frozen, "
+                + "its thread pool is blocked, or a proxy or the network is dropping traffic)";
             _silence = reason;
             stream.Dispose();
             OnSilent?.Invoke(_address, reason);

@@ -19,7 +19,8 @@ internal sealed class RequestErrors(TimeSpan timeout, Func<string?> whyRefused, 
     /// <summary>Null: the loop has the request.</summary>
     public static DEngineException? Of(PostResult posted) =>
         posted == PostResult.Accepted ? null
-        : posted == PostResult.Full ? new OverloadedException("Too many requests are waiting on this node. Nothing was written; send fewer at once, and try again.")
+        : posted == PostResult.Full ? new OverloadedException(
+            "Too many requests are waiting on this node. Nothing was written. Send fewer concurrent requests, and retry.")
         : new NotReadyException(Stopped);
 
     /// <summary>Null: requests are taken. Else the loop would refuse too, and say less: callers would ask again until their time is over.</summary>
@@ -39,13 +40,15 @@ internal sealed class RequestErrors(TimeSpan timeout, Func<string?> whyRefused, 
     {
         if (refusal.Status != CommandStatus.NoLeader) return refusal.ToException();
         if (cancellationToken.IsCancellationRequested)
-            return new OperationCanceledException("The write was cancelled before a leader took it: it has not happened, and will not.", cancellationToken);
+            return new OperationCanceledException(
+                "The write was canceled before a leader accepted it. It was not applied, and will not be.", cancellationToken);
 
         // The refusal is that of the last attempt. What has become of this node since then outranks it.
         if (fence != 0 && (refusal.IsOfNoLeader() || leader()?.Term != fence))
         {
             return new NoLeaderException(
-                $"Nothing was written: this leader service belongs to term {fence}, in which its node no longer leads or reaches no majority. Let the service end.", leader());
+                $"Nothing was written: this leader service was started in term {fence}, and its node is no longer the leader of that term or cannot reach a "
+                + "majority. Let the service exit.", leader());
         }
 
         return refusal.IsOfNoLeader() ? NotTaken("write") : Refusal() ?? refusal.ToException(leader());
@@ -54,15 +57,17 @@ internal sealed class RequestErrors(TimeSpan timeout, Func<string?> whyRefused, 
     /// <inheritdoc cref="Of(Protocol.Messages.Refusal, long, CancellationToken)" path="/param"/>
     public static UnknownOutcomeException UnknownOutcome(long fence, CancellationToken cancellationToken) =>
         cancellationToken.IsCancellationRequested
-            ? new("The caller stopped waiting: the write may have happened, or may still.", new OperationCanceledException(cancellationToken))
-        : fence != 0 ? new($"No answer came while this node led in term {fence}: the write may have happened, or may still, but not after a write of a later leader.")
-        : new("No answer came in time: the write may have happened, or may still.");
+            ? new("The outcome is unknown, because the caller stopped waiting: "
+                + "the write may have been applied, or may still be.", new OperationCanceledException(cancellationToken))
+        : fence != 0 ? new($"The outcome is unknown, because no response arrived while this node was the leader in term {fence}: "
+            + "the write may have been applied, or may still be, but not after any write of a later leader.")
+        : new("The outcome is unknown, because the request timed out: the write may have been applied, or may still be.");
 
     private DEngineException NotTaken(string what)
     {
         if (Refusal() is { } refusal) return refusal;
         LeaderInfo? known = leader();
-        string reason = whyNotReady() ?? $"Node {known?.NodeId} leads as far as this node knows, and gave no answer: fewer than a majority of the voters may be up.";
-        return new NoLeaderException($"No leader took the {what} within {timeout.TotalSeconds:0.###} s. {reason}", known);
+        string reason = whyNotReady() ?? $"The last known leader, node {known?.NodeId}, did not respond: fewer than a majority of the voters may be up.";
+        return new NoLeaderException($"No leader accepted the {what} within {timeout.TotalSeconds:0.###} s. {reason}", known);
     }
 }

@@ -57,15 +57,18 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
         {
             await stream.DisposeAsync().ConfigureAwait(false);
             if (error is TlsException or not (AuthenticationException or IOException or CryptographicException)) throw;
-            string cause = error.GetBaseException() is IOException or SocketException ? "it hung up" : error.GetBaseException().Message.TrimEnd('.');
+            string cause = error.GetBaseException() is IOException or SocketException
+                ? "the remote side closed the connection"
+                : error.GetBaseException().Message.TrimEnd('.');
             throw new TlsException(
-                $"TLS failed ({cause}); it may have given up waiting, or it may not accept this node's certificate: compare its authority and the address that it dials", error);
+                $"TLS handshake failed ({cause}); the remote side may have timed out, or may not trust this node's certificate: "
+                + "check its certificate authority (CA) and the address that it connects to", error);
         }
     }
 
     /// <summary>Why a connection cannot be that of this peer; null: it can.</summary>
     public string? CheckPeer(NodeId peer, X509Certificate2? certificate) =>
-        certificate is null ? $"node {peer.Value} has shown no certificate"
+        certificate is null ? $"node {peer.Value} did not present a certificate"
         : (CertificateChecks.CheckMark(certificate) ?? CertificateChecks.CheckHosts(certificate, hostsOf(peer))) is { } problem
             ? $"the certificate of node {peer.Value} {problem}"
             : null;
@@ -74,7 +77,10 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
     {
         CertificateSet set = certificates.Current;
         bool isVerified = false;
-        string? refusal = RequiresCertificate ? "no certificate was shown, and the node needs one (tls.enable_mtls); give --cert and --key, or cert= and key= in a connection string" : null;
+        string? refusal = RequiresCertificate
+            ? "no client certificate was presented, but the node requires one (tls.enable_mtls); pass --cert and --key, "
+                + "or cert= and key= in a connection string"
+            : null;
         _handshakes.Take(socket);
         try
         {
@@ -132,7 +138,7 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
 
         private async ValueTask<int> CountAsync(Memory<byte> buffer, CancellationToken cancellationToken)
         {
-            if (BytesLeft <= 0) throw new TlsException($"its TLS handshake has more than {HandshakeBytesMax >> 10} KiB");
+            if (BytesLeft <= 0) throw new TlsException($"its TLS handshake is larger than {HandshakeBytesMax >> 10} KiB");
             int count = await base.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
             BytesLeft -= count;
             foreach (byte next in buffer.Span[..count])

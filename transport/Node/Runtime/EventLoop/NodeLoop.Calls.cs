@@ -48,7 +48,7 @@ public sealed partial class NodeLoop
             catch (Exception error)
             {
                 // The exception ends the loop. The caller is told, so that it does not wait for ever.
-                result.SetException(new ObjectDisposedException($"The loop has ended by what it was asked to do: {error.Message}", error));
+                result.SetException(new ObjectDisposedException($"The event loop stopped because an operation on it failed: {error.Message}", error));
                 throw;
             }
         }

@@ -36,14 +36,15 @@ public sealed class NodeNumber
 
     /// <summary>The highest entry up to which a majority of the voters is known to have applied the same; 0 as long as none is.</summary>
     public static readonly NodeNumber ConfirmedDigestIndex = new(
-        "confirmed_digest_index", "Highest entry up to which a majority has applied the same", static node => node.ConfirmedDigestIndex,
+        "confirmed_digest_index", "Highest index up to which a majority is confirmed to have the same state", static node => node.ConfirmedDigestIndex,
         metric: "state_confirmed_index");
 
     /// <summary>
     /// The entry at which this node and another differ, while no majority has decided which is right; 0: there is none. Else nothing may be served.
     /// </summary>
     public static readonly NodeNumber DoubtIndex = new(
-        "doubt_index", "Entry at which this node and another differ, undecided; 0: none", static node => node.DoubtIndex, metric: "state_doubt_index");
+        "doubt_index", "Index at which this node's state differs from another node's, until a majority resolves it; 0 if none",
+        static node => node.DoubtIndex, metric: "state_doubt_index");
 
     /// <summary>The application's state machines that serve nothing on this node.</summary>
     public static readonly NodeNumber HaltedStateMachines = new(
@@ -54,22 +55,23 @@ public sealed class NodeNumber
 
     /// <summary>1 at a leader that may hold the only full copy of new writes, else 0.</summary>
     public static readonly NodeNumber ReliesOnWitness = new(
-        "relies_on_witness", "1 while this leader counts a witness in place of a server", static node => node.Raft.ReliesOnWitness ? 1 : 0);
+        "relies_on_witness", "1 while this leader's quorum relies on a witness in place of a server", static node => node.Raft.ReliesOnWitness ? 1 : 0);
 
     /// <summary>Commands that wait.</summary>
-    public static readonly NodeNumber PendingWrites = new("pending_writes", "Writes that wait", static node => node.PendingWrites);
+    public static readonly NodeNumber PendingWrites = new("pending_writes", "Pending writes", static node => node.PendingWrites);
 
     /// <summary>Their bytes.</summary>
-    public static readonly NodeNumber PendingWriteBytes = new("pending_write_bytes", "Size of the writes that wait", static node => node.PendingWriteBytes, unit: "By");
+    public static readonly NodeNumber PendingWriteBytes = new(
+        "pending_write_bytes", "Size of the pending writes", static node => node.PendingWriteBytes, unit: "By");
 
     /// <summary>Bytes of the entries that are in memory.</summary>
     public static readonly NodeNumber LogBytes = new("log_bytes", "Size of the entries in memory", static node => node.Raft.Log.Bytes, unit: "By");
 
     /// <summary>Open sessions of clients.</summary>
-    public static readonly NodeNumber Sessions = new("sessions", "Open sessions of clients", static node => node.Sessions);
+    public static readonly NodeNumber Sessions = new("sessions", "Open client sessions", static node => node.Sessions);
 
     /// <summary>Reads that wait.</summary>
-    public static readonly NodeNumber PendingReads = new("pending_reads", "Reads that wait", static node => node.PendingReads);
+    public static readonly NodeNumber PendingReads = new("pending_reads", "Pending reads", static node => node.PendingReads);
 
     /// <summary>Voters of the membership in effect.</summary>
     public static readonly NodeNumber Voters = new("voters", "Members that vote", static node => node.Raft.Membership.Voters.Length);
@@ -85,89 +87,93 @@ public sealed class NodeNumber
         "store_compact_revision", "Oldest revision that can be read or watched from", static node => node.Store?.Header.CompactRevision ?? 0);
 
     internal static readonly NodeNumber StoreOldestChange = new(
-        "store_oldest_change", "Revision of the oldest change in history; 0: there is none",
+        "store_oldest_change", "Revision of the oldest change in history; 0 if there is none",
         static node => node.Store?.Keys.Changes is { Count: > 0 } changes ? changes.FirstRevision : 0);
 
-    internal static readonly NodeNumber StoreKeys = new("store_keys", "Keys that exist", static node => node.Store?.Keys.Live.Count ?? 0);
+    internal static readonly NodeNumber StoreKeys = new("store_keys", "Number of keys in the store", static node => node.Store?.Keys.Live.Count ?? 0);
 
     internal static readonly NodeNumber StoreLiveBytes = new(
-        "store_live_bytes", "Size of the keys and values that exist", static node => node.Store?.Keys.LiveBytes ?? 0, unit: "By");
+        "store_live_bytes", "Size of the current keys and values", static node => node.Store?.Keys.LiveBytes ?? 0, unit: "By");
 
     internal static readonly NodeNumber StoreHistoryBytes = new(
         "store_history_bytes", "Size of the old versions that are kept", static node => node.Store?.Keys.HistoryBytes ?? 0, unit: "By");
 
     internal static readonly NodeNumber StoreQuotaBytes = new(
-        "store_quota_bytes", "The cluster's quota of keys and values; 0: none", static node => node.Store?.Header.QuotaBytes ?? 0, unit: "By");
+        "store_quota_bytes", "The cluster's size quota for keys and values; 0 if there is none", static node => node.Store?.Header.QuotaBytes ?? 0, unit: "By");
 
     internal static readonly NodeNumber StoreQuotaRefusalIndex = new(
-        "store_quota_refusal_index", "Last entry that the quota has refused; 0: none known", static node => node.Store?.QuotaRefusalIndex ?? 0);
+        "store_quota_refusal_index", "Index of the last entry that the quota rejected; 0 if none is known", static node => node.Store?.QuotaRefusalIndex ?? 0);
 
-    internal static readonly NodeNumber StoreLeases = new("store_leases", "Leases of keys", static node => node.Store?.Leases.Count ?? 0);
+    internal static readonly NodeNumber StoreLeases = new("store_leases", "Number of leases in the store", static node => node.Store?.Leases.Count ?? 0);
 
     internal static readonly NodeNumber TimedCommits = new(
-        "timed_commits", "Entries that were timed from append to apply, one at a time", static node => node.Commits.Count, metric: "timed_commits_total", counterScale: 1);
+        "timed_commits", "Entries sampled to measure the time from append to apply, one at a time",
+        static node => node.Commits.Count, metric: "timed_commits_total", counterScale: 1);
 
     internal static readonly NodeNumber TimedCommitMicroseconds = new(
-        "timed_commit_us", "Time that the timed entries took from append to apply", static node => node.Commits.Total.Ticks / TimeSpan.TicksPerMicrosecond,
+        "timed_commit_us", "Total time from append to apply of the sampled entries", static node => node.Commits.Total.Ticks / TimeSpan.TicksPerMicrosecond,
         unit: "s", metric: "timed_commit_seconds_total", counterScale: 1e-6);
 
     internal static readonly NodeNumber MemoryBudgetBytes = new(
         "memory_budget_bytes", "Memory that the node may use", static node => node.Memory.Budget?.Bytes ?? 0, unit: "By");
 
     internal static readonly NodeNumber MemoryDataBytes = new(
-        "memory_data_bytes", "Memory of keys, values and leases", static node => node.Memory.DataBytes, unit: "By");
+        "memory_data_bytes", "Memory used by keys, values and leases", static node => node.Memory.DataBytes, unit: "By");
 
     internal static readonly NodeNumber MemoryDataLimitBytes = new(
-        "memory_data_limit_bytes", "Memory of data beyond which new data is refused", static node => node.Memory.RefusedFromBytes, unit: "By");
+        "memory_data_limit_bytes", "Data memory usage above which new data is rejected", static node => node.Memory.RefusedFromBytes, unit: "By");
 
     internal static readonly NodeNumber LargestMachineBytes = new(
-        "largest_state_machine_bytes", "Saved size of the application's largest state machine", static node => node.Machines?.LargestBytes ?? 0, unit: "By");
+        "largest_state_machine_bytes", "Serialized size of the application's largest state machine",
+        static node => node.Machines?.LargestBytes ?? 0, unit: "By");
 
     internal static readonly NodeNumber MemoryRefusals = new(
-        "memory_refusals", "Writes that this node has refused as leader, because a voter's memory was full", static node => node.Memory.Refusals,
+        "memory_refusals", "Writes that this node rejected as leader because a voter's memory was full", static node => node.Memory.Refusals,
         metric: "memory_refusals_total", counterScale: 1);
 
     internal static readonly NodeNumber MemoryFullNode = new(
-        "memory_full_node", "The voter whose memory had no room for the last of these writes", static node => node.Memory.FullNode.Value);
+        "memory_full_node", "ID of the voter whose full memory caused the last rejected write", static node => node.Memory.FullNode.Value);
 
     internal static readonly NodeNumber DiskFreeBytes = new(
-        "disk_free_bytes", "Free space on the volume of the data directory; -1: not known", static node => node.DiskFreeBytes ?? -1, unit: "By");
+        "disk_free_bytes", "Free space on the volume of the data directory; -1 if unknown", static node => node.DiskFreeBytes ?? -1, unit: "By");
 
     internal static readonly NodeNumber DiskPressure = new(
-        "disk_pressure", "For lack of disk space, 1: new data is refused; 2: every write is; 3: the leader's state does not fit; else 0", static node => (long)node.DiskPressure);
+        "disk_pressure", "Disk space pressure: 0 if none, 1 if new data is rejected, 2 if all writes are rejected, 3 if the leader's state does not fit",
+        static node => (long)node.DiskPressure);
 
     internal static readonly NodeNumber RefusesGrowth = new(
-        "refuses_growth", "1 while a disk, the memory budget, the quota, or a service's heap or queue of events has no room for new data",
+        "refuses_growth", "1 while new data is rejected because a disk, the memory budget, the quota, or a service's heap or event queue is full",
         static node => node.RefusesGrowth ? 1 : 0);
 
     internal static readonly NodeNumber PageBytes = new("page_bytes", "Size of the store's pages on disk", static node => node.Pages?.DiskBytes ?? 0, unit: "By");
 
     internal static readonly NodeNumber PageCacheBytes = new(
-        "page_cache_bytes", "Memory of values that are also in pages", static node => node.Pages?.CacheBytes ?? 0, unit: "By");
+        "page_cache_bytes", "Memory used to cache values that are stored in pages", static node => node.Pages?.CacheBytes ?? 0, unit: "By");
 
     internal static readonly NodeNumber PagesDamaged = new(
         "pages_damaged", "1 while a value in the pages cannot be read", static node => node.Raft.Resources.IsStateDamaged ? 1 : 0);
 
     internal static readonly NodeNumber BacklogBytes = new(
-        "backlog_bytes", "Entries that this leader keeps on disk for followers that are behind", static node => node.Raft.Backlog.Bytes, unit: "By");
+        "backlog_bytes", "Size of the entries that this leader keeps on disk for lagging followers", static node => node.Raft.Backlog.Bytes, unit: "By");
 
     internal static readonly NodeNumber BackupAgeSeconds = new(
-        "backup_age_seconds", "Age of the oldest write that the archive cannot restore yet; 0: it has all; -1: this node has no archive",
+        "backup_age_seconds", "Age of the oldest write that the archive cannot restore yet; 0 if it has all writes; -1 if this node has no archive",
         static node => node.Archive is { } archive && !node.Raft.IsWitness ? archive.Age.Ticks / TimeSpan.TicksPerSecond : -1, unit: "s");
 
     internal static readonly NodeNumber BackupRevision = new(
-        "backup_revision", "Last revision that the archive can restore; 0: none is known", static node => node.Archive?.RestorableIndex ?? 0);
+        "backup_revision", "Last revision that the archive can restore; 0 if none is known", static node => node.Archive?.RestorableIndex ?? 0);
 
     internal static readonly NodeNumber BackupFullAgeSeconds = new(
-        "backup_full_age_seconds", "Age of the newest full backup from which the archive's log goes on; -1: there is none, or this node does not write the archive",
+        "backup_full_age_seconds",
+        "Age of the newest full backup from which the archived log continues; -1 if there is none, or this node does not write the archive",
         static node => (long?)node.Archive?.Writer.Duties.FullAge?.TotalSeconds ?? -1, unit: "s");
 
     internal static readonly NodeNumber BackupFullOverdueSeconds = new(
-        "backup_full_overdue_seconds", "How long a full backup has been due at this leader",
+        "backup_full_overdue_seconds", "How long a full backup has been overdue on this leader",
         static node => (long?)node.Archive?.Writer.Duties.FullOverdue.TotalSeconds ?? 0, unit: "s");
 
     internal static readonly NodeNumber BackupListingOverdueSeconds = new(
-        "backup_listing_overdue_seconds", "How long this leader has been trying to list the archive, to see that its files are there",
+        "backup_listing_overdue_seconds", "How long this leader has been trying to list the archive to verify that its files exist",
         static node => (long?)node.Archive?.Writer.Duties.ListingOverdue.TotalSeconds ?? 0, unit: "s");
 
     internal static readonly NodeNumber BackupGaps = new(

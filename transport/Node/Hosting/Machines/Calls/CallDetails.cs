@@ -1,58 +1,65 @@
 namespace DEngine;
 
-/// <summary>A call to the outside world that has not ended yet.</summary>
-/// <param name="Key">The service's.</param>
-/// <param name="Message">The name of its request.</param>
-/// <param name="Request">As JSON.</param>
-/// <param name="Age">In the cluster's elapsed time.</param>
+/// <summary>Describes a pending external call of a service.</summary>
+/// <param name="Key">The key that the service gave the call.</param>
+/// <param name="Message">The name of the call's request type.</param>
+/// <param name="Request">The first 512 bytes of the request, as JSON.</param>
+/// <param name="Age">The time since the call was made, measured in the cluster's elapsed time.</param>
 public sealed record StateMachineCall(string Key, string Message, ByteExcerpt Request, TimeSpan Age)
 {
-    /// <summary>How often it has failed. Handlers run on the leader, and only the leader knows this.</summary>
+    /// <summary>Gets the number of failed attempts. Handlers run on the leader, so only the leader reports this.</summary>
     public int Failures { get; init; }
 
-    /// <summary>The type and the message of the last of those failures, or why the log does not take the call's outcome; null: there is neither.</summary>
+    /// <summary>
+    /// Gets the exception type and message of the last failed attempt, or the reason why the call's outcome cannot be written to the log. Returns null if there
+    /// is neither.
+    /// </summary>
     public string? LastFailure { get; init; }
 
-    /// <summary>The leader has the call's outcome, and the log does not take it yet. Such a call should not be given up.</summary>
+    /// <summary>Gets a value indicating whether the leader has the call's outcome but cannot write it to the log yet. Do not give up such a call.</summary>
     public bool HasOutcome { get; init; }
 }
 
-/// <summary>How one type of call stands.</summary>
-/// <param name="Message">The name of its request.</param>
-/// <param name="Pending">How many such calls have not ended.</param>
-/// <param name="IsRegistered">This node's program has a handler for it.</param>
-/// <param name="Problem">Why a call is stuck, and what to do; null: none is. Only the leader knows this.</param>
+/// <summary>Describes the status of one type of external call and its handler.</summary>
+/// <param name="Message">The name of the call's request type.</param>
+/// <param name="Pending">The number of pending calls of this type.</param>
+/// <param name="IsRegistered">Whether this node's application has registered a handler for this type of call.</param>
+/// <param name="Problem">The reason why a call is stuck and what to do about it, or null if no call is stuck. Only the leader reports this.</param>
 public sealed record CallHandlerProgress(string Message, int Pending, bool IsRegistered, string? Problem);
 
-/// <summary>A timer, or the result of a call, whose command has thrown. It is kept until an operator retries or drops it.</summary>
+/// <summary>Describes a timer or an external call result whose command threw an exception. It is kept until an operator retries or drops it.</summary>
 public sealed record StateMachineFailure
 {
-    /// <summary>Of the entry at which it has thrown. An order names it by this, and the nodes' logs have the exception under it.</summary>
+    /// <summary>
+    /// Gets the index of the log entry at which the command threw. Use it to retry or drop the command, and to find the exception in the nodes' log output.
+    /// </summary>
     public required long Index { get; init; }
 
-    /// <summary>Of that entry.</summary>
+    /// <summary>Gets the date and time of the log entry at which the command threw.</summary>
     public required DateTimeOffset Date { get; init; }
 
-    /// <summary>Of the timer or the call.</summary>
+    /// <summary>Gets the key of the timer or the external call.</summary>
     public required string Key { get; init; }
 
-    /// <summary>The name of the timer's command or of the call's request; null in a JSON state machine.</summary>
+    /// <summary>Gets the name of the timer's command or the call's request, or null for a JSON state machine.</summary>
     public string? Message { get; init; }
 
-    /// <summary>That command or request, as JSON.</summary>
+    /// <summary>Gets the first 512 bytes of the timer's command or the call's request, as JSON.</summary>
     public required ByteExcerpt Command { get; init; }
 
-    /// <summary>Of the call; null: it is a timer.</summary>
+    /// <summary>Gets the outcome of the external call, or null for a timer.</summary>
     public CallOutcome? Outcome { get; init; }
 
-    /// <summary>The call's answer as JSON, or why it has failed for good; null: it has neither.</summary>
+    /// <summary>
+    /// Gets the first 512 bytes of the call's response as JSON, or of the reason why it failed permanently. Returns null if there is neither.
+    /// </summary>
     public ByteExcerpt? Answer { get; init; }
 
-    /// <summary>The name of the exception, or "Skipped" for a result on which the service had halted.</summary>
+    /// <summary>Gets the name of the exception, or "Skipped" for a call result that was skipped after the service halted on it.</summary>
     public required string Error { get; init; }
 }
 
-/// <summary>What came of <see cref="EmbeddedEngine.RetryFailedAsync"/>. Both are 0 if there was nothing to retry.</summary>
-/// <param name="Succeeded">So many commands have been applied.</param>
-/// <param name="FailedAgain">So many have thrown again, and are kept under a new index.</param>
+/// <summary>Represents the result of <see cref="EmbeddedEngine.RetryFailedAsync"/>. Both counts are 0 if there was nothing to retry.</summary>
+/// <param name="Succeeded">The number of commands that were applied.</param>
+/// <param name="FailedAgain">The number of commands that threw again. They are kept under a new index.</param>
 public readonly record struct RetryFailedResult(int Succeeded, int FailedAgain);

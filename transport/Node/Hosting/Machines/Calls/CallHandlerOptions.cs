@@ -2,36 +2,49 @@ using DEngine.Core.StateMachine.Services;
 
 namespace DEngine;
 
-/// <summary>How the leader makes the calls of one type. Nothing of it is in the log, so a release may change it. See docs/guides/calls.md.</summary>
+/// <summary>
+/// Configures how the leader makes external calls of one type. These options are not stored in the log, so they can change between releases. See
+/// docs/guides/calls.md.
+/// </summary>
 public sealed record CallHandlerOptions
 {
     internal const int DefaultConcurrency = 16;
 
     private const int ConcurrencyMax = 10_000;
 
-    /// <summary>So many attempts may be under way at once. 1 to 10,000; default 16.</summary>
-    /// <exception cref="ArgumentOutOfRangeException">It is not in that range.</exception>
+    /// <summary>Gets the maximum number of concurrent attempts, from 1 to 10,000. The default is 16.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">The value is less than 1 or greater than 10,000.</exception>
     public int Concurrency
     {
         get;
         init => field = value is >= 1 and <= ConcurrencyMax ? value
-            : throw new ArgumentOutOfRangeException(nameof(Concurrency), value, $"A handler makes 1 to {ConcurrencyMax} calls at once.");
+            : throw new ArgumentOutOfRangeException(nameof(Concurrency), value, $"The concurrency of a call handler must be between 1 and {ConcurrencyMax}.");
     } = DefaultConcurrency;
 
-    /// <summary>The pause after a call's first failure. Each further pause is twice as long. Above 0, a day at most; default 0.1 s.</summary>
-    /// <exception cref="ArgumentOutOfRangeException">It is not in that range.</exception>
+    /// <summary>
+    /// Gets the delay before the first retry of a failed call; each further delay is twice as long. It must be greater than zero and at most one day. The
+    /// default is 100 ms.
+    /// </summary>
+    /// <exception cref="ArgumentOutOfRangeException">The value is zero, negative or greater than one day.</exception>
     public TimeSpan PauseMin { get; init => field = Checked(value, nameof(PauseMin)); } = RetryPauses.Default.Min;
 
-    /// <summary>Pauses grow no further than this, or than <see cref="PauseMin"/> if that is longer. Above 0, a day at most; default 30 s.</summary>
-    /// <exception cref="ArgumentOutOfRangeException">It is not in that range.</exception>
+    /// <summary>
+    /// Gets the maximum delay between retries; if <see cref="PauseMin"/> is longer, that is used instead. It must be greater than zero and at most one day. The
+    /// default is 30 seconds.
+    /// </summary>
+    /// <exception cref="ArgumentOutOfRangeException">The value is zero, negative or greater than one day.</exception>
     public TimeSpan PauseMax { get; init => field = Checked(value, nameof(PauseMax)); } = RetryPauses.Default.Max;
 
-    /// <summary>After so long an attempt is cancelled, and made again later. Above 0 and a day at most, or <see cref="Timeout.InfiniteTimeSpan"/>; default 1 minute.</summary>
-    /// <exception cref="ArgumentOutOfRangeException">It is not in that range.</exception>
+    /// <summary>
+    /// Gets the time after which an attempt is canceled, to be retried later. It must be greater than zero and at most one day, or
+    /// <see cref="Timeout.InfiniteTimeSpan"/>. The default is 1 minute.
+    /// </summary>
+    /// <exception cref="ArgumentOutOfRangeException">The value is not infinite, and is zero, negative or greater than one day.</exception>
     public TimeSpan AttemptTimeout { get; init => field = value == Timeout.InfiniteTimeSpan ? value : Checked(value, nameof(AttemptTimeout)); } = TimeSpan.FromMinutes(1);
 
     internal RetryPauses Pauses => new(PauseMin, PauseMax > PauseMin ? PauseMax : PauseMin);
 
     private static TimeSpan Checked(TimeSpan time, string name) =>
-        time > TimeSpan.Zero && time <= TimeSpan.FromDays(1) ? time : throw new ArgumentOutOfRangeException(name, time, "It must be above 0, and a day at most.");
+        time > TimeSpan.Zero && time <= TimeSpan.FromDays(1) ? time
+            : throw new ArgumentOutOfRangeException(name, time, "The value must be greater than zero and at most one day.");
 }

@@ -2,17 +2,20 @@ using DEngine.Calls;
 
 namespace DEngine;
 
-/// <summary>What makes the calls of one service, for <see cref="EngineServices.Calls"/>. Give every node the same. See docs/guides/calls.md.</summary>
+/// <summary>
+/// Holds the handlers for the external calls of one service, for <see cref="EngineServices.Calls"/>. Register the same handlers on every node. See
+/// docs/guides/calls.md.
+/// </summary>
 public sealed class CallHandlers
 {
     private readonly List<CallBinding> _all = [];
 
     internal IReadOnlyList<CallBinding> All => _all;
 
-    /// <summary>Adds the handler of one type of call.</summary>
-    /// <param name="handler">Is used by many calls at once. The engine does not dispose of it.</param>
-    /// <param name="options">Null: the defaults.</param>
-    /// <exception cref="ArgumentException">That type has a handler already.</exception>
+    /// <summary>Adds the handler for one type of external call.</summary>
+    /// <param name="handler">The handler. It is called concurrently, and the engine does not dispose of it.</param>
+    /// <param name="options">The concurrency, retry and timeout options, or null for the defaults.</param>
+    /// <exception cref="ArgumentException">A handler is already registered for this type of call.</exception>
     public CallHandlers Add<TRequest, TAnswer>(ICallHandler<TRequest, TAnswer> handler, CallHandlerOptions? options = null)
         where TRequest : ICall<TAnswer>
     {
@@ -20,10 +23,10 @@ public sealed class CallHandlers
         return Add<TRequest, TAnswer>(handler.CallAsync, options);
     }
 
-    /// <summary>The same with a function.</summary>
-    /// <param name="call">See <see cref="ICallHandler{TRequest, TAnswer}.CallAsync"/>.</param>
-    /// <param name="options">Null: the defaults.</param>
-    /// <exception cref="ArgumentException">That type has a handler already.</exception>
+    /// <summary>Adds a delegate as the handler for one type of external call.</summary>
+    /// <param name="call">The delegate that makes one attempt. It is called concurrently. See <see cref="ICallHandler{TRequest, TAnswer}.CallAsync"/>.</param>
+    /// <param name="options">The concurrency, retry and timeout options, or null for the defaults.</param>
+    /// <exception cref="ArgumentException">A handler is already registered for this type of call.</exception>
     public CallHandlers Add<TRequest, TAnswer>(Func<TRequest, CallAttempt, CancellationToken, Task<TAnswer>> call, CallHandlerOptions? options = null)
         where TRequest : ICall<TAnswer>
     {
@@ -34,7 +37,8 @@ public sealed class CallHandlers
 
     internal CallHandlers With(CallBinding binding)
     {
-        if (_all.Exists(known => known.Request == binding.Request)) throw new ArgumentException($"The call {binding.Request.Name} has two handlers, and can have only one.");
+        if (_all.Exists(known => known.Request == binding.Request))
+            throw new ArgumentException($"The external call {binding.Request.Name} already has a handler, and can have only one.");
         _all.Add(binding);
         return this;
     }

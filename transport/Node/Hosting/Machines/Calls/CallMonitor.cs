@@ -26,20 +26,20 @@ internal sealed partial class CallMonitor(string machine, string message, uint n
     /// <param name="call">Is stuck.</param>
     /// <param name="how">A clause, such as "keeps failing".</param>
     public string ProblemOf(PendingCall call, string how) =>
-        $"The call {message} {Show(call.Id.Key)} of \"{machine}\" {how}. Other calls go on, and `dengine machine show {machine}` lists those that wait. "
-        + $"Mend the cause, or give that call up: `dengine machine give-up {machine} KEY` (GiveUpCallAsync).";
+        $"The external call {message} {Show(call.Id.Key)} of \"{machine}\" {how}. Other calls continue, and `dengine machine show {machine}` lists the pending "
+        + $"ones. Fix the cause, or give up the call with `dengine machine give-up {machine} KEY` (GiveUpCallAsync).";
 
     /// <param name="tried">Has an outcome that the log does not take.</param>
     /// <param name="reason">Why not.</param>
     /// <param name="isFull">See <see cref="CallQueue.IsFull"/>.</param>
     public string ProblemOfRefused(TriedCall tried, string reason, bool isFull)
     {
-        if (isFull) reason += $" No attempt at any {message} begins meanwhile, because the waiting answers take {RefusedOutcomes.BytesMax >> 20} MiB.";
-        string call = $"The call {message} {Show(tried.Call.Id.Key)} of \"{machine}\"";
-        const string Waits = "The call waits, and is neither repeated nor given up by time.";
-        return tried.Outcome is not null ? $"{call} has its outcome, and the log does not take that yet. {Waits} Do not give it up. {reason}"
-            : $"{call} has been answered, and the answer cannot be stored. {Waits} Roll out a handler whose answer can be stored: the next leader asks again, "
-                + $"with the same key. {reason}";
+        if (isFull) reason += $" No new {message} attempts start in the meantime, because the waiting responses use {RefusedOutcomes.BytesMax >> 20} MiB.";
+        string call = $"The external call {message} {Show(tried.Call.Id.Key)} of \"{machine}\"";
+        const string Waits = "The call stays pending: it is not retried, and does not time out.";
+        return tried.Outcome is not null ? $"{call} has an outcome that cannot be written to the log yet. {Waits} Do not give it up. {reason}"
+            : $"{call} returned a response that cannot be stored. {Waits} Deploy a handler whose response can be stored: the next leader retries the call with "
+                + $"the same key. {reason}";
     }
 
     public void OnFailed(PendingCall call, int attempt, Exception failure)
@@ -82,14 +82,15 @@ internal sealed partial class CallMonitor(string machine, string message, uint n
     private static string Show(string key) => $"\"{string.Concat(key.Select(static sign => sign is >= ' ' and <= '~' || char.IsLetter(sign) ? $"{sign}" : $"\\u{(int)sign:x4}"))}\"";
 
     [LoggerMessage(725, LogLevel.Warning,
-        "[Node {Node}] The call {Message} {Key} of \"{Machine}\" has failed (attempt {Attempt}), and is tried again. This is said once a minute at most")]
+        "[Node {Node}] The external call {Message} {Key} of \"{Machine}\" failed (attempt {Attempt}) and will be retried. "
+        + "This is logged at most once a minute")]
     private static partial void Failed(ILogger logger, Exception failure, uint node, string message, string key, string machine, int attempt);
 
     [LoggerMessage(726, LogLevel.Error, "[Node {Node}] {Problem}")]
     private static partial void Stuck(ILogger logger, Exception? failure, uint node, string problem);
 
     [LoggerMessage(727, LogLevel.Warning,
-        "[Node {Node}] The call {Message} {Key} of \"{Machine}\" had ended already when its outcome {Outcome} came, so the service does not get that. It was given up, "
-        + "or another leader has made it too")]
+        "[Node {Node}] The external call {Message} {Key} of \"{Machine}\" had already ended when its outcome {Outcome} arrived, "
+        + "so the service does not receive that outcome. The call was given up, or another leader also made it")]
     private static partial void CameLate(ILogger logger, uint node, string message, string key, string machine, CallOutcome outcome);
 }

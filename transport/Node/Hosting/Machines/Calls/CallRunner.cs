@@ -35,7 +35,8 @@ internal sealed class CallRunner : IHandlerRunner
         ServiceCore service = machine.Service!;
         (_leaderServices, _machine, _handler) = (leaderServices, machine, handler);
         _type = service.Messages.Find(handler.Request) as CallType ?? throw new InvalidOperationException(
-            $"There is a handler for the call {handler.Request.Name}, but \"{machine.Name}\" has no such call. Add it with AddCall in the service's constructor.");
+            $"A handler is registered for the external call {handler.Request.Name}, but the service \"{machine.Name}\" does not declare that call. "
+            + "Add it with AddCall in the service's constructor.");
         _type.HasHandler = true;
         Monitor = new CallMonitor(machine.Name, _type.Name, context.NodeId, context.Log);
         service.OnCallsPublished += _changed.Set;
@@ -55,7 +56,7 @@ internal sealed class CallRunner : IHandlerRunner
                 if (_type.Queue is not { } queue) return null;
                 if (queue.FindRefused() is { } refused) return Monitor.ProblemOfRefused(refused, refused.Error!, queue.IsFull);
                 if (AttemptTimeout is { } timeout && queue.FindHung(_clock.Now - (2 * timeout) - LookPause) is { } hung)
-                    return Monitor.ProblemOf(hung.Call, "has an attempt that does not end, although its token is cancelled");
+                    return Monitor.ProblemOf(hung.Call, "has an attempt that is still running although its cancellation token was canceled");
                 return queue.FindFailing() is { } failing ? Monitor.ProblemOf(failing.Call, $"keeps failing with {failing.Error!.Split(':')[0]}") : null;
             }
         }
@@ -168,7 +169,8 @@ internal sealed class CallRunner : IHandlerRunner
             var unstorable when isAnswered => new(HasOutcome: true, outcome, unstorable),
             CallFailedException forGood => new(HasOutcome: true, CallType.Failed(call, forGood.Message), null),
             OperationCanceledException cancelled when _clock.Now >= deadline =>
-                new(HasOutcome: false, null, new TimeoutException($"The attempt has not ended within its {nameof(CallHandlerOptions.AttemptTimeout)} of {timeout}.", cancelled)),
+                new(HasOutcome: false, null, new TimeoutException(
+                    $"The attempt did not complete within its {nameof(CallHandlerOptions.AttemptTimeout)} of {timeout}.", cancelled)),
             var failure => new(HasOutcome: false, null, failure),
         };
     }

@@ -1,26 +1,31 @@
 namespace DEngine;
 
 /// <summary>
-/// Makes one type of a service's calls to the outside world, such as a payment. It runs on the leader, for many calls side by side, and gets each call at least
+/// Makes one type of external call for a service, such as a payment. The handler runs on the leader, is called concurrently, and receives each call at least
 /// once. See docs/guides/calls.md.
 /// </summary>
-/// <typeparam name="TRequest">The type that the service calls with.</typeparam>
-/// <typeparam name="TAnswer">What the service gets back. At most 256 KiB as JSON.</typeparam>
+/// <typeparam name="TRequest">The type of the call's request.</typeparam>
+/// <typeparam name="TAnswer">The type of the response that the service receives. A response can be at most 256 KiB as JSON.</typeparam>
 public interface ICallHandler<in TRequest, TAnswer> : ICallHandler<TRequest>
     where TRequest : ICall<TAnswer>
 {
-    /// <summary>Makes one attempt. If it throws a <see cref="CallFailedException"/>, the call has failed for good. After any other exception it is tried again.</summary>
-    /// <param name="request">Of the call.</param>
-    /// <param name="attempt">Has the key by which the other system recognises a repeat.</param>
-    /// <param name="cancellationToken">Cancelled when the attempt has taken too long, the call is given up, or this node stops leading.</param>
+    /// <summary>
+    /// Makes one attempt at the external call. Throw <see cref="CallFailedException"/> to fail the call permanently. After any other exception, the call is
+    /// retried.
+    /// </summary>
+    /// <param name="request">The call's request.</param>
+    /// <param name="attempt">Information about this attempt, including the idempotency key by which the external system can recognize a retry.</param>
+    /// <param name="cancellationToken">A token that is canceled when the attempt times out, the call is given up, or this node loses leadership.</param>
     Task<TAnswer> CallAsync(TRequest request, CallAttempt attempt, CancellationToken cancellationToken);
 
     async Task<object?> ICallHandler<TRequest>.CallUntypedAsync(TRequest request, CallAttempt attempt, CancellationToken cancellationToken) =>
         await CallAsync(request, attempt, cancellationToken).ConfigureAwait(false);
 }
 
-/// <summary>Lets a handler be registered without naming the type of its answer. Implement <see cref="ICallHandler{TRequest, TAnswer}"/>.</summary>
-/// <typeparam name="TRequest">The type that the service calls with.</typeparam>
+/// <summary>
+/// Allows a call handler to be registered without naming its response type. Implement <see cref="ICallHandler{TRequest, TAnswer}"/> instead of this interface.
+/// </summary>
+/// <typeparam name="TRequest">The type of the call's request.</typeparam>
 public interface ICallHandler<in TRequest>
 {
     internal Task<object?> CallUntypedAsync(TRequest request, CallAttempt attempt, CancellationToken cancellationToken);

@@ -22,5 +22,6 @@ internal sealed class MachineCalls(NodeContext context, LeaderServices leaderSer
     public string? ProblemOf(string message) => RunnerOf(message) is { } runner ? runner.Problem : Service.Published.PendingCalls.CountOf(message) > 0 ? Lacks(message) : null;
 
     public string Lacks(string message) =>
-        $"This program has no handler for the call {message} of \"{machine.Name}\", so such calls wait while it leads. Add one with AddCallHandler or EngineServices.Calls.";
+        $"No handler is registered on this node for the external call {message} of \"{machine.Name}\", so such calls stay pending while this node is the "
+        + "leader. Add a handler with AddCallHandler or EngineServices.Calls.";
 }

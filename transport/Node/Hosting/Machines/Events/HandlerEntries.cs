@@ -17,6 +17,7 @@ internal static class HandlerEntries
         var form = new ReplyForm<byte[]>(static reply => reply.ToArray()) { Machine = name };
         byte[] answer = await service.ExecuteAsync(RequestContext.Embedded with { Fence = term }, command.Encode(NamePrefix.Of(name)), form, cancellationToken)
             .ConfigureAwait(false);
-        return ServiceReply.TryRead(answer) ?? throw new InvalidRequestException("The leader runs a release without services. Update every node.");
+        return ServiceReply.TryRead(answer)
+            ?? throw new InvalidRequestException("The leader runs a DEngine release that does not support services. Update every node.");
     }
 }

@@ -46,15 +46,15 @@ internal sealed partial class HandlerMonitor(string machine, HandlerId id, uint 
 
     public void OnSlow(TimeSpan taken)
     {
-        if (_problem is null) OnStuck($"has had a call that did not return within {taken.TotalSeconds:0.###} s", failure: null);
+        if (_problem is null) OnStuck($"did not return within {taken.TotalSeconds:0.###} s", failure: null);
     }
 
     public void OnAbandoned() => Abandoned(log, node, id, machine, _current!.Value);
 
     private void OnStuck(string how, Exception? failure)
     {
-        string problem = $"The event handler {id} of \"{machine}\" is stuck at event {_current}: it {how}. Later events wait. "
-            + $"Mend the cause, or give that event up: `dengine machine skip-event {machine} {id} {_current}` (SkipEventAsync).";
+        string problem = $"The event handler {id} of \"{machine}\" is stuck at event {_current}: it {how}. Later events are waiting. "
+            + $"Fix the cause, or skip the event with `dengine machine skip-event {machine} {id} {_current}` (SkipEventAsync).";
         Stuck(log, failure, node, problem);
         _problem = new Problem(_current!.Value, problem);
     }
@@ -62,7 +62,8 @@ internal sealed partial class HandlerMonitor(string machine, HandlerId id, uint 
     private sealed record Problem(EventPosition Position, string Text);
 
     [LoggerMessage(720, LogLevel.Warning,
-        "[Node {Node}] The event handler {Handler} of \"{Machine}\" has failed on event {Position} (attempt {Attempt}), and gets it again. This is said once a minute at most")]
+        "[Node {Node}] The event handler {Handler} of \"{Machine}\" failed on event {Position} (attempt {Attempt}), and the event will be retried. "
+        + "This is logged at most once a minute")]
     private static partial void Failed(ILogger logger, Exception failure, uint node, HandlerId handler, string machine, EventPosition position, int attempt);
 
     [LoggerMessage(721, LogLevel.Error, "[Node {Node}] {Problem}")]
@@ -72,7 +73,7 @@ internal sealed partial class HandlerMonitor(string machine, HandlerId id, uint 
     private static partial void GoesOn(ILogger logger, uint node, HandlerId handler, string machine);
 
     [LoggerMessage(723, LogLevel.Warning,
-        "[Node {Node}] The event handler {Handler} of \"{Machine}\" has not ended its cancelled call for event {Position}, so later events are handled beside that call. "
-        + "Pass the token to all that the handler waits for")]
+        "[Node {Node}] The event handler {Handler} of \"{Machine}\" is still running for event {Position} after it was canceled, so later events are handled "
+        + "concurrently with it. Pass the cancellation token to everything that the handler awaits")]
     private static partial void Abandoned(ILogger logger, uint node, HandlerId handler, string machine, EventPosition position);
 }

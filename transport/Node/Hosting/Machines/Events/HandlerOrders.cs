@@ -18,13 +18,15 @@ internal sealed class HandlerOrders(NodeContext context, ServiceOrders orders)
         {
             EventLog events = (await orders.ReadAsync(by, name, cancellationToken).ConfigureAwait(false)).Events;
             HandlerPosition known = FindHandler(events, name, handler) ?? throw new InvalidRequestException(
-                $"The log has no such event handler of \"{name}\". It has: [{string.Join(", ", events.Handlers.Select(other => other.Id))}].")
+                $"No such event handler is recorded for \"{name}\". Recorded handlers: [{string.Join(", ", events.Handlers.Select(other => other.Id))}].")
             { IsConfidential = true };
             StoredEvent? named = position.Number > events.Dropped.Number ? events.After(position.Number - 1).FirstOrDefault() : null;
             if (position.Number <= 0 || position.Number > events.Newest.Number || (named is not null && position.History != 0 && named.Position != position))
-                throw new InvalidRequestException($"\"{name}\" has no event {position}. Nothing was skipped. `dengine machine show {name}` says where each handler is.");
+                throw new InvalidRequestException(
+                    $"\"{name}\" has no event {position}. Nothing was skipped. `dengine machine show {name}` shows the position of each handler.");
             if (named is not null && named.Name != known.Id.Event)
-                throw new InvalidRequestException($"Event {position} of \"{name}\" is a {named.Name}, which the handler {known.Id} does not get. Nothing was skipped.");
+                throw new InvalidRequestException(
+                    $"Event {position} of \"{name}\" is a {named.Name}, which the handler {known.Id} does not handle. Nothing was skipped.");
             if (named is null || !known.Needs(named)) return false;
 
             StoredEvent next = events.After(known.Handled).First(known.Needs);
@@ -53,7 +55,7 @@ internal sealed class HandlerOrders(NodeContext context, ServiceOrders orders)
             [] => null,
             [var only] => only,
             var several => throw new InvalidRequestException(
-                $"\"{name}\" has several handlers of that name. Name one of: [{string.Join(", ", several.Select(known => known.Id))}].")
+                $"\"{name}\" has several event handlers with that name. Specify one of: [{string.Join(", ", several.Select(known => known.Id))}].")
             { IsConfidential = true },
         };
 }

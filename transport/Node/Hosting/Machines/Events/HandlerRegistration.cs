@@ -29,7 +29,8 @@ internal sealed class HandlerRegistration<TEvent>(string name, HandlerCall<TEven
         if (typeof(TEvent).IsAbstract && service.Messages.Find(typeof(TEvent)) is null)
         {
             throw new InvalidOperationException(
-                $"The handler {Id} would get no events: they are stored under their own types, and {typeof(TEvent).Name} is abstract. Add a handler for each type.");
+                $"The event handler {Id} would receive no events: {typeof(TEvent).Name} is abstract, and events are stored under their concrete types. "
+                + "Add a handler for each concrete type.");
         }
 
         MessageFormat<TEvent> format = service.FormatOf<TEvent>(JsonStrictness.Loose);
@@ -40,6 +41,7 @@ internal sealed class HandlerRegistration<TEvent>(string name, HandlerCall<TEven
     {
         ArgumentNullException.ThrowIfNull(name);
         return NamePrefix.IsValid(name) ? new HandlerId(name, NamePrefix.OfMessage(typeof(TEvent))) : throw new ArgumentException(
-            $"The name of an event handler is 1 to {NamePrefix.NameLengthMax} letters, digits, '_', '-' and '.', not \"{name}\". Pass a name when you add it.", nameof(name));
+            $"Invalid event handler name \"{name}\": a name must consist of 1 to {NamePrefix.NameLengthMax} letters, digits, '_', '-' and '.'. "
+            + "Pass a valid name when you add the handler.", nameof(name));
     }
 }

@@ -29,8 +29,9 @@ internal sealed class MachineHandlers
 
     /// <summary>What has thrown and waits for an operator; null: nothing.</summary>
     public string? ProblemOfFailed => Service.Published is var data && data.FailedTimers.Count + data.FailedResults.Count > 0
-        ? $"\"{Name}\" keeps failed commands: {data.FailedTimers.Count} of timers, and {data.FailedResults.Count} with the result of a call. `dengine machine show {Name}` "
-            + $"lists them. Mend the code and say `dengine machine retry {Name} --all` (RetryFailedAsync), or drop them (DropFailedAsync)."
+        ? $"\"{Name}\" has failed commands: {data.FailedTimers.Count} from timers, and {data.FailedResults.Count} from external call results. "
+            + $"`dengine machine show {Name}` lists them. Fix the code and run `dengine machine retry {Name} --all` (RetryFailedAsync), "
+            + "or drop them (DropFailedAsync)."
         : null;
 
     /// <summary>The handlers that the log has.</summary>
@@ -41,6 +42,7 @@ internal sealed class MachineHandlers
 
     /// <summary>Why a handler is stuck while this node leads, and what to do; null: it is not.</summary>
     public string? ProblemOf(HandlerPosition handler) => MonitorOf(handler.Id) is { } monitor ? monitor.ProblemAt(handler)
-        : $"The log keeps events of \"{Name}\" for the handler {handler.Id}, which the leader's program lacks. Run a release that has it. If it is gone for good, "
-            + $"update every node, then say `dengine machine remove-handler {Name} {handler.Id}` (RemoveEventHandlerAsync).";
+        : $"Events of \"{Name}\" are being kept for the event handler {handler.Id}, which is not registered on the leader. "
+            + "Deploy a release that has this handler. If it was removed permanently, update every node, "
+            + $"then run `dengine machine remove-handler {Name} {handler.Id}` (RemoveEventHandlerAsync).";
 }

@@ -27,8 +27,9 @@ internal sealed partial class NodeHandlers
         ];
         if (services.Events.Keys.Concat(services.Calls.Keys).FirstOrDefault(name => Find(name) is null) is { } unknown)
         {
-            throw new InvalidOperationException($"There are options or handlers for the {(services.Events.ContainsKey(unknown) ? "events" : "calls")} of \"{unknown}\", but no "
-                + $"ReplicatedService or JsonStateMachine has that name. This engine has: [{string.Join(", ", Machines.Select(machine => machine.Name))}].");
+            throw new InvalidOperationException($"Options or handlers are registered for the {(services.Events.ContainsKey(unknown) ? "events" : "calls")} of "
+                + $"\"{unknown}\", but no ReplicatedService or JsonStateMachine has that name. "
+                + $"Registered names: [{string.Join(", ", Machines.Select(machine => machine.Name))}].");
         }
     }
 
@@ -40,8 +41,8 @@ internal sealed partial class NodeHandlers
 
     /// <summary>What it means that this node's handlers are held, and how to end that; null: they are not.</summary>
     public string? Hold => !_context.Options.Handlers.Hold ? null
-        : $"Timers, event handlers, calls and leader services are held on node {_context.NodeId}, and their work waits. "
-            + $"To let them run, remove {FieldPaths.HoldHandlers} and restart the node.";
+        : $"Timers, event handlers, external calls and leader services are paused on node {_context.NodeId}, and their work stays pending. "
+            + $"To resume them, remove {FieldPaths.HoldHandlers} and restart the node.";
 
     /// <summary>One text for each event handler that is stuck. Only the leader has any.</summary>
     public IEnumerable<string> StuckEvents => AtLeader(static machine => machine.Recorded.Select(machine.ProblemOf));

@@ -12,33 +12,37 @@ internal static class ServiceInstruments
         IReadOnlyList<MachineHandlers> machines = handlers.Machines;
         if (machines.Count == 0) return;
         _ = meter.CreateObservableGauge("dengine_pending_timers", () => OfEach(static data => data.Timers.Count), null, "Timers that have not fired yet");
-        _ = meter.CreateObservableGauge("dengine_stored_events_bytes", () => OfEach(static data => data.Events.Bytes), "By", "Size of the events that are kept");
+        _ = meter.CreateObservableGauge("dengine_stored_events_bytes", () => OfEach(static data => data.Events.Bytes), "By", "Size of the stored events");
         _ = meter.CreateObservableGauge(
-            "dengine_stored_events_limit_bytes", () => OfEach(static data => data.Events.BytesMax), "By", "Their bound; callers are refused while a handler holds more");
+            "dengine_stored_events_limit_bytes", () => OfEach(static data => data.Events.BytesMax), "By",
+            "Size limit of the stored events; commands are rejected while a handler's unhandled events exceed it");
         _ = meter.CreateObservableGauge(
             "dengine_handler_pending_events",
             () => machines.SelectMany(machine => machine.Recorded.Select(handler => Of(machine, handler.Id, handler.Pending))),
-            null, "Events that a handler has not handled yet, as the log records it");
+            null, "Events that the log does not yet record as handled by this handler");
         _ = meter.CreateObservableCounter(
             "dengine_handler_failures_total",
             () => machines.SelectMany(machine => machine.Runners.Select(runner => Of(machine, runner.Id, runner.Monitor.Failures))),
-            null, "Calls of a handler that have thrown on this node");
-        _ = meter.CreateObservableGauge("dengine_failed_timers", () => OfEach(static data => data.FailedTimers.Count), null, "Timers that have thrown, and wait for an operator");
+            null, "Event handler invocations that threw an exception on this node");
+        _ = meter.CreateObservableGauge("dengine_failed_timers", () => OfEach(static data => data.FailedTimers.Count), null,
+            "Timers that threw an exception and are waiting for an operator");
         _ = meter.CreateObservableCounter(
             "dengine_dropped_timers_total", () => OfEach(static data => data.DroppedTimers), null, "Failed timers that were dropped because too many were kept");
         _ = meter.CreateObservableGauge(
-            "dengine_failed_call_results", () => OfEach(static data => data.FailedResults.Count), null, "Results of calls on which the service has thrown; they wait for an operator");
+            "dengine_failed_call_results", () => OfEach(static data => data.FailedResults.Count),
+            null, "External call results on which the service threw an exception, and which are waiting for an operator");
         _ = meter.CreateObservableGauge(
-            "dengine_pending_calls", () => OfCalls(static (machine, call) => machine.Service.Published.PendingCalls.CountOf(call)), null, "Calls that have not ended yet");
+            "dengine_pending_calls", () => OfCalls(static (machine, call) => machine.Service.Published.PendingCalls.CountOf(call)),
+            null, "Pending external calls");
         _ = meter.CreateObservableGauge(
             "dengine_stuck_call_handlers", () => OfCalls((machine, call) => handlers.IsLeading && machine.Calls.ProblemOf(call) is not null ? 1 : 0),
-            null, "At the leader: 1 if a call of this type keeps failing or hangs, or the program lacks its handler");
+            null, "On the leader, 1 if an external call of this type keeps failing or hangs, or has no registered handler");
         _ = meter.CreateObservableCounter(
             "dengine_call_failures_total", () => OfCalls(static (machine, call) => machine.Calls.RunnerOf(call)?.Monitor.Failures ?? 0),
-            null, "Attempts at calls that have failed on this node");
+            null, "External call attempts that failed on this node");
         _ = meter.CreateObservableCounter(
             "dengine_late_call_outcomes_total", () => OfCalls(static (machine, call) => machine.Calls.RunnerOf(call)?.Monitor.Late ?? 0),
-            null, "Outcomes that a handler on this node had when their call had ended already");
+            null, "Outcomes that a handler on this node returned after the external call had already ended");
 
         IEnumerable<Measurement<long>> OfCalls(Func<MachineHandlers, string, long> read) => machines.SelectMany(machine =>
             machine.Calls.Messages.Select(call => new Measurement<long>(read(machine, call), TagOf(machine), new KeyValuePair<string, object?>("call", call))));

@@ -18,7 +18,7 @@ internal sealed class ServiceOrders(StoreService service, LoopCalls loop, NodeHa
         (ServiceData? data, string? outage) = await loop.AskAsync(by, (node, _) => Read(node.Machines!.Set.Find(name)), cancellationToken).ConfigureAwait(false);
         if (data is not null) return outage is null ? data : throw new StateMachineHaltedException(outage);
         string names = string.Join(", ", handlers.Machines.Select(machine => machine.Name));
-        throw new InvalidRequestException($"This node has no state machine of that name with stored events. It has: [{names}].") { IsConfidential = true };
+        throw new InvalidRequestException($"This node has no state machine of that name that stores events. Available: [{names}].") { IsConfidential = true };
 
         static (ServiceData?, string?) Read(Replica? replica) => (replica?.Code?.Service?.Applied, replica?.Outage);
     }

@@ -4,16 +4,19 @@ using DEngine.Protocol.Services;
 
 namespace DEngine;
 
-/// <summary>How many events of one state machine are kept, and what handles them. Give every node the same. See docs/guides/services.md.</summary>
+/// <summary>
+/// Configures the retention and the handlers of one state machine's stored events. Use the same options on every node. See docs/guides/services.md.
+/// </summary>
 public sealed class StoredEventOptions
 {
     private readonly List<HandlerRegistration> _handlers = [];
 
     /// <summary>
-    /// Beyond so many bytes the oldest events are dropped. If a handler still needs the oldest, callers' commands are refused instead. An event counts as its JSON
-    /// and 160 bytes, and takes that much memory on every node. The leader's value holds. Above 0; default 16 MiB.
+    /// Gets or sets the size limit of the stored events in bytes, which must be positive (default: 16 MiB); the leader's value applies. Above the limit the
+    /// oldest events are dropped or, if a handler still needs them, client commands are rejected. Each event counts as its JSON plus 160 bytes, and uses that
+    /// much memory on every node.
     /// </summary>
-    /// <exception cref="ArgumentOutOfRangeException">It is not above 0.</exception>
+    /// <exception cref="ArgumentOutOfRangeException">The value is zero or negative.</exception>
     public long BytesMax
     {
         get;
@@ -24,8 +27,11 @@ public sealed class StoredEventOptions
         }
     } = EventLog.DefaultBytesMax;
 
-    /// <summary>When one call has taken so long, its handler is reported as stuck. The call goes on. Above 0, a day at most; default 1 minute.</summary>
-    /// <exception cref="ArgumentOutOfRangeException">It is not in that range.</exception>
+    /// <summary>
+    /// Gets or sets how long one invocation of a handler can run before the handler is reported as stuck; the invocation is not canceled. It must be greater
+    /// than zero and at most one day. The default is 1 minute.
+    /// </summary>
+    /// <exception cref="ArgumentOutOfRangeException">The value is zero, negative or greater than one day.</exception>
     public TimeSpan StuckAfter
     {
         get;
@@ -39,10 +45,13 @@ public sealed class StoredEventOptions
 
     internal IReadOnlyList<HandlerRegistration> Handlers => _handlers;
 
-    /// <summary>Adds a handler. One that is new to the cluster begins with the next event.</summary>
-    /// <param name="handler">Gets all events of its type. The engine does not dispose of it.</param>
-    /// <param name="name">The log keeps the handler's position under it: 1 to 64 letters, digits, '_', '-' and '.'. Null: the name of its class.</param>
-    /// <exception cref="ArgumentException">The name is not valid, or another handler of this type of event has it.</exception>
+    /// <summary>Adds an event handler. A handler that is new to the cluster starts with the next event.</summary>
+    /// <param name="handler">The handler, which receives all events of its type. The engine does not dispose of it.</param>
+    /// <param name="name">
+    /// The name under which the handler's position is stored in the log: 1 to 64 letters, digits, '_', '-' and '.'. If null, the name of the handler's class is
+    /// used.
+    /// </param>
+    /// <exception cref="ArgumentException">The name is invalid, or another handler for this event type already has it.</exception>
     public StoredEventOptions AddHandler<TEvent>(IEventHandler<TEvent> handler, string? name = null)
         where TEvent : IEvent
     {
@@ -50,10 +59,10 @@ public sealed class StoredEventOptions
         return AddHandler<TEvent>(name ?? handler.GetType().Name, handler.HandleAsync);
     }
 
-    /// <summary>The same with a function.</summary>
-    /// <param name="name">The log keeps the handler's position under it: 1 to 64 letters, digits, '_', '-' and '.'.</param>
-    /// <param name="handle">See <see cref="IEventHandler{TEvent}.HandleAsync"/>.</param>
-    /// <exception cref="ArgumentException">The name is not valid, or another handler of this type of event has it.</exception>
+    /// <summary>Adds a delegate as an event handler. A handler that is new to the cluster starts with the next event.</summary>
+    /// <param name="name">The name under which the handler's position is stored in the log: 1 to 64 letters, digits, '_', '-' and '.'.</param>
+    /// <param name="handle">The delegate that handles an event. See <see cref="IEventHandler{TEvent}.HandleAsync"/>.</param>
+    /// <exception cref="ArgumentException">The name is invalid, or another handler for this event type already has it.</exception>
     public StoredEventOptions AddHandler<TEvent>(string name, Func<TEvent, EventContext, CancellationToken, Task> handle)
         where TEvent : IEvent
     {
