@@ -6,120 +6,149 @@ namespace DEngine;
 /// <content>The application's state machines: using them, looking into them, and an operator's orders.</content>
 public sealed partial class EmbeddedEngine
 {
-    /// <summary>One of <see cref="EngineServices.StateMachines"/>, through this node.</summary>
-    /// <param name="name">Null: the only one of that type.</param>
-    /// <exception cref="InvalidOperationException">There is no such state machine, or more than one.</exception>
+    /// <summary>Gets a handle for using one of the state machines in <see cref="EngineServices.StateMachines"/> through this node.</summary>
+    /// <typeparam name="TMachine">The type of the state machine.</typeparam>
+    /// <param name="name">The name of the state machine, or null to select the only state machine of this type.</param>
+    /// <exception cref="InvalidOperationException">No state machine matches, or more than one does.</exception>
     public IReplicated<TMachine> StateMachine<TMachine>(string? name = null)
         where TMachine : class, IStateMachine => Parts.Machines.Of<TMachine>(name, fence: 0);
 
-    /// <summary>The application's state machines in order of name: their versions, and where they have halted. As far as this node has applied the log.</summary>
+    /// <summary>
+    /// Gets the status of the application's state machines, sorted by name, including their versions and where they have halted. The result reflects the log
+    /// entries that this node has applied.
+    /// </summary>
     /// <exception cref="NotReadyException">The node has stopped.</exception>
     public Task<IReadOnlyList<StateMachineStatus>> GetStateMachinesAsync(CancellationToken cancellationToken = default) =>
         Parts.MachineOrders.GetStateMachinesAsync(cancellationToken);
 
-    /// <summary>A state machine as this node holds it: the start of its state, its timers, calls, events and handlers. It works while it is halted too.</summary>
-    /// <param name="name">Of the state machine.</param>
-    /// <param name="timersMax">So many timers are listed, and as many calls and failures; all are counted.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
-    /// <exception cref="InvalidRequestException">There is no state machine of that name.</exception>
+    /// <summary>
+    /// Gets the details of a state machine on this node: the beginning of its state, and its timers, external calls, events and handlers. This also works while
+    /// the state machine is halted.
+    /// </summary>
+    /// <param name="name">The name of the state machine.</param>
+    /// <param name="timersMax">
+    /// The maximum number of timers to list. The same limit applies to external calls and to failures. The counts include all of them.
+    /// </param>
+    /// <param name="cancellationToken">A token that cancels the wait.</param>
+    /// <exception cref="InvalidRequestException">No state machine has this name.</exception>
     public Task<StateMachineDetails> GetStateMachineAsync(string name, int timersMax = 10, CancellationToken cancellationToken = default) =>
         Parts.Inspector.GetStateMachineAsync(Caller.Trusted, name, timersMax, withState: true, cancellationToken);
 
-    /// <summary>The last 100 commands and timers that this node has given to a state machine since it started, oldest first.</summary>
-    /// <param name="name">Of the state machine.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
-    /// <exception cref="InvalidRequestException">There is no state machine of that name.</exception>
+    /// <summary>Gets the last 100 commands and timers that this node has passed to a state machine since startup, oldest first.</summary>
+    /// <param name="name">The name of the state machine.</param>
+    /// <param name="cancellationToken">A token that cancels the wait.</param>
+    /// <exception cref="InvalidRequestException">No state machine has this name.</exception>
     public async Task<IReadOnlyList<StateMachineCommand>> GetRecentCommandsAsync(string name, CancellationToken cancellationToken = default) =>
         (await Parts.Inspector.GetRecentLogAsync(Caller.Trusted, name, cancellationToken).ConfigureAwait(false)).Commands;
 
-    /// <summary>Writes the whole state of a service or a JSON state machine, as of one entry, as JSON. Commands go on meanwhile.</summary>
-    /// <param name="name">Of the state machine.</param>
-    /// <param name="destination">Stays open.</param>
-    /// <param name="cancellationToken">Stops the writing.</param>
-    /// <exception cref="InvalidRequestException">There is no state machine of that name, or this node cannot show its state.</exception>
+    /// <summary>
+    /// Writes the complete state of a service or JSON state machine to a stream as JSON, consistent as of a single log entry. Commands continue to be applied
+    /// in the meantime.
+    /// </summary>
+    /// <param name="name">The name of the state machine.</param>
+    /// <param name="destination">The stream to write to. It is left open.</param>
+    /// <param name="cancellationToken">A token that cancels the write.</param>
+    /// <exception cref="InvalidRequestException">No state machine has this name, or this node cannot show its state.</exception>
     public Task WriteStateAsync(string name, Stream destination, CancellationToken cancellationToken = default) =>
         Parts.Inspector.WriteStateAsync(Caller.Trusted, name, destination, cancellationToken);
 
     /// <summary>
-    /// Ends a release: raises a state machine's version in the log to the one that all members run. Until then every node can go back to the code before;
-    /// afterwards older code halts. At any node; may be repeated.
+    /// Completes a version upgrade of a state machine, by raising its version in the log to the version that all members run. Until then, every node can roll
+    /// back to the previous code; afterwards, older code halts. You can call this method on any node, and it is safe to retry.
     /// </summary>
-    /// <param name="name">Of the state machine.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
-    /// <returns>The cluster's version.</returns>
-    /// <exception cref="InvalidRequestException">A member runs older code; the message names it. Nothing has happened.</exception>
+    /// <param name="name">The name of the state machine.</param>
+    /// <param name="cancellationToken">A token that cancels the wait.</param>
+    /// <returns>The cluster's version of the state machine.</returns>
+    /// <exception cref="InvalidRequestException">A member runs older code, and the message names that member. Nothing was changed.</exception>
     public Task<int> RaiseVersionAsync(string name, CancellationToken cancellationToken = default) =>
         Parts.MachineOrders.RaiseVersionAsync(by: null, name, cancellationToken);
 
-    /// <summary>Has every node leave out the command on which a state machine has halted, and go on with those after it. At any node.</summary>
-    /// <param name="name">Of the state machine.</param>
-    /// <param name="index">The entry that its message names: <see cref="StateMachineMember.HaltedAt"/>.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
-    /// <exception cref="InvalidRequestException">It has not halted on that entry, or a majority has applied it. Nothing has happened.</exception>
+    /// <summary>
+    /// Makes every node skip the command on which a state machine has halted, and continue with the following commands. You can call this method on any node.
+    /// </summary>
+    /// <param name="name">The name of the state machine.</param>
+    /// <param name="index">The index of the log entry to skip, as given in the halt message and in <see cref="StateMachineMember.HaltedAt"/>.</param>
+    /// <param name="cancellationToken">A token that cancels the wait.</param>
+    /// <exception cref="InvalidRequestException">
+    /// The state machine has not halted on that entry, or a majority has applied the entry. Nothing was changed.
+    /// </exception>
     public Task SkipCommandAsync(string name, long index, CancellationToken cancellationToken = default) =>
         Parts.MachineOrders.SkipCommandAsync(by: null, name, index, cancellationToken);
 
     /// <summary>
-    /// Declares one member's state of a halted state machine the right one, whatever was agreed before. The others take it from there, and theirs is lost. At any
-    /// node.
+    /// Makes one member's copy of a halted state machine authoritative, regardless of what the members agreed on before. The other members replace their state
+    /// with that copy, and their own state is lost. You can call this method on any node.
     /// </summary>
-    /// <param name="name">Of the state machine.</param>
-    /// <param name="nodeId">The member.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
-    /// <exception cref="InvalidRequestException">It has not halted, or that member does not run it. Nothing has happened.</exception>
+    /// <param name="name">The name of the state machine.</param>
+    /// <param name="nodeId">The ID of the member whose state is adopted.</param>
+    /// <param name="cancellationToken">A token that cancels the wait.</param>
+    /// <exception cref="InvalidRequestException">The state machine has not halted, or that member does not run it. Nothing was changed.</exception>
     public Task AdoptStateAsync(string name, uint nodeId, CancellationToken cancellationToken = default) =>
         Parts.MachineOrders.AdoptStateAsync(by: null, name, nodeId, cancellationToken);
 
-    /// <summary>Has a handler give up the event at which it is stuck, and go on with the next. A call for that event is cancelled. At any node; may be repeated.</summary>
-    /// <param name="name">Of the state machine.</param>
-    /// <param name="handler">Such as <c>Mailer:Sold</c>. <c>Mailer</c> is enough if it handles one type of event.</param>
-    /// <param name="position">Of the event, as the error in the leader's log names it.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
-    /// <returns>False: the handler was past that event already, and nothing has happened.</returns>
-    /// <exception cref="InvalidRequestException">There is no such handler, or that is not its next event. Nothing has happened.</exception>
-    /// <exception cref="StateMachineHaltedException">The state machine has halted. Nothing has happened.</exception>
+    /// <summary>
+    /// Makes an event handler skip the event on which it is stuck, and continue with the next one. A running invocation for that event is canceled. You can
+    /// call this method on any node, and it is safe to retry.
+    /// </summary>
+    /// <param name="name">The name of the state machine.</param>
+    /// <param name="handler">The name of the handler, such as <c>Mailer:Sold</c>. <c>Mailer</c> is enough if it handles only one type of event.</param>
+    /// <param name="position">The position of the event, as given in the error that the leader logs.</param>
+    /// <param name="cancellationToken">A token that cancels the wait.</param>
+    /// <returns>True if the event was skipped; false if the handler was already past it, in which case nothing was changed.</returns>
+    /// <exception cref="InvalidRequestException">The handler does not exist, or this is not its next event. Nothing was changed.</exception>
+    /// <exception cref="StateMachineHaltedException">The state machine has halted. Nothing was changed.</exception>
     public Task<bool> SkipEventAsync(string name, string handler, EventPosition position, CancellationToken cancellationToken = default) =>
         Parts.HandlerOrders.SkipEventAsync(by: null, name, handler, position, cancellationToken);
 
     /// <summary>
-    /// Takes a handler out of the log, and gives up all events that are kept for it. If the leader's program still has the handler, it begins again with the next
-    /// event. At any node.
+    /// Removes an event handler from the replicated log, and discards all events that are pending for it. If the application on the leader still registers the
+    /// handler, it starts again with the next event. You can call this method on any node.
     /// </summary>
-    /// <param name="name">Of the state machine.</param>
-    /// <param name="handler">Such as <c>Mailer:Sold</c>. <c>Mailer</c> is enough if it handles one type of event.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
-    /// <returns>False: the log has no such handler, and nothing has happened.</returns>
-    /// <exception cref="InvalidRequestException">There is no such state machine, or the name fits several handlers. Nothing has happened.</exception>
-    /// <exception cref="StateMachineHaltedException">The state machine has halted. Nothing has happened.</exception>
+    /// <param name="name">The name of the state machine.</param>
+    /// <param name="handler">The name of the handler, such as <c>Mailer:Sold</c>. <c>Mailer</c> is enough if it handles only one type of event.</param>
+    /// <param name="cancellationToken">A token that cancels the wait.</param>
+    /// <returns>True if the handler was removed; false if the log has no such handler, in which case nothing was changed.</returns>
+    /// <exception cref="InvalidRequestException">The state machine does not exist, or the name matches several handlers. Nothing was changed.</exception>
+    /// <exception cref="StateMachineHaltedException">The state machine has halted. Nothing was changed.</exception>
     public Task<bool> RemoveEventHandlerAsync(string name, string handler, CancellationToken cancellationToken = default) =>
         Parts.HandlerOrders.RemoveEventHandlerAsync(by: null, name, handler, cancellationToken);
 
-    /// <summary>Ends a pending call as <see cref="CallOutcome.Unknown"/>, and cancels its attempt. At any node.</summary>
-    /// <param name="name">Of the service.</param>
-    /// <param name="key">Of the call.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
-    /// <returns>False: no call with this key is pending, and nothing has happened.</returns>
-    /// <exception cref="InvalidRequestException">There is no such service, or its code lacks that type of call. Nothing has happened.</exception>
-    /// <exception cref="StateMachineHaltedException">The service has halted. Nothing has happened.</exception>
+    /// <summary>
+    /// Ends a pending external call with the outcome <see cref="CallOutcome.Unknown"/>, and cancels its current attempt. You can call this method on any node.
+    /// </summary>
+    /// <param name="name">The name of the service.</param>
+    /// <param name="key">The key of the external call.</param>
+    /// <param name="cancellationToken">A token that cancels the wait.</param>
+    /// <returns>True if the external call was ended; false if none with this key is pending, in which case nothing was changed.</returns>
+    /// <exception cref="InvalidRequestException">
+    /// The service does not exist, or its code does not have this type of external call. Nothing was changed.
+    /// </exception>
+    /// <exception cref="StateMachineHaltedException">The service has halted. Nothing was changed.</exception>
     public Task<bool> GiveUpCallAsync(string name, string key, CancellationToken cancellationToken = default) =>
         Parts.KeptOrders.GiveUpCallAsync(by: null, name, key, cancellationToken);
 
-    /// <summary>Runs a timer, or the result of a call, whose command has thrown, once more with today's code and state. At any node; may be repeated.</summary>
-    /// <param name="name">Of the state machine.</param>
-    /// <param name="index">See <see cref="StateMachineFailure.Index"/>. Null: all that are kept, the oldest first.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
-    /// <exception cref="InvalidRequestException">There is no such state machine, or its code can no longer read one of the commands.</exception>
-    /// <exception cref="StateMachineHaltedException">The state machine has halted. Nothing has happened.</exception>
+    /// <summary>
+    /// Retries a timer or external call result whose command threw an exception, using the current code and state. You can call this method on any node, and it
+    /// is safe to retry.
+    /// </summary>
+    /// <param name="name">The name of the state machine.</param>
+    /// <param name="index">The <see cref="StateMachineFailure.Index"/> of the failure, or null to retry all retained failures, oldest first.</param>
+    /// <param name="cancellationToken">A token that cancels the wait.</param>
+    /// <exception cref="InvalidRequestException">The state machine does not exist, or its code can no longer deserialize one of the commands.</exception>
+    /// <exception cref="StateMachineHaltedException">The state machine has halted. Nothing was changed.</exception>
     public Task<RetryFailedResult> RetryFailedAsync(string name, long? index = null, CancellationToken cancellationToken = default) =>
         Parts.KeptOrders.RetryFailedAsync(by: null, name, index, cancellationToken);
 
-    /// <summary>Forgets a timer, or the result of a call, whose command has thrown. The state machine never gets it. At any node; may be repeated.</summary>
-    /// <param name="name">Of the state machine.</param>
-    /// <param name="index">See <see cref="StateMachineFailure.Index"/>. Null: all that are kept.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
-    /// <returns>How many were dropped.</returns>
-    /// <exception cref="InvalidRequestException">There is no such state machine. Nothing has happened.</exception>
-    /// <exception cref="StateMachineHaltedException">The state machine has halted. Nothing has happened.</exception>
+    /// <summary>
+    /// Discards a timer or external call result whose command threw an exception, so that the state machine never receives it. You can call this method on any
+    /// node, and it is safe to retry.
+    /// </summary>
+    /// <param name="name">The name of the state machine.</param>
+    /// <param name="index">The <see cref="StateMachineFailure.Index"/> of the failure, or null to discard all retained failures.</param>
+    /// <param name="cancellationToken">A token that cancels the wait.</param>
+    /// <returns>The number of failures that were discarded.</returns>
+    /// <exception cref="InvalidRequestException">The state machine does not exist. Nothing was changed.</exception>
+    /// <exception cref="StateMachineHaltedException">The state machine has halted. Nothing was changed.</exception>
     public Task<int> DropFailedAsync(string name, long? index, CancellationToken cancellationToken = default) =>
         Parts.KeptOrders.DropFailedAsync(by: null, name, index, cancellationToken);
 }

@@ -6,95 +6,114 @@ namespace DEngine;
 public sealed partial class EmbeddedEngine
 {
     /// <summary>
-    /// Adds a running node as a learner, or gives a member that has moved its new address. A node whose own configuration lists it as a learner needs this only
-    /// after it was removed. Any node takes this order and those below, and each may be repeated.
+    /// Adds a running node to the cluster as a learner, or updates the address of a member that has moved. A node whose own configuration lists it as a learner
+    /// joins automatically, unless it was removed. You can call this method on any node, and it is safe to retry.
     /// </summary>
-    /// <param name="node">Its number, 1 and up.</param>
-    /// <param name="address">HOST:PORT as in the node's own configuration; null: the address that it has told the leader.</param>
-    /// <param name="cancellationToken">Stops the waiting, not the order.</param>
-    /// <returns>False: it was so already.</returns>
-    /// <exception cref="InvalidRequestException">Refused, or not possible in time. Nothing was changed; the message says what to do.</exception>
-    /// <exception cref="NoLeaderException">No leader answered within <see cref="EngineServices.RequestTimeout"/>. Nothing was changed.</exception>
+    /// <param name="node">The node ID, which is 1 or greater.</param>
+    /// <param name="address">
+    /// The node's address as HOST:PORT, matching its own configuration, or null to use the address that it reported to the leader.
+    /// </param>
+    /// <param name="cancellationToken">A token that cancels the wait, but not the operation.</param>
+    /// <returns>True if the cluster was changed; false if it was already in the requested state.</returns>
+    /// <exception cref="InvalidRequestException">
+    /// The request was rejected, or could not be carried out in time. Nothing was changed, and the message says what to do.
+    /// </exception>
+    /// <exception cref="NoLeaderException">No leader responded within <see cref="EngineServices.RequestTimeout"/>. Nothing was changed.</exception>
     /// <exception cref="NotReadyException">This node has stopped.</exception>
-    /// <exception cref="UnknownOutcomeException">It may have been done, or may still be. Ask again.</exception>
+    /// <exception cref="UnknownOutcomeException">The operation may have been carried out, or may still be. Retry it.</exception>
     public Task<bool> JoinMemberAsync(uint node, string? address = null, CancellationToken cancellationToken = default) =>
         Parts.Members.OrderAsync(by: null, MemberOrders.JoinOrder(node, address), cancellationToken);
 
-    /// <summary>Makes a learner that has caught up a voter.</summary>
+    /// <summary>Promotes a learner that has caught up to a voter. You can call this method on any node, and it is safe to retry.</summary>
     /// <inheritdoc cref="JoinMemberAsync"/>
     public Task<bool> PromoteMemberAsync(uint node, CancellationToken cancellationToken = default) => ChangeMembersAsync([node], [], cancellationToken);
 
-    /// <summary>Removes a member, which stays out until <see cref="JoinMemberAsync"/>. A leader hands over first.</summary>
+    /// <summary>
+    /// Removes a member, which cannot rejoin until you call <see cref="JoinMemberAsync"/>. If the member is the leader, it transfers leadership first. You can
+    /// call this method on any node, and it is safe to retry.
+    /// </summary>
     /// <inheritdoc cref="JoinMemberAsync"/>
     public Task<bool> RemoveMemberAsync(uint node, CancellationToken cancellationToken = default) => ChangeMembersAsync([], [node], cancellationToken);
 
-    /// <summary>Promotes and removes several nodes in one change: all of it, or nothing.</summary>
-    /// <param name="promote">Learners, 16 at most.</param>
-    /// <param name="remove">Members, 16 at most.</param>
-    /// <param name="cancellationToken">Stops the waiting, not the order.</param>
+    /// <summary>Promotes and removes several nodes in one atomic membership change. You can call this method on any node, and it is safe to retry.</summary>
+    /// <param name="promote">The IDs of the learners to promote, at most 16.</param>
+    /// <param name="remove">The IDs of the members to remove, at most 16.</param>
+    /// <param name="cancellationToken">A token that cancels the wait, but not the operation.</param>
     /// <inheritdoc cref="JoinMemberAsync"/>
     public Task<bool> ChangeMembersAsync(IEnumerable<uint> promote, IEnumerable<uint> remove, CancellationToken cancellationToken = default) =>
         Parts.Members.OrderAsync(by: null, MemberOrders.ChangeOrder(promote, remove), cancellationToken);
 
-    /// <summary>Has the leader end its leader services and hand leadership over, and waits until that has happened.</summary>
-    /// <param name="target">A voter; null for the one that is furthest along among those that answer.</param>
-    /// <param name="cancellationToken">Stops the waiting, not the order.</param>
+    /// <summary>
+    /// Makes the leader stop its leader services and transfer leadership, and waits for the transfer to complete. You can call this method on any node, and it
+    /// is safe to retry.
+    /// </summary>
+    /// <param name="target">The ID of the voter that should become the leader, or null to choose the most up-to-date voter that responds.</param>
+    /// <param name="cancellationToken">A token that cancels the wait, but not the operation.</param>
     /// <inheritdoc cref="JoinMemberAsync"/>
     public Task<bool> TransferLeadershipAsync(uint? target = null, CancellationToken cancellationToken = default) =>
         Parts.Members.OrderAsync(by: null, MemberOrders.TransferOrder(target), cancellationToken);
 
     /// <summary>
-    /// An operator's order for when the data directory of a voter was wiped or swapped for good: the member that the cluster knew is removed, and the node that
-    /// is there now under its number joins as a learner, catches up and votes. Waits until it does. May be repeated, at any leader: it goes on where it was.
+    /// Replaces a voter whose data directory was permanently wiped or swapped, and waits until it votes again. The old member is removed, and the node that now
+    /// runs with its ID joins as a learner, catches up and is promoted. Call this method on the leader; a retry resumes the replacement, even on a new leader.
     /// </summary>
-    /// <param name="node">The voter. It runs, on its new directory, at the address of the configuration.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
+    /// <param name="node">The ID of the voter. It must be running on its new data directory, at its configured address.</param>
+    /// <param name="cancellationToken">A token that cancels the wait.</param>
     /// <exception cref="InvalidRequestException">
-    /// This node does not lead, there is no such member, it refuses this node, it is on the directory that the members know, that directory has to be emptied
-    /// first, or the cluster cannot do without the old member now.
+    /// This node is not the leader, the member does not exist or rejects this node, the member still has its original data directory, its directory must be
+    /// emptied first, or removing the old member now would lose the quorum.
     /// </exception>
-    /// <exception cref="NoLeaderException">This node leads no more. Ask the next leader: it goes on where this one was.</exception>
-    /// <exception cref="NotReadyException">The member has not answered, and nothing was done; or this node has stopped.</exception>
+    /// <exception cref="NoLeaderException">This node is no longer the leader. Retry on the new leader, which resumes the replacement.</exception>
+    /// <exception cref="NotReadyException">The member did not respond and nothing was changed, or this node has stopped.</exception>
     /// <exception cref="UnknownOutcomeException">
-    /// It is not over in time, <see cref="EngineServices.RequestTimeout"/>; catching up may take longer. Ask again: it goes on where it was.
+    /// The replacement did not complete within <see cref="EngineServices.RequestTimeout"/>, because catching up can take longer. Retry to resume it.
     /// </exception>
     public Task ReplaceMemberAsync(uint node, CancellationToken cancellationToken = default) =>
         Parts.Members.ReplaceMemberAsync(by: null, node, cancellationToken);
 
     /// <summary>
-    /// Ends an update of the cluster: once every member runs the new version, the log may hold what is new in it. Until then the nodes can be updated one by
-    /// one, and go back to the version before. Older versions cannot join or start with this data afterwards. May be repeated.
+    /// Completes a rolling upgrade by raising the cluster's feature level, once every member runs the new DEngine version. Until then, nodes can be upgraded
+    /// one at a time and rolled back; afterwards, older versions cannot join the cluster or start with its data. Call this method on the leader; it is safe to
+    /// retry.
     /// </summary>
-    /// <param name="cancellationToken">Stops the waiting.</param>
-    /// <returns>The feature level of the cluster, which is the newest that every member knows; the log names members that hold it back. Example: 0.2.</returns>
-    /// <exception cref="InvalidRequestException">This node does not lead, or a member is silent.</exception>
+    /// <param name="cancellationToken">A token that cancels the wait.</param>
+    /// <returns>
+    /// The cluster's feature level, such as 0.2, which is the highest level that every member supports. The node logs which members prevent a higher one.
+    /// </returns>
+    /// <exception cref="InvalidRequestException">This node is not the leader, or a member is not responding.</exception>
     /// <exception cref="NotReadyException">The node has stopped.</exception>
-    /// <exception cref="UnknownOutcomeException">It is not committed in time, <see cref="EngineServices.RequestTimeout"/>. Ask again.</exception>
+    /// <exception cref="UnknownOutcomeException">
+    /// The new level was not committed within <see cref="EngineServices.RequestTimeout"/>. Retry the call.
+    /// </exception>
     public async Task<string> UpgradeAsync(CancellationToken cancellationToken = default) =>
         (await Parts.Members.UpgradeAsync(by: null, cancellationToken).ConfigureAwait(false)).Level.ToString();
 
     /// <summary>
-    /// An operator's order for when a majority of the voters lacks what it acknowledged and not all of them can be brought back: this node goes on with what
-    /// there is, and acknowledged writes may be lost. Give it to a majority of the voters, the one with the longest log among them.
+    /// Makes this recovering node continue with the remaining data, even though acknowledged writes may be lost. Use this when a majority of the voters has
+    /// lost acknowledged entries, and not all of them can be brought back. Call it on a majority of the voters, including the one with the longest log.
     /// </summary>
-    /// <param name="giveUp">Nodes with longer logs that are gone for good. Without their numbers here such logs are not given up.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
+    /// <param name="giveUp">The IDs of permanently lost nodes that have longer logs. A longer log is discarded only if its node is listed here.</param>
+    /// <param name="cancellationToken">A token that cancels the wait.</param>
     /// <exception cref="InvalidRequestException">
-    /// Nothing has happened: this node is not recovering, does not count (<see cref="EngineStatus.Standing"/>), a longer log would be given up, or the cluster
-    /// would go on with an empty store (see <see cref="AcceptEmptyStoreAsync"/>).
+    /// This node is not recovering or is not a recognized member (see <see cref="EngineStatus.Standing"/>), a longer log would be discarded, or the cluster
+    /// would continue with an empty store (see <see cref="AcceptEmptyStoreAsync"/>). Nothing was changed.
     /// </exception>
     /// <exception cref="NotReadyException">The node has stopped.</exception>
     public Task<LossAcceptance> AcceptLossAsync(IEnumerable<uint>? giveUp = null, CancellationToken cancellationToken = default) =>
         Parts.Losses.OrderAsync(by: null, new LossOrder(giveUp), cancellationToken);
 
-    /// <summary>Accepts a loss even if damage has left no data, so that the cluster goes on with an empty store.</summary>
+    /// <summary>
+    /// Accepts the loss of acknowledged writes on this recovering node even if corruption has left no data, so that the cluster continues with an empty store.
+    /// </summary>
     /// <inheritdoc cref="AcceptLossAsync(IEnumerable{uint}, CancellationToken)" path="/param"/>
-    /// <exception cref="InvalidRequestException">Nothing has happened: this node is not recovering, does not count, or a longer log would be given up.</exception>
+    /// <exception cref="InvalidRequestException">
+    /// This node is not recovering or is not a recognized member, or a longer log would be discarded. Nothing was changed.
+    /// </exception>
     /// <exception cref="NotReadyException">The node has stopped.</exception>
     public Task<LossAcceptance> AcceptEmptyStoreAsync(IEnumerable<uint>? giveUp = null, CancellationToken cancellationToken = default) =>
         Parts.Losses.OrderAsync(by: null, new LossOrder(giveUp, MayEmptyStore: true), cancellationToken);
 
-    /// <summary>Says what accepting the loss would cost now, and changes nothing.</summary>
+    /// <summary>Reports what would be lost if this recovering node accepted the data loss now. This is a dry run, and changes nothing.</summary>
     /// <inheritdoc cref="AcceptEmptyStoreAsync" path="/param|/exception"/>
     public Task<LossAcceptance> PreviewLossAsync(IEnumerable<uint>? giveUp = null, CancellationToken cancellationToken = default) =>
         Parts.Losses.OrderAsync(by: null, new LossOrder(giveUp, IsDryRun: true), cancellationToken);

@@ -7,66 +7,85 @@ namespace DEngine;
 public sealed partial class EmbeddedEngine
 {
     /// <summary>
-    /// Writes everything replicated, sessions included, as of one entry: a backup. It has every write that was acknowledged, at any node, before this was
-    /// called, unless less is asked for. The node goes on meanwhile. The format is that of docs/internals/snapshot-format.md; <c>dengine snapshot restore</c> reads it.
+    /// Writes a backup of all replicated state, including client sessions, to a stream while the node keeps running. The backup is consistent as of a single
+    /// log entry, and by default contains every write that any node acknowledged before this call. <c>dengine snapshot restore</c> reads it, and
+    /// docs/internals/snapshot-format.md describes the format.
     /// </summary>
-    /// <param name="destination">Stays the caller's. What has come there is whole only when this has returned.</param>
-    /// <param name="consistency">What it may rely on. <see cref="ReadConsistency.Eventual"/>: what this node has applied, also where no leader can be elected
-    /// any more.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <returns>Index of the last entry whose effect is in it.</returns>
-    /// <exception cref="NoLeaderException">No leader could confirm what is up to date.</exception>
-    /// <exception cref="NotReadyException">The node is stopping or has stopped, its state is in doubt, or it has applied nothing.</exception>
-    /// <exception cref="OverloadedException">Two backups are being written already, or one of a store that fills the memory.</exception>
-    /// <exception cref="IOException">A value turns out to be damaged on this node's disk. The message names the file.</exception>
+    /// <param name="destination">The stream to write to. It is left open, and holds a complete backup only after this method has succeeded.</param>
+    /// <param name="consistency">
+    /// How up to date the backup must be. <see cref="ReadConsistency.Eventual"/> writes what this node has applied, and works even if no leader can be elected.
+    /// </param>
+    /// <param name="cancellationToken">A token that cancels the backup.</param>
+    /// <returns>The index of the last log entry that the backup includes.</returns>
+    /// <exception cref="NoLeaderException">No leader could confirm that this node is up to date.</exception>
+    /// <exception cref="NotReadyException">The node is stopping or has stopped, its state may have diverged, or it has not applied any entries.</exception>
+    /// <exception cref="OverloadedException">Two backups are already being written, or one is and the store fills the available memory.</exception>
+    /// <exception cref="IOException">A value is corrupted on this node's disk. The message names the file.</exception>
     public Task<long> WriteSnapshotAsync(
         Stream destination, ReadConsistency consistency = ReadConsistency.Linearizable, CancellationToken cancellationToken = default) =>
         Parts.Backups.WriteSnapshotAsync(by: null, destination, consistency, cancellationToken);
 
     /// <summary>
-    /// Writes a full backup into the archive that <c>backup.to</c> names, and waits until it is there. Any node with data can. The backup has every write that
-    /// was acknowledged before this was called, and it expires like the scheduled ones.
+    /// Writes a full backup to the archive that is configured in <c>backup.to</c>, and waits for it to complete. The backup contains every write that was
+    /// acknowledged before this call, and expires like a scheduled backup. You can call this method on any node that has data.
     /// </summary>
-    /// <param name="cancellationToken">Ends the waiting; a backup that has begun goes on.</param>
-    /// <returns>The backup's point, as <see cref="BackupArchive"/> takes it.</returns>
-    /// <exception cref="InvalidRequestException">The node has no archive, or the cluster's feature level is too low for it.</exception>
-    /// <exception cref="NoLeaderException">No leader could confirm what is up to date.</exception>
-    /// <exception cref="NotReadyException">The node is stopping, or has not learned from the leader where the archive goes on.</exception>
-    /// <exception cref="IOException">The archive has not taken the backup. The message says why.</exception>
+    /// <param name="cancellationToken">A token that cancels the wait. A backup that has already started continues.</param>
+    /// <returns>The restore point of the backup, for use with <see cref="BackupArchive"/>.</returns>
+    /// <exception cref="InvalidRequestException">The node has no archive, or the cluster's feature level is too low for archiving.</exception>
+    /// <exception cref="NoLeaderException">No leader could confirm that this node is up to date.</exception>
+    /// <exception cref="NotReadyException">The node is stopping, or has not yet received the archive's current position from the leader.</exception>
+    /// <exception cref="IOException">The backup could not be written to the archive. The message says why.</exception>
     public async Task<RestorePoint> BackUpNowAsync(CancellationToken cancellationToken = default)
     {
         (long revision, string history) = await Parts.Backups.BackUpNowAsync(by: null, cancellationToken).ConfigureAwait(false);
         return new RestorePoint { Revision = revision, History = history };
     }
 
-    /// <summary>Makes the data directory of one node of a new cluster from a backup. Do it for each node but witnesses, before they start.</summary>
-    /// <param name="backup">Read to its end; stays the caller's. A copy is kept in the directory meanwhile.</param>
-    /// <param name="dbRootDir">As in the node's configuration.</param>
-    /// <param name="nodeId">The node; its directory in there is absent, or has no data. No node starts on it until a restore has finished.</param>
-    /// <param name="services">With the state machines that the backup holds. Its logger is warned if no node could start, as on a volume that is too small.</param>
-    /// <param name="cancellationToken">Gives up while the stream is read.</param>
-    /// <returns>Index of the last entry whose effect is in it.</returns>
-    /// <exception cref="InvalidDataException">The backup is damaged, or is of level 0.1 and holds a state machine that is not given. Nothing was restored.</exception>
+    /// <summary>
+    /// Restores a backup into the data directory of one node of a new cluster. Call this method for every node except witnesses, before the nodes start.
+    /// </summary>
+    /// <param name="backup">The stream that contains the backup. It is read to its end, and left open. A temporary copy is kept in the data directory.</param>
+    /// <param name="dbRootDir">The <c>db_root_dir</c> of the node's configuration.</param>
+    /// <param name="nodeId">
+    /// The node ID. The node's subdirectory must not exist, or must contain no data. A node cannot start on it until the restore has finished.
+    /// </param>
+    /// <param name="services">
+    /// The services that provide the state machines in the backup. A warning is logged if a node could not start from the result, for example because the
+    /// volume is too small.
+    /// </param>
+    /// <param name="cancellationToken">A token that cancels the restore while the stream is being read.</param>
+    /// <returns>The index of the last log entry that the backup includes.</returns>
+    /// <exception cref="InvalidDataException">
+    /// The backup is corrupted, or it is at feature level 0.1 and contains a state machine that was not provided. Nothing was restored.
+    /// </exception>
     /// <exception cref="IOException">The directory is not empty, or cannot be written.</exception>
     public static Task<long> RestoreSnapshotAsync(
         Stream backup, string dbRootDir, uint nodeId, EngineServices? services = null, CancellationToken cancellationToken = default) =>
         RestoreSnapshotAsync(backup, dbRootDir, nodeId, services, bumpRevision: 0, cancellationToken);
 
     /// <summary>
-    /// Restores a backup so that the new cluster's revisions go on above those that the old one has given out since. Fencing numbers then never fall, and
-    /// watchers of the old cluster are told that their revision is compacted.
+    /// Restores a backup into the data directory of one node of a new cluster, and bumps the revision above those that the old cluster has issued since the
+    /// backup. Fencing tokens then never decrease, and watchers of the old cluster are told that their revision has been compacted.
     /// </summary>
-    /// <param name="backup">Read to its end; stays the caller's. A copy is kept in the directory meanwhile.</param>
-    /// <param name="dbRootDir">As in the node's configuration.</param>
-    /// <param name="nodeId">The node; its directory in there is absent, or has no data. No node starts on it until a restore has finished.</param>
-    /// <param name="services">With the state machines that the backup holds. Its logger is warned if no node could start, as on a volume that is too small.</param>
-    /// <param name="bumpRevision">
-    /// Added to the backup's index; the same for every node, and more than the entries written since the backup. Unless it is 0, the backup's history is dropped.
+    /// <param name="backup">The stream that contains the backup. It is read to its end, and left open. A temporary copy is kept in the data directory.</param>
+    /// <param name="dbRootDir">The <c>db_root_dir</c> of the node's configuration.</param>
+    /// <param name="nodeId">
+    /// The node ID. The node's subdirectory must not exist, or must contain no data. A node cannot start on it until the restore has finished.
     /// </param>
-    /// <param name="cancellationToken">Gives up while the stream is read.</param>
-    /// <returns>The backup's index plus the bump.</returns>
-    /// <exception cref="ArgumentOutOfRangeException">The bump is negative, or takes the index above 2^47. Nothing was restored.</exception>
-    /// <exception cref="InvalidDataException">The backup is damaged, or is of level 0.1 and holds a state machine that is not given. Nothing was restored.</exception>
+    /// <param name="services">
+    /// The services that provide the state machines in the backup. A warning is logged if a node could not start from the result, for example because the
+    /// volume is too small.
+    /// </param>
+    /// <param name="bumpRevision">
+    /// The amount to add to the backup's index. It must be the same on every node, and greater than the number of entries written since the backup. Unless it
+    /// is 0, the backup's history is discarded.
+    /// </param>
+    /// <param name="cancellationToken">A token that cancels the restore while the stream is being read.</param>
+    /// <returns>The backup's index plus <paramref name="bumpRevision"/>.</returns>
+    /// <exception cref="ArgumentOutOfRangeException">The bump is negative, or would raise the index above 2^47. Nothing was restored.</exception>
+    /// <exception cref="InvalidDataException">
+    /// The backup is corrupted, or it is at feature level 0.1 and contains a state machine that was not provided. Nothing was restored.
+    /// </exception>
     /// <exception cref="IOException">The directory is not empty, or cannot be written.</exception>
     public static async Task<long> RestoreSnapshotAsync(
         Stream backup, string dbRootDir, uint nodeId, EngineServices? services, long bumpRevision, CancellationToken cancellationToken = default)
@@ -75,13 +94,18 @@ public sealed partial class EmbeddedEngine
         return await OfflineBackups.RestoreAsync(backup, Path.Combine(dbRootDir, $"{nodeId}"), services, bumpRevision, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Writes all that the directory of a stopped node holds as a backup, for when a majority is lost. The directory stays as it is.</summary>
-    /// <param name="directory">db_root_dir and the node's id, such as db/1. A copy is kept inside it meanwhile, or beside it if only there is room.</param>
-    /// <param name="destination">Written synchronously; stays the caller's.</param>
-    /// <param name="services">With the state machines that the node had.</param>
-    /// <returns>Why writes that this node had acknowledged may be missing; empty: none is.</returns>
-    /// <exception cref="InvalidDataException">The directory is of level 0.1 and holds a state machine that is not given.</exception>
-    /// <exception cref="IOException">A node runs on it, it holds no data, or it cannot be read.</exception>
+    /// <summary>
+    /// Writes a backup of everything in the data directory of a stopped node, for disaster recovery after a majority is lost. The directory is left unchanged.
+    /// </summary>
+    /// <param name="directory">
+    /// The node's data directory, which is <c>db_root_dir</c> followed by the node ID, such as db/1. A temporary copy is kept inside it, or next to it if only
+    /// that location has enough space.
+    /// </param>
+    /// <param name="destination">The stream to write to. It is written synchronously, and left open.</param>
+    /// <param name="services">The services that provide the state machines that the node ran.</param>
+    /// <returns>The reason why writes that this node acknowledged may be missing from the backup, or an empty string if none are missing.</returns>
+    /// <exception cref="InvalidDataException">The directory is at feature level 0.1, and contains a state machine that was not provided.</exception>
+    /// <exception cref="IOException">A node is running on the directory, the directory contains no data, or it cannot be read.</exception>
     public static Task<string> SaveDirectoryAsync(string directory, Stream destination, EngineServices? services = null) =>
         Task.Run(() => OfflineBackups.Save(directory, bytes => destination.Write(bytes.Span), services: services));
 }

@@ -7,28 +7,47 @@ namespace DEngine;
 /// <content>The ways to start a node.</content>
 public sealed partial class EmbeddedEngine
 {
-    /// <summary>Starts a node as a file, overridden by environment variables (DENGINE__CLUSTER__NODE_ID=2), says.</summary>
-    /// <param name="configPath">A file, a file without its .toml, or a directory with one .toml file in it.</param>
-    /// <param name="cancellationToken">Gives the start up, within seconds even if a state machine blocks.</param>
-    /// <exception cref="ConfigurationException">Anything is wrong with it; all of it is listed.</exception>
-    /// <exception cref="IOException">The data directory is in use by another process, damaged, or cannot be read.</exception>
+    /// <summary>Starts a node from a TOML configuration file. Environment variables, such as <c>DENGINE__CLUSTER__NODE_ID=2</c>, override the file.</summary>
+    /// <param name="configPath">
+    /// The path of the configuration file, with or without its .toml extension, or of a directory that contains one .toml file.
+    /// </param>
+    /// <param name="cancellationToken">A token that cancels the startup. It takes effect within seconds, even if a state machine blocks.</param>
+    /// <exception cref="ConfigurationException">The configuration is invalid. The exception lists every error.</exception>
+    /// <exception cref="IOException">The data directory is in use by another process, is corrupted, or cannot be read.</exception>
     public static Task<EmbeddedEngine> StartAsync(string configPath, CancellationToken cancellationToken = default) =>
         StartAsync(configPath, null, cancellationToken);
 
-    /// <inheritdoc cref="StartAsync(string, CancellationToken)"/>
-    /// <param name="configPath">A file, a file without its .toml, or a directory with one .toml file in it.</param>
-    /// <param name="services">What the application gives beside.</param>
-    /// <param name="cancellationToken">Gives the start up, within seconds even if a state machine blocks.</param>
+    /// <summary>
+    /// Starts a node from a TOML configuration file, with the application's state machines, logging and other services. Environment variables, such as
+    /// <c>DENGINE__CLUSTER__NODE_ID=2</c>, override the file.
+    /// </summary>
+    /// <param name="configPath">
+    /// The path of the configuration file, with or without its .toml extension, or of a directory that contains one .toml file.
+    /// </param>
+    /// <param name="services">The application's state machines, logging and other services, or null for the defaults.</param>
+    /// <param name="cancellationToken">A token that cancels the startup. It takes effect within seconds, even if a state machine blocks.</param>
+    /// <exception cref="ConfigurationException">The configuration is invalid. The exception lists every error.</exception>
+    /// <exception cref="IOException">The data directory is in use by another process, is corrupted, or cannot be read.</exception>
     public static Task<EmbeddedEngine> StartAsync(string configPath, EngineServices? services, CancellationToken cancellationToken = default) =>
         StartAsync(NodeOpener.Load(configPath), services, cancellationToken);
 
-    /// <summary>Starts a node as options say. They must not change any more. The port that was chosen for port 0 is written into them.</summary>
-    /// <inheritdoc cref="StartAsync(string, EngineServices, CancellationToken)"/>
+    /// <summary>Starts a node with the specified options.</summary>
+    /// <param name="options">
+    /// The node's options. Do not modify them afterwards. If they specify port 0, the port that was chosen is written back to them.
+    /// </param>
+    /// <param name="services">The application's state machines, logging and other services, or null for the defaults.</param>
+    /// <param name="cancellationToken">A token that cancels the startup. It takes effect within seconds, even if a state machine blocks.</param>
+    /// <exception cref="ConfigurationException">The configuration is invalid. The exception lists every error.</exception>
+    /// <exception cref="IOException">The data directory is in use by another process, is corrupted, or cannot be read.</exception>
     public static Task<EmbeddedEngine> StartAsync(DEngineOptions options, EngineServices? services = null, CancellationToken cancellationToken = default) =>
         StartAsync(ConfigurationLoader.Check(options), services, cancellationToken);
 
-    /// <summary>Starts a node from a configuration that was loaded before; its notices are logged.</summary>
-    /// <inheritdoc cref="StartAsync(string, EngineServices, CancellationToken)"/>
+    /// <summary>Starts a node from a configuration that has already been loaded, and logs the configuration's notices.</summary>
+    /// <param name="configuration">The result of loading or checking a configuration with <see cref="ConfigurationLoader"/>.</param>
+    /// <param name="services">The application's state machines, logging and other services, or null for the defaults.</param>
+    /// <param name="cancellationToken">A token that cancels the startup. It takes effect within seconds, even if a state machine blocks.</param>
+    /// <exception cref="ConfigurationException">The configuration is invalid. The exception lists every error.</exception>
+    /// <exception cref="IOException">The data directory is in use by another process, is corrupted, or cannot be read.</exception>
     public static async Task<EmbeddedEngine> StartAsync(
         ConfigurationResult configuration, EngineServices? services = null, CancellationToken cancellationToken = default)
     {
@@ -37,11 +56,14 @@ public sealed partial class EmbeddedEngine
         return engine;
     }
 
-    /// <summary>Starts a cluster of one with default options: node 1, on a free loopback port. For a first program, a tool or a test.</summary>
-    /// <param name="directory">Where its data is kept; made if it is missing.</param>
-    /// <param name="services">What the application gives beside.</param>
-    /// <param name="cancellationToken">Gives the start up, within seconds even if a state machine blocks.</param>
-    /// <inheritdoc cref="StartAsync(string, EngineServices, CancellationToken)"/>
+    /// <summary>
+    /// Starts a single-node cluster with default options, as node 1 on a free loopback port. Use this for getting started, for tools and for tests.
+    /// </summary>
+    /// <param name="directory">The directory in which the node stores its data. It is created if it does not exist.</param>
+    /// <param name="services">The application's state machines, logging and other services, or null for the defaults.</param>
+    /// <param name="cancellationToken">A token that cancels the startup. It takes effect within seconds, even if a state machine blocks.</param>
+    /// <exception cref="ConfigurationException">The configuration is invalid. The exception lists every error.</exception>
+    /// <exception cref="IOException">The data directory is in use by another process, is corrupted, or cannot be read.</exception>
     public static Task<EmbeddedEngine> StartInDirectoryAsync(string directory, EngineServices? services = null, CancellationToken cancellationToken = default)
     {
         const string anyPort = "127.0.0.1:0";

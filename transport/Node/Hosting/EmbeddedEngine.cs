@@ -4,97 +4,113 @@ using DEngine.Engine;
 namespace DEngine;
 
 /// <summary>
-/// One node of a cluster inside the application's process: consensus, storage and network on threads of their own. Any thread may call it. Start it
-/// once, use <see cref="Client"/>, stop it with <see cref="StopAsync"/> or by disposing of it.
+/// A cluster node that runs inside the application's process, with consensus, storage and networking on its own threads. Start it once, use
+/// <see cref="Client"/>, and stop it by calling <see cref="StopAsync"/> or by disposing it. All members are thread-safe.
 /// </summary>
+/// <example>
+/// <code>
+/// using DEngine;
+///
+/// await using EmbeddedEngine engine = await EmbeddedEngine.StartInDirectoryAsync("db");
+/// await engine.WaitReadyAsync();
+/// await engine.Client.PutAsync("greeting", "hello");
+/// Console.WriteLine((await engine.Client.GetAsync("greeting"))?.ValueText);
+/// </code>
+/// </example>
 public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
 {
     private EmbeddedEngine(NodeParts parts) => Parts = parts;
 
-    /// <summary>
-    /// Another node leads, or none is known any more. Raised on a thread of the pool, one change at a time; an exception of a handler is logged and goes no
-    /// further. When the node stops or fails, the last change says that no leader is known; a stop waits for its handlers, 1 s at most, before it hands
-    /// leadership over.
-    /// </summary>
+    /// <summary>Occurs when the leader changes, or when no leader is known anymore.</summary>
+    /// <remarks>
+    /// Handlers run on a thread pool thread, one change at a time. An exception from a handler is logged and not propagated. When the node stops or fails, the
+    /// last change reports that no leader is known. A stopping node waits up to 1 second for the handlers before it transfers leadership.
+    /// </remarks>
     public event EventHandler<LeaderChange>? LeaderChanged;
 
-    /// <summary>This node's number.</summary>
+    /// <summary>Gets the ID of this node.</summary>
     public uint NodeId => Parts.View.NodeId;
 
-    /// <summary>What the node was started with. Read only.</summary>
+    /// <summary>Gets the options that the node was started with. Do not modify them.</summary>
     public DEngineOptions Options => Parts.View.Options;
 
-    /// <summary>The replicated store, through this node.</summary>
+    /// <summary>Gets a client that accesses the replicated key-value store through this node.</summary>
     public IKeyValueClient Client => Parts.Store.Client;
 
-    /// <summary>The leader as this node knows it, or null.</summary>
+    /// <summary>Gets the current leader as known to this node, or null if no leader is known.</summary>
     public LeaderInfo? Leader => Parts.View.Leader;
 
-    /// <summary>Whether this node leads, as far as it knows. False as soon as it stops or fails.</summary>
+    /// <summary>Gets a value indicating whether this node believes that it is the leader. It becomes false as soon as the node stops or fails.</summary>
     public bool IsLeader => Parts.View.IsLeader;
 
-    /// <summary>As <see cref="EngineStatus.Standing"/>, without waiting. Unless it is "member", an eventual read may show data of any age, or none.</summary>
+    /// <summary>
+    /// Gets the node's <see cref="EngineStatus.Standing"/> without waiting. Unless it is "member", an eventually consistent read may return arbitrarily stale
+    /// data, or no data.
+    /// </summary>
     public string Standing => Parts.View.Standing;
 
-    /// <summary>Numbers about this node.</summary>
+    /// <summary>Gets the metrics of this node.</summary>
     public EngineMetrics Metrics => Parts.View.Metrics;
 
     /// <summary>
-    /// The leader now, then every change of it. A watcher that does not keep up misses older changes, never the newest. Ends when the node stops.
+    /// Gets a stream that yields the current leader, and then every leader change, until the node stops. A slow consumer may miss older changes, but never the
+    /// latest one.
     /// </summary>
     public IAsyncEnumerable<LeaderChange> LeaderChanges => Parts.View.LeaderChanges;
 
-    /// <summary>The committed members in order of id, as soon as this node knows any, then after every change. Else as <see cref="LeaderChanges"/>.</summary>
+    /// <summary>
+    /// Gets a stream that yields the committed members, sorted by ID, as soon as this node knows them and then after every membership change, until the node
+    /// stops. A slow consumer may miss older changes, but never the latest one.
+    /// </summary>
     public IAsyncEnumerable<IReadOnlyList<MemberDescription>> MembershipChanges => Parts.View.MembershipChanges;
 
-    /// <summary>Completes when the node has stopped, by itself for a fatal reason included.</summary>
+    /// <summary>Gets a task that completes when the node has stopped, including after a fatal error.</summary>
     public Task Completion => Parts.Stop.Completion;
 
     /// <summary>They do the work. This class only hands each call to its part.</summary>
     internal NodeParts Parts { get; }
 
-    /// <summary>The node and its cluster as it sees them now.</summary>
+    /// <summary>Gets the current status of this node, and its view of the cluster.</summary>
     /// <exception cref="NotReadyException">The node has stopped.</exception>
     public Task<EngineStatus> GetStatusAsync(CancellationToken cancellationToken = default) => Parts.View.GetStatusAsync(cancellationToken);
 
     /// <summary>
-    /// Whether this node serves: its directory counts, it lacks nothing, its disk takes deletions at least, it reaches a leader, and what was committed when this was
-    /// called is applied here within 0.6 s. Health checks, <c>/readyz</c> and <see cref="WaitReadyAsync"/> all ask this.
-    /// A node is not ready either while it halts a state machine that another member has run all along, so that a rollout stops there.
-    /// <see cref="WaitReadyAsync"/> does not wait for that, so the application can start and serve its store.
-    /// A witness has nothing to apply: it is ready while it can vote.
-    /// </summary>
-    public Task<Readiness> GetReadinessAsync(CancellationToken cancellationToken = default) => Parts.Readiness.GetReadinessAsync(cancellationToken);
-
-    /// <summary>
-    /// Waits until the node is ready (<see cref="GetReadinessAsync"/>), however long it takes to catch up.
-    /// </summary>
-    /// <returns>The leader.</returns>
-    /// <exception cref="NotReadyException">The node is stopping or has stopped.</exception>
-    /// <exception cref="OperationCanceledException">Cancelled before; the message says what the node was waiting for.</exception>
-    public Task<LeaderInfo> WaitReadyAsync(CancellationToken cancellationToken = default) => Parts.Readiness.WaitReadyAsync(cancellationToken);
-
-    /// <summary>
-    /// Stops the node in good order: ends its leader services, leads no more as far as the application sees, takes no more connections, answers what waits, hands
-    /// leadership over, waits for the disk, closes everything. Safe to call again; later calls wait for the first.
+    /// Checks whether this node is ready to serve requests. The health check, <c>/readyz</c> and <see cref="WaitReadyAsync"/> all use this check.
     /// </summary>
     /// <remarks>
-    /// It always ends: after a few hundred milliseconds as a rule, after half a minute at most, each part having a limit of its own. If the disk or a call of a
-    /// state machine hangs, the log names it, its thread is left behind, and the data directory stays locked until it returns or the process ends. Nothing is
-    /// acknowledged any more then.
+    /// A node is ready if the cluster recognizes its data directory, it has not lost acknowledged entries, its disk has space at least for deletions, it can
+    /// reach a leader, and within 0.6 seconds it applies everything that was committed before this call. A witness has nothing to apply, and is ready whenever
+    /// it can vote. A node is not ready while a state machine has halted on it but has kept running on another member, so that a rollout stops at this node.
+    /// <see cref="WaitReadyAsync"/> ignores that last condition, so that the application can start and serve its store.
     /// </remarks>
-    /// <param name="cancellationToken">Stops the waiting, not the stop.</param>
+    public Task<Readiness> GetReadinessAsync(CancellationToken cancellationToken = default) => Parts.Readiness.GetReadinessAsync(cancellationToken);
+
+    /// <summary>Waits until the node is ready to serve requests (see <see cref="GetReadinessAsync"/>), however long it takes to catch up.</summary>
+    /// <returns>The current leader.</returns>
+    /// <exception cref="NotReadyException">The node is stopping or has stopped.</exception>
+    /// <exception cref="OperationCanceledException">The wait was canceled. The message says what the node was waiting for.</exception>
+    public Task<LeaderInfo> WaitReadyAsync(CancellationToken cancellationToken = default) => Parts.Readiness.WaitReadyAsync(cancellationToken);
+
+    /// <summary>Stops the node gracefully. It is safe to call this method more than once; later calls wait for the same shutdown.</summary>
+    /// <remarks>
+    /// The node stops its leader services, stops reporting itself as the leader, stops accepting connections, responds to pending requests, transfers
+    /// leadership, waits for the disk, and closes everything. This usually takes a few hundred milliseconds, and at most about 30 seconds, because each step
+    /// has its own timeout. If the disk or a call into a state machine hangs, the node logs it and abandons that thread. The node then acknowledges nothing
+    /// more, and its data directory stays locked until the thread returns or the process exits.
+    /// </remarks>
+    /// <param name="cancellationToken">A token that cancels the wait, but not the shutdown.</param>
     public Task StopAsync(CancellationToken cancellationToken = default)
     {
         Parts.Stop.Request();
         return Completion.WaitAsync(cancellationToken);
     }
 
-    /// <inheritdoc cref="StopAsync"/>
+    /// <summary>Stops the node gracefully, as <see cref="StopAsync"/> does. It is safe to call this method more than once.</summary>
     public async ValueTask DisposeAsync() => await StopAsync().ConfigureAwait(false);
 
     /// <summary>
-    /// The same, for containers that dispose of nothing asynchronously. Blocks until the node has stopped. Handlers of <see cref="LeaderChanged"/> may call it.
+    /// Stops the node gracefully, and blocks until it has stopped. Use this where asynchronous disposal is not available. It is safe to call from a
+    /// <see cref="LeaderChanged"/> handler.
     /// </summary>
     public void Dispose() => StopAsync().GetAwaiter().GetResult();
 }

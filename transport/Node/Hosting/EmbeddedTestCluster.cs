@@ -6,9 +6,23 @@ using DEngine.Engine;
 namespace DEngine;
 
 /// <summary>
-/// A cluster in one process, for an application's tests: real nodes on free loopback ports, with their data in a temporary directory. A fatal error of a node
-/// does not end the process: the next wait, or the disposal, throws it. Start and stop nodes from one thread at a time.
+/// An in-process cluster for testing an application, with real nodes on free loopback ports and their data in a temporary directory. A fatal error on a node
+/// does not terminate the process, but is thrown by the next wait or on disposal. Start and stop nodes from one thread at a time.
 /// </summary>
+/// <example>
+/// <code>
+/// using DEngine;
+///
+/// await using EmbeddedTestCluster cluster = await EmbeddedTestCluster.StartAsync(nodes: 3);
+/// EmbeddedEngine leader = await cluster.WaitForLeaderAsync();
+/// await leader.Client.PutAsync("greeting", "hello");
+///
+/// // The write survives a failover.
+/// await cluster.StopNodeAsync(leader.NodeId);
+/// leader = await cluster.WaitForLeaderAsync();
+/// Console.WriteLine((await leader.Client.GetAsync("greeting"))?.ValueText);
+/// </code>
+/// </example>
 public sealed class EmbeddedTestCluster : IAsyncDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
@@ -31,21 +45,21 @@ public sealed class EmbeddedTestCluster : IAsyncDisposable
         Endpoints = [.. _ports.Select(reserved => $"127.0.0.1:{reserved.Port}")];
     }
 
-    /// <summary>HOST:PORT of every node, running or not, for a <see cref="DEngineClient"/>. Node 1 comes first.</summary>
+    /// <summary>Gets the HOST:PORT address of every node, running or not, for use with a <see cref="DEngineClient"/>. Node 1 comes first.</summary>
     public IReadOnlyList<string> Endpoints { get; }
 
-    /// <summary>The nodes that run now.</summary>
+    /// <summary>Gets the nodes that are currently running.</summary>
     public IReadOnlyList<EmbeddedEngine> Running => [.. _engines.OfType<EmbeddedEngine>().Where(engine => !engine.Completion.IsCompleted)];
 
-    /// <summary>A running node, by its number from 1 on.</summary>
+    /// <summary>Gets the running node with the specified ID. IDs start at 1.</summary>
     /// <exception cref="InvalidOperationException">The node is stopped.</exception>
     public EmbeddedEngine this[uint node] => _engines[IndexOf(node)] ?? throw new InvalidOperationException($"Node {node} is stopped. Call StartNodeAsync({node}) first.");
 
     /// <summary>Starts a cluster, and waits until every node is ready.</summary>
-    /// <param name="nodes">How many; 1 and up.</param>
-    /// <param name="services">Given to every node: state machines, loggers.</param>
-    /// <param name="configure">Changes a node's options, before each of its starts.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="nodes">The number of nodes, which is 1 or greater.</param>
+    /// <param name="services">The services that every node receives, such as state machines and logging.</param>
+    /// <param name="configure">Configures a node's options each time the node starts.</param>
+    /// <param name="cancellationToken">A token that cancels the startup.</param>
     /// <exception cref="TimeoutException">The nodes were not ready within a minute.</exception>
     public static async Task<EmbeddedTestCluster> StartAsync(
         int nodes = 3, EngineServices? services = null, Action<DEngineOptions>? configure = null, CancellationToken cancellationToken = default)
@@ -65,10 +79,10 @@ public sealed class EmbeddedTestCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits until every running node is ready and follows the same running leader. A halted state machine does not hold it up.</summary>
+    /// <summary>Waits until every running node is ready and follows the same running leader. A halted state machine does not delay this.</summary>
     /// <returns>The leader.</returns>
-    /// <exception cref="TimeoutException">That did not happen within a minute; the message says what the nodes lack.</exception>
-    /// <exception cref="AggregateException">A node has had a fatal error.</exception>
+    /// <exception cref="TimeoutException">The nodes did not agree on a leader within a minute. The message says why each node is not ready.</exception>
+    /// <exception cref="AggregateException">A node had a fatal error.</exception>
     public async Task<EmbeddedEngine> WaitForLeaderAsync(CancellationToken cancellationToken = default)
     {
         for (long began = TimeProvider.System.GetTimestamp(); ; await Task.Delay(Pause, cancellationToken).ConfigureAwait(false))
@@ -84,16 +98,21 @@ public sealed class EmbeddedTestCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Stops a node in good order; its data stays. Does nothing if it is stopped.</summary>
+    /// <summary>Stops a node gracefully, and keeps its data. Does nothing if the node is already stopped.</summary>
     public async Task StopNodeAsync(uint node)
     {
         if (Interlocked.Exchange(ref _engines[IndexOf(node)], null) is { } engine) await engine.StopAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Starts a node on its port and its data, after stopping it if it runs. Does not wait until it is ready: <see cref="WaitForLeaderAsync"/> does.</summary>
-    /// <param name="node">Its number.</param>
-    /// <param name="services">For this run of the node, such as the next release of a state machine; null: the cluster's.</param>
-    /// <param name="cancellationToken">Gives up before the node is started.</param>
+    /// <summary>
+    /// Starts a node with its existing port and data, or restarts it if it is running. This method does not wait until the node is ready; call
+    /// <see cref="WaitForLeaderAsync"/> for that.
+    /// </summary>
+    /// <param name="node">The node ID.</param>
+    /// <param name="services">
+    /// The services for this run of the node, such as the next version of a state machine, or null to use the cluster's services.
+    /// </param>
+    /// <param name="cancellationToken">A token that cancels the startup.</param>
     public async Task<EmbeddedEngine> StartNodeAsync(uint node, EngineServices? services = null, CancellationToken cancellationToken = default)
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
@@ -115,7 +134,7 @@ public sealed class EmbeddedTestCluster : IAsyncDisposable
     }
 
     /// <summary>Stops all nodes and deletes their data.</summary>
-    /// <exception cref="AggregateException">A node has had a fatal error that no wait has reported.</exception>
+    /// <exception cref="AggregateException">A node had a fatal error that no wait has reported yet.</exception>
     public async ValueTask DisposeAsync()
     {
         if (_isDisposed) return;
@@ -135,6 +154,6 @@ public sealed class EmbeddedTestCluster : IAsyncDisposable
     {
         List<Exception> failures = [];
         while (_failures.TryDequeue(out Exception? failure)) failures.Add(failure);
-        if (failures.Count > 0) throw new AggregateException("A node of the test cluster had to stop.", failures);
+        if (failures.Count > 0) throw new AggregateException("A node of the test cluster stopped because of a fatal error.", failures);
     }
 }

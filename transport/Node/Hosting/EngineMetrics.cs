@@ -21,11 +21,12 @@ using DEngine.Store;
 namespace DEngine;
 
 /// <summary>
-/// Numbers about a running node, each as of the moment it is read; also published by the meter <see cref="MeterName"/>, tagged with the node. Any thread.
+/// Provides the current metrics of a running node. The meter named <see cref="MeterName"/> also publishes them, tagged with the node ID. All members are
+/// thread-safe.
 /// </summary>
 public sealed partial class EngineMetrics : IDisposable
 {
-    /// <summary>Of the System.Diagnostics.Metrics meter.</summary>
+    /// <summary>The name of the <c>System.Diagnostics.Metrics</c> meter that publishes the node's metrics.</summary>
     public const string MeterName = "DEngine";
 
     /// <summary>What a double holds exactly.</summary>
@@ -66,158 +67,196 @@ public sealed partial class EngineMetrics : IDisposable
             else _ = _meter.CreateObservableGauge(number.Metric, () => Of(number), number.Unit, number.Help);
         }
 
-        _ = _meter.CreateObservableGauge("dengine_is_leader", () => IsLeader ? 1 : 0, null, "1 while this node leads");
-        _ = _meter.CreateObservableGauge("dengine_state_digest", () => (long)(Digest & DigestShownMask), null, "Low 48 bits of the digest of what is applied");
-        _ = _meter.CreateObservableCounter("dengine_state_differences_total", () => StateDifferences, null, "How often this node and another were found to differ");
-        _ = _meter.CreateObservableGauge("dengine_connections", () => Connections, null, "Accepted connections of peers and native clients");
-        _ = _meter.CreateObservableCounter("dengine_proposals_total", () => Proposals, null, "Writes taken on from clients");
-        _ = _meter.CreateObservableCounter("dengine_reads_total", ObserveReads, null, "Reads taken on from the application and from clients");
-        _ = _meter.CreateObservableCounter("dengine_requests_total", ObserveRequests, null, "Requests that have ended, by face, method and outcome");
-        _ = _meter.CreateObservableCounter("dengine_peer_dial_failures_total", ObserveDialFailures, null, "Attempts to connect to a member that have failed");
+        _ = _meter.CreateObservableGauge("dengine_is_leader", () => IsLeader ? 1 : 0, null, "1 while this node is the leader");
+        _ = _meter.CreateObservableGauge(
+            "dengine_state_digest", () => (long)(Digest & DigestShownMask), null, "Low 48 bits of the digest of the applied state");
+        _ = _meter.CreateObservableCounter(
+            "dengine_state_differences_total", () => StateDifferences, null, "Times this node's state was found to differ from another node's");
+        _ = _meter.CreateObservableGauge("dengine_connections", () => Connections, null, "Open inbound connections from peers and native clients");
+        _ = _meter.CreateObservableCounter("dengine_proposals_total", () => Proposals, null, "Writes accepted from clients");
+        _ = _meter.CreateObservableCounter("dengine_reads_total", ObserveReads, null, "Reads accepted from the application and from clients");
+        _ = _meter.CreateObservableCounter("dengine_requests_total", ObserveRequests, null, "Completed requests, by face (the API used), method and outcome");
+        _ = _meter.CreateObservableCounter("dengine_peer_dial_failures_total", ObserveDialFailures, null, "Failed attempts to connect to a member");
         _ = _meter.CreateObservableCounter("dengine_peer_dropped_frames_total", () => DroppedFrames, null, "Frames dropped because a peer was too slow");
-        _ = _meter.CreateObservableCounter("dengine_disk_syncs_total", () => DiskSyncs, null, "Syncs of the log");
-        _ = _meter.CreateObservableGauge("dengine_buffered_entries", () => BufferedEntries, null, "Entries acknowledged by this node and not synced yet (MemFirst)");
-        _ = _meter.CreateObservableGauge("dengine_storage_full", () => IsStorageFull ? 1 : 0, null, "1 while there is no room for the log, and writes are refused if this node leads");
-        _ = _meter.CreateObservableGauge("dengine_is_recovering", () => IsRecovering ? 1 : 0, null, "1 while this node lacks what it acknowledged, and does not count");
-        _ = _meter.CreateObservableCounter("dengine_losses_accepted_total", () => LossesAccepted, null, "Times this node went on although acknowledged writes may be lost");
-        _ = _meter.CreateObservableCounter("dengine_log_repairs_total", () => LogRepairs, null, "Places of log and snapshots found damaged at the start and put right by their checksums");
-        _ = _meter.CreateObservableGauge("dengine_was_damaged", () => WasDamaged ? 1 : 0, null, "1 when part of log or snapshot could not be read at the start");
-        _ = _meter.CreateObservableCounter("dengine_scrub_bytes_total", () => ScrubbedBytes, "By", "Bytes of log and snapshots read again in the background and compared with their checksums");
-        _ = _meter.CreateObservableCounter("dengine_scrub_passes_total", () => ScrubPasses, null, "Passes over the whole log, and over all snapshots, that the scrub has finished");
-        _ = _meter.CreateObservableCounter("dengine_scrub_repairs_total", () => ScrubRepairs, null, "Places found damaged while running and put right");
-        _ = _meter.CreateObservableCounter("dengine_scrub_damage_total", () => ScrubDamage, null, "Segments, snapshots and pages found damaged while running, beyond what a checksum can name");
-        _ = _meter.CreateObservableGauge("dengine_loop_inbox_length", () => Inbox.Length, null, "Arrivals that wait for the loop");
-        _ = _meter.CreateObservableCounter("dengine_loop_batches_total", () => Inbox.Batches, null, "Batches of arrivals that the loop has taken");
-        _ = _meter.CreateObservableCounter("dengine_loop_lag_seconds_total", () => Inbox.Lag.TotalSeconds, "s", "Time in which an arrival waited for the loop");
-        _ = _meter.CreateObservableGauge("dengine_client_connections", () => ClientConnections, null, "Connections of clients, HTTP included");
-        _ = _meter.CreateObservableGauge("dengine_client_connections_max", () => ClientConnectionsMax, null, "How many of them there may be");
-        _ = _meter.CreateObservableCounter("dengine_connections_beyond_limit_total", () => _port?.BeyondLimit ?? 0, null, "Connections that found the clients' places taken");
-        _ = _meter.CreateObservableCounter("dengine_refused_writes_total", () => _loop?.Counters.RefusedWrites ?? 0, null, "Attempts at writes that were neither proposed nor forwarded");
+        _ = _meter.CreateObservableCounter("dengine_disk_syncs_total", () => DiskSyncs, null, "Fsyncs of the log");
+        _ = _meter.CreateObservableGauge(
+            "dengine_buffered_entries", () => BufferedEntries, null, "Entries acknowledged by this node but not yet flushed to disk (MemFirst)");
+        _ = _meter.CreateObservableGauge("dengine_storage_full", () => IsStorageFull ? 1 : 0, null,
+            "1 while the disk has no space for the log; writes are rejected if this node is the leader");
+        _ = _meter.CreateObservableGauge("dengine_is_recovering", () => IsRecovering ? 1 : 0, null,
+            "1 while this node is missing entries that it acknowledged, and does not count toward the quorum");
+        _ = _meter.CreateObservableCounter(
+            "dengine_losses_accepted_total", () => LossesAccepted, null, "Times this node continued although acknowledged writes may have been lost");
+        _ = _meter.CreateObservableCounter("dengine_log_repairs_total", () => LogRepairs, null,
+            "Corruptions in the log and snapshots that were found at startup and repaired by using checksums");
+        _ = _meter.CreateObservableGauge(
+            "dengine_was_damaged", () => WasDamaged ? 1 : 0, null, "1 if part of the log or of a snapshot was unreadable at startup");
+        _ = _meter.CreateObservableCounter("dengine_scrub_bytes_total", () => ScrubbedBytes, "By",
+            "Bytes of the log and snapshots that the background scrub has verified against their checksums");
+        _ = _meter.CreateObservableCounter(
+            "dengine_scrub_passes_total", () => ScrubPasses, null, "Completed scrub passes over the whole log, and over all snapshots");
+        _ = _meter.CreateObservableCounter(
+            "dengine_scrub_repairs_total", () => ScrubRepairs, null, "Corruptions that were found and repaired while the node was running");
+        _ = _meter.CreateObservableCounter("dengine_scrub_damage_total", () => ScrubDamage, null,
+            "Log segments, snapshots and pages found corrupted beyond repair by checksum while the node was running");
+        _ = _meter.CreateObservableGauge("dengine_loop_inbox_length", () => Inbox.Length, null, "Inputs that are queued for the event loop");
+        _ = _meter.CreateObservableCounter("dengine_loop_batches_total", () => Inbox.Batches, null, "Batches of inputs that the event loop has processed");
+        _ = _meter.CreateObservableCounter(
+            "dengine_loop_lag_seconds_total", () => Inbox.Lag.TotalSeconds, "s", "Total time during which an input was waiting for the event loop");
+        _ = _meter.CreateObservableGauge("dengine_client_connections", () => ClientConnections, null, "Open client connections, including HTTP");
+        _ = _meter.CreateObservableGauge("dengine_client_connections_max", () => ClientConnectionsMax, null, "Maximum number of client connections");
+        _ = _meter.CreateObservableCounter("dengine_connections_beyond_limit_total", () => _port?.BeyondLimit ?? 0, null,
+            "Connections that arrived while the client connection limit was reached");
+        _ = _meter.CreateObservableCounter(
+            "dengine_refused_writes_total", () => _loop?.Counters.RefusedWrites ?? 0, null, "Write attempts that were neither proposed nor forwarded");
         _ = _meter.CreateObservableGauge("dengine_has_leader", () => _loop?.Counters.Leader.IsNone == false ? 1 : 0, null, "1 while this node knows a leader");
         _ = _meter.CreateObservableCounter("dengine_leader_changes_total", () => Interlocked.Read(ref _leaderChanges), null, "Terms in which this node has known a leader");
-        _ = _meter.CreateObservableGauge("dengine_is_member", () => _loop?.Counters.Standing == DirectoryStanding.Member ? 1 : 0, null, "0 when this node was removed, or its data directory does not count");
-        _ = _meter.CreateObservableGauge("dengine_is_removed", () => _loop?.Counters.Standing == DirectoryStanding.Removed ? 1 : 0, null, "1 when this node was removed, so that what it reports of the cluster is out of date");
+        _ = _meter.CreateObservableGauge("dengine_is_member", () => _loop?.Counters.Standing == DirectoryStanding.Member ? 1 : 0, null,
+            "0 if this node was removed, or the cluster does not recognize its data directory");
+        _ = _meter.CreateObservableGauge("dengine_is_removed", () => _loop?.Counters.Standing == DirectoryStanding.Removed ? 1 : 0, null,
+            "1 if this node was removed, so its view of the cluster is stale");
         _syncDurations = _meter.CreateHistogram(
-            "dengine_disk_sync_seconds", "s", "Duration of a group commit: write and sync", tags: null, new InstrumentAdvice<double> { HistogramBucketBoundaries = SecondsBounds });
+            "dengine_disk_sync_seconds", "s",
+            "Duration of a group commit: write and fsync", tags: null, new InstrumentAdvice<double> { HistogramBucketBoundaries = SecondsBounds });
     }
 
-    /// <summary>The node.</summary>
+    /// <summary>Gets the ID of this node.</summary>
     public uint NodeId { get; }
 
-    /// <summary>Current term.</summary>
+    /// <summary>Gets the node's current Raft term.</summary>
     public long Term => Of(NodeNumber.Term);
 
-    /// <summary>Whether this node leads.</summary>
+    /// <summary>Gets a value indicating whether this node is the leader.</summary>
     public bool IsLeader => _loop?.Counters.Role == Role.Leader;
 
-    /// <summary>Highest committed index.</summary>
+    /// <summary>Gets the highest committed log index.</summary>
     public long CommitIndex => Of(NodeNumber.CommitIndex);
 
-    /// <summary>Highest applied index.</summary>
+    /// <summary>Gets the highest log index that this node has applied.</summary>
     public long AppliedIndex => Of(NodeNumber.AppliedIndex);
 
-    /// <summary>The age of the oldest write that the archive cannot restore yet, in whole seconds; null: this node has no archive.</summary>
+    /// <summary>
+    /// Gets the age, in whole seconds, of the oldest write that cannot yet be restored from the archive, or null if this node has no archive.
+    /// </summary>
     public TimeSpan? BackupAge => Of(NodeNumber.BackupAgeSeconds) is >= 0 and var seconds ? TimeSpan.FromSeconds(seconds) : null;
 
-    /// <summary>The last revision that the archive can restore; 0: none is known.</summary>
+    /// <summary>Gets the latest revision that can be restored from the archive, or 0 if none is known.</summary>
     public long BackupRevision => Of(NodeNumber.BackupRevision);
 
     internal bool IsWitness => Of(NodeNumber.Witness) != 0;
 
-    /// <summary>Last index of the log.</summary>
+    /// <summary>Gets the index of the last entry in this node's log.</summary>
     public long LastIndex => Of(NodeNumber.LastIndex);
 
-    /// <summary>Highest index on this node's own disk.</summary>
+    /// <summary>Gets the highest log index that is stored on this node's disk.</summary>
     public long DurableIndex => Of(NodeNumber.DurableIndex);
 
-    /// <summary>First index that the log still has; what comes before it is in a snapshot.</summary>
+    /// <summary>Gets the first index that is still in the log. Earlier entries have been compacted into a snapshot.</summary>
     public long FirstIndex => Of(NodeNumber.FirstIndex);
 
-    /// <summary>Last index in the newest snapshot; 0 without one.</summary>
+    /// <summary>Gets the last log index that the latest snapshot includes, or 0 if there is no snapshot.</summary>
     public long SnapshotIndex => Of(NodeNumber.SnapshotIndex);
 
-    /// <summary>Size of the newest snapshot in bytes; 0 without one.</summary>
+    /// <summary>Gets the size of the latest snapshot in bytes, or 0 if there is no snapshot.</summary>
     public long SnapshotBytes => Of(NodeNumber.SnapshotBytes);
 
-    /// <summary>Digest of everything applied; equal on every node that has applied as far.</summary>
+    /// <summary>Gets the digest of everything that this node has applied. It is equal on all nodes that have the same applied index.</summary>
     public ulong Digest => _loop?.Counters.Digest ?? 0;
 
-    /// <summary>The highest entry up to which a majority of the voters is known to have applied the same; 0 as long as none is.</summary>
+    /// <summary>Gets the highest log index up to which a majority of the voters is known to have identical state, or 0 if there is none yet.</summary>
     public long ConfirmedDigestIndex => Of(NodeNumber.ConfirmedDigestIndex);
 
-    /// <summary>The entry at which this node and another differ while no majority has decided which is right; 0: there is none.</summary>
+    /// <summary>
+    /// Gets the log index at which this node's state differs from another node's while no majority has decided which is correct, or 0 if there is none.
+    /// </summary>
     public long DoubtIndex => Of(NodeNumber.DoubtIndex);
 
-    /// <summary>How many of the application's state machines have halted on this node: see <see cref="EmbeddedEngine.GetStateMachinesAsync"/>.</summary>
+    /// <summary>
+    /// Gets the number of the application's state machines that have halted on this node. For details, call <see cref="EmbeddedEngine.GetStateMachinesAsync"/>.
+    /// </summary>
     public long HaltedStateMachines => Of(NodeNumber.HaltedStateMachines);
 
-    /// <summary>While this node leads: how many event handlers keep failing, hang, or are missing from its program. Its log says which, and what to do.</summary>
+    /// <summary>
+    /// Gets, on the leader, the number of event handlers that keep failing, hang, or are not registered in the application. The node logs which handlers are
+    /// affected, and what to do.
+    /// </summary>
     public int StuckEventHandlers => _handlers?.StuckEvents.Count() ?? 0;
 
-    /// <summary>How often this node and another were found to differ, since the start.</summary>
+    /// <summary>Gets the number of times since startup that this node's state was found to differ from another node's.</summary>
     public long StateDifferences => Interlocked.Read(ref _stateDifferences);
 
-    /// <summary>Writes that wait on this node.</summary>
+    /// <summary>Gets the number of writes that are pending on this node.</summary>
     public long PendingWrites => Of(NodeNumber.PendingWrites);
 
-    /// <summary>Reads that wait on this node.</summary>
+    /// <summary>Gets the number of reads that are pending on this node.</summary>
     public long PendingReads => Of(NodeNumber.PendingReads);
 
-    /// <summary>Writes taken on from clients since the start.</summary>
+    /// <summary>Gets the number of writes accepted from clients since startup.</summary>
     public long Proposals => _loop?.Counters.Proposals ?? 0;
 
-    /// <summary>Accepted connections of peers and native clients.</summary>
+    /// <summary>Gets the number of open inbound connections from peers and native clients.</summary>
     public int Connections => _port?.Connections ?? 0;
 
-    /// <summary>Connections of clients, HTTP included.</summary>
+    /// <summary>Gets the number of open client connections, including HTTP connections.</summary>
     public int ClientConnections => _port?.ClientConnections ?? 0;
 
-    /// <summary>How many there may be, by the configuration and by the system's limit on open files.</summary>
+    /// <summary>Gets the maximum number of client connections, as determined by the configuration and the operating system's limit on open files.</summary>
     public int ClientConnectionsMax { get; private set; }
 
-    /// <summary>Frames to peers that were dropped because too many were waiting, since the start.</summary>
+    /// <summary>Gets the number of frames to peers that were dropped since startup because too many were queued.</summary>
     public long DroppedFrames => _droppedFrames?.Invoke() ?? 0;
 
-    /// <summary>Syncs of the log since the start.</summary>
+    /// <summary>Gets the number of fsyncs of the log since startup.</summary>
     public long DiskSyncs => _loop?.DiskSyncs ?? 0;
 
-    /// <summary>Entries acknowledged by this node and not synced yet; 0 unless persistence is MemFirst.</summary>
+    /// <summary>
+    /// Gets the number of entries that this node has acknowledged but not yet flushed to disk. It is 0 unless the persistence strategy is MemFirst.
+    /// </summary>
     public int BufferedEntries => _loop?.BufferedEntries ?? 0;
 
-    /// <summary>Whether this node's disk has no room for new data: while it leads, puts are refused.</summary>
+    /// <summary>Gets a value indicating whether this node's disk has no space for new data. If so, puts are rejected while this node is the leader.</summary>
     public bool IsStorageFull => Volatile.Read(ref _isStorageFull);
 
     /// <inheritdoc cref="Core.Nodes.Node.RefusesKeys"/>
     internal bool RefusesKeys => _loop is { Counters.RefusesKeys: true };
 
-    /// <summary>Whether this node lacks what it has acknowledged, and does not vote, lead or count.</summary>
+    /// <summary>
+    /// Gets a value indicating whether this node has lost entries that it acknowledged. A recovering node does not vote, lead or count toward the quorum.
+    /// </summary>
     public bool IsRecovering => Volatile.Read(ref _recovery) != 0;
 
-    /// <summary>Places of log and snapshots that were found damaged at the start, and put right by their checksums.</summary>
+    /// <summary>Gets the number of corruptions in the log and snapshots that were found at startup and repaired by using their checksums.</summary>
     public long LogRepairs => Interlocked.Read(ref _repairs);
 
-    /// <summary>Whether part of the log or of a snapshot could not be read at the start.</summary>
+    /// <summary>Gets a value indicating whether part of the log or of a snapshot was unreadable at startup.</summary>
     public bool WasDamaged => Volatile.Read(ref _wasDamaged);
 
-    /// <summary>How often since its start this node has gone on although acknowledged writes may be lost: by report of every voter, or by order.</summary>
+    /// <summary>
+    /// Gets the number of times since startup that this node continued although acknowledged writes may have been lost, either after every voter reported its
+    /// state or at an operator's request.
+    /// </summary>
     public long LossesAccepted => Interlocked.Read(ref _lossesAccepted);
 
-    /// <summary>Reads taken on from the application and from clients since the start.</summary>
+    /// <summary>
+    /// Returns the number of reads with the specified consistency level that were accepted from the application and from clients since startup.
+    /// </summary>
     public long ReadsOf(ReadConsistency consistency) => Interlocked.Read(ref _reads[(int)consistency]) + Requests.GetsAtOnce(consistency);
 
-    /// <summary>Bytes of log and snapshots that were read again in the background and compared with their checksums, since the start.</summary>
+    /// <summary>Gets the number of bytes of the log and snapshots that the background scrub has verified against their checksums since startup.</summary>
     public long ScrubbedBytes => Interlocked.Read(ref _scrubbedBytes);
 
-    /// <summary>Passes over the whole log, and over all snapshots, that were finished since the start.</summary>
+    /// <summary>Gets the number of scrub passes over the whole log, and over all snapshots, that have completed since startup.</summary>
     public long ScrubPasses => Interlocked.Read(ref _scrubPasses);
 
-    /// <summary>How often something was found damaged while running and put right, since the start.</summary>
+    /// <summary>Gets the number of corruptions that were found and repaired while the node was running, since startup.</summary>
     public long ScrubRepairs => Interlocked.Read(ref _scrubRepairs);
 
-    /// <summary>Segments and snapshots that were found damaged while running, beyond what a checksum can name, since the start.</summary>
+    /// <summary>
+    /// Gets the number of log segments, snapshots and pages that were found corrupted beyond repair by checksum while the node was running, since startup.
+    /// </summary>
     public long ScrubDamage => Interlocked.Read(ref _scrubDamage);
 
-    /// <summary>Takes the instruments out of the meter.</summary>
+    /// <summary>Stops publishing this node's metrics through the meter.</summary>
     public void Dispose()
     {
         _meter.Dispose();
@@ -258,18 +297,20 @@ public sealed partial class EngineMetrics : IDisposable
     internal void ObserveWatches(Func<long> count) => _meter.CreateObservableGauge("dengine_store_watches", count, null, "Open watches on this node");
 
     internal void ObserveFirstStart(Func<bool> hasLeftStateBehind) => _meter.CreateObservableGauge(
-        "dengine_backup_left_behind", () => hasLeftStateBehind() ? 1 : 0, null, "1 when this process has formed a cluster with less than its archive had");
+        "dengine_backup_left_behind", () => hasLeftStateBehind() ? 1 : 0, null,
+        "1 if this process formed a cluster with an older state than its archive contained");
 
     internal void ObserveMachines(IReadOnlyList<NamedStateMachine> machines) => _meter.CreateObservableGauge(
         "dengine_state_machine_bytes",
         () => machines.Select(static machine => new Measurement<long>(machine.Bytes, new KeyValuePair<string, object?>("machine", machine.Name))),
-        "By", "Size of a state machine when it was last saved or compared, with its timers and stored events");
+        "By", "Size of a state machine, including its timers and stored events, as of the last snapshot or replica comparison");
 
     internal void ObserveHandlers(NodeHandlers handlers)
     {
         _handlers = handlers;
         _ = _meter.CreateObservableGauge(
-            "dengine_stuck_event_handlers", () => StuckEventHandlers, null, "At the leader: event handlers that keep failing, hang, or are missing from its program");
+            "dengine_stuck_event_handlers", () => StuckEventHandlers, null,
+            "On the leader, event handlers that keep failing, hang, or are not registered in the application");
         ServiceInstruments.AddTo(_meter, handlers);
     }
 

@@ -10,36 +10,47 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine;
 
-/// <summary>What the host application gives an engine beside its options.</summary>
+/// <summary>Holds what the application provides to an embedded node in addition to its options, such as state machines, handlers and logging.</summary>
 public sealed record EngineServices
 {
     /// <summary>
-    /// The application's state machines by name: 1 to 64 letters, digits, '_', '-' and '.'. The names are in the log, so they are the same on every node, and
-    /// for good. Each function makes a new, empty one, which the engine disposes of. See docs/guides/state-machines.md.
+    /// Gets or initializes the factories of the application's state machines, by name. Each factory creates a new, empty state machine, which the engine
+    /// disposes. See docs/guides/state-machines.md.
     /// </summary>
+    /// <remarks>
+    /// A name consists of 1 to 64 letters, digits, '_', '-' and '.'. Names are stored in the log, so they must be the same on every node, and must never
+    /// change.
+    /// </remarks>
     public IDictionary<string, Func<IStateMachine>> StateMachines { get; init; } = new Dictionary<string, Func<IStateMachine>>();
 
-    /// <summary>The handlers and the bound of stored events, by the name of their state machine. See docs/guides/services.md.</summary>
+    /// <summary>Gets or initializes the event handlers and the size limit of stored events, by state machine name. See docs/guides/services.md.</summary>
     public IDictionary<string, StoredEventOptions> Events { get; init; } = new Dictionary<string, StoredEventOptions>();
 
-    /// <summary>The handlers of calls to the outside world, by the name of their service. See docs/guides/calls.md.</summary>
+    /// <summary>Gets or initializes the handlers of external calls, by service name. See docs/guides/calls.md.</summary>
     public IDictionary<string, CallHandlers> Calls { get; init; } = new Dictionary<string, CallHandlers>();
 
     /// <summary>A host sets it to its <see cref="LeaderServiceOptions.StopTimeout"/>.</summary>
     internal TimeSpan HandlerStopTimeout { get; init; } = new LeaderServiceOptions().StopTimeout;
 
     /// <summary>
-    /// Makes the storage of the log, term and vote at each start, not opened yet; the engine disposes of it. Identity and snapshots stay in the data directory.
-    /// Null: the one that <c>storage.log</c> names. See docs/guides/testing.md.
+    /// Gets or initializes a factory for custom storage of the log, term and vote, or null to use the storage that <c>storage.log</c> selects. See
+    /// docs/guides/testing.md.
     /// </summary>
+    /// <remarks>
+    /// The factory is called at each startup, and returns a storage that has not been opened yet. The engine disposes it. The node's identity and snapshots
+    /// stay in the data directory.
+    /// </remarks>
     public Func<LogStorageContext, ILogStorage>? LogStorage { get; init; }
 
-    /// <summary>Where the engine logs; null: nowhere.</summary>
+    /// <summary>
+    /// Gets or initializes the logger factory that the engine logs to. If it is null, a node added with <c>AddDEngine</c> uses the host's logger factory, and
+    /// any other node does not log.
+    /// </summary>
     public ILoggerFactory? LoggerFactory { get; init; }
 
     /// <summary>
-    /// Takes over sockets on the node's port on which HTTP is spoken, nothing read yet; false when it does not want one, which is closed then. Null: HTTP
-    /// is refused. It gets no connection with TLS.
+    /// Gets or initializes a callback that takes over plain HTTP connections to the node's port, or null to reject HTTP. The callback receives a socket from
+    /// which nothing has been read, and returns false to have it closed. It never receives TLS connections.
     /// </summary>
     public Func<Socket, bool>? HttpConnections { get; init; }
 
@@ -50,8 +61,9 @@ public sealed record EngineServices
     internal bool ServesHttp2 { get; init; }
 
     /// <summary>
-    /// Called once when the node cannot go on: a broken invariant, or a disk that failed. It has stopped by itself and its process has to end, because
-    /// memory may no longer agree with the disk. Null: the reason is logged and the process is ended at once.
+    /// Gets or initializes a callback that is invoked once on a fatal error, such as a violated invariant or a disk failure. The node stops automatically, and
+    /// the process must then exit, because its memory may no longer match the disk. If this is null, the error is logged and the process is terminated
+    /// immediately with <c>Environment.FailFast</c>.
     /// </summary>
     public Action<Exception>? OnFatal { get; init; }
 
@@ -91,6 +103,6 @@ public sealed record EngineServices
     /// </summary>
     internal TimeSpan HandOverTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long a request may take before it is given up. Above 0, or infinite; default 5 s.</summary>
+    /// <summary>Gets or initializes the request timeout. It must be greater than zero, or infinite. The default is 5 seconds.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(5);
 }

@@ -2,10 +2,12 @@ using DEngine.Runtime.EventLoop;
 
 namespace DEngine;
 
-/// <summary>A node and its cluster as that node sees them, all of one instant. Order: applied &lt;= commit &lt;= last; durable &lt;= last.</summary>
+/// <summary>
+/// The status of a node, and its view of the cluster, at a single point in time. The indexes satisfy applied &lt;= commit &lt;= last, and durable &lt;= last.
+/// </summary>
 public sealed record EngineStatus
 {
-    /// <summary>The <see cref="Standing"/> of a node that counts.</summary>
+    /// <summary>The value of <see cref="Standing"/> for a node that the cluster recognizes as a member.</summary>
     public const string MemberStanding = "member";
 
     /// <summary>One for each of <see cref="NodeNumber.All"/>.</summary>
@@ -19,76 +21,86 @@ public sealed record EngineStatus
 
     private IEnumerable<(string Name, long Number)> Named(NodeNumber[] numbers) => numbers.Select(number => (number.Name, Numbers[number.Position]));
 
-    /// <summary>This node.</summary>
+    /// <summary>Gets the ID of this node.</summary>
     public required uint NodeId { get; init; }
 
-    /// <summary>Leader, follower, candidate or witness. A learner is a follower here; <see cref="Members"/> tells them apart.</summary>
+    /// <summary>
+    /// Gets the role of this node: leader, follower, candidate or witness. A learner is reported as a follower here; use <see cref="Members"/> to tell them
+    /// apart.
+    /// </summary>
     public required NodeRole Role { get; init; }
 
-    /// <summary>Its term.</summary>
+    /// <summary>Gets the node's current Raft term.</summary>
     public long Term => Numbers[NodeNumber.Term.Position];
 
-    /// <summary>The leader, or null while none is known.</summary>
+    /// <summary>Gets the ID of the leader, or null if no leader is known.</summary>
     public required uint? LeaderId { get; init; }
 
-    /// <summary>Everything up to here is on a majority for good, as far as this node knows.</summary>
+    /// <summary>Gets the highest log index that this node knows to be committed, which means permanently stored on a majority.</summary>
     public long CommitIndex => Numbers[NodeNumber.CommitIndex.Position];
 
-    /// <summary>Everything up to here can be read here.</summary>
+    /// <summary>Gets the highest log index that this node has applied. Everything up to this index can be read on this node.</summary>
     public long AppliedIndex => Numbers[NodeNumber.AppliedIndex.Position];
 
-    /// <summary>End of the log.</summary>
+    /// <summary>Gets the index of the last entry in this node's log.</summary>
     public long LastIndex => Numbers[NodeNumber.LastIndex.Position];
 
-    /// <summary>Everything up to here is on this node's own disk.</summary>
+    /// <summary>Gets the highest log index that is stored on this node's disk.</summary>
     public long DurableIndex => Numbers[NodeNumber.DurableIndex.Position];
 
-    /// <summary>First index that the log still has; what comes before it is in a snapshot.</summary>
+    /// <summary>Gets the first index that is still in the log. Earlier entries have been compacted into a snapshot.</summary>
     public long FirstIndex => Numbers[NodeNumber.FirstIndex.Position];
 
-    /// <summary>Last index in the newest snapshot; 0 without one.</summary>
+    /// <summary>Gets the last log index that the latest snapshot includes, or 0 if there is no snapshot.</summary>
     public long SnapshotIndex => Numbers[NodeNumber.SnapshotIndex.Position];
 
-    /// <summary>What the cluster's log may hold, by the first version that reads it: see <see cref="EmbeddedEngine.UpgradeAsync(CancellationToken)"/>. Example: 0.1.</summary>
+    /// <summary>
+    /// Gets the cluster's feature level, such as 0.1, which is the oldest DEngine version that can read everything the log may contain. See
+    /// <see cref="EmbeddedEngine.UpgradeAsync(CancellationToken)"/>.
+    /// </summary>
     public required string FeatureLevel { get; init; }
 
-    /// <summary>Digest of everything applied up to <see cref="AppliedIndex"/>; equal on every node that has applied as far.</summary>
+    /// <summary>Gets the digest of everything applied up to <see cref="AppliedIndex"/>. It is equal on all nodes that have the same applied index.</summary>
     public required ulong Digest { get; init; }
 
-    /// <summary>The highest entry up to which a majority of the voters is known to have applied the same; 0 as long as none is.</summary>
+    /// <summary>Gets the highest log index up to which a majority of the voters is known to have identical state, or 0 if there is none yet.</summary>
     public long ConfirmedDigestIndex => Numbers[NodeNumber.ConfirmedDigestIndex.Position];
 
     /// <summary>
-    /// The entry at which this node and another have found that they differ, while no majority has decided which is right; 0: there is none. While it is not 0
-    /// this node serves nothing.
+    /// Gets the log index at which this node's state differs from another node's while no majority has decided which is correct, or 0 if there is none. The
+    /// node serves no requests while this is not 0.
     /// </summary>
     public long DoubtIndex => Numbers[NodeNumber.DoubtIndex.Position];
 
     /// <summary>
-    /// What this node's data directory is to the cluster: "member", or else "replaced", "older_image", "abandoned", "removed" or "other_cluster", and then the
-    /// node counts for nothing and serves eventual reads only; "abandoned" nothing at all. <see cref="EmbeddedEngine.GetReadinessAsync"/> says what to do.
+    /// Gets how the cluster regards this node's data directory: "member", "replaced", "older_image", "abandoned", "removed" or "other_cluster". Unless it is
+    /// "member", the node does not count toward the quorum, and serves only eventually consistent reads, or no requests at all if it is "abandoned".
+    /// <see cref="EmbeddedEngine.GetReadinessAsync"/> says what to do.
     /// </summary>
     public required string Standing { get; init; }
 
-    /// <summary>"unsynced_lost" or "damaged" while this node lacks what it has acknowledged and does not count; else null.</summary>
+    /// <summary>
+    /// Gets the reason why this node is recovering, "unsynced_lost" or "damaged", or null if it is not recovering. A recovering node has lost entries that it
+    /// acknowledged, and does not count toward the quorum.
+    /// </summary>
     public required string? Recovering { get; init; }
 
     /// <summary>
-    /// While this node is <see cref="Recovering"/>: members that have long been silent, and without which no leader can be elected to bring it up to date.
-    /// Empty: it waits for none.
+    /// Gets the IDs of the members that this node is waiting for while it is <see cref="Recovering"/>. They have not responded for a long time, and without
+    /// them no leader can be elected to bring this node up to date. The list is empty if there are none.
     /// </summary>
     public IReadOnlyList<uint> MissingMembers { get; init; } = [];
 
-    /// <summary>All members, in order of id.</summary>
+    /// <summary>Gets all members of the cluster, sorted by ID.</summary>
     public required IReadOnlyList<EngineMember> Members { get; init; }
 
-    /// <summary>Writes that wait on this node.</summary>
+    /// <summary>Gets the number of writes that are pending on this node.</summary>
     public int PendingWrites => (int)Numbers[NodeNumber.PendingWrites.Position];
 
-    /// <summary>Reads that wait on this node.</summary>
+    /// <summary>Gets the number of reads that are pending on this node.</summary>
     public int PendingReads => (int)Numbers[NodeNumber.PendingReads.Position];
 
-    /// <summary>The key-value store's numbers; all 0 at a node without one.</summary>
+    /// <summary>Gets the statistics of the key-value store. They are all 0 on a node without a store.</summary>
     public KeyValueStoreStatus Store => new()
     {
         Revision = Numbers[NodeNumber.StoreRevision.Position],
@@ -101,58 +113,65 @@ public sealed record EngineStatus
     };
 }
 
-/// <summary>A member of the cluster as one node sees it.</summary>
+/// <summary>A member of the cluster, as seen by one node.</summary>
 public sealed record EngineMember
 {
     internal const string Unreachable = "unreachable";
     internal const string Replaced = "replaced";
 
-    /// <summary>The member.</summary>
+    /// <summary>Gets the node ID of the member.</summary>
     public required uint Id { get; init; }
 
-    /// <summary>Where it is reached, HOST:PORT.</summary>
+    /// <summary>Gets the address of the member, as HOST:PORT.</summary>
     public required string Address { get; init; }
 
-    /// <summary>Leader, follower, learner or witness; unknown when this node has not heard from it lately.</summary>
+    /// <summary>Gets the role of the member: leader, follower, learner or witness, or unknown if this node has not heard from it recently.</summary>
     public required NodeRole Role { get; init; }
 
     /// <summary>
-    /// Of a voter "active". Of a learner "promotable", "read_only", or "no_vote" when it waits for an operator or its replacement is not over. "replaced": it
-    /// runs on another directory than the members know, which only the leader knows (<see cref="EmbeddedEngine.ReplaceMemberAsync(uint, CancellationToken)"/>).
-    /// "not_joined": this node has no log yet, and shows a learner of its file.
+    /// Gets the membership status: "active" for a voter; "promotable", "read_only" or "no_vote" for a learner; or "replaced" or "not_joined".
     /// </summary>
+    /// <remarks>
+    /// "no_vote" means that the learner is waiting for an operator, or that its replacement is not complete. "replaced", which only the leader reports, means
+    /// that the member runs on a data directory that the cluster does not recognize (see
+    /// <see cref="EmbeddedEngine.ReplaceMemberAsync(uint, CancellationToken)"/>). "not_joined" means that this node has no log yet, and is showing a learner
+    /// from its configuration file.
+    /// </remarks>
     public required string Status { get; init; }
 
-    /// <summary>Whether it counts towards a majority.</summary>
+    /// <summary>Gets a value indicating whether the member counts toward the quorum.</summary>
     public bool IsVoter { get; init; }
 
-    /// <summary>
-    /// What this node knows to be wrong with it, or null: "unreachable"; at the leader also "replaced", "abandoned", "recovering", "needs_snapshot" and
-    /// "lagging"; at a candidate "replaced" of one on an empty directory; of the node itself "storage_full".
-    /// </summary>
+    /// <summary>Gets the problem that this node knows the member to have, or null if it knows of none.</summary>
+    /// <remarks>
+    /// Any node can report "unreachable". The leader can also report "replaced", "abandoned", "recovering", "needs_snapshot" and "lagging". A candidate reports
+    /// "replaced" for a member with an empty data directory. A node reports "storage_full" about itself.
+    /// </remarks>
     public string? Problem { get; init; }
 
     /// <summary>
-    /// How far a member has come that needs the leader's whole state: "awaits_state", "receives_state", "builds_state" or "receives_log". Null: it needs
-    /// none, or this node does not lead.
+    /// Gets the progress of a member that needs the leader's complete state: "awaits_state", "receives_state", "builds_state" or "receives_log". It is null if
+    /// the member does not need the state, or if this node is not the leader.
     /// </summary>
     public string? CatchUpStage { get; init; }
 
-    /// <summary>How long ago the member last answered this leader; null: it has not, or this node does not lead.</summary>
+    /// <summary>Gets the time since the member last responded to this leader, or null if it has not responded or this node is not the leader.</summary>
     public TimeSpan? LastHeard { get; init; }
 
-    /// <summary>How long the member took to answer its last heartbeat; only the leader knows it.</summary>
+    /// <summary>Gets the round-trip time of the last heartbeat to the member. Only the leader reports this.</summary>
     public TimeSpan? RoundTrip { get; init; }
 
-    /// <summary>What the member is known to hold; only the leader knows it of others.</summary>
+    /// <summary>Gets the highest log index that the member is known to have. Only the leader reports this for other members.</summary>
     public long? MatchIndex { get; init; }
 
-    /// <summary>How many entries of the leader it is not known to hold; only the leader knows it of others.</summary>
+    /// <summary>Gets the number of the leader's log entries that the member is not known to have. Only the leader reports this for other members.</summary>
     public long? Lag { get; init; }
 
-    /// <summary>Digest of what the member had applied up to <see cref="DigestIndex"/>; only the leader knows it of others.</summary>
+    /// <summary>
+    /// Gets the digest of everything that the member had applied up to <see cref="DigestIndex"/>. Only the leader reports this for other members.
+    /// </summary>
     public ulong? Digest { get; init; }
 
-    /// <summary>The entry that <see cref="Digest"/> is of.</summary>
+    /// <summary>Gets the log index that <see cref="Digest"/> refers to.</summary>
     public long? DigestIndex { get; init; }
 }

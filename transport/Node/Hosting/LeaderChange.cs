@@ -1,6 +1,6 @@
 namespace DEngine;
 
-/// <summary>Another node leads than before, or none is known.</summary>
-/// <param name="Leader">The leader now, or null while there is none.</param>
-/// <param name="Term">This node's term now.</param>
+/// <summary>Describes a leader change: a different node is now the leader, or no leader is known.</summary>
+/// <param name="Leader">The current leader, or null if no leader is known.</param>
+/// <param name="Term">This node's current Raft term.</param>
 public sealed record LeaderChange(LeaderInfo? Leader, long Term);

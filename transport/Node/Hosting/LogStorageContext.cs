@@ -2,18 +2,18 @@ using DEngine.Storage.Identity;
 
 namespace DEngine;
 
-/// <summary>What <see cref="EngineServices.LogStorage"/> is told at each start of a node.</summary>
+/// <summary>The information that is passed to the <see cref="EngineServices.LogStorage"/> factory each time a node starts.</summary>
 public sealed record LogStorageContext
 {
-    /// <summary>The node. Each node needs a log of its own.</summary>
+    /// <summary>Gets the ID of the node. Each node needs its own log.</summary>
     public required uint NodeId { get; init; }
 
-    /// <summary>The node's data directory, which keeps its identity and its snapshots.</summary>
+    /// <summary>Gets the node's data directory, which holds its identity and its snapshots.</summary>
     public required string DataDirectory { get; init; }
 
     /// <summary>
-    /// The identity of that directory and the number of this start. A storage that records them can refuse another node's log and report an older copy of its
-    /// own, as <c>LogStorageFixture.CreateIn</c> checks.
+    /// Gets the identity of the data directory, and the sequence number of this startup. A storage that records both can reject another node's log, and detect
+    /// an older copy of its own log. <c>LogStorageFixture.CreateIn</c> tests this.
     /// </summary>
     public required DirectoryLife Life { get; init; }
 }

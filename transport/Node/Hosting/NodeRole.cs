@@ -1,23 +1,23 @@
 namespace DEngine;
 
-/// <summary>What a node does in its cluster at one instant. The HTTP API uses the same names in lower case.</summary>
+/// <summary>The role of a node in its cluster at a point in time. The HTTP API uses the same names in lowercase.</summary>
 public enum NodeRole
 {
-    /// <summary>Another member that this node has not heard from lately.</summary>
+    /// <summary>The role is unknown, because this node has not heard from the member recently.</summary>
     Unknown,
 
-    /// <summary>Receives the log from a leader, or waits for one.</summary>
+    /// <summary>The node replicates the log from a leader, or is waiting for a leader.</summary>
     Follower,
 
-    /// <summary>Asks for votes or pre-votes.</summary>
+    /// <summary>The node is requesting votes or pre-votes in an election.</summary>
     Candidate,
 
-    /// <summary>Orders the writes.</summary>
+    /// <summary>The node is the leader, which orders all writes.</summary>
     Leader,
 
-    /// <summary>Receives the log and has no vote.</summary>
+    /// <summary>The node replicates the log, but does not vote.</summary>
     Learner,
 
-    /// <summary>Votes, stores no commands and never leads.</summary>
+    /// <summary>The node votes, but stores no commands and never becomes the leader.</summary>
     Witness,
 }

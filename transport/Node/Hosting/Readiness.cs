@@ -2,12 +2,12 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace DEngine;
 
-/// <summary>Whether a node serves what it is asked, at one moment.</summary>
-/// <param name="Leader">The leader, when the node is ready.</param>
-/// <param name="Reason">What is wrong and what to do about it, when it is not.</param>
+/// <summary>Describes whether a node is ready to serve requests at a point in time.</summary>
+/// <param name="Leader">The current leader if the node is ready; otherwise, null.</param>
+/// <param name="Reason">Why the node is not ready and what to do about it, or null if it is ready.</param>
 public sealed record Readiness(LeaderInfo? Leader, string? Reason)
 {
-    /// <summary>Whether requests are answered here rather than refused or kept waiting.</summary>
+    /// <summary>Gets a value indicating whether the node serves requests, instead of rejecting them or keeping them waiting.</summary>
     [MemberNotNullWhen(true, nameof(Leader))]
     [MemberNotNullWhen(false, nameof(Reason))]
     public bool IsReady => Reason is null;

@@ -49,6 +49,8 @@ internal sealed partial class NodeLogins(NodeContext context, NodeLoop loop, Acc
         if (context.Options.Tls is not { EnableTls: true, AllowClearText: false }) LoginsInClearText(context.Log, context.NodeId);
     }
 
-    [LoggerMessage(462, LogLevel.Warning, "Node {Node} requires logins but accepts clear text: passwords can be read on the network, and any process can pose as a member. See docs/operating/security.md for [tls].")]
+    [LoggerMessage(462, LogLevel.Warning,
+        "Node {Node} has authentication enabled, but accepts connections without TLS: passwords can be read on the network, and any process can impersonate a "
+        + "cluster member. See docs/operating/security.md for the [tls] settings.")]
     private static partial void LoginsInClearText(ILogger logger, uint node);
 }

@@ -7,22 +7,28 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Adds to a service of <see cref="DEngineServiceCollectionExtensions.AddDEngineService"/>. See docs/guides/services.md.</summary>
+/// <summary>
+/// Configures the handlers and stored events of a service that was added with <see cref="DEngineServiceCollectionExtensions.AddDEngineService"/>. See
+/// docs/guides/services.md.
+/// </summary>
 public sealed class DEngineServiceBuilder
 {
     internal DEngineServiceBuilder(IServiceCollection services, string name) => (Services, Name) = (services, name);
 
-    /// <summary>The application's.</summary>
+    /// <summary>Gets the application's service collection.</summary>
     public IServiceCollection Services { get; }
 
-    /// <summary>Of the service.</summary>
+    /// <summary>Gets the name of the replicated service.</summary>
     public string Name { get; }
 
     /// <summary>
-    /// Adds a handler for one type of event. Each event has a scope of its own, in which the handler is created unless the application has registered it
-    /// otherwise. The clients that it injects are fenced, and it has <see cref="LeaderServiceOptions.StopTimeout"/> to end, like a leader service.
+    /// Adds a handler for one type of event. Each event is handled in its own dependency injection scope, and the handler is scoped unless the application has
+    /// registered it with another lifetime. As with a leader service, the clients that it injects are fenced, and it has
+    /// <see cref="LeaderServiceOptions.StopTimeout"/> to stop.
     /// </summary>
-    /// <param name="name">The log keeps the handler's position under it: 1 to 64 letters, digits, '_', '-' and '.'. Null: the name of its class.</param>
+    /// <param name="name">
+    /// The name under which the log stores the handler's position: 1 to 64 letters, digits, '_', '-' and '.'. If it is null, the handler's class name is used.
+    /// </param>
     public DEngineServiceBuilder AddEventHandler<TEvent, [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(string? name = null)
         where TEvent : IEvent
         where THandler : class, IEventHandler<TEvent>
@@ -39,17 +45,17 @@ public sealed class DEngineServiceBuilder
         };
     }
 
-    /// <summary>
-    /// Adds the handler for one type of call to the outside world: see docs/guides/calls.md. Each attempt has a scope of its own, as each event has for an event
-    /// handler.
-    /// </summary>
-    /// <param name="concurrency">See <see cref="CallHandlerOptions.Concurrency"/>.</param>
+    /// <summary>Adds the handler for one type of external call. Each attempt runs in its own dependency injection scope. See docs/guides/calls.md.</summary>
+    /// <param name="concurrency">The maximum number of concurrent attempts. The default is 16. See <see cref="CallHandlerOptions.Concurrency"/>.</param>
     public DEngineServiceBuilder AddCallHandler<TRequest, [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
         int concurrency = CallHandlerOptions.DefaultConcurrency)
         where THandler : class, ICallHandler<TRequest> => AddCallHandler<TRequest, THandler>(new CallHandlerOptions { Concurrency = concurrency });
 
-    /// <summary>The same with pauses and a timeout of your own.</summary>
-    /// <param name="options">How the calls are made.</param>
+    /// <summary>
+    /// Adds the handler for one type of external call, with custom concurrency, retry delays and timeout. Each attempt runs in its own dependency injection
+    /// scope. See docs/guides/calls.md.
+    /// </summary>
+    /// <param name="options">The options that control how the external calls are made.</param>
     public DEngineServiceBuilder AddCallHandler<TRequest, [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(CallHandlerOptions options)
         where THandler : class, ICallHandler<TRequest>
     {
@@ -64,8 +70,8 @@ public sealed class DEngineServiceBuilder
         return this;
     }
 
-    /// <summary>Changes how the service's events are kept, such as their bound: <c>events => events.BytesMax = 64 &lt;&lt; 20</c>.</summary>
-    /// <param name="configure">Runs when the engine starts.</param>
+    /// <summary>Configures how the service's events are stored, for example their size limit: <c>events => events.BytesMax = 64 &lt;&lt; 20</c>.</summary>
+    /// <param name="configure">Configures the options when the node starts.</param>
     public DEngineServiceBuilder ConfigureEvents(Action<StoredEventOptions> configure)
     {
         ArgumentNullException.ThrowIfNull(configure);

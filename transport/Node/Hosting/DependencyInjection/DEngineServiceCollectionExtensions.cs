@@ -19,21 +19,27 @@ using Microsoft.Extensions.Options;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Puts an engine into an application.</summary>
+/// <summary>
+/// Provides extension methods that add an embedded DEngine node, and its state machines and services, to an <see cref="IServiceCollection"/>.
+/// </summary>
 public static class DEngineServiceCollectionExtensions
 {
     /// <summary>What the trimmer must keep of a type that the engine creates from the application's services.</summary>
     private const DynamicallyAccessedMemberTypes Constructors = DynamicallyAccessedMemberTypes.PublicConstructors;
 
     /// <summary>
-    /// Adds an engine that starts and stops with the application: <see cref="EmbeddedEngine"/> and <see cref="IKeyValueClient"/> can be injected, the
-    /// client even before the start. An <see cref="EngineServices"/> among the services is used. Its options are <see cref="DEngineOptions"/>, which further
-    /// <c>Configure</c> calls may change; they are judged when the application starts.
+    /// Adds an embedded DEngine node that is configured from a configuration section, and starts and stops with the host. Also registers
+    /// <see cref="EmbeddedEngine"/> and <see cref="IKeyValueClient"/> for dependency injection.
     /// </summary>
-    /// <param name="services">The application's.</param>
+    /// <remarks>
+    /// The client can be injected even before the node has started. If an <see cref="EngineServices"/> is registered, the node uses it. Further
+    /// <c>Configure</c> calls can change the <see cref="DEngineOptions"/>, which are validated at startup.
+    /// </remarks>
+    /// <param name="services">The service collection.</param>
     /// <param name="configuration">
-    /// The section with the options, by their properties (<c>"DEngine": { "Cluster": { "NodeId": 1 } }</c>) or by the names of the configuration file
-    /// (<c>DENGINE__CLUSTER__NODE_ID</c>). Mistakes end the start with one <see cref="OptionsValidationException"/> that lists all of them.
+    /// The section that contains the options, named either like the properties (<c>"DEngine": { "Cluster": { "NodeId": 1 } }</c>) or like the settings of the
+    /// configuration file (<c>DENGINE__CLUSTER__NODE_ID</c>). Invalid options throw one <see cref="OptionsValidationException"/> at startup, which lists all
+    /// errors.
     /// </param>
     public static IServiceCollection AddDEngine(this IServiceCollection services, IConfiguration configuration)
     {
@@ -45,12 +51,18 @@ public static class DEngineServiceCollectionExtensions
         return Add(services);
     }
 
-    /// <summary>The same with a configuration file.</summary>
-    /// <inheritdoc cref="AddDEngine(IServiceCollection, IConfiguration)"/>
-    /// <param name="services">The application's.</param>
+    /// <summary>
+    /// Adds an embedded DEngine node that is configured from a TOML file, and starts and stops with the host. Also registers <see cref="EmbeddedEngine"/> and
+    /// <see cref="IKeyValueClient"/> for dependency injection.
+    /// </summary>
+    /// <remarks>
+    /// The client can be injected even before the node has started. If an <see cref="EngineServices"/> is registered, the node uses it. Further
+    /// <c>Configure</c> calls can change the <see cref="DEngineOptions"/>, which are validated at startup.
+    /// </remarks>
+    /// <param name="services">The service collection.</param>
     /// <param name="configPath">
-    /// A file, a file without its .toml, or a directory with one .toml file in it; environment variables override it. A mistake ends the application's start
-    /// with a <see cref="ConfigurationException"/>, which names its line.
+    /// The path of the configuration file, with or without its .toml extension, or of a directory that contains one .toml file. Environment variables override
+    /// the file. An invalid file throws a <see cref="ConfigurationException"/> at startup, which names the line.
     /// </param>
     public static IServiceCollection AddDEngine(this IServiceCollection services, string configPath)
     {
@@ -62,10 +74,34 @@ public static class DEngineServiceCollectionExtensions
         return Add(services);
     }
 
-    /// <summary>The same with options filled by hand.</summary>
-    /// <inheritdoc cref="AddDEngine(IServiceCollection, IConfiguration)"/>
-    /// <param name="services">The application's.</param>
-    /// <param name="configure">Fills the options, at the start. A mistake ends the start with an <see cref="OptionsValidationException"/>.</param>
+    /// <summary>
+    /// Adds an embedded DEngine node that is configured in code, and starts and stops with the host. Also registers <see cref="EmbeddedEngine"/> and
+    /// <see cref="IKeyValueClient"/> for dependency injection.
+    /// </summary>
+    /// <remarks>
+    /// The client can be injected even before the node has started. If an <see cref="EngineServices"/> is registered, the node uses it. Further
+    /// <c>Configure</c> calls can change the <see cref="DEngineOptions"/>, which are validated at startup.
+    /// </remarks>
+    /// <param name="services">The service collection.</param>
+    /// <param name="configure">Configures the node at startup. Invalid options throw an <see cref="OptionsValidationException"/>.</param>
+    /// <example>
+    /// <code>
+    /// using DEngine;
+    ///
+    /// WebApplicationBuilder builder = WebApplication.CreateBuilder(args);
+    /// builder.Services.AddDEngine(options => options.Cluster = new()
+    /// {
+    ///     NodeId = 1,
+    ///     ListenAddress = "127.0.0.1:9081",
+    ///     InitialCluster = [new() { Id = 1, Address = "127.0.0.1:9081" }],
+    /// });
+    ///
+    /// WebApplication app = builder.Build();
+    /// app.MapPut("/keys/{key}", async (string key, string value, IKeyValueClient store) => await store.PutAsync(key, value));
+    /// app.MapGet("/keys/{key}", async (string key, IKeyValueClient store) => (await store.GetAsync(key))?.ValueText);
+    /// app.Run();
+    /// </code>
+    /// </example>
     public static IServiceCollection AddDEngine(this IServiceCollection services, Action<DEngineOptions> configure)
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -74,29 +110,42 @@ public static class DEngineServiceCollectionExtensions
         return Add(services);
     }
 
-    /// <summary>Adds an engine, and a state machine under the name of its class: see <see cref="AddDEngineStateMachine"/>.</summary>
+    /// <summary>
+    /// Adds an embedded DEngine node that is configured from a configuration section, together with a custom state machine that is named after its class. See
+    /// <see cref="AddDEngineStateMachine"/>.
+    /// </summary>
     /// <inheritdoc cref="AddDEngine(IServiceCollection, IConfiguration)"/>
     public static IServiceCollection AddDEngine<[DynamicallyAccessedMembers(Constructors)] TStateMachine>(
         this IServiceCollection services, IConfiguration configuration)
         where TStateMachine : class, IStateMachine => services.AddDEngine(configuration).AddDEngineStateMachine<TStateMachine>(typeof(TStateMachine).Name);
 
-    /// <summary>Adds an engine, and a state machine under the name of its class: see <see cref="AddDEngineStateMachine"/>.</summary>
+    /// <summary>
+    /// Adds an embedded DEngine node that is configured from a TOML file, together with a custom state machine that is named after its class. See
+    /// <see cref="AddDEngineStateMachine"/>.
+    /// </summary>
     /// <inheritdoc cref="AddDEngine(IServiceCollection, string)"/>
     public static IServiceCollection AddDEngine<[DynamicallyAccessedMembers(Constructors)] TStateMachine>(
         this IServiceCollection services, string configPath)
         where TStateMachine : class, IStateMachine => services.AddDEngine(configPath).AddDEngineStateMachine<TStateMachine>(typeof(TStateMachine).Name);
 
-    /// <summary>Adds an engine, and a state machine under the name of its class: see <see cref="AddDEngineStateMachine"/>.</summary>
+    /// <summary>
+    /// Adds an embedded DEngine node that is configured in code, together with a custom state machine that is named after its class. See
+    /// <see cref="AddDEngineStateMachine"/>.
+    /// </summary>
     /// <inheritdoc cref="AddDEngine(IServiceCollection, Action{DEngineOptions})"/>
     public static IServiceCollection AddDEngine<[DynamicallyAccessedMembers(Constructors)] TStateMachine>(
         this IServiceCollection services, Action<DEngineOptions> configure)
         where TStateMachine : class, IStateMachine => services.AddDEngine(configure).AddDEngineStateMachine<TStateMachine>(typeof(TStateMachine).Name);
 
     /// <summary>
-    /// Adds a state machine to the engine of <c>AddDEngine</c>. Its <see cref="IReplicated{TMachine}"/> can be injected, also as a keyed service by its name.
+    /// Adds a custom state machine to the node that <c>AddDEngine</c> registers. You can inject its <see cref="IReplicated{TMachine}"/> directly, or as a keyed
+    /// service with the state machine's name as the key.
     /// </summary>
-    /// <param name="services">The application's. The state machine's constructor may ask for them, but not for the engine.</param>
-    /// <param name="name">1 to 64 letters, digits, '_', '-' and '.'. It is in the log, so it is the same on every node, and for good.</param>
+    /// <param name="services">The service collection. The state machine's constructor can inject its services, but not the engine itself.</param>
+    /// <param name="name">
+    /// The name of the state machine: 1 to 64 letters, digits, '_', '-' and '.'. It is stored in the log, so it must be the same on every node, and must never
+    /// change.
+    /// </param>
     public static IServiceCollection AddDEngineStateMachine<[DynamicallyAccessedMembers(Constructors)] TStateMachine>(this IServiceCollection services, string name)
         where TStateMachine : class, IStateMachine
     {
@@ -107,13 +156,15 @@ public static class DEngineServiceCollectionExtensions
     }
 
     /// <summary>
-    /// Adds a service to the engine of <c>AddDEngine</c>. Its <see cref="IServiceClient"/> can be injected by <c>[FromKeyedServices(name)]</c>, even before the start.
-    /// See docs/guides/services.md.
+    /// Adds a replicated service to the node that <c>AddDEngine</c> registers. You can inject its <see cref="IServiceClient"/> with
+    /// <c>[FromKeyedServices(name)]</c>, even before the node has started. See docs/guides/services.md.
     /// </summary>
-    /// <typeparam name="TService">A <see cref="ReplicatedService{TState}"/>, or a <see cref="JsonStateMachine{TState, TCommand, TReply}"/> that stores events.</typeparam>
+    /// <typeparam name="TService">
+    /// A <see cref="ReplicatedService{TState}"/>, or a <see cref="JsonStateMachine{TState, TCommand, TReply}"/> that stores events.
+    /// </typeparam>
     /// <inheritdoc cref="AddDEngineStateMachine" path="/param"/>
-    /// <returns>Takes the handlers of its events.</returns>
-    /// <exception cref="ArgumentException">The type is neither, or the name is not valid.</exception>
+    /// <returns>A builder for adding the service's event handlers and external call handlers.</returns>
+    /// <exception cref="ArgumentException">The type is neither a replicated service nor a JSON state machine, or the name is invalid.</exception>
     public static DEngineServiceBuilder AddDEngineService<[DynamicallyAccessedMembers(Constructors)] TService>(this IServiceCollection services, string name)
         where TService : class, IStateMachine
     {

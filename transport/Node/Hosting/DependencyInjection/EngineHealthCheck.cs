@@ -31,7 +31,7 @@ internal sealed class EngineHealthCheck(EngineHost host) : IHealthCheck
         }
 
         return readiness.IsReady
-            ? HealthCheckResult.Healthy($"node {readiness.Leader.NodeId} leads in term {readiness.Leader.Term}", data)
+            ? HealthCheckResult.Healthy($"node {readiness.Leader.NodeId} is the leader in term {readiness.Leader.Term}", data)
             : new HealthCheckResult(context.Registration.FailureStatus, readiness.Reason, null, data);
     }
 }

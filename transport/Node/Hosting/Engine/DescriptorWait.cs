@@ -23,8 +23,9 @@ internal sealed partial class DescriptorWait(ILogger log, uint node)
         }
     }
 
-    [LoggerMessage(200, LogLevel.Warning, "[Node {Node}] No file can be opened: {Reason}. Nothing is lost, and the storage waits for a descriptor. "
-        + "Raise the limit of open files (ulimit -n, LimitNOFILE)")]
+    [LoggerMessage(200, LogLevel.Warning,
+        "[Node {Node}] Cannot open files: {Reason}. No data is lost, and the storage is waiting for a free file descriptor. Raise the limit on open files "
+        + "(ulimit -n, LimitNOFILE)")]
     private static partial void Waits(ILogger logger, uint node, string reason);
 
     [LoggerMessage(201, LogLevel.Warning, "[Node {Node}] Files can be opened again")]

@@ -62,7 +62,8 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
             case LoginsRequiredAgain again:
                 EngineLog.LoginsRequiredAgain(_engine, node, again.HasRootPassword
                     ? "Check the users and roles"
-                    : "Root has no password now: use a certificate for root, or stop the nodes and say `dengine recover --reset-root-password`");
+                    : "The root user now has no password: use a client certificate for root, or stop the nodes and run "
+                        + "`dengine recover --reset-root-password`");
                 break;
             case MembersCommitted committed:
                 board.Set(committed.Membership);
@@ -115,7 +116,9 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
     }
 
     private string AdviceFor(PagesDamaged pages) =>
-        pages.HasPeers ? PageAdvice.ForPeers : _valueWait == ValueWait.None ? PageAdvice.ForRunningLoneNode : "The node cannot give the value up while a committed write waits.";
+        pages.HasPeers ? PageAdvice.ForPeers
+        : _valueWait == ValueWait.None ? PageAdvice.ForRunningLoneNode
+        : "The node cannot discard the value while a committed write is waiting for it.";
 
     /// <summary>Asking beforehand (pre-vote) changes nothing in the cluster, so it is shown as what it is for others: a follower.</summary>
     private void OnRoleChange(RoleChange change)
@@ -134,12 +137,12 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
         if (!_refused.IsDue((refused.From, refused.Word), _clock.Now, out int more)) return;
         string word = refused.Word switch
         {
-            ImpossibleWord.SecondLeader => $"it claims to lead term {refused.Said}, which node {refused.Known} leads",
-            ImpossibleWord.ChangedEntry => $"as leader it takes back entry {refused.Said}, which it has sent in the same term",
-            ImpossibleWord.UnreadableMembers => $"entry {refused.Said} is to name the members, and cannot be read",
-            ImpossibleWord.UnstartedRound => $"it confirms round {refused.Said} of this leader, which has started {refused.Known}",
-            ImpossibleWord.UnmadeEntry => $"it has seen entry {refused.Said} of this leader, whose log ends at {refused.Known}",
-            ImpossibleWord.StolenAnswer => $"it answers what node {refused.Known} was asked",
+            ImpossibleWord.SecondLeader => $"it claims to be the leader of term {refused.Said}, but node {refused.Known} is the leader of that term",
+            ImpossibleWord.ChangedEntry => $"as the leader, it changed entry {refused.Said}, which it had already sent in the same term",
+            ImpossibleWord.UnreadableMembers => $"entry {refused.Said} should contain the cluster membership, but cannot be decoded",
+            ImpossibleWord.UnstartedRound => $"it acknowledges round {refused.Said}, but this leader has only started round {refused.Known}",
+            ImpossibleWord.UnmadeEntry => $"it claims to have received entry {refused.Said} from this leader, whose log ends at entry {refused.Known}",
+            ImpossibleWord.StolenAnswer => $"it responded to a request that was sent to node {refused.Known}",
             _ => throw new InvariantViolationException($"unknown word {refused.Word}"),
         };
         EngineLog.Refused(_engine, node, refused.From.Value, word, more);
@@ -295,15 +298,15 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
     {
         string reason = answer.Status switch
         {
-            HandshakeStatus.WrongCluster => $"it belongs to cluster \"{answer.ClusterId}\"; compare cluster_id and the addresses in initial_cluster",
-            HandshakeStatus.WrongNode => $"it is node {answer.Node.Value}; compare the addresses in initial_cluster",
-            HandshakeStatus.NumberTaken => $"another node runs as node {node}; give this one a node_id of its own",
+            HandshakeStatus.WrongCluster => $"it belongs to cluster \"{answer.ClusterId}\"; check cluster_id and the addresses in initial_cluster",
+            HandshakeStatus.WrongNode => $"it is node {answer.Node.Value}; check the addresses in initial_cluster",
+            HandshakeStatus.NumberTaken => $"another process is already running as node {node}; give this node a unique node_id",
             HandshakeStatus.OtherHistory =>
-                $"its log is of another history ({answer.Directory.History}): one of the two was restored from a backup, or formed anew; stop the one that is wrong, "
-                + "empty its data directory, and say `dengine replace` for it",
-            HandshakeStatus.UnsupportedVersion => "it speaks another version of the wire format",
+                $"its log belongs to a different cluster history ({answer.Directory.History}), because one of the two nodes was restored from a backup or "
+                + "formed a new cluster; stop the node that has the wrong data, empty its data directory, and run `dengine replace` for it",
+            HandshakeStatus.UnsupportedVersion => "it uses an incompatible version of the wire protocol",
             HandshakeStatus.Stopping => "it is stopping",
-            HandshakeStatus.BadHello or HandshakeStatus.Ok => "it could not read this node's greeting",
+            HandshakeStatus.BadHello or HandshakeStatus.Ok => "it could not read this node's handshake",
             _ => answer.Status.ToString(),
         };
         _refusals[peer.Value] = reason;

@@ -195,13 +195,14 @@ internal sealed class EngineStorage : IDisposable
         catch (WrongDirectoryException wrong)
         {
             string advice = wrong.Found.Cluster != owner.Cluster
-                ? $"Set cluster.cluster_id back to \"{wrong.Found.Cluster}\", or name another {FieldPaths.DbRootDir}. What is in there begins a cluster of another name by way of a "
-                    + "backup: 'dengine snapshot save', then 'dengine snapshot restore' into new directories"
-                : $"Give node {owner.Node.Value} its own directory back (cluster.node_id, {FieldPaths.DbRootDir}). If that is lost, and the other "
-                    + $"members have a leader, keep a copy of this one and empty it ('dengine reset --data-dir {directory} --yes'), start the node, and say "
-                    + $"'dengine replace {owner.Node.Value}' to the cluster";
+                ? $"Set cluster.cluster_id back to \"{wrong.Found.Cluster}\", or use another {FieldPaths.DbRootDir}. To move this data to a cluster with a "
+                    + "different name, use a backup: run 'dengine snapshot save', then 'dengine snapshot restore' into new directories"
+                : $"Start node {owner.Node.Value} with its own data directory (check cluster.node_id and {FieldPaths.DbRootDir}). If that directory is lost "
+                    + $"and the other members have a leader, keep a copy of this one, empty it ('dengine reset --data-dir {directory} --yes'), start the node, "
+                    + $"and run 'dengine replace {owner.Node.Value}' against the cluster";
             throw new WrongDirectoryException(
-                $"The data directory {directory} belongs to {wrong.Found}, and this is {owner}. Nothing has been changed. {advice}.", wrong.Found, owner, wrong);
+                $"The data directory {directory} belongs to {wrong.Found}, but this is {owner}. Nothing has been changed. {advice}.",
+                wrong.Found, owner, wrong);
         }
         catch (StorageDamagedException damaged)
         {
@@ -263,7 +264,8 @@ internal sealed class EngineStorage : IDisposable
             if (OwnLog.IsIn(disk))
             {
                 throw new IOException(
-                    $"The log of {disk.DirectoryPath} is in a storage of the application's own. Nothing has been changed. Start the node with its EngineServices.LogStorage.");
+                    $"The log of {disk.DirectoryPath} is in a custom log storage. Nothing has been changed. Start the node with the EngineServices.LogStorage "
+                    + "that it used before.");
             }
 
             bool isFaster = options.Storage.Log == LogStorageKind.Faster;
@@ -294,8 +296,9 @@ internal sealed class EngineStorage : IDisposable
         if (WriteAheadLog.IsIn(disk) || FasterLogStorage.IsIn(disk))
         {
             throw new IOException(
-                $"{disk.DirectoryPath} holds a log, and EngineServices.LogStorage names another one. Nothing has been changed. Leave LogStorage out to go on with "
-                + $"what is there. To change over, give the node an empty {FieldPaths.DbRootDir}, and let it come back as a new member.");
+                $"{disk.DirectoryPath} already contains a log, but EngineServices.LogStorage specifies a custom log storage. Nothing has been changed. To keep "
+                + $"using the existing log, do not set LogStorage. To switch, give the node an empty {FieldPaths.DbRootDir}, and let it rejoin as a new "
+                + "member.");
         }
 
         DirectoryLife life = BeginLife(disk, options, directory, services);
@@ -347,6 +350,6 @@ internal sealed class EngineStorage : IDisposable
 
     /// <summary>A node that began anew beside its log would have forgotten its votes.</summary>
     private static IOException OtherKind(RealDisk disk, string found, string foundName, string askedName) => new(
-        $"{disk.DirectoryPath} holds {found}, and {FieldPaths.StorageLog} is \"{askedName}\". Nothing has been changed. Set {FieldPaths.StorageLog} = \"{foundName}\" to go on "
-        + $"with what is there. To change over, stop this node, give it an empty {FieldPaths.DbRootDir}, and let it come back as a new member.");
+        $"{disk.DirectoryPath} contains {found}, but {FieldPaths.StorageLog} is \"{askedName}\". Nothing has been changed. To keep using the existing log, set "
+        + $"{FieldPaths.StorageLog} = \"{foundName}\". To switch, stop this node, give it an empty {FieldPaths.DbRootDir}, and let it rejoin as a new member.");
 }

@@ -12,7 +12,7 @@ internal sealed class FatalErrors(NodeContext context, EngineStorage storage, Cl
         board.Close();
         if (context.Services.OnFatal is not { } handler)
         {
-            Environment.FailFast($"DEngine node {context.NodeId} cannot go on: {context.Advise(error.Message)}", error);
+            Environment.FailFast($"DEngine node {context.NodeId} stopped because of a fatal error: {context.Advise(error.Message)}", error);
             return;
         }
 
@@ -22,8 +22,8 @@ internal sealed class FatalErrors(NodeContext context, EngineStorage storage, Cl
     }
 
     public IOException DirectoryFault(string fault, Exception? cause = null) => new(
-        $"The data directory {context.DataDirectory} {fault}: what this node writes would not be found by its next start. Put the directory back where it was and start the "
-        + $"node again. If it is lost, start the node with an empty one and say 'dengine replace {context.NodeId}' to the cluster.", cause);
+        $"The data directory {context.DataDirectory} {fault}, so anything that this node writes would be lost after a restart. Put the directory back, and "
+        + $"restart the node. If it is lost, start the node with an empty directory, and run 'dengine replace {context.NodeId}' against the cluster.", cause);
 
     /// <summary>The thread of the log or of the snapshots may miss the directory before the watch does.</summary>
     private Exception NameLostDirectory(Exception error) =>

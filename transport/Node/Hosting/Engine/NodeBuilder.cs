@@ -188,7 +188,7 @@ internal sealed class NodeBuilder
 
         // A peer that refuses this node may be the reason that it knows no leader.
         string? RefusalByPeer() => Options.Cluster.InitialCluster
-            .Select(member => observer.RefusalOf(member.Id) is { } refusal ? $"Node {member.Id} refuses this node: {refusal}." : null)
+            .Select(member => observer.RefusalOf(member.Id) is { } refusal ? $"Node {member.Id} rejects this node: {refusal}." : null)
             .FirstOrDefault(static text => text is not null) ?? membersLog.WhyNotJoined;
     }
 

@@ -20,11 +20,12 @@ internal sealed class NodeCondition(
 {
     public const string Stopped = RequestErrors.Stopped;
 
-    private const string LacksValue = "This node applies nothing, because a committed write needs a value that it cannot read from its pages. Its log names the file.";
+    private const string LacksValue =
+        "This node cannot apply entries, because a committed write needs a value that is unreadable in its page files. The node's log names the file.";
 
-    private const string NeedsNoOperator = "It needs no operator while it makes progress.";
+    private const string NeedsNoOperator = "No action is needed as long as it makes progress.";
 
-    private const string Replacing = "This node is being replaced. It gets its vote back when it has caught up with its leader.";
+    private const string Replacing = "This node is being replaced. It becomes a voter again when it has caught up with the leader.";
 
     /// <summary>Why this node leads and commits nothing; it gives null while that is not so.</summary>
     public Func<string?> WhyStalled { get; init; } = static () => null;
@@ -38,7 +39,8 @@ internal sealed class NodeCondition(
     public int ReplaceEmptyAfterSeconds { get; init; }
 
     private string ToReplace =>
-        $"stop the node, say `dengine reset` with its configuration, start it, and say `dengine replace {node}`. Where no leader can be elected, reset nothing and see docs/operating/recovery.md";
+        $"stop the node, run `dengine reset` with its configuration, start it, and run `dengine replace {node}`. If no leader can be elected, do not reset "
+        + "anything, and see docs/operating/recovery.md";
 
     /// <summary>Why all but eventual reads is refused at once: waiting here does not help, and another node may serve. Null: requests are taken.</summary>
     public string? WhyRefused => Advised(WhatIsWrong(Health) ?? OfWitness);
@@ -58,27 +60,29 @@ internal sealed class NodeCondition(
     public string? WhyNoVote => counters.Members switch
     {
         var members when members.Replacing.Value == node => Replacing,
-        { IsInitial: true } members when members.IsVoter(new NodeId(node)) => "This node has no vote yet, because its log does not name the members.",
+        { IsInitial: true } members when members.IsVoter(new NodeId(node)) =>
+            "This node cannot vote yet, because its log does not contain the cluster membership.",
         _ => null,
     };
 
     /// <summary>Why a follower that is behind will not catch up by itself; null: it knows no reason.</summary>
     public string? WhyBehind => Pressure != DiskPressure.NoRoomForState && !metrics.IsStorageFull ? null
-        : "The disk of this node has no room for what its leader sends. Make room on the volume of its data directory; it needs no restart. "
-            + $"Or, if the volume has room for the data once, {ToReplace}.";
+        : "This node's disk has no space for the data that the leader sends. Free up space on the volume of its data directory; no restart is needed. "
+            + $"Alternatively, if the volume can hold one copy of the data, {ToReplace}.";
 
     /// <summary>Why a loss cannot be accepted here.</summary>
     public string WhyNoLossToAccept => Advise(OfStanding(counters.Standing) is { } standing
-        ? $"There is no loss to accept at this node, for it does not count. {standing}"
-        : "This node lacks nothing that it has acknowledged: there is no loss to accept here. Give the order to nodes that are recovering; this one leads them as soon as a "
-            + "majority counts.");
+        ? $"There is no data loss to accept on this node, because the cluster does not recognize it as a member. {standing}"
+        : "There is no data loss to accept on this node, because it has every entry that it acknowledged. Accept the loss on the nodes that are recovering. "
+            + "This node becomes their leader as soon as a majority can vote.");
 
     /// <summary>Why a loss is not accepted as it was ordered.</summary>
     public static string WhyNotGivenUp(uint holder, long last) => last == 0
-        ? $"Nothing was given up: node {holder} has not been heard from since this node started, and may have a longer log. If it is down, start it; if it runs, try again in "
-            + $"a moment. Only if its log is gone for good, as when it runs on an empty directory, add `--give-up {holder}` to the order."
-        : $"Nothing was given up: node {holder} has the longest log that is known, which ends at entry {last}, and this order would give it up. If it is a voter with data, start it; a witness has none to give. "
-        + $"If it is a learner, save its data first (docs/operating/recovery.md). Only if that log is gone for good, or not wanted, add `--give-up {holder}` to the order.";
+        ? $"The data loss was not accepted: node {holder} has not responded since this node started, and may have a longer log. If it is down, start it. If it "
+            + $"is running, retry in a moment. Add `--give-up {holder}` only if its log is permanently lost, for example if it runs on an empty data directory."
+        : $"The data loss was not accepted: node {holder} has the longest known log, which ends at entry {last}, and that log would be discarded. If it is a "
+            + "voter with data, start it; a witness has no data to contribute. If it is a learner, save its data first (docs/operating/recovery.md). Add "
+            + $"`--give-up {holder}` only if that log is permanently lost or not wanted.";
 
     /// <summary>Names the voters that are connected and yet of no help, each sentence with a space in front. Empty: there are none.</summary>
     public string DescribeVoters(EngineStatus status, TimeSpan patience)
@@ -86,8 +90,8 @@ internal sealed class NodeCondition(
         EngineMember[] voters = [.. status.Members.Where(member => member.IsVoter && isConnected(new NodeId(member.Id)))];
         EngineMember[] replaced = [.. voters.Where(voter => voter.Problem == EngineMember.Replaced)];
         EngineMember[] silent = [.. voters.Except(replaced).Where(voter => voter.Problem == EngineMember.Unreachable || voter.LastHeard >= patience)];
-        return (silent.Length == 0 ? "" : $" This node gets no answer from node {Ids(silent)}: frozen, overloaded or cut off.")
-            + (replaced.Length == 0 ? "" : $" The data directory of node {Ids(replaced)} is not the one that the members know: see docs/operating/recovery.md.");
+        return (silent.Length == 0 ? "" : $" This node gets no response from node {Ids(silent)}, which may be frozen, overloaded or partitioned.")
+            + (replaced.Length == 0 ? "" : $" The cluster does not recognize the data directory of node {Ids(replaced)}: see docs/operating/recovery.md.");
 
         static string Ids(EngineMember[] members) => string.Join(", ", members.Select(member => member.Id));
     }
@@ -125,41 +129,48 @@ internal sealed class NodeCondition(
 
     private string? OfRepair => ValueWaitNow() != ValueWait.ForRepair ? null
         : counters.Lag.Stage != LagStage.AppliesEntries && OfLag is { } transfer ? $"{LacksValue} {transfer}"
-        : $"{LacksValue} It tries again, and asks the other members for the value. If that does not end, check the disk, and see docs/operating/recovery.md.";
+        : $"{LacksValue} The node keeps retrying, and requests the value from the other members. If the problem persists, check the disk, and see "
+            + "docs/operating/recovery.md.";
 
     private string? OfLostValue => ValueWaitNow() != ValueWait.ForOperator ? null : $"{LacksValue} {PageAdvice.ForWaitingLoneNode}";
 
     private string? OfWitness => counters[NodeNumber.Witness] == 0 ? null : "This node is a witness: it votes, and has no data. Ask another node.";
 
     private string Recovering =>
-        $"This node lacks part of what it has acknowledged ({(counters.Recovery == RecoveryReason.Damaged ? "its log or a snapshot was damaged or lost" : "it was not synced when the power went or the disk failed")}), "
-        + (leader() is null ? $"and waits for a leader to bring it up to date.{Filling}{Missing}"
-            : $"and its leader brings it up to date. {OfLag ?? WhyBehind}".TrimEnd());
+        "This node has lost entries that it acknowledged ("
+        + (counters.Recovery == RecoveryReason.Damaged
+            ? "its log or a snapshot was corrupted or lost"
+            : "they had not been flushed to disk when the power or the disk failed")
+        + "), "
+        + (leader() is null ? $"and is waiting for a leader to bring it up to date.{Filling}{Missing}"
+            : $"and the leader is bringing it up to date. {OfLag ?? WhyBehind}".TrimEnd());
 
     private string Filling => counters.Lag.Stage == LagStage.FillsGap ? $" {StageText.OfLag(LagStage.FillsGap, counters)}" : "";
 
     private string Missing => leader() is null && missing() is { } silent
-        ? $" None can be elected without node {silent}, silent for long: start it; if it will not come back, see `dengine accept-loss`."
+        ? $" No leader can be elected without node {silent}, which has not responded for a long time. Start it or, if it is permanently lost, see "
+            + "`dengine accept-loss`."
         : "";
 
     private string NoLeader => refusal() is { } refused ? $"No leader is known. {refused}"
         : (OfForming ?? OfMajority) is { } few ? $"No leader is known. {few}"
-        : "No leader is known: an election is under way, fewer than a majority of the voters are up, or too many of them lack data and say so themselves.";
+        : "No leader is known: an election is in progress, fewer than a majority of the voters are up, or too many voters report that they have lost data.";
 
     private string MajorityLost =>
-        "A majority of the voters lacks part of what it has acknowledged, and no node can lead yet. Start every node that is down: each gives the others what it can read. "
-        + "If a node's log names missing or damaged files, put sound copies back and restart it. "
-        + "If one cannot come back, or if all run and it stays like this, `dengine accept-loss --endpoints HOST:PORT --yes`, said to a majority one by one, has them go on with "
-        + "what there is; acknowledged writes may be lost then, so ask with `--dry-run` and copy the data directories first." + Missing;
+        "A majority of the voters has lost acknowledged entries, so no leader can be elected yet. Start every node that is down, so that each can send the "
+        + "others the entries that it can read. If a node's log reports missing or corrupted files, put back intact copies and restart that node. If a node "
+        + "cannot be brought back, or if all nodes are running and the problem persists, run `dengine accept-loss --endpoints HOST:PORT --yes` against a "
+        + "majority of the voters, one at a time, to continue with the remaining data. Acknowledged writes may then be lost, so first use `--dry-run` and copy "
+        + "the data directories." + Missing;
 
     private DiskPressure Pressure => (DiskPressure)counters[NodeNumber.DiskPressure];
 
     private static string NoRoomForState =>
-        "The disk of this node has no room for the leader's state beside its own files. Make room: enlarge the volume, or delete keys at the leader.";
+        "This node's disk has no space for the leader's state in addition to its own files. Enlarge the volume, or delete keys on the leader.";
 
     private static string DiskFull =>
-        "The disk of this node is full, and the reserve for deletions is used up. Make room on the volume of its data directory; it needs no restart. "
-        + "If the volume shows free space, check its inodes (df -i) and quotas. A node that starts from a whole copy of a backup needs twice its size.";
+        "This node's disk is full, and the space reserved for deletions is used up. Free up space on the volume of its data directory; no restart is needed. "
+        + "If the volume shows free space, check its inodes (df -i) and quotas. A node that starts from a full copy of a backup needs twice the backup's size.";
 
     private string? OfMajority
     {
@@ -167,12 +178,13 @@ internal sealed class NodeCondition(
         {
             Membership members = counters.Members;
             if (members.IsQuorum(Reaches)) return null;
-            return $"This node has no connection to node {Away(members)}: fewer than a majority of the voters are in reach. Writes need {members.Majority} of {members.Voters.Length}.";
+            return $"This node has no connection to node {Away(members)}: fewer than a majority of the voters are reachable. Writes need {members.Majority} of "
+                + $"{members.Voters.Length} voters.";
         }
     }
 
     private string? OfForming => counters.Members is { History.IsNone: true } members && members.IsVoter(new NodeId(node)) && Away(members) is [_, ..] away
-        ? $"The first start of a cluster needs every voter, and this node has no connection to node {away}. Start it, or correct initial_cluster."
+        ? $"The first startup of a cluster requires every voter, but this node has no connection to node {away}. Start that node, or correct initial_cluster."
         : null;
 
     private string Away(Membership members) => string.Join(", ", members.Voters.ToArray().Where(voter => !Reaches(voter)).Select(voter => voter.Value));
@@ -185,8 +197,8 @@ internal sealed class NodeCondition(
         known.NodeId == node ? OfMajority : Reaches(new NodeId(known.NodeId)) ? null : OfMajority ?? $"This node has no connection to its leader, node {known.NodeId}.";
 
     private static string Doubt(long index) =>
-        $"What this node has applied up to entry {index} is not what another one has, and no majority has decided yet which is right: nothing is served until then. "
-        + "See that all nodes are up.";
+        $"This node's state at entry {index} differs from another node's, and no majority has decided yet which is correct. The node serves no requests until "
+        + "then. Make sure that all nodes are running.";
 
     private string? OfStanding(DirectoryStanding standing) => standing switch
     {
@@ -194,24 +206,28 @@ internal sealed class NodeCondition(
 
         // The node learns that it is a member only from the state or the entry that is on its way.
         DirectoryStanding.Replaced or DirectoryStanding.Removed when OfLag is { } lag =>
-            $"The leader is making node {node} a member on its present data directory. Ask another node meanwhile. {lag}",
+            $"The leader is adding node {node} as a member with its current data directory. Use another node in the meantime. {lag}",
         DirectoryStanding.Replaced when ReplaceEmptyAfterSeconds > 0 && counters.Members.History.IsNone =>
-            $"The members know node {node} by another data directory, and this one is empty. The leader replaces the member after {ReplaceEmptyAfterSeconds} s "
-            + $"(replace_empty_after_secs); its log says what that waits for. To do it at once, say: dengine replace {node}. Both need a leader: if a majority of "
-            + "the directories is gone, reset no other node and see `dengine recover`",
+            $"The data directory of node {node} is empty, and is not the one that the cluster knows. The leader replaces the member automatically after "
+            + $"{ReplaceEmptyAfterSeconds} s (replace_empty_after_secs), and logs what it is waiting for. To replace it immediately, run "
+            + $"`dengine replace {node}`. Both require a leader: if a majority of the data directories is lost, do not reset any other node, and see "
+            + "`dengine recover`",
         DirectoryStanding.Replaced =>
-            $"The members know node {node} by another data directory than it runs on: its disk was wiped or swapped, or it was started in another "
-            + $"place. Put the old directory back; if it is gone, say: dengine replace {node}. That needs a leader: if a majority of the directories is gone, "
-            + "reset no other node and see `dengine recover`. If the whole cluster is to begin anew, stop all of its nodes, and start them on empty directories",
+            $"The data directory of node {node} is not the one that the cluster knows: its disk was wiped or swapped, or it was started with a different "
+            + $"directory. Put the old directory back or, if it is lost, run `dengine replace {node}`. That requires a leader: if a majority of the data "
+            + "directories is lost, do not reset any other node, and see `dengine recover`. To recreate the whole cluster from scratch, stop all of its nodes, "
+            + "and start them with empty data directories",
         DirectoryStanding.OlderImage =>
-            $"Node {node} runs on an older image of its data directory, or another process runs on a copy of it: the cluster has heard a later life. Stop the copy, put the newest "
-            + $"directory back; if it is gone, {ToReplace}",
+            $"Node {node} is running on an older image of its data directory, or another process is running on a copy of it: the cluster has seen a later "
+            + $"startup of this directory. Stop the copy, and put the newest directory back. If that is lost, {ToReplace}",
         DirectoryStanding.Abandoned =>
-            $"Node {node} holds entries that the cluster has given up in an accepted loss. Keep a copy of its data directory, then {ToReplace}",
-        DirectoryStanding.Removed => $"Node {node} is not a member: it has been removed, or never was one. Ask another node, or add this one with `dengine join {node} --address HOST:PORT`.",
+            $"Node {node} has entries that the cluster discarded when a data loss was accepted. Keep a copy of its data directory, then {ToReplace}",
+        DirectoryStanding.Removed =>
+            $"Node {node} is not a member: it was removed, or it never joined. Use another node, or add this one with "
+            + $"`dengine join {node} --address HOST:PORT`.",
         DirectoryStanding.OtherCluster =>
-            $"Node {node} has formed a cluster by itself, and nodes that take it for their peer belong to another one. If its data is the right one, reset those nodes. "
-            + $"If not, keep a copy of its data directory, list them in its initial_cluster, {ToReplace}",
+            $"Node {node} has formed a cluster of its own, but nodes that list it as a peer belong to a different cluster. If this node has the correct data, "
+            + $"reset those nodes. Otherwise, keep a copy of its data directory, list those nodes in its initial_cluster, {ToReplace}",
         _ => throw new InvariantViolationException($"unknown standing {standing}"),
     };
 }

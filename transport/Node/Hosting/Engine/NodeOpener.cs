@@ -27,7 +27,7 @@ internal static class NodeOpener
         if (DescriptorLimit.Read() is < DescriptorLimit.Least and var files)
             throw new ConfigurationException([new ConfigurationMistake("start", null, "ulimit -n", $"{files} open files", $"{DescriptorLimit.Least} or more")]);
         if (services is { HttpApi: not null, HttpConnections: not null })
-            throw new ArgumentException("HttpConnections and the HTTP API both take the HTTP of the node's port. Set one of them.", nameof(services));
+            throw new ArgumentException("HttpConnections and the HTTP API cannot both serve the node's port. Set only one of them.", nameof(services));
         cancellationToken.ThrowIfCancellationRequested();
         var calls = new RunningCalls(LogOf(services), options.Cluster.NodeId);
         Task<NodeParts> opening = OpenPartsAsync(options, services with { RunningCalls = calls }, cancellationToken);
@@ -99,7 +99,11 @@ internal static class NodeOpener
             // Recovery reads and applies the whole log: not on the caller's thread, which may be one that draws windows.
             storage = await Task.Run(() => EngineStorage.Open(options, services), cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             if (storage.Life.Logins.IsRequired && OpenSsl.IsMissing)
-                throw new ConfigurationException([new ConfigurationMistake("start", null, "logins", $"that {OpenSsl.Needed("checking a login")}", "logins only with OpenSSL")]);
+            {
+                throw new ConfigurationException([new ConfigurationMistake(
+                    "start", null, "authentication", $"that {OpenSsl.Needed("verifying credentials")}", "authentication only with OpenSSL")]);
+            }
+
             NodeEncryption.ThrowIfTooEarly(options.Backup, storage.Recovery.Members);
             if (check is not null && !isEmpty && FirstStart.Of(options.Cluster, storage.Recovery) is { } start) check.ThrowIfLater(start);
             storage.BeginPromises(EngineSettings.ToNode(options).Raft.ElectionTimeoutMin);

@@ -30,10 +30,10 @@ internal static class NodePorts
         {
             string found = error.SocketErrorCode switch
             {
-                SocketError.AddressAlreadyInUse => "a port that another process listens on (does this node run already?)",
-                SocketError.AddressNotAvailable => "an address that is not this machine's (if its network is not up yet, start the node again)",
-                SocketError.AccessDenied => "a port that this process may not use",
-                _ when TcpSockets.IsUnresolved(error) => "a name that cannot be resolved (if its name server is not up yet, start the node again)",
+                SocketError.AddressAlreadyInUse => "a port that is already in use by another process (is this node already running?)",
+                SocketError.AddressNotAvailable => "an address that does not belong to this machine (if its network was not up yet, restart the node)",
+                SocketError.AccessDenied => "a port that this process has no permission to use",
+                _ when TcpSockets.IsUnresolved(error) => "a name that cannot be resolved (if the DNS server was not up yet, restart the node)",
                 _ => error.Message,
             };
             ConfigurationMistake mistake = monitoringPort is { } port && !IsMissing(error)

@@ -96,7 +96,7 @@ internal sealed class NodeReadiness(
     }
 
     private string Behind() => view.IsLeader
-        ? "This node leads, and no majority has confirmed that in time, or it has not applied what is committed."
+        ? "This node is the leader, but a majority did not confirm its leadership in time, or it has not yet applied all committed entries."
         : $"This node has applied the log up to entry {context.Metrics.AppliedIndex}, and has not caught up with what its leader has committed. "
-            + (condition.WhyBehind ?? "The leader sends it entries or prepares the whole state for it, unless the node is cut off.");
+            + (condition.WhyBehind ?? "Unless the node is partitioned, the leader is sending it entries or preparing a snapshot for it.");
 }

@@ -56,8 +56,10 @@ internal sealed partial class NodeTls
     {
         _certificates.AddObjection(ObjectTo);
         Report();
-        _ = meter.CreateObservableGauge("dengine_tls_expiry_seconds", () => Observe(LeftOf), "s", "Until the node's certificate, or its authority's, expires");
-        _ = meter.CreateObservableGauge("dengine_tls_lifetime_seconds", () => Observe(LifetimeOf), "s", "For how long that certificate was issued");
+        _ = meter.CreateObservableGauge("dengine_tls_expiry_seconds", () => Observe(LeftOf), "s",
+            "Time until the certificate of the node, or of its certificate authority (CA), expires");
+        _ = meter.CreateObservableGauge("dengine_tls_lifetime_seconds", () => Observe(LifetimeOf), "s",
+            "Total validity period of the certificate of the node, or of its certificate authority (CA)");
         _ = VitalTask.RunAsync(() => WatchAsync(stopped), onFatal);
     }
 
@@ -125,15 +127,17 @@ internal sealed partial class NodeTls
     private IEnumerable<Measurement<long>> Observe(Func<X509Certificate2, TimeSpan> time) => Watched().Select(
         watched => new Measurement<long>((long)time(watched.Certificate).TotalSeconds, new KeyValuePair<string, object?>("certificate", watched.Whose)));
 
-    [LoggerMessage(440, LogLevel.Information, "[Node {Node}] TLS uses the certificate \"{Subject}\" (serial {Serial}, until {Until}); trusted authorities: {Authorities}")]
+    [LoggerMessage(440, LogLevel.Information,
+        "[Node {Node}] TLS uses the certificate \"{Subject}\" (serial {Serial}, valid until {Until}); trusted certificate authorities: {Authorities}")]
     private static partial void LogLoaded(ILogger logger, uint node, string subject, string serial, string until, int authorities);
 
-    [LoggerMessage(441, LogLevel.Warning, "[Node {Node}] Keeps its TLS certificates as they were: {Trouble}")]
+    [LoggerMessage(441, LogLevel.Warning, "[Node {Node}] Cannot reload the TLS certificates, and continues to use the previous ones: {Trouble}")]
     private static partial void LogUnusable(ILogger logger, uint node, string trouble);
 
-    [LoggerMessage(442, LogLevel.Warning, "[Node {Node}] Other nodes will refuse this node: its certificate {Problem}. Replace {File}; that needs no restart")]
+    [LoggerMessage(442, LogLevel.Warning, "[Node {Node}] Other nodes will reject this node: its certificate {Problem}. Replace {File}; no restart is needed")]
     private static partial void LogWillBeRefused(ILogger logger, uint node, string problem, string file);
 
-    [LoggerMessage(443, LogLevel.Warning, "[Node {Node}] The {Whose}'s certificate is valid until {Until}, and no new connection works after that. Replace it; that needs no restart")]
+    [LoggerMessage(443, LogLevel.Warning,
+        "[Node {Node}] The {Whose}'s certificate is valid until {Until}, and new TLS connections fail after that. Replace it; no restart is needed")]
     private static partial void LogExpires(ILogger logger, uint node, string whose, string until);
 }

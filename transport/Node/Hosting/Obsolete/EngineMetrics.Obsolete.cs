@@ -5,7 +5,7 @@ namespace DEngine;
 // Members of 0.1.0-preview.
 public sealed partial class EngineMetrics
 {
-    private const string UseTheMeter = "Listen to the histogram dengine_disk_sync_seconds of the meter DEngine.";
+    private const string UseTheMeter = "Use the dengine_disk_sync_seconds histogram of the DEngine meter instead.";
 
     private static readonly double[] SyncBounds = [0.000_05, 0.000_1, 0.000_25, 0.000_5, 0.001, 0.002_5, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5];
 

@@ -14,14 +14,15 @@ internal static class QuotaOrders
     /// <summary>Sets the limits that the quota names, and leaves its other limits as they are.</summary>
     public static async Task SetAsync(NodeStore store, Caller caller, Quota quota, CancellationToken cancellationToken)
     {
-        if (!quota.HasLimit) throw new InvalidRequestException("Give a limit: requests a second or leases for a user, bytes or keys for a prefix.");
+        if (!quota.HasLimit)
+            throw new InvalidRequestException("The quota has no limit. Specify requests per second or leases for a user, or bytes or keys for a prefix.");
         await CheckAsync(store, quota, cancellationToken).ConfigureAwait(false);
 
         // A misspelt name would limit no one, in silence.
         if (quota.Kind == QuotaKind.User && store.Service.Access.State.FindUser(quota.Name) is null)
             throw new InvalidRequestException($"There is no user \"{CertificateChecks.Show(quota.Name)}\". `dengine user list` shows the users.", ErrorCodes.UserNotFound);
         if (!await ChangeAsync(store, caller, quota, cancellationToken).ConfigureAwait(false))
-            throw new InvalidRequestException($"The cluster has {Quota.CountMax} quotas, and takes no more. Delete one first: `dengine quota list` shows them.");
+            throw new InvalidRequestException($"The cluster is at its limit of {Quota.CountMax} quotas. Delete one first: `dengine quota list` shows them.");
     }
 
     /// <returns>False: there was no such quota.</returns>

@@ -1,26 +1,26 @@
 namespace DEngine;
 
-/// <summary>The key-value store as one node has applied it. The metrics <c>dengine_store_*</c> have the same numbers.</summary>
+/// <summary>The statistics of the key-value store, as applied on one node. The <c>dengine_store_*</c> metrics report the same values.</summary>
 public sealed record KeyValueStoreStatus
 {
-    /// <summary>The revision of the last change; 0 below feature level 0.2.</summary>
+    /// <summary>Gets the revision of the last change. It is 0 below feature level 0.2.</summary>
     public long Revision { get; init; }
 
-    /// <summary>The oldest revision that can be read or watched from; 0 below feature level 0.2.</summary>
+    /// <summary>Gets the oldest revision that can be read or watched from. It is 0 below feature level 0.2.</summary>
     public long CompactRevision { get; init; }
 
-    /// <summary>Keys that exist.</summary>
+    /// <summary>Gets the number of keys in the store.</summary>
     public long Keys { get; init; }
 
-    /// <summary>Bytes of these keys and their values.</summary>
+    /// <summary>Gets the size of the current keys and their values, in bytes.</summary>
     public long LiveBytes { get; init; }
 
-    /// <summary>Bytes of the old versions that are kept.</summary>
+    /// <summary>Gets the size of the retained older versions, in bytes.</summary>
     public long HistoryBytes { get; init; }
 
-    /// <summary>The cluster's bound of <see cref="LiveBytes"/>; 0: none.</summary>
+    /// <summary>Gets the cluster's limit on <see cref="LiveBytes"/>, or 0 if there is no limit.</summary>
     public long QuotaBytes { get; init; }
 
-    /// <summary>Leases that exist.</summary>
+    /// <summary>Gets the number of leases in the store.</summary>
     public long Leases { get; init; }
 }

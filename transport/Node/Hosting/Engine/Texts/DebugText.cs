@@ -9,14 +9,15 @@ internal static class DebugText
 {
     public static string? Of(NodeEvent happened) => happened switch
     {
-        RoleChange { To: Role.PreCandidate, Term: var term } => $"No leader was heard in time: asks for pre-votes for term {term + 1}",
-        VoteAnswered { Refusal: null } vote => $"Grants {Asked(vote)}",
-        VoteAnswered vote => $"Refuses {Asked(vote)}: {vote.Refusal}",
-        SteppedDown { Reason: var reason } => $"Steps down: {reason}",
-        AppendRetried retry => $"Node {retry.Peer.Value} lacks entry {retry.Refused}: append_entries goes back to entry {retry.Next}",
-        CommandRefused refused => $"Refuses an attempt at a write ({refused.Status}); {refused.PendingWrites} writes of {refused.PendingBytes} bytes wait",
-        OrderAnswered { Answer.Status: OrderStatus.Done, Order: var order } => $"Order {order}: done",
-        OrderAnswered { Answer: var answer, Order: var order } => $"Order {order}: {OrderText.Of(order, answer)}",
+        RoleChange { To: Role.PreCandidate, Term: var term } =>
+            $"Election timeout expired without a message from a leader: requesting pre-votes for term {term + 1}",
+        VoteAnswered { Refusal: null } vote => $"Granted {Asked(vote)}",
+        VoteAnswered vote => $"Denied {Asked(vote)}: {vote.Refusal}",
+        SteppedDown { Reason: var reason } => $"Stepping down: {reason}",
+        AppendRetried retry => $"Node {retry.Peer.Value} is missing entry {retry.Refused}: retrying append_entries from entry {retry.Next}",
+        CommandRefused refused => $"Rejected a write attempt ({refused.Status}); {refused.PendingWrites} writes ({refused.PendingBytes} bytes) are pending",
+        OrderAnswered { Answer.Status: OrderStatus.Done, Order: var order } => $"Membership request {order}: done",
+        OrderAnswered { Answer: var answer, Order: var order } => $"Membership request {order}: {OrderText.Of(order, answer)}",
         _ => null,
     };
 

@@ -28,8 +28,10 @@ internal readonly record struct MachineEntryText(string Summary, ReadOnlyMemory<
             ServiceCommand.Handled progress => new($"{progress.Handler} of {name} is past event {progress.Number}"),
             ServiceCommand.RemoveHandler removal => new($"removes the handler {removal.Handler} of {name}"),
             ServiceCommand.EndCall end =>
-                new($"ends the call {end.Message} \"{end.Id.Key}\" of {name} as {end.Outcome}", end.Outcome == CallOutcome.Answered ? end.Body : default),
-            ServiceCommand.Resolve order => new($"{(order.IsRetry ? "retries" : "drops")} what has failed in {name} at entry {order.Index}"),
+                new(
+                    $"ends the external call {end.Message} \"{end.Id.Key}\" of {name} as {end.Outcome}",
+                    end.Outcome == CallOutcome.Answered ? end.Body : default),
+            ServiceCommand.Resolve order => new($"{(order.IsRetry ? "retries" : "drops")} the failed timer or call result of {name} at entry {order.Index}"),
             _ => unknown,
         };
     }

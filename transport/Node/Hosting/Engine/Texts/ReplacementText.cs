@@ -11,44 +11,46 @@ internal static class ReplacementText
     public const string MakesProgress = "it has to catch up, and is making progress";
 
     private const string NewMachine =
-        "To put a new machine in the place of a dead one, start it with the number of the dead one and its own address, and say `dengine replace` for that number.";
+        "To replace a failed machine, start the new one with the failed node's ID and its own address, and run `dengine replace` for that ID.";
 
-    public static string NotLeaderAnyMore(uint self, uint node) => $"Node {self} leads no more. Ask again: the next leader goes on with the replacement of node {node}.";
+    public static string NotLeaderAnyMore(uint self, uint node) =>
+        $"Node {self} is no longer the leader. Retry, and the new leader will resume the replacement of node {node}.";
 
     /// <summary>Why it is refused, and what to do.</summary>
     public static string Of(in ReplacementStep refused, uint self, uint node) => refused.Reason switch
     {
-        ReplacementReason.NotLeader => $"Node {self} does not lead; ask the leader.",
-        ReplacementReason.IsLeader => $"Node {node} leads, so it has its own data directory: nothing to replace.",
+        ReplacementReason.NotLeader => $"Node {self} is not the leader. Send the request to the leader.",
+        ReplacementReason.IsLeader => $"Node {node} is the leader, so it still has its data directory: there is nothing to replace.",
         ReplacementReason.Unknown => $"There is no node {node} in initial_cluster, or among the members.",
-        ReplacementReason.NeverMember => $"Node {node} never was a member: `dengine join {node}` adds it. {NewMachine}",
-        ReplacementReason.WasRemoved => $"Node {node} has been removed: `dengine join {node}` adds it again.",
+        ReplacementReason.NeverMember => $"Node {node} has never been a member. Run `dengine join {node}` to add it. {NewMachine}",
+        ReplacementReason.WasRemoved => $"Node {node} has been removed. Run `dengine join {node}` to add it again.",
         ReplacementReason.Outdated => OrderText.Outdated(node, refused.Level),
-        ReplacementReason.NotReplaced => $"Node {node} still has its own data directory, and votes: nothing to replace.",
+        ReplacementReason.NotReplaced => $"Node {node} still has its original data directory, and is a voter: there is nothing to replace.",
         ReplacementReason.WrongDirectory =>
-            $"Node {node} runs on {NameOf(refused.Standing)}. Stop it, keep a copy of that directory if you need it, run `dengine reset` with the node's configuration, start it, and ask again.",
+            $"Node {node} is running on {NameOf(refused.Standing)}. Stop it, keep a copy of that directory if you need it, run `dengine reset` with the node's "
+            + "configuration, start it, and retry.",
         ReplacementReason.WouldStop =>
-            $"Too few of the other voters are up: once the old member {node} has left, nothing could be written. Start them first, then ask again.",
+            $"Too few of the other voters are up: removing the old member {node} would leave the cluster without a quorum. Start them first, then retry.",
         _ => throw new InvariantViolationException($"{refused.Reason} is no refusal"),
     };
 
     /// <summary>What it waits for.</summary>
     public static string WaitOf(ReplacementReason reason) => reason switch
     {
-        ReplacementReason.IsBusy => "another change of the members, or of the leader, is under way",
-        ReplacementReason.NotCommitted => "a majority has yet to take a change of the members",
-        ReplacementReason.NotHeard => "it has not answered",
+        ReplacementReason.IsBusy => "another membership change or a leader change is in progress",
+        ReplacementReason.NotCommitted => "a membership change has not yet been committed by a majority",
+        ReplacementReason.NotHeard => "it has not responded",
         ReplacementReason.NotCaughtUp => "it has to catch up (if it does not, its own /readyz says why)",
         ReplacementReason.WouldStop => "too few of the other voters are up",
-        ReplacementReason.None or ReplacementReason.NotLeader => "the request ended before",
-        ReplacementReason.WrongDirectory => "it runs on a directory that has to be emptied first",
+        ReplacementReason.None or ReplacementReason.NotLeader => "the request ended before the replacement was complete",
+        ReplacementReason.WrongDirectory => "it is running on a data directory that must be emptied first",
         _ => throw new InvariantViolationException($"{reason} is nothing to wait for"),
     };
 
     private static string NameOf(DirectoryStanding standing) => standing switch
     {
-        DirectoryStanding.OlderImage => "an older image of a member's directory, or a copy of it",
-        DirectoryStanding.Abandoned => "a directory with entries that the cluster has given up in an accepted loss",
+        DirectoryStanding.OlderImage => "an older image of a member's data directory, or a copy of it",
+        DirectoryStanding.Abandoned => "a data directory with entries that the cluster discarded when a data loss was accepted",
         _ => throw new InvariantViolationException($"{standing} is no reason to refuse a directory"),
     };
 }

@@ -17,7 +17,7 @@ internal static class StageText
         StartStage.ReadsSnapshot => $"it has read {Share(done, total)} of its snapshot",
         StartStage.ReadsPages => FormattableString.Invariant($"it has read {done:N0} of {total:N0} pages"),
         StartStage.ReadsLog => FormattableString.Invariant($"it has read {done:N0} entries of its log"),
-        StartStage.InstallsState => "it has read its data and is putting its state in place",
+        StartStage.InstallsState => "it has read its data and is installing its state",
         StartStage.AppliesLog => FormattableString.Invariant($"it has applied {done:N0} of {total:N0} entries"),
         _ => throw new InvariantViolationException($"unknown stage {stage}"),
     };
@@ -26,12 +26,13 @@ internal static class StageText
     public static string? OfLag(LagStage stage, LoopCounters counters) => stage switch
     {
         LagStage.None => null,
-        LagStage.FillsGap => $"Meanwhile it asks the other nodes for the entries after {counters[NodeNumber.LastIndex]}.",
-        LagStage.AwaitsLeader => "This node waits while its leader looks up the entries that the node lacks, or prepares the whole state for it.",
-        LagStage.ReceivesState => $"This node receives the state from its leader, and has {Share(counters.Lag.ReceivedBytes, counters.Lag.StateBytes)}.",
+        LagStage.FillsGap => $"In the meantime, it is requesting the entries after {counters[NodeNumber.LastIndex]} from the other nodes.",
+        LagStage.AwaitsLeader => "This node is waiting while the leader looks up the entries that it is missing, or prepares a snapshot for it.",
+        LagStage.ReceivesState =>
+            $"This node is receiving a snapshot from the leader, and has received {Share(counters.Lag.ReceivedBytes, counters.Lag.StateBytes)}.",
         LagStage.BuildsState =>
-            $"This node has received the state from its leader, builds it, and has read {Share(counters.Lag.BuiltBytes, counters.Lag.StateBytes)}.",
-        LagStage.RefusesState => "This node cannot use the state that its leader has sent, and gets it again. The node's log says why.",
+            $"This node is loading the snapshot that it received from the leader, and has read {Share(counters.Lag.BuiltBytes, counters.Lag.StateBytes)}.",
+        LagStage.RefusesState => "This node cannot use the snapshot that the leader sent, and will receive it again. The node's log says why.",
         LagStage.AppliesEntries =>
             $"This node has not caught up yet: it has applied the log up to entry {counters[NodeNumber.AppliedIndex]} of {counters.Lag.TargetIndex}.",
         _ => throw new InvariantViolationException($"unknown stage {stage}"),

@@ -56,11 +56,11 @@ internal sealed class WatchGuard(NodeLoop loop, NodeCondition condition, Monoton
         if (watch.Branch == 0) watch.Branch = Branch;
         else if (watch.Branch != Branch || loop.Counters.Standing == DirectoryStanding.Abandoned) throw StoreErrors.HistoryChanged();
         ThrowIfRefused();
-        if (IsHidden) throw new NotReadyException("This node does not show its state until a leader has confirmed it. Watch at another node, or try again.");
+        if (IsHidden) throw new NotReadyException("This node cannot serve watches until a leader has confirmed its state. Watch on another node, or retry.");
         if (!IsOutdated(watch)) return;
-        string why = condition.WhyWaiting ?? "Its leader does not answer it, or its disk or its loop does not keep up.";
+        string why = condition.WhyWaiting ?? "The leader is not responding to it, or its disk or event loop cannot keep up.";
         throw new NotReadyException(
-            $"This node has not caught up with a leader for {_lag.Patience.TotalSeconds:0.#} s, and may miss changes. Resume the watch at another node. {why}");
+            $"This node has not caught up with a leader for {_lag.Patience.TotalSeconds:0.#} s, and may miss changes. Resume the watch on another node. {why}");
     }
 
     /// <summary>Whether a watch has waited long enough at a node that is behind, and its caller can go elsewhere or has asked to be told.</summary>

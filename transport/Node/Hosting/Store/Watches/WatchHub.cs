@@ -62,7 +62,8 @@ internal sealed class WatchHub : IDisposable
         bool isOpen = _dispatcher.TryOpen(watch, _countMax)
             || (context.Caller.IsAdministratorIn(Guard.Rights) && _dispatcher.TryOpen(watch, _countMax + WatchShares.Reserve));
         return isOpen ? watch : throw new OverloadedException(
-            $"This node has {_countMax} open watches, which is its limit. End some, watch at another node, or raise raft.watch.max_watcher_count.");
+            $"This node has reached its limit of {_countMax} open watches. Close some watches, watch on another node, or increase "
+            + "raft.watch.max_watcher_count.");
     }
 
     /// <inheritdoc cref="WatchDispatcher{TThreads}.Close"/>
@@ -76,8 +77,8 @@ internal sealed class WatchHub : IDisposable
 
         // After the read, because a read beside the eviction may have skipped changes.
         return !watch.IsEvicted ? isBehind : throw new OverloadedException(
-            $"This watch has been ended to make room for another client's: the node has {_countMax} open watches, which is its limit, and this caller has most "
-            + "of them. Watch again from the last revision at another node, use fewer watches, or raise raft.watch.max_watcher_count.");
+            $"This watch was canceled to make room for another client's watch: the node has reached its limit of {_countMax} open watches, and this caller has "
+            + "the most. Resume from the last revision on another node, use fewer watches, or increase raft.watch.max_watcher_count.");
     }
 
     /// <summary>Ends every watch, and the dispatcher. The store must still be open.</summary>
