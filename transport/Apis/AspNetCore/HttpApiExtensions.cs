@@ -6,12 +6,19 @@ using Microsoft.Extensions.Hosting;
 namespace DEngine;
 
 /// <summary>
-/// Gives an embedded node the HTTP API of the server (docs/reference/http.md), so that the <c>dengine</c> command line and Prometheus reach it. The API is served on the
-/// node's own port, and health and metrics also on <c>monitoring.prometheus_port</c> if that is enabled. It checks logins as the port itself does.
+/// Provides extension methods that enable the HTTP API (docs/reference/http.md) on an embedded node, so that the <c>dengine</c> CLI and Prometheus can connect
+/// to it.
 /// </summary>
+/// <remarks>
+/// The API is served on the node's own port, with the same authentication as other client connections. Health checks and metrics are also served on
+/// <c>monitoring.prometheus_port</c>, if it is enabled.
+/// </remarks>
 public static class HttpApiExtensions
 {
-    /// <summary>Serves the HTTP API at the engine of <c>AddDEngine</c>. The application needs no web server of its own.</summary>
+    /// <summary>
+    /// Enables the HTTP API on the embedded node that <c>AddDEngine</c> registers. The API is served on the node's own port, so the application does not need a
+    /// web server.
+    /// </summary>
     public static IServiceCollection AddDEngineHttpApi(this IServiceCollection services)
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -20,7 +27,7 @@ public static class HttpApiExtensions
         return services;
     }
 
-    /// <summary>A copy of the services with which <c>EmbeddedEngine.StartAsync</c> serves the HTTP API.</summary>
+    /// <summary>Returns a copy of the engine services with the HTTP API enabled. Pass the copy to <c>EmbeddedEngine.StartAsync</c>.</summary>
     public static EngineServices WithHttpApi(this EngineServices services)
     {
         ArgumentNullException.ThrowIfNull(services);

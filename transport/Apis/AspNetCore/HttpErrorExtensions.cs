@@ -5,14 +5,15 @@ using Microsoft.Extensions.Hosting;
 
 namespace DEngine;
 
-/// <summary>Turns a <see cref="DEngineException"/> into an answer of an application's own API.</summary>
+/// <summary>Provides extension methods that convert a <see cref="DEngineException"/> to an HTTP response in your application's own API.</summary>
 public static class HttpErrorExtensions
 {
-    /// <summary>
-    /// The server's status for an error (docs/reference/http.md): 400 or 413 for a wrong request, 429 when overloaded, 503 when no node could take it, 507 for a full disk,
-    /// and 504 for an unknown outcome. A write that got 504 may have happened, so a load balancer must not repeat it. 401 and 403 are about the client's login,
-    /// which is mostly not the visitor's.
-    /// </summary>
+    /// <summary>Returns the HTTP status code that the DEngine server uses for an error (docs/reference/http.md).</summary>
+    /// <remarks>
+    /// Common codes are 400 or 413 for an invalid request, 429 for overload, 503 if no node could handle the request, 507 for a full disk, and 504 for an
+    /// unknown outcome. A write that failed with 504 may have been applied, so a load balancer must not retry it. 401 and 403 refer to the DEngine client's
+    /// credentials, which are usually not those of your application's user.
+    /// </remarks>
     public static int ToHttpStatusCode(this DEngineException error)
     {
         ArgumentNullException.ThrowIfNull(error);
@@ -20,10 +21,13 @@ public static class HttpErrorExtensions
     }
 
     /// <summary>
-    /// Logs a <see cref="DEngineException"/> of a later handler, and answers with its <see cref="ToHttpStatusCode">status</see> and <c>{"error","message"}</c>.
-    /// A refusal of the application's own login is a 500. Outside Development the message names no key, user or address of the application. The status tells of
-    /// the call that failed, not of earlier writes of the same request.
+    /// Adds middleware that catches and logs a <see cref="DEngineException"/> thrown later in the pipeline. It responds with the exception's
+    /// <see cref="ToHttpStatusCode">status code</see> and the JSON body <c>{"error","message"}</c>.
     /// </summary>
+    /// <remarks>
+    /// If the cluster rejects the application's own credentials or permissions, the status code is 500. Outside the Development environment, the message does
+    /// not reveal the application's keys, users or addresses. The status code describes only the call that failed, not earlier writes in the same HTTP request.
+    /// </remarks>
     public static IApplicationBuilder UseDEngineErrors(this IApplicationBuilder app)
     {
         ArgumentNullException.ThrowIfNull(app);

@@ -8,17 +8,20 @@ using Microsoft.Extensions.Hosting;
 
 namespace DEngine;
 
-/// <summary>Puts a node's health checks and metrics into the application's own web server.</summary>
+/// <summary>Provides extension methods that expose a node's health checks and metrics on the application's own web server.</summary>
 public static class MonitoringEndpointExtensions
 {
     /// <summary>
-    /// Maps <c>/metrics</c>, <c>/healthz</c>, <c>/readyz</c>, <c>/primary</c> and <c>/replica</c>, which answer as the server's do and change nothing. The node
-    /// counts as not ready as soon as the application begins to stop.
+    /// Maps the read-only endpoints <c>/metrics</c>, <c>/healthz</c>, <c>/readyz</c>, <c>/primary</c> and <c>/replica</c>, which respond like those of the
+    /// DEngine server. The node is reported as not ready as soon as the application begins to shut down.
     /// </summary>
-    /// <param name="endpoints">The application, or a group with a prefix.</param>
-    /// <param name="engine">The node; null: that of <c>AddDEngine</c>. With only <c>AddDEngineClient</c>, the last three paths tell whether the cluster serves.</param>
-    /// <returns>For conventions on all five, such as <c>RequireAuthorization</c>.</returns>
-    /// <exception cref="InvalidOperationException">There is neither an engine nor a client.</exception>
+    /// <param name="endpoints">The application, or a route group with a prefix.</param>
+    /// <param name="engine">
+    /// The node to monitor, or null to use the node that <c>AddDEngine</c> registers. If the application uses only <c>AddDEngineClient</c>, then
+    /// <c>/readyz</c>, <c>/primary</c> and <c>/replica</c> report whether the cluster is available.
+    /// </param>
+    /// <returns>A builder that applies conventions, such as <c>RequireAuthorization</c>, to all five endpoints.</returns>
+    /// <exception cref="InvalidOperationException">No engine was passed, and neither a node nor a client is registered.</exception>
     public static IEndpointConventionBuilder MapDEngineMonitoring(this IEndpointRouteBuilder endpoints, EmbeddedEngine? engine = null)
     {
         ArgumentNullException.ThrowIfNull(endpoints);
@@ -33,7 +36,8 @@ public static class MonitoringEndpointExtensions
         else
         {
             EngineHost host = endpoints.ServiceProvider.GetService<EngineHost>()
-                ?? throw new InvalidOperationException("MapDEngineMonitoring needs an engine: call AddDEngine on the application's services, or pass one.");
+                ?? throw new InvalidOperationException(
+                    "MapDEngineMonitoring requires a DEngine node. Call AddDEngine on the service collection, or pass an EmbeddedEngine.");
             _ = lifetime.ApplicationStarted.Register(() => node.Set(host.Engine.Parts));
         }
 

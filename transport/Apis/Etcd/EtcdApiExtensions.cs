@@ -7,11 +7,15 @@ using Microsoft.Extensions.Hosting;
 namespace DEngine;
 
 /// <summary>
-/// Gives an embedded node etcd's v3 API (docs/guides/etcd.md), by gRPC and as JSON on the node's own port. The HTTP API of <see cref="HttpApiExtensions"/> comes with it.
+/// Provides extension methods that enable the etcd v3 API (docs/guides/etcd.md) on an embedded node, over gRPC and JSON on the node's own port. They also
+/// enable the HTTP API of <see cref="HttpApiExtensions"/>.
 /// </summary>
 public static class EtcdApiExtensions
 {
-    /// <summary>Serves etcd's API at the engine of <c>AddDEngine</c>. The application needs no web server of its own.</summary>
+    /// <summary>
+    /// Enables the etcd v3 API and the HTTP API on the embedded node that <c>AddDEngine</c> registers. Both are served on the node's own port, so the
+    /// application does not need a web server.
+    /// </summary>
     public static IServiceCollection AddDEngineEtcdApi(this IServiceCollection services)
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -19,7 +23,9 @@ public static class EtcdApiExtensions
             provider => NodeHttp.Factory(EtcdApi.Create, provider.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? CancellationToken.None)));
     }
 
-    /// <summary>A copy of the services with which <c>EmbeddedEngine.StartAsync</c> serves etcd's API.</summary>
+    /// <summary>
+    /// Returns a copy of the engine services with the etcd v3 API and the HTTP API enabled. Pass the copy to <c>EmbeddedEngine.StartAsync</c>.
+    /// </summary>
     public static EngineServices WithEtcdApi(this EngineServices services)
     {
         ArgumentNullException.ThrowIfNull(services);

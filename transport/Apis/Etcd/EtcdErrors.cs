@@ -73,16 +73,16 @@ internal static partial class EtcdErrors
             case OperationCanceledException or ObjectDisposedException or IOException when node.Stopping.IsCancellationRequested:
                 return Stopped();
             case StorageDamagedException damage:
-                return Own(StatusCode.Unavailable, $"this node cannot read a value; ask another one: {damage.Message}");
+                return Own(StatusCode.Unavailable, $"this node cannot read a stored value; retry on another node: {damage.Message}");
             case OperationCanceledException or IOException or SocketException:
                 return Of(StatusCode.Cancelled, "request canceled");
             case ObjectDisposedException:
                 return Stopped();
             case InvalidDataException when context.Request.Headers.GrpcEncoding.Count > 0:
-                return Own(StatusCode.InvalidArgument, "the request is not compressed as its header grpc-encoding says");
+                return Own(StatusCode.InvalidArgument, "the request's compression does not match its grpc-encoding header");
             default:
                 LogUnexpected(node.Log, error);
-                return Own(StatusCode.Internal, "this node made a mistake; its log says more");
+                return Own(StatusCode.Internal, "internal server error; see this node's log for details");
         }
     }
 
@@ -119,6 +119,6 @@ internal static partial class EtcdErrors
         _ => Own(StatusCode.FailedPrecondition, refusal.Message),
     };
 
-    [LoggerMessage(400, LogLevel.Error, "a call of etcd's API failed unexpectedly")]
+    [LoggerMessage(400, LogLevel.Error, "an etcd API call failed unexpectedly")]
     private static partial void LogUnexpected(ILogger logger, Exception exception);
 }

@@ -27,7 +27,8 @@ internal sealed record ApiError(int Status, string Code, string Message, LeaderI
     public static ApiError TooLarge(string message) => new(StatusCodes.Status413PayloadTooLarge, ErrorCodes.TooLarge, message);
 
     public static ApiError NoRoom { get; } = new(StatusCodes.Status429TooManyRequests, ErrorCodes.Overloaded,
-        "this node holds too many long requests and answers at once (raft.backpressure.max_pending_write_bytes); nothing was done, ask again");
+        "too many large requests and responses are in progress on this node (raft.backpressure.max_pending_write_bytes); "
+        + "the request was not executed, so retry it");
 
     public static ApiError NotFound(string message) => new(StatusCodes.Status404NotFound, "not_found", message);
 
@@ -47,12 +48,12 @@ internal sealed record ApiError(int Status, string Code, string Message, LeaderI
     {
         ApiException e => e.Error,
         DEngineException e => From(e) with { IsOfOwnQuota = e.IsOfOwnQuota },
-        BadHttpRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge } => TooLarge("the body is larger than any request may be"),
+        BadHttpRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge } => TooLarge("the request body exceeds the maximum request size"),
         BadHttpRequestException e => new ApiError(e.StatusCode, ErrorCodes.InvalidRequest, e.Message),
-        StorageDamagedException e => NotReady($"this node cannot read a value; ask another one: {e.Message}"),
-        IOException { InnerException: OverflowException } => TooLarge("a chunk is larger than any request may be"),
-        OperationCanceledException or ObjectDisposedException => NotReady("this node is stopping; ask another one"),
-        _ => new ApiError(StatusCodes.Status500InternalServerError, "internal", "this node made a mistake; its log says more"),
+        StorageDamagedException e => NotReady($"this node cannot read a stored value; retry on another node: {e.Message}"),
+        IOException { InnerException: OverflowException } => TooLarge("a chunk of the request body exceeds the maximum request size"),
+        OperationCanceledException or ObjectDisposedException => NotReady("this node is stopping; retry on another node"),
+        _ => new ApiError(StatusCodes.Status500InternalServerError, "internal", "internal server error; see this node's log for details"),
     };
 
     private static ApiError From(DEngineException e) => e.Code switch

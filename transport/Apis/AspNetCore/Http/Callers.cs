@@ -55,7 +55,7 @@ internal static class Callers
     /// <summary>Throws if the request <see cref="IsTurnedAway"/>.</summary>
     public static void DemandPlace(HttpContext context, NodeLogins? etcdLogins)
     {
-        if (IsTurnedAway(context, etcdLogins)) throw new OverloadedException($"Nothing was done. {ConnectionPlaces.Refusal}");
+        if (IsTurnedAway(context, etcdLogins)) throw new OverloadedException($"The request was not executed. {ConnectionPlaces.Refusal}");
     }
 
     /// <summary>Gives a token for a password. That user ends the trial of a connection beyond the node's limit.</summary>
@@ -120,7 +120,9 @@ internal static class Callers
 
         if (!goesByCertificate) return DemandRootAsync(context, logins, path, isJudgedAgain: false, context.RequestAborted);
         logins.Access.Audit.OnRefusal(OriginOf(context), name, path, ErrorCodes.PermissionDenied);
-        throw new PermissionDeniedException($"Nothing was done: a witness knows no users, so {path} needs a member's certificate, or one for root. Give it with --cert and --key.");
+        throw new PermissionDeniedException(
+            $"Permission denied: a witness stores no users, so {path} requires the client certificate of a cluster member or of the root user. "
+            + "The request was not executed. Pass the certificate with --cert and --key.");
     }
 
     /// <summary>Throws if the request has not been admitted.</summary>

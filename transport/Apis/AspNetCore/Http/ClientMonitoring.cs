@@ -29,7 +29,7 @@ internal sealed class ClientMonitoring(ClientHealthCheck check, CancellationToke
         // The cause names addresses and users, and these paths may be open to visitors.
         string? problem = stopping.IsCancellationRequested ? "this instance is stopping"
             : await check.FindProblemAsync(context.RequestAborted).ConfigureAwait(false) is null ? null
-            : "the cluster does not serve this instance, or a leader service hangs; the application's log says why";
+            : "the cluster is unavailable to this instance, or a leader service is hung; see the application's log for details";
         await (problem is null ? WriteStatusAsync(context, "ready") : ApiResponse.WriteErrorAsync(context, ApiError.NotReady(problem))).ConfigureAwait(false);
     }
 }

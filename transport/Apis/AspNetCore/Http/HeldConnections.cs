@@ -19,6 +19,7 @@ internal sealed class HeldConnections
         if (place is not null) return place;
         context.Response.Headers.Connection = "close";
         throw new OverloadedException(
-            $"This node serves {countMax} watches over HTTP, three quarters of its connections (raft.limits.max_connections). Watch at another node.");
+            $"Too many HTTP watches: this node has reached its limit of {countMax}, which is three quarters of its connection limit "
+            + "(raft.limits.max_connections). Start the watch on another node.");
     }
 }

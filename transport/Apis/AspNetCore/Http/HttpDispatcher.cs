@@ -98,7 +98,7 @@ internal sealed partial class HttpDispatcher(NodeHandle node, IReadOnlyDictionar
 
         // A browser sends a plain POST of any page without asking first.
         if (request.Headers.Origin.Count > 0 && HttpMethods.IsPost(request.Method) && !IsLoginOfOwnPage(request))
-            throw new ApiException(ApiError.InvalidRequest("a web page may not change anything here: leave out the header Origin"));
+            throw new ApiException(ApiError.InvalidRequest("POST requests from web pages are not allowed; omit the Origin header"));
         if (routes.TryGetValue(RouteOf(request) ?? "", out HttpRoute? route) && route.Allows(request.Method))
             return route.Handler(context);
         if (route is null && etcd is not null && IsEtcdPath(request.Path.Value))
@@ -113,11 +113,12 @@ internal sealed partial class HttpDispatcher(NodeHandle node, IReadOnlyDictionar
         }
 
         if (route is null && request.Path.StartsWithSegments("/v3", StringComparison.Ordinal))
-            throw new ApiException(ApiError.NotImplemented($"the API of etcd is not served here: an application turns it on with AddDEngineEtcdApi(); there are: {_paths}"));
+            throw new ApiException(ApiError.NotImplemented(
+                $"the etcd API is not enabled on this node; an application enables it with AddDEngineEtcdApi(); available paths: {_paths}"));
         if (route is null)
-            return ApiResponse.WriteErrorAsync(context, ApiError.NotFound($"there is no {request.Path.Value}; there are: {_paths}"));
+            return ApiResponse.WriteErrorAsync(context, ApiError.NotFound($"path {request.Path.Value} not found; available paths: {_paths}"));
         context.Response.Headers.Allow = route.Allowed;
-        throw new ApiException(ApiError.MethodNotAllowed($"{request.Path.Value} takes {route.Method}, not {request.Method}"));
+        throw new ApiException(ApiError.MethodNotAllowed($"{request.Path.Value} requires the method {route.Method}, not {request.Method}"));
     }
 
     private static string? RouteOf(HttpRequest request) => ServiceApi.RouteOf(request) ?? request.Path.Value;
@@ -128,7 +129,7 @@ internal sealed partial class HttpDispatcher(NodeHandle node, IReadOnlyDictionar
     /// <summary>/v3beta and /v3alpha are among them.</summary>
     private static bool IsEtcdPath(string? path) => path is "/version" or "/health" or "/livez" or ['/', 'v', '3', ..];
 
-    [LoggerMessage(Level = LogLevel.Debug, Message = "{Path} is answered {Status}: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Debug, Message = "Request to {Path} failed with status {Status}: {Reason}")]
     private static partial void LogRefused(ILogger logger, string? path, int status, string reason);
 
     [LoggerMessage(Level = LogLevel.Error, Message = "{Path} failed unexpectedly")]

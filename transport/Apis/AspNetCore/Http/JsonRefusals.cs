@@ -90,13 +90,13 @@ internal sealed class JsonRefusals(IDuplexPipe transport, RequestNotes notes, Ac
         {
             (string code, string message) = status switch
             {
-                "405" => ("method_not_allowed", "this method does not go with this target"),
-                "408" => (ErrorCodes.InvalidRequest, "the request did not come in time"),
-                "413" => (ErrorCodes.TooLarge, "the body is larger than any request may be"),
+                "405" => ("method_not_allowed", "the HTTP method is not allowed for this request target"),
+                "408" => (ErrorCodes.InvalidRequest, "timed out while waiting for the request"),
+                "413" => (ErrorCodes.TooLarge, "the request body exceeds the maximum request size"),
                 "414" => (ErrorCodes.TooLarge, "the URL is too long"),
-                "431" => (ErrorCodes.TooLarge, "the headers are too long, or too many"),
-                "505" => (ErrorCodes.InvalidRequest, "this version of HTTP is not spoken here; use HTTP/1.1"),
-                _ => (ErrorCodes.InvalidRequest, "this is no well-formed HTTP/1.1 request: percent-encode the URL, and send one Host and at most one Content-Length"),
+                "431" => (ErrorCodes.TooLarge, "the request headers are too large, or there are too many of them"),
+                "505" => (ErrorCodes.InvalidRequest, "this HTTP version is not supported; use HTTP/1.1"),
+                _ => (ErrorCodes.InvalidRequest, "malformed HTTP/1.1 request: percent-encode the URL, and send one Host header and at most one Content-Length"),
             };
             onRefusal(int.Parse(status, CultureInfo.InvariantCulture));
             string body = $"{{\"error\":\"{code}\",\"message\":\"{message}\"}}\n";

@@ -38,7 +38,8 @@ internal static class LeaderRelay
         }
         catch (HttpRequestException) when (!context.Response.HasStarted)
         {
-            throw new UnknownOutcomeException($"The leader, node {leader.NodeId} at {address}, broke the connection off. Ask again.");
+            throw new UnknownOutcomeException(
+                $"The connection to the leader (node {leader.NodeId} at {address}) was lost, so the outcome is unknown. Retry the request.");
         }
     }
 }

@@ -12,7 +12,7 @@ internal static class LeaseFields
     public static long ParseId(ReadOnlySpan<byte> digits, string name) =>
         Utf8Parser.TryParse(digits, out long id, out int read) && read == digits.Length
             ? id
-            : throw new ApiException(ApiError.InvalidRequest($"{name} must be the id of a lease: a whole number of 64 bits, in JSON as a string such as \"7587\""));
+            : throw new ApiException(ApiError.InvalidRequest($"{name} must be a lease ID: a 64-bit integer, written in JSON as a string such as \"7587\""));
 
     /// <exception cref="ApiException">It is no id.</exception>
     public static long ReadId(ref Utf8JsonReader reader, string name) =>

@@ -64,5 +64,5 @@ internal sealed class NodeHandle : IDisposable
 
     /// <exception cref="ApiException">The node is starting or stopping.</exception>
     public NodeParts RequireReady() =>
-        _stopping.IsCancellationRequested ? throw new ApiException(ApiError.NotReady("this node is stopping; ask another one")) : Require();
+        _stopping.IsCancellationRequested ? throw new ApiException(ApiError.NotReady("this node is stopping; retry on another node")) : Require();
 }

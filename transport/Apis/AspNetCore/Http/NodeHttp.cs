@@ -118,9 +118,9 @@ internal sealed partial class NodeHttp : IHttpApi
         }
     }
 
-    [LoggerMessage(280, LogLevel.Warning, "the port of the metrics takes no connections: {Trouble}")]
+    [LoggerMessage(280, LogLevel.Warning, "the metrics port is not accepting connections: {Trouble}")]
     private static partial void LogTrouble(ILogger logger, string trouble);
 
-    [LoggerMessage(281, LogLevel.Error, "the port of the metrics failed unexpectedly")]
+    [LoggerMessage(281, LogLevel.Error, "the metrics port failed unexpectedly")]
     private static partial void LogFailed(ILogger logger, Exception exception);
 }

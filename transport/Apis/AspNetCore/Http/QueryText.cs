@@ -27,7 +27,7 @@ internal sealed class QueryText : NamedFields
             int equals = pair.IndexOf('=');
             string name = Encoding.UTF8.GetString(Decode(equals < 0 ? pair : pair[..equals]));
             if (!allowed.Contains(name))
-                throw Invalid($"\"{name}\" is not a parameter of this request; there are: {(allowed.IsEmpty ? "none" : string.Join(", ", allowed.ToArray()))}");
+                throw Invalid($"\"{name}\" is not a parameter of this request; expected: {(allowed.IsEmpty ? "none" : string.Join(", ", allowed.ToArray()))}");
             if (Find(name) is not null)
                 throw Invalid($"{name} is given twice");
             _parameters.Add((name, Decode(equals < 0 ? [] : pair[(equals + 1)..])));

@@ -139,7 +139,7 @@ internal static class RequestReader
         }
         catch (DecoderFallbackException)
         {
-            throw Invalid("the body begins like UTF-16, and is none; send UTF-8");
+            throw Invalid("the body starts with a UTF-16 byte order mark, but is not valid UTF-16; send UTF-8");
         }
     }
 
@@ -218,7 +218,7 @@ internal static class RequestReader
             case RequestFields.Index or RequestFields.Revision:
                 body.Index = reader.TokenType == JsonTokenType.Number && reader.TryGetInt64(out long index) && index > 0
                     ? index
-                    : throw Invalid($"{name} must be the number of an entry, from 1");
+                    : throw Invalid($"{name} must be a log index of 1 or greater");
                 break;
             case RequestFields.Limit:
                 body.Limit = reader.TokenType == JsonTokenType.Number && reader.TryGetInt32(out int limit) && limit is > 0 and <= StoreLimits.PageEntriesMax
@@ -244,12 +244,12 @@ internal static class RequestReader
     private static List<uint> NodeNumbers(ref Utf8JsonReader reader, RequestFields field)
     {
         if (reader.TokenType != JsonTokenType.StartArray)
-            throw Invalid($"{NameOf(field)} must be a list of node numbers");
+            throw Invalid($"{NameOf(field)} must be a list of node IDs");
         List<uint> nodes = [];
         while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
         {
             if (nodes.Count == NodeNumbersMax)
-                throw Invalid($"{NameOf(field)} has more than {NodeNumbersMax} node numbers");
+                throw Invalid($"{NameOf(field)} has more than {NodeNumbersMax} node IDs");
             nodes.Add(NodeNumber(ref reader, field));
         }
         return nodes;
@@ -283,7 +283,7 @@ internal static class RequestReader
         }
 
         if (!Utf8.IsValid(text.AsSpan(0, length)))
-            throw Invalid($"{name} is not well-formed UTF-8; bytes travel as base64 with \"encoding\":\"base64\"");
+            throw Invalid($"{name} is not well-formed UTF-8; send binary data as base64, with \"encoding\":\"base64\"");
         return length == text.Length ? text : text[..length];
     }
 
@@ -344,7 +344,7 @@ internal static class RequestReader
 
     private static ApiException TooLarge(string message) => new(ApiError.TooLarge(message));
 
-    private static ApiException TooLarge(long bytesMax) => TooLarge($"the body is larger than {bytesMax} bytes, which follows from raft.limits.max_value_bytes");
+    private static ApiException TooLarge(long bytesMax) => TooLarge($"the body exceeds {bytesMax} bytes, a limit derived from raft.limits.max_value_bytes");
 
     /// <summary>What is text or base64, which only the whole body tells.</summary>
     private struct TextSlots

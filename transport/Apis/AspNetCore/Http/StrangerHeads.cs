@@ -85,6 +85,7 @@ internal sealed class StrangerHeads(ConnectionContext connection, ConnectionLogi
     private void Count(long consumedBytes, long unendedBytes)
     {
         _headBytes += consumedBytes;
-        if (!memory.TryHold(ref _share, _headBytes + unendedBytes)) connection.Abort(new ConnectionAbortedException("Too many long requests without a login."));
+        if (!memory.TryHold(ref _share, _headBytes + unendedBytes))
+            connection.Abort(new ConnectionAbortedException("Too many large unauthenticated requests."));
     }
 }

@@ -55,7 +55,7 @@ internal static class TxnReader
         for (int tokens = 1; reader.Read(); tokens++)
         {
             if (reader.CurrentDepth > JsonDepthMax)
-                throw Invalid($"the body is nested too deeply; transactions may be nested {StoreLimits.DepthMax} deep");
+                throw Invalid($"the body is nested too deeply; transactions may be nested at most {StoreLimits.DepthMax} levels deep");
             if (tokens > TokensPerPart * StoreLimits.PartsPerOperation * operationsMax)
                 throw Invalid($"the transaction is too long; compare, success and failure may have {operationsMax} entries each (raft.limits.max_txn_ops)");
         }

@@ -22,12 +22,12 @@ internal sealed partial class VisitorErrors(ILogger logger, bool showsDetails)
     {
         StatusCodes.Status429TooManyRequests => "Too many requests are waiting. Try again in a moment.",
         StatusCodes.Status503ServiceUnavailable => "The service is not available at the moment. Try again later.",
-        StatusCodes.Status504GatewayTimeout => "No answer came in time: the change may or may not have been made.",
-        StatusCodes.Status507InsufficientStorage => "There is no room to store this.",
-        _ => "The request could not be carried out. The application's log says why.",
+        StatusCodes.Status504GatewayTimeout => "The request timed out: the change may or may not have been made.",
+        StatusCodes.Status507InsufficientStorage => "There is not enough storage space to complete the request.",
+        _ => "The request failed. See the application's log for details.",
     };
 
-    [LoggerMessage(EventId = 620, Message = "{Method} {Path} is answered {Status}")]
+    [LoggerMessage(EventId = 620, Message = "{Method} {Path} failed with status {Status}")]
     private static partial void LogAnswered(ILogger logger, LogLevel level, Exception exception, string method, string path, int status);
 
     private ApiError AnswerTo(DEngineException error)

@@ -10,8 +10,9 @@ internal static class HttpMeter
     public static Meter Of(EngineMetrics node)
     {
         Meter meter = new($"{MetricsCollector.MeterName}.Http", null, node.Meter.Tags, scope: node);
-        _ = meter.CreateObservableCounter("dengine_http_requests_total", () => CountsByStatus(node), null, "Requests answered over HTTP");
-        _ = meter.CreateObservableCounter("dengine_http_request_seconds_total", () => Answered(node).Sum(series => series.Seconds), "s", "Time that they took");
+        _ = meter.CreateObservableCounter("dengine_http_requests_total", () => CountsByStatus(node), null, "HTTP requests completed");
+        _ = meter.CreateObservableCounter("dengine_http_request_seconds_total", () => Answered(node).Sum(series => series.Seconds), "s",
+            "Total time spent handling HTTP requests");
         return meter;
     }
 

@@ -9,8 +9,9 @@ internal static class QuotaMetrics
     public static void WriteTo(PrometheusText page, NodeStore store)
     {
         QuotaUse[] uses = [.. QuotaReport.Of(store.Service)];
-        page.WriteGauges("dengine_quota_limit", "A limit of the quota of a user or a prefix", [.. uses.Select(use => (LabelsOf(use), (double)use.Limit))]);
-        page.WriteGauges("dengine_quota_used", "What is used of that limit; a rate is that of the last second at this node", [.. uses.Select(use => (LabelsOf(use), (double)use.Used))]);
+        page.WriteGauges("dengine_quota_limit", "Quota limit of a user or a key prefix", [.. uses.Select(use => (LabelsOf(use), (double)use.Limit))]);
+        page.WriteGauges("dengine_quota_used", "Quota usage of a user or a key prefix; a rate covers the last second on this node",
+            [.. uses.Select(use => (LabelsOf(use), (double)use.Used))]);
 
         string LabelsOf(QuotaUse use) => PrometheusText.Labels([new("node_id", store.Service.Node), new(RequestSummary.NameOf(use.Kind), use.Name), new("resource", use.Resource)]);
     }

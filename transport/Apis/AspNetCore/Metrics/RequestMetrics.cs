@@ -22,18 +22,19 @@ internal static class RequestMetrics
 
         // A quota's refusal is held back on purpose, and would set off the alerts on slow requests.
         RequestSeries[] timed = [.. all.Where(series => series.Method.Kind == MethodKind.Timed && series.Outcome != RequestOutcome.Quota)];
-        page.WriteDurations("dengine_request_duration_seconds", "From the arrival of a request to its answer, but for those that are meant to wait", Durations(
+        page.WriteDurations("dengine_request_duration_seconds", "Time from request arrival to response, excluding requests that wait by design", Durations(
             timed, method => PrometheusText.Labels([new("node_id", node.NodeId), new("face", RequestSummary.NameOf(method.Face)), new("method", method.Name)])));
 
         RequestSeries[] grpc = [.. all.Where(series => series.Method.GrpcType is not null)];
-        page.Write("grpc_server_started_total", "Calls of gRPC that have begun; a unary one counts when it ends", MetricKind.Counter,
+        page.Write("grpc_server_started_total", "gRPC calls started; a unary call is counted when it completes", MetricKind.Counter,
         [
             .. Counts(grpc.Where(series => series.Method.GrpcType == "unary"), series => GrpcLabels(series.Method)),
             .. node.Requests.OpenedStreams.Select(streams => (GrpcLabels(streams.Key), (double)streams.Value)),
         ]);
-        page.Write("grpc_server_handled_total", "Calls of gRPC that have ended", MetricKind.Counter,
+        page.Write("grpc_server_handled_total", "gRPC calls completed", MetricKind.Counter,
             Counts(grpc, series => $"grpc_code=\"{GrpcCodes[series.Status]}\",{GrpcLabels(series.Method)}"));
-        page.WriteDurations("grpc_server_handling_seconds", "Duration of the calls of gRPC, but for those that are meant to wait", Durations(timed.Intersect(grpc), GrpcLabels));
+        page.WriteDurations("grpc_server_handling_seconds", "Duration of gRPC calls, excluding calls that wait by design",
+            Durations(timed.Intersect(grpc), GrpcLabels));
     }
 
     private static string GrpcLabels(RequestMethod method)

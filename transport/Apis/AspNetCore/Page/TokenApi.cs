@@ -11,7 +11,7 @@ internal sealed class TokenApi(NodeHandle node)
         NodeParts parts = node.Require();
 
         // Such a node would not hear of a withdrawal.
-        if (parts.View.Leader is null) throw new ApiException(ApiError.NotReady("this node knows no leader, and renews no token until it does"));
+        if (parts.View.Leader is null) throw new ApiException(ApiError.NotReady("cannot renew the token while this node has no leader"));
         (string Token, TimeSpan Lifetime) renewed = (parts.Logins.Access.RenewToken(Callers.Of(context), parts.Logins.TokenLifetime), parts.Logins.TokenLifetime);
         context.Response.Headers.CacheControl = "no-store";
         return ApiResponse.WriteAsync(context, renewed, static (json, renewed) =>

@@ -145,7 +145,7 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
         RequestBody body = await RequestReader.ReadAsync(
             context, RequestFields.None, RequestFields.NodeId | RequestFields.NodeIds | more, limits, limits.BodyBytesMax).ConfigureAwait(false);
         if (body.Has(RequestFields.NodeId) == body.NodeIds.Count > 0)
-            throw new ApiException(ApiError.InvalidRequest("name one node by node_id, or several by node_ids"));
+            throw new ApiException(ApiError.InvalidRequest("specify either node_id for one node, or node_ids for several nodes"));
         if (body.Has(RequestFields.NodeId)) body.NodeIds = [body.NodeId];
         return body;
     }
@@ -249,8 +249,8 @@ internal sealed class ClusterApi(NodeHandle node, RequestLimits limits)
         if (status.Role == NodeRole.Leader)
             return parts.Members;
         throw new ApiException(LeaderOf(status) is { } leader
-            ? ApiError.Conflict($"only the leader can {what}, and this node is not it; ask the leader", leader)
-            : ApiError.NoLeader($"only the leader can {what}, and there is none at the moment; try again"));
+            ? ApiError.Conflict($"only the leader can {what}, and this node is not the leader; send the request to the leader", leader)
+            : ApiError.NoLeader($"only the leader can {what}, and there is currently no leader; retry later"));
     }
 
     public static LeaderInfo? LeaderOf(EngineStatus status) =>

@@ -42,7 +42,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
             RequestFields.Prefix | RequestFields.Limit => await RangeDeletion.FirstAsync(
                 node.Require().Store.ClientFor(Callers.Of(context), isWithinRate: true), KeyRange.Prefix(body.Key), body.Limit, context.RequestAborted),
             RequestFields.None or RequestFields.Limit => throw Invalid("""key is missing; expected {"key"} or {"prefix"}"""),
-            RequestFields.Key | RequestFields.Limit => throw Invalid("limit goes with prefix"),
+            RequestFields.Key | RequestFields.Limit => throw Invalid("limit can be used only with prefix"),
             _ => throw Invalid("give key or prefix, not both"),
         };
         await ApiResponse.WriteAsync(context, (result, more: body.Has(RequestFields.Limit) ? left is not null : default(bool?)), static (json, answer) =>
@@ -120,7 +120,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
     private static KeyRange Behind(KeyRange keys, byte[] after, RangeOptions options)
     {
         if (options.OrderBy != RangeOrder.Key)
-            throw Invalid("after continues a scan in the order of keys; for another order raise limit, or filter by revision");
+            throw Invalid("after can be used only when the scan is ordered by key; for any other order, increase limit or filter by revision");
         bool cutsNothing = options.Descending ? !keys.End.IsEmpty && keys.End.Span.SequenceCompareTo(after) <= 0 : keys.Start.Span.SequenceCompareTo(after) > 0;
         return cutsNothing ? keys : keys.Behind(after, options.Descending);
     }
@@ -165,7 +165,7 @@ internal sealed class KeyValueApi(NodeHandle node, RequestLimits limits, ReadCon
         if (ConsistencyNames.Find(query) is not { } consistency)
             return null;
         if (!node.Require().Store.Grants(consistency))
-            throw Invalid($"this node reads with {reads.DefaultPolicy} only (raft.read_consistency.allow_client_override); leave consistency out");
+            throw Invalid($"this node allows only {reads.DefaultPolicy} reads (raft.read_consistency.allow_client_override); omit consistency");
         return consistency;
     }
 

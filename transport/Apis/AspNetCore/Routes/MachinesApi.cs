@@ -48,7 +48,8 @@ internal sealed class MachinesApi(NodeHandle node, RequestLimits limits)
     {
         string[] fields = await ReadTextsAsync(context, ["name", "handler", "position"]).ConfigureAwait(false);
         if (!EventPosition.TryParse(fields[2], out EventPosition position))
-            throw new ApiException(ApiError.InvalidRequest("position must be as `dengine machine show` prints it, such as 12-9f3a6c01d2e47b58, or its number alone"));
+            throw new ApiException(ApiError.InvalidRequest(
+                "position must be an event position as printed by `dengine machine show`, such as 12-9f3a6c01d2e47b58, or only its number"));
         bool isSkipped = await node.Require().HandlerOrders.SkipEventAsync(Callers.AdministratorOf(context), fields[0], fields[1], position, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, isSkipped, static (json, isSkipped) => json.WriteBoolean("changed"u8, isSkipped)).ConfigureAwait(false);
     }

@@ -73,7 +73,7 @@ internal static class Routes
         routes.ForRoot("/machines/adopt", Order(machines.AdoptAsync));
         routes.ForUsers(ServiceApi.MessageRoute, Post(services.CallAsync));
         routes.ForUsers(ServiceApi.EventsRoute, Get(services.ReadEventsAsync));
-        routes.ForAnyone("/lock", Later("there are no locks over HTTP; use 'dengine lock', or a /txn that puts an absent key with a lease"));
+        routes.ForAnyone("/lock", Later("the HTTP API does not support locks; use 'dengine lock', or a /txn that puts a key with a lease if it is absent"));
         AddPage(routes, node, limits);
         return new(routes.Routes);
     }

@@ -26,7 +26,8 @@ internal sealed class ServiceApi(NodeHandle node, RequestLimits limits)
     {
         ReadConsistency? consistency = ConsistencyNames.Find(new QueryText(context.Request.QueryString.Value, "consistency"));
         if (consistency is { } asked && !node.Require().Store.Grants(asked))
-            throw Invalid($"this node reads with {node.Require().View.Options.ReadConsistency.DefaultPolicy} only (raft.read_consistency.allow_client_override); leave consistency out");
+            throw Invalid($"this node allows only {node.Require().View.Options.ReadConsistency.DefaultPolicy} reads "
+                + "(raft.read_consistency.allow_client_override); omit consistency");
         string key = KeyOf(context.Request);
         PlainMessage admitted = await gateway.AdmitAsync(request, service, message, context.RequestAborted).ConfigureAwait(false);
         byte[] json = await RequestReader.ReadAsync(context, limits, limits.ValueBytesMax, 0, static (body, _, _) => BodyOf(body)).ConfigureAwait(false);

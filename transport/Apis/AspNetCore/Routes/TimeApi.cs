@@ -13,7 +13,7 @@ internal static class TimeApi
     public static async Task RevisionAtAsync(HttpContext context, IKeyValueClient client)
     {
         DateTimeOffset time = TimeText.Read(new QueryText(context.Request.QueryString.Value, "at").FindText("at") ?? "")
-            ?? throw Invalid($"at must be a time with a zone, such as {TimeText.Example}; the + of an offset is written %2B");
+            ?? throw Invalid($"at must be a timestamp with a time zone, such as {TimeText.Example}; encode the + of an offset as %2B");
         long revision = await client.GetRevisionAtAsync(time, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, revision, static (json, revision) => json.WriteNumber("revision"u8, revision)).ConfigureAwait(false);
     }
@@ -25,7 +25,7 @@ internal static class TimeApi
         foreach (string number in numbers)
         {
             if (numbers.Length > RevisionsMax || !long.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out long revision) || revision < 1)
-                throw Invalid($"revisions must be 1 to {RevisionsMax} revisions, each 1 or more, with commas between");
+                throw Invalid($"revisions must be a comma-separated list of 1 to {RevisionsMax} revisions, each 1 or greater");
             times.Add((revision, await client.GetTimeOfAsync(revision, context.RequestAborted).ConfigureAwait(false)));
         }
 

@@ -66,18 +66,18 @@ internal sealed class TopApi(NodeHandle node)
         {
             return (member, null, error switch
             {
-                OperationCanceledException => $"has not answered within {Patience.TotalSeconds} s",
+                OperationCanceledException => $"did not respond within {Patience.TotalSeconds} s",
                 HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError } => "cannot be reached",
-                _ => "has given no answer that can be read",
+                _ => "returned no readable response",
             });
         }
     }
 
     private static string ProblemOf(HttpStatusCode status) => status switch
     {
-        HttpStatusCode.NotFound or HttpStatusCode.NotImplemented => "runs an older release, or no HTTP API",
-        HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden => "does not accept this login",
+        HttpStatusCode.NotFound or HttpStatusCode.NotImplemented => "runs an older release, or has no HTTP API",
+        HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden => "rejected the credentials",
         HttpStatusCode.ServiceUnavailable => "is not ready",
-        _ => $"has answered with status {(int)status}",
+        _ => $"responded with status {(int)status}",
     };
 }

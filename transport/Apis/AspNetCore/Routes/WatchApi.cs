@@ -61,8 +61,8 @@ internal sealed class WatchApi(NodeHandle node, RequestLimits limits)
         catch (InvalidRequestException e) when (e.Code == ErrorCodes.FutureRevision)
         {
             throw new InvalidRequestException(
-                $"The watch has seen revision {seen}, which this cluster has not reached: it is another cluster, or has been restored from a backup. "
-                + "Read the present state, and watch from its revision.", ErrorCodes.HistoryChanged);
+                $"The watch has seen revision {seen}, which this cluster has not reached: this is a different cluster, or it was restored from a backup. "
+                + "Read the current state, and watch from its revision.", ErrorCodes.HistoryChanged);
         }
         catch (RevisionCompactedException)
         {
@@ -75,6 +75,6 @@ internal sealed class WatchApi(NodeHandle node, RequestLimits limits)
         string text = request.Headers[LastEventHeader].ToString();
         return text.Length == 0 ? null
             : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long revision) && revision < long.MaxValue ? revision
-            : throw new ApiException(ApiError.InvalidRequest($"{LastEventHeader} must be the id of an event of /watch: a revision"));
+            : throw new ApiException(ApiError.InvalidRequest($"{LastEventHeader} must be the ID of a /watch event, which is a revision"));
     }
 }

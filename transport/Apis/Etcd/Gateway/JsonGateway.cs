@@ -63,7 +63,7 @@ internal sealed class JsonGateway
             return HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method) ? check(context, _node) : RefuseMethodAsync(context, "GET, HEAD");
         Handler? method = _methods.GetValueOrDefault(path);
         RequestNotes.Of(context)?.Method = method?.Counted ?? UnknownMethod;
-        if (method is null) throw EtcdErrors.Own(StatusCode.NotFound, $"etcd's API has no path {path}");
+        if (method is null) throw EtcdErrors.Own(StatusCode.NotFound, $"path {path} not found in the etcd API");
         if (!HttpMethods.IsPost(request.Method)) return RefuseMethodAsync(context, HttpMethods.Post);
 
         foreach ((string name, var value) in request.Headers.Where(header => header.Key.StartsWith(MetadataPrefix, StringComparison.OrdinalIgnoreCase)).ToArray())
@@ -85,7 +85,7 @@ internal sealed class JsonGateway
     private static Task RefuseMethodAsync(HttpContext context, string allowed)
     {
         context.Response.Headers.Allow = allowed;
-        Status status = EtcdErrors.Own(StatusCode.Unimplemented, $"{context.Request.Path.Value} takes {allowed}, not {context.Request.Method}").Status;
+        Status status = EtcdErrors.Own(StatusCode.Unimplemented, $"{context.Request.Path.Value} allows only {allowed}, not {context.Request.Method}").Status;
         return GatewayAnswers.WriteErrorAsync(context, status, StatusCodes.Status405MethodNotAllowed);
     }
 

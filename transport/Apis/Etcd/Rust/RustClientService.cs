@@ -143,7 +143,7 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
         Policy.Lease => ReadConsistency.Lease,
         Policy.Linearizable => ReadConsistency.Linearizable,
         Policy.Eventual => ReadConsistency.Eventual,
-        _ => throw new InvalidRequestException($"There is no consistency policy {request.ConsistencyPolicy}; there are 0, 1 and 2."),
+        _ => throw new InvalidRequestException($"Unknown consistency policy {request.ConsistencyPolicy}. The valid values are 0, 1 and 2."),
     };
 
     private async Task<ClientResponse> ReadAsync(ClientReadRequest request, ServerCallContext context)

@@ -111,7 +111,7 @@ internal sealed class AuthService(EtcdNode node) : Auth.AuthBase
 
     private static string PasswordOf(string password, string hashed) => password.Length > 0 || hashed.Length == 0
         ? password
-        : throw EtcdErrors.Own(StatusCode.InvalidArgument, "a hash of bcrypt cannot be used here: give the password itself");
+        : throw EtcdErrors.Own(StatusCode.InvalidArgument, "bcrypt password hashes are not supported; send the password itself");
 
     private async Task<ResponseHeader> ChangeAsync(ServerCallContext context, Func<StoreAuth, CancellationToken, Task> change)
     {

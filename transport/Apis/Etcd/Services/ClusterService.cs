@@ -39,7 +39,7 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
         {
             _ = await call.Members.OrderAsync(
                 Callers.AdministratorOf(context.GetHttpContext()), MemberOrder.Change([new NodeId(id)], []), OrderPatience,
-                (_, reason) => Refused($"node {id} has joined as a learner, but its promotion is refused; try 'member promote {id:x}' later. {reason}"),
+                (_, reason) => Refused($"node {id} has joined as a learner, but its promotion was rejected; try 'member promote {id:x}' later. {reason}"),
                 context.CancellationToken).ConfigureAwait(false);
         }
 
@@ -107,8 +107,9 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
     private static async Task<uint> FindNewNodeAsync(EtcdCall call, NodeAddress address, IReadOnlyList<EngineMember> members, CancellationToken cancellationToken)
     {
         uint id = await NodeProbe.IdAtAsync(call.View, address, cancellationToken).ConfigureAwait(false) ?? throw Refused(
-            $"no node answers at {address}, and nothing was changed. Unlike in etcd, a node runs before it is added: start it with a free node_id, and with the "
-            + "members and itself (role = \"learner\") in its initial_cluster");
+            $"no node is responding at {address}, so the membership was not changed. Unlike in etcd, a node must be running before it is added: "
+            + "start it with an unused node_id, and list the current "
+            + "members and the node itself (role = \"learner\") in its initial_cluster");
 
         // The order would take a member's id at a new address for a move.
         return members.Any(member => member.Id == id) ? throw EtcdErrors.Of(StatusCode.FailedPrecondition, "member ID already exist") : id;
@@ -116,7 +117,7 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
 
     private static NodeAddress AddressOf(RepeatedField<string> urls)
     {
-        if (urls.Count > 1) throw EtcdErrors.Own(StatusCode.InvalidArgument, $"a member has one address, not {urls.Count}: give one peer URL");
+        if (urls.Count > 1) throw EtcdErrors.Own(StatusCode.InvalidArgument, $"a member must have exactly one peer URL, but {urls.Count} were given");
         return urls is [var url] && url.Split("://", 2) is ["http" or "https", var rest] && NodeAddress.TryParse(rest, out NodeAddress address)
             ? address
             : throw EtcdErrors.Invalid("given member URLs are invalid");

@@ -36,7 +36,8 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
     {
         EtcdCall call = node.Enter(context);
         RangeQuery query = Requests.QueryOf(request, request.Serializable ? call.Serializable : call.Linearizable);
-        if (query.Options.OrderBy != RangeOrder.Key) throw EtcdErrors.Own(StatusCode.Unimplemented, "a stream of a range goes in the order of keys; Range sorts");
+        if (query.Options.OrderBy != RangeOrder.Key)
+            throw EtcdErrors.Own(StatusCode.Unimplemented, "a streamed range can be sorted only by key; use Range for other sort orders");
         AnswerScope scope = call.ScopeOf(context);
         RangeResult page = await ReadPageAsync(call, query, scope, context).ConfigureAwait(false);
         ResponseHeader header = call.Header(Math.Max(page.StoreRevision, query.Options.Revision));

@@ -47,8 +47,8 @@ internal sealed partial class MaintenanceService(EtcdNode node) : Maintenance.Ma
             AlarmRequest.Types.AlarmAction.Get => Task.FromResult(new AlarmResponse { Header = call.Header(), Alarms = { alarms } }),
             AlarmRequest.Types.AlarmAction.Deactivate when alarms.Length == 0 => Task.FromResult(new AlarmResponse { Header = call.Header() }),
             AlarmRequest.Types.AlarmAction.Deactivate => throw EtcdErrors.Own(
-                StatusCode.FailedPrecondition, "an alarm cannot be disarmed: it ends by itself with its cause, which /readyz of this node names"),
-            _ => throw EtcdErrors.Own(StatusCode.Unimplemented, "an alarm cannot be raised by a client: it shows a condition of the node"),
+                StatusCode.FailedPrecondition, "alarms cannot be disarmed: an alarm clears automatically when its cause is fixed; see /readyz on this node"),
+            _ => throw EtcdErrors.Own(StatusCode.Unimplemented, "alarms cannot be activated by a client: an alarm reflects the condition of the node"),
         };
     }
 
@@ -119,7 +119,8 @@ internal sealed partial class MaintenanceService(EtcdNode node) : Maintenance.Ma
     public override Task<DowngradeResponse> Downgrade(DowngradeRequest request, ServerCallContext context)
     {
         _ = node.Enter(context);
-        throw EtcdErrors.Own(StatusCode.Unimplemented, "there is no downgrade: an earlier release can be put back until 'dengine upgrade' is given");
+        throw EtcdErrors.Own(StatusCode.Unimplemented,
+            "the downgrade API is not supported: you can roll back to an earlier release until you run 'dengine upgrade'");
     }
 
     private static IEnumerable<AlarmMember> AlarmsOf(ClusterView view)
@@ -128,8 +129,8 @@ internal sealed partial class MaintenanceService(EtcdNode node) : Maintenance.Ma
         if (view.Metrics.DoubtIndex > 0) yield return new AlarmMember { MemberID = view.NodeId, Alarm = AlarmType.Corrupt };
     }
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "node {Node} has no leader, so etcd's snapshot call got its own state, up to entry {Index}. "
-        + "Later writes may have been acknowledged: 'dengine snapshot save --data-dir' on the stopped node with the longest log saves those too")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "node {Node} has no leader, so the etcd snapshot contains only its local state, up to entry {Index}. "
+        + "Later writes may have been acknowledged. To include them, stop the node with the longest log and run 'dengine snapshot save --data-dir' on it")]
     private static partial void LogSnapshotWithoutLeader(ILogger logger, uint node, long index);
 
     private static void Add(Crc32 hash, in KeyValueEntry entry)

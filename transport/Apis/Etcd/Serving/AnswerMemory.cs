@@ -26,7 +26,8 @@ internal sealed class AnswerMemory(EtcdNode node, ServerCallContext context)
         if (_bytes <= ByteBudget.FreeBytes) return;
         long bytesMax = node.Limits.GatheredBytesMax;
         if (_bytes > bytesMax)
-            throw EtcdErrors.Own(StatusCode.ResourceExhausted, $"the answer would exceed {bytesMax >> 20} MiB; ask for fewer keys, by a lower limit or a narrower range");
+            throw EtcdErrors.Own(StatusCode.ResourceExhausted,
+                $"the response would exceed {bytesMax >> 20} MiB; request fewer keys by using a lower limit or a narrower range");
         if (_share is null)
         {
             HttpContext http = context.GetHttpContext();

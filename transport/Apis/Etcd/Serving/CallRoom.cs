@@ -104,7 +104,7 @@ internal sealed class CallRoom
 
         private bool Close()
         {
-            connection.Abort(new ConnectionAbortedException("The connection has too many calls without a login, or without an end."));
+            connection.Abort(new ConnectionAbortedException("The connection has too many unauthenticated or unfinished calls."));
             return false;
         }
     }

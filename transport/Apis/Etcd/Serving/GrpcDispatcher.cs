@@ -28,7 +28,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
     private const int ReserveCalls = 256;
 
     private static readonly Status TooManyRequests = EtcdErrors.TooManyRequests().Status;
-    private static readonly Status NoGrpc = new(StatusCode.InvalidArgument, "the request is no gRPC");
+    private static readonly Status NoGrpc = new(StatusCode.InvalidArgument, "the request is not a gRPC request");
     private static readonly RequestMethod UnknownMethod = RequestMethod.Of(RequestFace.Grpc, RequestMethod.Other, grpcType: "unary");
     private static readonly RequestMethod UnroutedHttp = RequestMethod.Of(RequestFace.Http, RequestMethod.Other);
 

@@ -21,7 +21,9 @@ internal static class LongProto
     {
         try
         {
-            if (lists.ExceedsMessage) throw EtcdErrors.Own(StatusCode.ResourceExhausted, "the answer would exceed 2 GiB; ask for fewer keys, by a lower limit or a narrower range");
+            if (lists.ExceedsMessage)
+                throw EtcdErrors.Own(StatusCode.ResourceExhausted,
+                    "the response would exceed 2 GiB; request fewer keys by using a lower limit or a narrower range");
             await WriteAsync(lists, message, context.GetHttpContext(), context.CancellationToken).ConfigureAwait(false);
         }
         catch (InvalidOperationException) when (context.CancellationToken.IsCancellationRequested || context.Deadline <= DateTime.UtcNow)

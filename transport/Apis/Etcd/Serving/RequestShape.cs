@@ -26,7 +26,7 @@ internal struct RequestShape(MessageDescriptor request, int partsMax)
     public readonly int PartsMax => partsMax;
 
     public static RpcException TooDeep() =>
-        EtcdErrors.Own(StatusCode.InvalidArgument, $"the request is nested too deeply; transactions may be nested {StoreLimits.DepthMax} deep");
+        EtcdErrors.Own(StatusCode.InvalidArgument, $"the request is nested too deeply; transactions may be nested at most {StoreLimits.DepthMax} levels deep");
 
     public static void OnMessage(int depth)
     {
@@ -44,10 +44,10 @@ internal struct RequestShape(MessageDescriptor request, int partsMax)
     public void OnField(int ofMessage)
     {
         if (ofMessage > MessageFieldsMax || ++_fields > FieldsPerPart * partsMax)
-            throw EtcdErrors.Own(StatusCode.InvalidArgument, "the request has too many fields that are unknown or given again");
+            throw EtcdErrors.Own(StatusCode.InvalidArgument, "the request has too many unknown or duplicate fields");
     }
 
     public readonly RpcException TooLong() => request.ClrType == typeof(Rpc.TxnRequest)
         ? EtcdErrors.TooManyOperations()
-        : EtcdErrors.Own(StatusCode.InvalidArgument, $"the request has too many parts; its lists may have {partsMax} items together");
+        : EtcdErrors.Own(StatusCode.InvalidArgument, $"the request has too many items; its repeated fields may contain at most {partsMax} items in total");
 }

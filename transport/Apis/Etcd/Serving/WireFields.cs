@@ -20,7 +20,7 @@ internal ref struct WireFields(ReadOnlySequence<byte> message)
     /// <summary>Of a varint; else 0.</summary>
     public ulong Value { get; private set; }
 
-    public static RpcException Malformed() => EtcdErrors.Own(StatusCode.InvalidArgument, "the request is no well-formed protobuf message");
+    public static RpcException Malformed() => EtcdErrors.Own(StatusCode.InvalidArgument, "the request is not a well-formed protobuf message");
 
     /// <exception cref="RpcException">The message is malformed. So is one with a group, which proto3 does not have.</exception>
     public bool MoveNext()

@@ -6,25 +6,34 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Microsoft.Extensions.Hosting;
 
-/// <summary>Adds the client of a DEngine resource, with a health check, logs, traces and metrics.</summary>
+/// <summary>Provides extension methods that register a client for a DEngine resource, with a health check, logging, tracing and metrics.</summary>
 public static class AspireDEngineExtensions
 {
     private const string SectionName = "Aspire:DEngine:Client";
 
-    /// <summary>Adds the application's <see cref="IKeyValueClient"/> and <see cref="DEngineClient"/>.</summary>
-    /// <param name="builder">The application's.</param>
-    /// <param name="connectionName">Of the resource in the app host, and so of the setting under <c>ConnectionStrings</c>.</param>
-    /// <param name="configureSettings">Changes the settings after they have been read from the configuration.</param>
-    /// <param name="configureOptions">Changes the client's options, as in <c>options => options with { RequestTimeout = … }</c>.</param>
+    /// <summary>
+    /// Registers <see cref="IKeyValueClient"/> and <see cref="DEngineClient"/> for a DEngine resource, with a health check, logging, tracing and metrics.
+    /// </summary>
+    /// <param name="builder">The host application builder.</param>
+    /// <param name="connectionName">The name of the resource in the app host, which is also its name under <c>ConnectionStrings</c>.</param>
+    /// <param name="configureSettings">An optional callback that modifies the settings after they are read from configuration.</param>
+    /// <param name="configureOptions">
+    /// An optional callback that returns modified client options, such as <c>options => options with { RequestTimeout = … }</c>.
+    /// </param>
     public static void AddDEngineClient(
         this IHostApplicationBuilder builder, string connectionName, Action<DEngineClientSettings>? configureSettings = null,
         Func<DEngineClientOptions, DEngineClientOptions>? configureOptions = null) => Add(builder, connectionName, isKeyed: false, configureSettings, configureOptions);
 
-    /// <summary>Adds a client for <c>[FromKeyedServices(name)]</c>.</summary>
-    /// <param name="builder">The application's.</param>
-    /// <param name="name">Of the resource in the app host, of the setting under <c>ConnectionStrings</c>, and the key of the service.</param>
-    /// <param name="configureSettings">Changes the settings after they have been read from the configuration.</param>
-    /// <param name="configureOptions">Changes the client's options.</param>
+    /// <summary>
+    /// Registers <see cref="IKeyValueClient"/> and <see cref="DEngineClient"/> as keyed services for a DEngine resource, with a health check, logging, tracing
+    /// and metrics. Inject them with <c>[FromKeyedServices(name)]</c>.
+    /// </summary>
+    /// <param name="builder">The host application builder.</param>
+    /// <param name="name">The service key. It is also the name of the resource in the app host, and its name under <c>ConnectionStrings</c>.</param>
+    /// <param name="configureSettings">An optional callback that modifies the settings after they are read from configuration.</param>
+    /// <param name="configureOptions">
+    /// An optional callback that returns modified client options, such as <c>options => options with { RequestTimeout = … }</c>.
+    /// </param>
     public static void AddKeyedDEngineClient(
         this IHostApplicationBuilder builder, string name, Action<DEngineClientSettings>? configureSettings = null,
         Func<DEngineClientOptions, DEngineClientOptions>? configureOptions = null) => Add(builder, name, isKeyed: true, configureSettings, configureOptions);

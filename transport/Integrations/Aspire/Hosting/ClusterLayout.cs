@@ -34,8 +34,9 @@ internal sealed class ClusterLayout(string name, int nodes, int? firstPort) : ID
         if (kept.Length != nodes || (firstPort is not null && !kept.SequenceEqual(Ports)))
         {
             throw new DistributedApplicationException(
-                $"{directory} has the data of a cluster of {kept.Length} on the ports {string.Join(", ", kept)}, so \"{name}\" cannot use it with other nodes or ports. "
-                + "Give AddDEngine those, or delete the directory.");
+                $"The data directory {directory} belongs to a {kept.Length}-node cluster on ports {string.Join(", ", kept)}, "
+                + $"so \"{name}\" cannot use it with a different node count or different ports. "
+                + "Pass the same node count and port to AddDEngine, or delete the directory.");
         }
 
         Ports = kept;
@@ -81,7 +82,8 @@ internal sealed class ClusterLayout(string name, int nodes, int? firstPort) : ID
     {
         int start = Random.Shared.Next(PortMax - PortMin);
         int[] free = [.. Enumerable.Range(start, PortMax - PortMin).Select(static at => PortMin + (at % (PortMax - PortMin))).Where(IsFree).Take(count)];
-        return free.Length == count ? free : throw new DistributedApplicationException($"No ports between {PortMin} and {PortMax} are free. Give AddDEngine a port.");
+        return free.Length == count ? free
+            : throw new DistributedApplicationException($"There are not enough free ports between {PortMin} and {PortMax}. Pass a port to AddDEngine.");
     }
 
     private static bool IsFree(int port)

@@ -6,41 +6,47 @@ using Microsoft.Extensions.Hosting;
 
 namespace Aspire.Hosting;
 
-/// <summary>Adds a DEngine cluster to an app host.</summary>
+/// <summary>Provides extension methods that add a DEngine cluster to an Aspire app host.</summary>
 public static class DEngineBuilderExtensions
 {
     private const int NodesMax = 7;
 
     /// <summary>
-    /// Adds a cluster whose nodes are processes on this machine, with the server that this package brings. Its data lasts for one run, unless it has a
-    /// <see cref="WithDataDirectory">directory</see>. When the application is published, its connection string is the parameter NAME-connection.
+    /// Adds a DEngine cluster whose nodes run as local processes, using the server that is included in this package. Data is kept for one run only, unless you
+    /// call <see cref="WithDataDirectory"/>. When the application is published, the connection string comes from the parameter <c>NAME-connection</c>.
     /// </summary>
-    /// <param name="builder">The app host's.</param>
-    /// <param name="name">Of the resource, and of its connection string.</param>
-    /// <param name="nodes">1 to 7. Three go on when one is stopped.</param>
-    /// <param name="port">Of the first node; the others have the next ones. Null: free ones.</param>
+    /// <param name="builder">The distributed application builder.</param>
+    /// <param name="name">The name of the resource and of its connection string.</param>
+    /// <param name="nodes">The number of nodes, from 1 to 7. A cluster of three nodes stays available when one node is stopped.</param>
+    /// <param name="port">The port of the first node. The other nodes use the ports that follow it. If null, free ports are chosen.</param>
     public static IResourceBuilder<DEngineResource> AddDEngine(this IDistributedApplicationBuilder builder, [ResourceName] string name, int nodes = 1, int? port = null) =>
         AddCluster(builder, name, nodes, port, DEngineResource.ServerEndpointName, AddServer);
 
     /// <summary>
-    /// Adds a cluster whose nodes are instances of your own project, so that they can host your services. Each instance gets its id, its port, the members and a
-    /// directory as environment variables, which <c>AddDEngine(configuration.GetSection("DEngine"))</c> reads. Data and publishing are as with <see cref="AddDEngine"/>.
+    /// Adds a DEngine cluster whose nodes are instances of your own project, so that they can host your services. Each instance receives its node ID, port,
+    /// member list and data directory as environment variables, which <c>AddDEngine(configuration.GetSection("DEngine"))</c> reads.
     /// </summary>
-    /// <typeparam name="TProject">Its launch profile is not used, because the instances cannot share that profile's ports.</typeparam>
-    /// <param name="builder">The app host's.</param>
-    /// <param name="name">Of the resource, and of its connection string. The instances are NAME-1 and up.</param>
-    /// <param name="nodes">1 to 7. Three go on when one is stopped.</param>
-    /// <param name="port">Of the first node; the others have the next ones. Null: free ones.</param>
-    /// <param name="configure">Is called for each instance. A project with a web server needs <c>instance => instance.WithHttpEndpoint()</c>.</param>
+    /// <typeparam name="TProject">The project to run. Its launch profile is ignored, because the instances cannot share the profile's ports.</typeparam>
+    /// <param name="builder">The distributed application builder.</param>
+    /// <param name="name">The name of the resource and of its connection string. The instances are named NAME-1, NAME-2 and so on.</param>
+    /// <param name="nodes">The number of nodes, from 1 to 7. A cluster of three nodes stays available when one node is stopped.</param>
+    /// <param name="port">The port of the first node. The other nodes use the ports that follow it. If null, free ports are chosen.</param>
+    /// <param name="configure">
+    /// An optional callback that configures each instance. A project with a web server needs <c>instance => instance.WithHttpEndpoint()</c>.
+    /// </param>
+    /// <remarks>
+    /// Data is kept for one run only, unless you call <see cref="WithDataDirectory"/>. When the application is published, the connection string comes from the
+    /// parameter <c>NAME-connection</c>.
+    /// </remarks>
     public static IResourceBuilder<DEngineResource> AddDEngineProject<TProject>(
         this IDistributedApplicationBuilder builder, [ResourceName] string name, int nodes = 1, int? port = null, Action<IResourceBuilder<ProjectResource>>? configure = null)
         where TProject : IProjectMetadata, new() =>
         AddCluster(builder, name, nodes, port, DEngineResource.ProjectEndpointName, (cluster, node) => AddInstance<TProject>(cluster, node, configure));
 
-    /// <summary>Keeps the data between runs. The directory also keeps the number of nodes and their ports.</summary>
-    /// <param name="builder">The cluster.</param>
-    /// <param name="path">Absolute, or relative to the app host's project.</param>
-    /// <exception cref="DistributedApplicationException">The directory is that of a cluster with other nodes or ports.</exception>
+    /// <summary>Stores the cluster's data in a directory that persists between runs. The directory also records the number of nodes and their ports.</summary>
+    /// <param name="builder">The resource builder of the cluster.</param>
+    /// <param name="path">The path of the directory, either absolute or relative to the app host project.</param>
+    /// <exception cref="DistributedApplicationException">The directory belongs to a cluster with a different node count or different ports.</exception>
     public static IResourceBuilder<DEngineResource> WithDataDirectory(this IResourceBuilder<DEngineResource> builder, string path)
     {
         ArgumentNullException.ThrowIfNull(builder);
@@ -52,10 +58,10 @@ public static class DEngineBuilderExtensions
         return builder;
     }
 
-    /// <summary>Gives every node a setting of its configuration file.</summary>
-    /// <param name="builder">The cluster.</param>
-    /// <param name="field">Such as <c>store.max_bytes</c>.</param>
-    /// <param name="value">As in the file; a string needs no quotes.</param>
+    /// <summary>Sets a configuration setting on every node of the cluster.</summary>
+    /// <param name="builder">The resource builder of the cluster.</param>
+    /// <param name="field">The name of the setting, such as <c>store.max_bytes</c>.</param>
+    /// <param name="value">The value, written as in the configuration file. A string does not need quotes.</param>
     public static IResourceBuilder<DEngineResource> WithSetting(this IResourceBuilder<DEngineResource> builder, string field, string value)
     {
         ArgumentNullException.ThrowIfNull(builder);
@@ -67,16 +73,19 @@ public static class DEngineBuilderExtensions
         return builder;
     }
 
-    /// <summary>Runs another <c>dengine</c> than the one that this package brings, such as the native file.</summary>
-    /// <param name="builder">The cluster.</param>
-    /// <param name="program">A path, or a name that is on the PATH.</param>
-    /// <exception cref="InvalidOperationException">The nodes are instances of a project.</exception>
+    /// <summary>
+    /// Runs the nodes with a different <c>dengine</c> executable, such as the Native AOT binary, instead of the server that is included in this package.
+    /// </summary>
+    /// <param name="builder">The resource builder of the cluster.</param>
+    /// <param name="program">The path of the executable, or the name of a program on the PATH.</param>
+    /// <exception cref="InvalidOperationException">The cluster was added with <c>AddDEngineProject</c>, so its nodes are instances of a project.</exception>
     public static IResourceBuilder<DEngineResource> WithProgram(this IResourceBuilder<DEngineResource> builder, string program)
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(program);
         if (builder.Resource.Instances.Count > 0)
-            throw new InvalidOperationException($"The nodes of \"{builder.Resource.Name}\" run your project, so they have no server to replace. Remove WithProgram.");
+            throw new InvalidOperationException(
+                $"WithProgram cannot be used with \"{builder.Resource.Name}\", because its nodes run your project instead of the server. Remove the call.");
         string command = Path.GetFileName(program) == program ? program : Path.GetFullPath(program, builder.ApplicationBuilder.AppHostDirectory);
         foreach (ExecutableResource server in builder.Resource.Nodes) builder.ApplicationBuilder.CreateResourceBuilder(server).WithCommand(command);
         return builder;
@@ -159,7 +168,7 @@ public static class DEngineBuilderExtensions
         where TProcess : IResourceWithEndpoints => process
         .WithHttpEndpoint(cluster.Layout.Ports[node - 1], cluster.Layout.Ports[node - 1], cluster.EndpointName, env: null, isProxied: false)
         .WithEndpoint(cluster.EndpointName, static endpoint => endpoint.TargetHost = ClusterLayout.Host)
-        .WithUrlForEndpoint(cluster.EndpointName, static url => (url.Url, url.DisplayText) = ("/ui", "Live page"))
+        .WithUrlForEndpoint(cluster.EndpointName, static url => (url.Url, url.DisplayText) = ("/ui", "Web UI"))
         .WithHttpHealthCheck("/readyz", endpointName: cluster.EndpointName)
         .WithParentRelationship(cluster)
         .ExcludeFromManifest();

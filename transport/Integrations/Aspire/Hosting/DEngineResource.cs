@@ -2,7 +2,10 @@ using DEngine.Aspire;
 
 namespace Aspire.Hosting.ApplicationModel;
 
-/// <summary>A DEngine cluster. Its connection string names all its nodes, and it is healthy while one of them is ready, which takes a majority.</summary>
+/// <summary>
+/// Represents a DEngine cluster in an Aspire app host. Its connection string lists all of its nodes. It is healthy while at least one node is ready, which
+/// requires a quorum.
+/// </summary>
 public sealed class DEngineResource : Resource, IResourceWithConnectionString
 {
     internal const string ServerEndpointName = "http", ProjectEndpointName = "dengine";
@@ -10,10 +13,16 @@ public sealed class DEngineResource : Resource, IResourceWithConnectionString
     internal DEngineResource(string name, ClusterLayout layout, string endpointName)
         : base(name) => (Layout, EndpointName) = (layout, endpointName);
 
-    /// <summary>The servers of <c>AddDEngine</c>, named NAME-1 and up. Each can be stopped and started by itself.</summary>
+    /// <summary>
+    /// Gets the server processes of a cluster that was added with <c>AddDEngine</c>, named NAME-1, NAME-2 and so on. Each can be stopped and started
+    /// individually.
+    /// </summary>
     public IReadOnlyList<ExecutableResource> Nodes => [.. Processes.OfType<ExecutableResource>()];
 
-    /// <summary>The instances of <c>AddDEngineProject</c>, named NAME-1 and up. Each can be stopped and started by itself.</summary>
+    /// <summary>
+    /// Gets the project instances of a cluster that was added with <c>AddDEngineProject</c>, named NAME-1, NAME-2 and so on. Each can be stopped and started
+    /// individually.
+    /// </summary>
     public IReadOnlyList<ProjectResource> Instances => [.. Processes.OfType<ProjectResource>()];
 
     /// <inheritdoc/>

@@ -10,7 +10,7 @@ internal readonly record struct CacheRecord(bool Slides, long DeadlineTicks, Rea
 
     public static CacheRecord Decode(KeyValueEntry entry) => entry.Value.Span is { Length: >= HeaderBytes } and [Format, 0 or 1, ..] bytes
         ? new CacheRecord(bytes[1] == 1, BinaryPrimitives.ReadInt64LittleEndian(bytes[2..]), entry.Value[HeaderBytes..])
-        : throw new InvalidDataException($"The key \"{entry.KeyText}\" holds no cache entry. Delete it, or give the cache a prefix of its own.");
+        : throw new InvalidDataException($"The key \"{entry.KeyText}\" does not contain a cache entry. Delete it, or use a dedicated cache prefix.");
 
     public byte[] Encode()
     {

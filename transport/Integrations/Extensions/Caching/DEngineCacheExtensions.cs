@@ -4,12 +4,14 @@ using Microsoft.Extensions.Caching.Distributed;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Registers the cache.</summary>
+/// <summary>Provides extension methods that register a distributed cache backed by DEngine.</summary>
 public static class DEngineCacheExtensions
 {
-    /// <summary>Makes the registered <see cref="DEngine.IKeyValueClient"/> the application's <see cref="IDistributedCache"/>.</summary>
-    /// <param name="services">The application's. A <see cref="TimeProvider"/> among them judges absolute expiry.</param>
-    /// <param name="prefix">Of the entries' keys. A missing last slash is added.</param>
+    /// <summary>
+    /// Adds an <see cref="IDistributedCache"/> that stores its entries in DEngine, using the registered <see cref="DEngine.IKeyValueClient"/>.
+    /// </summary>
+    /// <param name="services">The service collection. If it contains a <see cref="TimeProvider"/>, the cache uses it for absolute expiration.</param>
+    /// <param name="prefix">The key prefix for cache entries. A trailing slash is added if it is missing.</param>
     public static IServiceCollection AddDEngineCache(this IServiceCollection services, string prefix = "cache/")
     {
         ArgumentNullException.ThrowIfNull(services);

@@ -51,7 +51,7 @@ internal sealed class StoreCache(IKeyValueClient store, string folder, TimeProvi
         DateTimeOffset now = time.GetUtcNow();
         TimeSpan absolute = options.AbsoluteExpirationRelativeToNow ?? options.AbsoluteExpiration - now ?? TimeSpan.MaxValue;
         if (absolute <= TimeSpan.Zero)
-            throw new ArgumentOutOfRangeException(nameof(options), options.AbsoluteExpiration, $"AbsoluteExpiration has passed: it is {now:O} now.");
+            throw new ArgumentOutOfRangeException(nameof(options), options.AbsoluteExpiration, $"AbsoluteExpiration must be later than now ({now:O}).");
 
         // Beyond the longest lease an entry is permanent. HybridCache asks for centuries when it invalidates a tag.
         bool slides = options.SlidingExpiration < absolute && options.SlidingExpiration <= LeaseMax;

@@ -7,16 +7,20 @@ using Microsoft.Extensions.Logging;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Adds settings that follow the store. The key <c>config/Shop/Banner</c> is the setting <c>Shop:Banner</c>.</summary>
+/// <summary>
+/// Provides extension methods that add a configuration provider, which reads settings from DEngine and reloads them when they change. The key
+/// <c>config/Shop/Banner</c> maps to the setting <c>Shop:Banner</c>.
+/// </summary>
 public static class DEngineConfigurationExtensions
 {
     /// <summary>
-    /// Adds the settings of the registered <see cref="IKeyValueClient"/>. They arrive when the host starts: after an embedded node, and before hosted services
-    /// and the web server start. The constructors of hosted services and <c>ValidateOnStart</c> run earlier, and do not see them.
+    /// Adds a configuration provider that reads settings through the registered <see cref="IKeyValueClient"/>, and reloads them when they change. The settings
+    /// are loaded at host startup: after an embedded node starts, and before hosted services and the web server start. The constructors of hosted services and
+    /// <c>ValidateOnStart</c> run earlier, and do not see them.
     /// </summary>
-    /// <param name="builder">The application's.</param>
-    /// <param name="prefix">Of the settings' keys. A missing last slash is added.</param>
-    /// <param name="options">Null for the defaults.</param>
+    /// <param name="builder">The host application builder.</param>
+    /// <param name="prefix">The key prefix for settings. A trailing slash is added if it is missing.</param>
+    /// <param name="options">The options for the provider, or null to use the defaults.</param>
     public static IHostApplicationBuilder AddDEngineConfiguration(
         this IHostApplicationBuilder builder, string prefix = "config/", DEngineConfigurationOptions? options = null)
     {
@@ -37,11 +41,14 @@ public static class DEngineConfigurationExtensions
         return builder;
     }
 
-    /// <summary>Adds the settings of a client that works already. Building the configuration waits for them, and disposing of it ends the watch.</summary>
-    /// <param name="builder">The application's.</param>
-    /// <param name="client">Stays the caller's to dispose of.</param>
-    /// <param name="prefix">Of the settings' keys. A missing last slash is added.</param>
-    /// <param name="options">Null for the defaults.</param>
+    /// <summary>
+    /// Adds a configuration provider that reads settings through an existing client, and reloads them when they change. Building the configuration blocks until
+    /// the settings are loaded, and disposing it stops the watch.
+    /// </summary>
+    /// <param name="builder">The configuration builder.</param>
+    /// <param name="client">A client that is ready to use. The caller remains responsible for disposing it.</param>
+    /// <param name="prefix">The key prefix for settings. A trailing slash is added if it is missing.</param>
+    /// <param name="options">The options for the provider, or null to use the defaults.</param>
     public static IConfigurationBuilder AddDEngine(
         this IConfigurationBuilder builder, IKeyValueClient client, string prefix = "config/", DEngineConfigurationOptions? options = null)
     {

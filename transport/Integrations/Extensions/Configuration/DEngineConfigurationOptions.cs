@@ -1,20 +1,30 @@
 namespace DEngine;
 
-/// <summary>How settings from the store meet a cluster that does not answer.</summary>
+/// <summary>Options that control how the DEngine configuration provider behaves when the cluster is unavailable.</summary>
 public sealed record DEngineConfigurationOptions
 {
-    /// <summary>How long the first read may take: above zero and up to a day, or infinite. The default of a minute lets embedded nodes find each other.</summary>
+    /// <summary>
+    /// Gets the timeout for the initial load, which must be positive and at most one day, or <c>Timeout.InfiniteTimeSpan</c>. The default is one minute, which
+    /// gives embedded nodes time to form a cluster.
+    /// </summary>
     public TimeSpan StartTimeout
     {
         get;
         init => field = value == Timeout.InfiniteTimeSpan || (value > TimeSpan.Zero && value <= TimeSpan.FromDays(1))
             ? value
-            : throw new ArgumentOutOfRangeException(nameof(StartTimeout), value, "It must be above zero and at most a day, or Timeout.InfiniteTimeSpan.");
+            : throw new ArgumentOutOfRangeException(nameof(StartTimeout), value,
+                "The timeout must be positive and at most one day, or Timeout.InfiniteTimeSpan.");
     } = TimeSpan.FromMinutes(1);
 
-    /// <summary>If the first read fails, the application starts without the settings, and gets them later. By default its start fails.</summary>
+    /// <summary>
+    /// Gets whether the application starts without the settings if the initial load fails, and loads them later. The default is false, which makes startup
+    /// fail.
+    /// </summary>
     public bool Optional { get; init; }
 
-    /// <summary>Is told once of each outage, and of each listener that throws at a reload. It must not throw. Null: a host logs a warning.</summary>
+    /// <summary>
+    /// Gets a callback that is invoked once for each outage, and whenever a change listener throws during a reload. It must not throw. If null,
+    /// <c>AddDEngineConfiguration</c> logs a warning instead.
+    /// </summary>
     public Action<Exception>? OnError { get; init; }
 }

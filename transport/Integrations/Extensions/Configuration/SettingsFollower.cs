@@ -37,7 +37,8 @@ internal sealed class SettingsFollower(IKeyValueClient store, string folder, DEn
         if (_firstRead.Task.IsCompletedSuccessfully || options.Optional) return;
         await StopAsync(cancellationToken).ConfigureAwait(false);
         throw new InvalidOperationException(
-            $"The settings under \"{folder}\" cannot be read from DEngine. {_outage?.Message ?? $"It has not answered within {options.StartTimeout}."} "
+            $"The settings under \"{folder}\" cannot be read from DEngine. "
+            + $"{_outage?.Message ?? $"The cluster did not respond within {options.StartTimeout}."} "
             + "To start without them, set DEngineConfigurationOptions.Optional.",
             _outage);
     }

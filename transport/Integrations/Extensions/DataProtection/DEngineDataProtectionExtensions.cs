@@ -6,15 +6,15 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Registers the key ring.</summary>
+/// <summary>Provides extension methods that store the ASP.NET Core Data Protection key ring in DEngine.</summary>
 public static class DEngineDataProtectionExtensions
 {
     /// <summary>
-    /// Keeps the key ring in the registered <see cref="DEngine.IKeyValueClient"/>. While the host runs, it reloads the ring when another instance adds or
-    /// revokes a key. The keys are stored in clear unless a <c>ProtectKeysWith</c> call encrypts them.
+    /// Persists the Data Protection key ring to DEngine, using the registered <see cref="DEngine.IKeyValueClient"/>. While the host is running, the key ring is
+    /// reloaded when another instance adds or revokes a key. Keys are stored unencrypted unless you also call a <c>ProtectKeysWith</c> method.
     /// </summary>
-    /// <param name="builder">The application's.</param>
-    /// <param name="prefix">Of the ring's keys. A missing last slash is added.</param>
+    /// <param name="builder">The Data Protection builder.</param>
+    /// <param name="prefix">The key prefix for the key ring. A trailing slash is added if it is missing.</param>
     public static IDataProtectionBuilder PersistKeysToDEngine(this IDataProtectionBuilder builder, string prefix = "data-protection/")
     {
         ArgumentNullException.ThrowIfNull(builder);

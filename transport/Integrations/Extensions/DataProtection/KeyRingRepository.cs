@@ -49,7 +49,7 @@ internal sealed class KeyRingRepository(IKeyValueClient store, string folder) : 
         catch (XmlException error)
         {
             // It is not passed over, because it may have been a revocation.
-            throw new InvalidDataException($"The key \"{entry.KeyText}\" holds no XML. Delete it, or give the key ring a prefix of its own.", error);
+            throw new InvalidDataException($"The key \"{entry.KeyText}\" is not valid XML. Delete it, or use a dedicated key ring prefix.", error);
         }
     }
 

@@ -29,7 +29,7 @@ internal sealed class KeyRingWatcher(KeyRingRepository repository, IKeyManager k
             catch (Exception error)
             {
                 if (stoppingToken.IsCancellationRequested) return;
-                log.LogWarning("The key ring in DEngine cannot be followed, and is tried again: {Reason}", error.GetBaseException().Message);
+                log.LogWarning("Failed to watch the key ring in DEngine; retrying: {Reason}", error.GetBaseException().Message);
                 await Task.Delay(PauseAfterFailure, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
@@ -40,7 +40,7 @@ internal sealed class KeyRingWatcher(KeyRingRepository repository, IKeyManager k
     {
         for (bool isFirst = true; await Task.Run(() => TryExpire(manager), stoppingToken).ConfigureAwait(false) is { } failure; isFirst = false)
         {
-            if (isFirst) log.LogWarning("The key ring in DEngine cannot be read, and is tried again: {Reason}", failure.Message);
+            if (isFirst) log.LogWarning("Failed to read the key ring in DEngine; retrying: {Reason}", failure.Message);
             await Task.Delay(PassingErrors.Pause, stoppingToken).ConfigureAwait(false);
         }
 
@@ -66,7 +66,7 @@ internal sealed class KeyRingWatcher(KeyRingRepository repository, IKeyManager k
     /// <summary>No load revokes a key, so these reloads cannot cause each other.</summary>
     private void ExpireIfRevoked(ExpiringKeyManager manager)
     {
-        log.LogWarning("The key ring is reloaded only for revocations, because this instance keeps making keys. Check that all instances can decrypt each "
+        log.LogWarning("The key ring is reloaded only for revocations, because this instance keeps creating keys. Check that all instances can decrypt each "
             + "other's keys, and that no revocation is dated in the future");
         string revocations = string.Concat(repository.GetAllElements().Where(static element => element.Name == "revocation"));
         if (revocations != _revocations) manager.Expire();

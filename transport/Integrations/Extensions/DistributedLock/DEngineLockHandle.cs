@@ -3,8 +3,8 @@ using Medallion.Threading;
 namespace DEngine;
 
 /// <summary>
-/// A lock that is held until it is disposed of or lost. A paused process notices a loss too late, so guard writes with <see cref="IsHeld"/> or
-/// <see cref="FencingNumber"/>. Any thread.
+/// Represents a distributed lock that is held until it is disposed or lost. A paused process may detect the loss too late, so guard writes with
+/// <see cref="IsHeld"/> or <see cref="FencingNumber"/>. This type is thread-safe.
 /// </summary>
 public sealed class DEngineLockHandle : IDistributedSynchronizationHandle
 {
@@ -14,7 +14,10 @@ public sealed class DEngineLockHandle : IDistributedSynchronizationHandle
 
     internal DEngineLockHandle(LockContender place) => (_place, _loss) = (place, new Loss(place.Loss));
 
-    /// <summary>Cancelled when the lease cannot be renewed in time, or the key is deleted. Disposal does not cancel it.</summary>
+    /// <summary>
+    /// Gets a token that is canceled when the lock is lost, because its lease could not be renewed in time or its key was deleted. Disposing the handle does
+    /// not cancel the token.
+    /// </summary>
     /// <exception cref="ObjectDisposedException">The lock has been released.</exception>
     public CancellationToken HandleLostToken
     {
@@ -25,13 +28,15 @@ public sealed class DEngineLockHandle : IDistributedSynchronizationHandle
         }
     }
 
-    /// <summary>Higher than that of every caller that asked earlier.</summary>
+    /// <summary>Gets the fencing token, which is greater than that of every caller that requested the lock earlier.</summary>
     public long FencingNumber => _place.CreateRevision;
 
-    /// <summary>For <see cref="Txn.If"/>: holds only while this handle has the lock.</summary>
+    /// <summary>Gets a condition for <see cref="Txn.If"/> that is true only while this handle holds the lock.</summary>
     public TxnCondition IsHeld => _place.HasKey;
 
-    /// <summary>Releases the lock. Never throws, and waits 5 s at most: during an outage the release goes on in the background.</summary>
+    /// <summary>
+    /// Releases the lock. This method never throws, and waits for at most 5 seconds. During an outage, the release continues in the background.
+    /// </summary>
     public ValueTask DisposeAsync()
     {
         _isDisposed = true;

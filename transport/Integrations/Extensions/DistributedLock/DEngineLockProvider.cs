@@ -7,12 +7,15 @@ using Medallion.Threading;
 namespace DEngine;
 
 /// <summary>
-/// Makes locks and semaphores whose handles are <see cref="DEngineLockHandle"/>. Callers are served in the order in which they asked, and nothing is
-/// reentrant. Use a name for one kind only. Any thread.
+/// Creates distributed locks, reader-writer locks and semaphores whose handles are of type <see cref="DEngineLockHandle"/>. They are granted in the order in
+/// which they were requested, and are not reentrant. This type is thread-safe.
 /// </summary>
-/// <param name="client">The store.</param>
-/// <param name="prefix">Of the locks' keys. A missing last slash is added.</param>
-/// <param name="timeToLive">How long a holder that has died keeps the others waiting: 100 ms and up. Null: 10 s.</param>
+/// <param name="client">The client for the key-value store.</param>
+/// <param name="prefix">The key prefix for locks. A trailing slash is added if it is missing.</param>
+/// <param name="timeToLive">
+/// The TTL of a lock's lease, which is how long a crashed holder blocks other callers. The minimum is 100 ms. If null, the TTL is 10 seconds.
+/// </param>
+/// <remarks>Do not use the same name for more than one kind of lock.</remarks>
 public sealed class DEngineLockProvider(IKeyValueClient client, string prefix = "locks/", TimeSpan? timeToLive = null)
     : IDistributedLockProvider, IDistributedReaderWriterLockProvider, IDistributedSemaphoreProvider
 {
@@ -29,9 +32,9 @@ public sealed class DEngineLockProvider(IKeyValueClient client, string prefix = 
     /// <inheritdoc/>
     public IDistributedLock CreateLock(string name) => Admitting(name, 1);
 
-    /// <summary>Makes a semaphore.</summary>
-    /// <param name="name">Any text.</param>
-    /// <param name="maxCount">1 to 10,000, and the same for all callers.</param>
+    /// <summary>Creates a distributed semaphore with the specified name.</summary>
+    /// <param name="name">The name of the semaphore, which can be any string.</param>
+    /// <param name="maxCount">The maximum number of concurrent holders, from 1 to 10,000. All callers must use the same value.</param>
     public IDistributedSemaphore CreateSemaphore(string name, int maxCount)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(maxCount, 1);

@@ -29,10 +29,10 @@ internal sealed class QueuedLock(IKeyValueClient store, KeyLockOptions lease, st
     /// <summary>The interfaces throw at the call, not in its task.</summary>
     private static TimeSpan Checked(TimeSpan timeout) => timeout == Timeout.InfiniteTimeSpan || timeout.TotalMilliseconds is >= 0 and <= int.MaxValue
         ? timeout
-        : throw new ArgumentOutOfRangeException(nameof(timeout), timeout, "It must be from zero to 24 days, or Timeout.InfiniteTimeSpan.");
+        : throw new ArgumentOutOfRangeException(nameof(timeout), timeout, "The timeout must be between zero and 24 days, or Timeout.InfiniteTimeSpan.");
 
     private async Call<IDistributedSynchronizationHandle> TakeAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
-        await TryTakeAsync(timeout, cancellationToken) ?? throw new TimeoutException($"The lock \"{name}\" has not become free within {timeout}.");
+        await TryTakeAsync(timeout, cancellationToken) ?? throw new TimeoutException($"Timed out after {timeout} waiting for the lock \"{name}\".");
 
     private async Call<IDistributedSynchronizationHandle?> TryTakeAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
@@ -88,17 +88,19 @@ internal sealed class QueuedLock(IKeyValueClient store, KeyLockOptions lease, st
         TxnResult seen = await new StoreCaller(store).CommitAsync(read, Consistency.Linearizable, aborted);
 
         // A cluster may be configured to ignore the consistency.
-        if (seen.Revision < place.CreateRevision) throw new NotReadyException($"The node lags behind the request for the lock \"{name}\". Ask again.");
+        if (seen.Revision < place.CreateRevision)
+            throw new NotReadyException($"The node has not yet applied the request for the lock \"{name}\". Retry the operation.");
         if (!seen.Succeeded) throw PlaceLost();
         foreach (KeyValueEntry rival in seen.Responses[0].Entries)
         {
             if (rival.Lease != 0) continue;
             throw new InvalidRequestException(
-                $"The key \"{rival.KeyText}\" has no lease, and would block the lock \"{name}\" for ever. Delete it, or give the locks a prefix of their own.");
+                $"The key \"{rival.KeyText}\" has no lease, and would block the lock \"{name}\" forever. Delete it, or use a dedicated prefix for locks.");
         }
 
         return (seen.Responses[0], seen.Revision);
     }
 
-    private KeyLockLostException PlaceLost() => new($"The wait for the lock \"{name}\" has failed: its lease has ended, or its key was deleted. Ask again.");
+    private KeyLockLostException PlaceLost() =>
+        new($"Failed to acquire the lock \"{name}\": the waiter's lease expired or was revoked, or its key was deleted. Retry the operation.");
 }

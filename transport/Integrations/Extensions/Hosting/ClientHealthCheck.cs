@@ -16,7 +16,7 @@ internal sealed class ClientHealthCheck(IKeyValueClient client, Elections? elect
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
         await FindProblemAsync(cancellationToken).ConfigureAwait(false) is { } problem
             ? new HealthCheckResult(context.Registration.FailureStatus, problem)
-            : HealthCheckResult.Healthy("the cluster serves");
+            : HealthCheckResult.Healthy("the cluster is available");
 
     /// <returns>Null: there is none.</returns>
     public async Task<string?> FindProblemAsync(CancellationToken cancellationToken)
@@ -36,7 +36,7 @@ internal sealed class ClientHealthCheck(IKeyValueClient client, Elections? elect
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return $"The cluster has not confirmed a read within {Patience.TotalSeconds} s.";
+            return $"The cluster did not complete a linearizable read within {Patience.TotalSeconds} s.";
         }
     }
 }

@@ -88,22 +88,22 @@ internal sealed partial class ClientRegistration : IDisposable
     [LoggerMessage(600, LogLevel.Information, "Connected to {Address}: {Reason}")]
     private static partial void LogConnected(ILogger logger, string address, string reason);
 
-    [LoggerMessage(601, LogLevel.Warning, "The connection to {Address} has ended, and the client looks for a node: {Reason}")]
+    [LoggerMessage(601, LogLevel.Warning, "The connection to {Address} was closed, and the client is reconnecting: {Reason}")]
     private static partial void LogDisconnected(ILogger logger, string address, string reason);
 
-    [LoggerMessage(602, LogLevel.Warning, "{Address} cannot be used: {Reason}")]
+    [LoggerMessage(602, LogLevel.Warning, "Cannot use the node at {Address}: {Reason}")]
     private static partial void LogUnreachable(ILogger logger, string address, string reason);
 
-    [LoggerMessage(603, LogLevel.Error, "The login at {Address} has failed: {Reason}")]
+    [LoggerMessage(603, LogLevel.Error, "Authentication failed at {Address}: {Reason}")]
     private static partial void LogLoginFailed(ILogger logger, string address, string reason);
 
-    [LoggerMessage(604, LogLevel.Information, "The configuration has a new login, and the client uses it as the user {User}")]
+    [LoggerMessage(604, LogLevel.Information, "The configured credentials changed, and the client now authenticates as user {User}")]
     private static partial void LogLoginChanged(ILogger logger, string user);
 
-    [LoggerMessage(605, LogLevel.Warning, "The client's configuration has changed in more than its user and password. Restart the application to use the rest")]
+    [LoggerMessage(605, LogLevel.Warning, "Client settings other than the user and password have changed. Restart the application to apply them")]
     private static partial void LogNeedsRestart(ILogger logger);
 
-    [LoggerMessage(606, LogLevel.Error, "The client keeps its settings, because the new ones have a mistake: {Reason}")]
+    [LoggerMessage(606, LogLevel.Error, "The reloaded client configuration is invalid, so the client keeps its previous settings: {Reason}")]
     private static partial void LogNotReloaded(ILogger logger, string reason);
 
     /// <summary>The options framework cannot fill <see cref="DEngineClientOptions"/> itself, which is immutable.</summary>

@@ -12,14 +12,19 @@ using static DEngine.JsonTypes;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>What works alike on the embedded node of <c>AddDEngine</c> and on the cluster of <c>AddDEngineClient</c>.</summary>
+/// <summary>
+/// Provides extension methods for health checks, leader election, key views and service discovery. They work with both an embedded node (<c>AddDEngine</c>) and
+/// a remote cluster (<c>AddDEngineClient</c>).
+/// </summary>
 public static class DEngineHostServiceExtensions
 {
-    /// <summary>Adds a check that is healthy while the embedded node is ready, or while the client can make a linearizable read.</summary>
-    /// <param name="builder">The application's.</param>
-    /// <param name="name">Of the check.</param>
-    /// <param name="failureStatus">What is reported otherwise; null for unhealthy.</param>
-    /// <param name="tags">To filter checks by.</param>
+    /// <summary>
+    /// Adds a health check that is healthy while the embedded node is ready or, for a remote cluster, while the client can perform a linearizable read.
+    /// </summary>
+    /// <param name="builder">The health checks builder.</param>
+    /// <param name="name">The name of the health check.</param>
+    /// <param name="failureStatus">The status to report when the check fails. If null, the status is <c>Unhealthy</c>.</param>
+    /// <param name="tags">Optional tags for filtering health checks.</param>
     public static IHealthChecksBuilder AddDEngineHealthCheck(
         this IHealthChecksBuilder builder, string name = "dengine", HealthStatus? failureStatus = null, IEnumerable<string>? tags = null)
     {
@@ -28,11 +33,14 @@ public static class DEngineHostServiceExtensions
             name, static provider => provider.GetService<IEmbeddedNode>()?.CreateHealthCheck() ?? ClientHealthCheck.For(provider), failureStatus, tags));
     }
 
-    /// <summary>Adds the check "dengine_NAME" for a client of <c>AddKeyedDEngineClient</c>.</summary>
-    /// <param name="builder">The application's.</param>
-    /// <param name="name">Of the client.</param>
-    /// <param name="failureStatus">What is reported when it cannot read; null for unhealthy.</param>
-    /// <param name="tags">To filter checks by.</param>
+    /// <summary>
+    /// Adds a health check named <c>dengine_NAME</c> for a client that was registered with <c>AddKeyedDEngineClient</c>. It is healthy while the client can
+    /// perform a linearizable read.
+    /// </summary>
+    /// <param name="builder">The health checks builder.</param>
+    /// <param name="name">The service key of the client.</param>
+    /// <param name="failureStatus">The status to report when the check fails. If null, the status is <c>Unhealthy</c>.</param>
+    /// <param name="tags">Optional tags for filtering health checks.</param>
     public static IHealthChecksBuilder AddKeyedDEngineHealthCheck(
         this IHealthChecksBuilder builder, string name, HealthStatus? failureStatus = null, IEnumerable<string>? tags = null)
     {
@@ -43,10 +51,14 @@ public static class DEngineHostServiceExtensions
     }
 
     /// <summary>
-    /// Runs a service on one instance of the application: the one whose embedded node leads, or else the winner of an election. Its token is cancelled before
-    /// another instance starts it, unless the process stands still: see <see cref="Leadership"/>. Each run has a new instance and a scope of its own. One that
-    /// throws is logged and started again. The clients that it injects write only while this instance leads; see docs/guides/leader-services.md.
+    /// Adds a hosted service that runs on only one instance of the application: the instance whose embedded node is the leader or, without an embedded node,
+    /// the winner of a leader election. Its stopping token is canceled before another instance starts the service, unless the process is paused (see
+    /// <see cref="Leadership"/>).
     /// </summary>
+    /// <remarks>
+    /// Each run uses a new service object and its own dependency injection scope. If the service throws, the exception is logged and the service is restarted.
+    /// The clients that are injected into it can write only while this instance is the leader. See docs/guides/leader-services.md.
+    /// </remarks>
     public static IServiceCollection AddLeaderHostedService<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TService>(
         this IServiceCollection services)
         where TService : BackgroundService
@@ -58,12 +70,12 @@ public static class DEngineHostServiceExtensions
     }
 
     /// <summary>
-    /// Adds a <see cref="KeyView{T}"/> that can be injected, also by <c>[FromKeyedServices(prefix)]</c>. The host's start waits for its first read, and the log
-    /// tells of values that cannot be read.
+    /// Registers a <see cref="KeyView{T}"/> of the keys under a prefix, which you can inject directly or with <c>[FromKeyedServices(prefix)]</c>. Host startup
+    /// waits for the view's initial load, and values that cannot be converted are logged.
     /// </summary>
-    /// <param name="services">The application's.</param>
-    /// <param name="prefix">Of the keys.</param>
-    /// <param name="read">Makes a value of an entry.</param>
+    /// <param name="services">The service collection.</param>
+    /// <param name="prefix">The prefix of the keys in the view.</param>
+    /// <param name="read">A function that converts an entry to a value.</param>
     public static IServiceCollection AddDEngineView<T>(this IServiceCollection services, string prefix, Func<KeyValueEntry, T> read)
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -73,29 +85,41 @@ public static class DEngineHostServiceExtensions
         bool isFirst = !services.Any(static service => service.ServiceType == typeof(KeyView<T>));
         services.AddKeyedSingleton(prefix, (provider, _) => new KeyView<T>(provider.GetStore(), prefix, read, HostedPattern.LogOf(provider, $"The view of \"{prefix}\"")));
         services.AddSingleton(provider => isFirst ? ViewIn(provider) : throw new InvalidOperationException(
-            $"There are several views of {typeof(T).Name}. Inject one by its prefix, as in [FromKeyedServices(\"{prefix}\")]."));
+            $"Multiple views of {typeof(T).Name} are registered. Inject one by its prefix, as in [FromKeyedServices(\"{prefix}\")]."));
         return services.AddSingleton<IHostedService>(provider => new HostedPattern(token => ViewIn(provider).StartAsync(isPatient: true, token), stop: null));
 
         KeyView<T> ViewIn(IServiceProvider provider) => provider.GetRequiredKeyedService<KeyView<T>>(prefix);
     }
 
-    /// <summary>The same as <see cref="AddDEngineView"/>, for values that are JSON.</summary>
+    /// <summary>
+    /// Registers a <see cref="KeyView{T}"/> of the JSON values under a prefix, deserialized by reflection with the default options. You can inject it directly
+    /// or with <c>[FromKeyedServices(prefix)]</c>. Host startup waits for the view's initial load, and values that cannot be deserialized are logged.
+    /// </summary>
     [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
     public static IServiceCollection AddDEngineJsonView<T>(this IServiceCollection services, string prefix) => services.AddDEngineJsonView(prefix, Of<T>());
 
-    /// <inheritdoc cref="AddDEngineJsonView{T}(IServiceCollection, string)"/>
+    /// <summary>
+    /// Registers a <see cref="KeyView{T}"/> of the JSON values under a prefix, deserialized with the specified serializer options. You can inject it directly
+    /// or with <c>[FromKeyedServices(prefix)]</c>. Host startup waits for the view's initial load, and values that cannot be deserialized are logged.
+    /// </summary>
     [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
     public static IServiceCollection AddDEngineJsonView<T>(this IServiceCollection services, string prefix, JsonSerializerOptions json) => services.AddDEngineJsonView(prefix, Of<T>(json));
 
-    /// <inheritdoc cref="AddDEngineJsonView{T}(IServiceCollection, string)"/>
+    /// <summary>
+    /// Registers a <see cref="KeyView{T}"/> of the JSON values under a prefix, deserialized with the specified type metadata. You can inject it directly or
+    /// with <c>[FromKeyedServices(prefix)]</c>. Host startup waits for the view's initial load, and values that cannot be deserialized are logged.
+    /// </summary>
     public static IServiceCollection AddDEngineJsonView<T>(this IServiceCollection services, string prefix, JsonTypeInfo<T> type) =>
         services.AddDEngineView(prefix, entry => entry.Json(type));
 
-    /// <summary>Keeps a <see cref="KeyRegistration"/> from when all services and the web server have started until they begin to stop.</summary>
-    /// <param name="services">The application's.</param>
-    /// <param name="key">Of this instance alone.</param>
-    /// <param name="value">Such as its address.</param>
-    /// <param name="timeToLive">How long the key of an instance that has died stays; null: 10 s.</param>
+    /// <summary>
+    /// Adds a <see cref="KeyRegistration"/> that announces this instance for service discovery. The key is created after all hosted services and the web server
+    /// have started, and is removed when they begin to stop.
+    /// </summary>
+    /// <param name="services">The service collection.</param>
+    /// <param name="key">The key to register, which must be unique to this instance.</param>
+    /// <param name="value">The value to store, such as the instance's address.</param>
+    /// <param name="timeToLive">The TTL, which is how long the key remains after the instance crashes. If null, the TTL is 10 seconds.</param>
     public static IServiceCollection AddDEngineRegistration(this IServiceCollection services, StoreBytes key, StoreBytes value, TimeSpan? timeToLive = null) =>
         services.AddSingleton<IHostedService>(provider =>
         {

@@ -4,16 +4,22 @@ using DEngine.Protocol.Services;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Adds the clients of services that run elsewhere. See docs/guides/services.md.</summary>
+/// <summary>Provides extension methods that register clients for replicated services in a remote cluster. See docs/guides/services.md.</summary>
 public static class DEngineServiceClientExtensions
 {
-    /// <summary>Adds an <see cref="IServiceClient"/> for <c>[FromKeyedServices(name)]</c>. It uses the client of <c>AddDEngineClient</c>, also that of Aspire.</summary>
-    /// <param name="services">The application's.</param>
-    /// <param name="name">Under which the nodes have registered the service.</param>
-    /// <param name="json">The options that the service was given, such as those of a source-generated context; null: by reflection.</param>
-    /// <param name="clientName">The name that was given to <c>AddKeyedDEngineClient</c>; null: the application's client.</param>
-    /// <exception cref="ArgumentException">No service can have this name.</exception>
-    /// <remarks>An election in the store does not fence the commands of a service. Put its fencing number into the command, and compare it in the handler.</remarks>
+    /// <summary>
+    /// Registers an <see cref="IServiceClient"/> for a replicated service in a remote cluster, which you can inject with <c>[FromKeyedServices(name)]</c>. It
+    /// uses the client that <c>AddDEngineClient</c> registers, including the Aspire version of that method.
+    /// </summary>
+    /// <param name="services">The service collection.</param>
+    /// <param name="name">The name under which the service is registered on the nodes.</param>
+    /// <param name="json">The serializer options that the service uses, such as those of a source-generated context. If null, reflection is used.</param>
+    /// <param name="clientName">The name that was passed to <c>AddKeyedDEngineClient</c>, or null to use the unkeyed client.</param>
+    /// <exception cref="ArgumentException">The name is not a valid service name.</exception>
+    /// <remarks>
+    /// A leader election in the key-value store does not fence a service's commands. Include the election's fencing token in the command, and check it in the
+    /// handler.
+    /// </remarks>
     public static IServiceCollection AddDEngineServiceClient(this IServiceCollection services, string name, JsonSerializerOptions? json = null, string? clientName = null)
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -22,8 +28,9 @@ public static class DEngineServiceClientExtensions
         {
             DEngineClient? client = clientName is null ? provider.GetService<DEngineClient>() : provider.GetKeyedService<DEngineClient>(clientName);
             return client?.Service(name, json) ?? throw new InvalidOperationException(
-                $"The service \"{name}\" needs a client of its cluster. Call {(clientName is null ? "AddDEngineClient()" : $"AddKeyedDEngineClient(\"{clientName}\")")} too. "
-                + "In a node's own host, AddDEngineService registers the service's client, and AddDEngineServiceClient is not needed.");
+                $"The service \"{name}\" requires a DEngine client, and none is registered. "
+                + $"Call {(clientName is null ? "AddDEngineClient()" : $"AddKeyedDEngineClient(\"{clientName}\")")}. "
+                + "In an application that embeds a node, AddDEngineService registers the service's client, and AddDEngineServiceClient is not needed.");
         });
     }
 }

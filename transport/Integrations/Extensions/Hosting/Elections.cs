@@ -43,7 +43,7 @@ internal sealed partial class Elections(IServiceProvider root)
             {
                 if (stoppingToken.IsCancellationRequested) return;
                 bool mayPass = PassingErrors.OfRepeatableWrite(error) || error is KeyLockLostException;
-                string reason = error is KeyLockLostException ? "its place in the queue has expired" : error.Message;
+                string reason = error is KeyLockLostException ? "its candidacy in the election expired" : error.Message;
                 if (error.GetType() != last?.GetType()) LogNotCampaigning(service.Log, mayPass ? LogLevel.Warning : LogLevel.Error, service.Type.Name, election, reason);
                 last = error;
                 await Task.Delay(mayPass ? LeaderRuns.PauseAfterFailure : PauseAfterRefusal, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -51,29 +51,30 @@ internal sealed partial class Elections(IServiceProvider root)
         }
     }
 
-    [LoggerMessage(608, LogLevel.Information, "{Service} waits for its turn in the election \"{Election}\"")]
+    [LoggerMessage(608, LogLevel.Information, "{Service} is waiting to become the leader in the election \"{Election}\"")]
     private static partial void LogCampaigns(ILogger logger, string service, string election);
 
-    [LoggerMessage(609, LogLevel.Information, "{Service} has ended here, and another instance may start it")]
+    [LoggerMessage(609, LogLevel.Information, "{Service} has stopped on this instance, and another instance may start it")]
     private static partial void LogEnded(ILogger logger, string service);
 
-    [LoggerMessage(610, LogLevel.Information, "{Service} starts here, with the fencing number {Number}")]
+    [LoggerMessage(610, LogLevel.Information, "{Service} is starting on this instance with fencing token {Number}")]
     private static partial void LogLeads(ILogger logger, string service, long number);
 
-    [LoggerMessage(611, LogLevel.Warning, "{Service} is cancelled, because this instance has lost its election")]
+    [LoggerMessage(611, LogLevel.Warning, "{Service} is being canceled, because this instance has lost leadership")]
     private static partial void LogLost(ILogger logger, string service);
 
-    [LoggerMessage(EventId = 612, Message = "{Service} cannot run here for now, and this instance keeps trying to join the election \"{Election}\": {Reason}")]
+    [LoggerMessage(EventId = 612, Message = "{Service} cannot run on this instance yet; retrying to join the election \"{Election}\": {Reason}")]
     private static partial void LogNotCampaigning(ILogger logger, LogLevel level, string service, string election, string reason);
 
     [LoggerMessage(613, LogLevel.Error,
-        "The leader service {Service} has not ended {Seconds} s after its token was cancelled. Another instance may start it now, and this one is unhealthy until it "
-        + "ends. Restart this process; then pass the token to all that the service waits for, or raise LeaderServiceOptions.StopTimeout")]
+        "The leader service {Service} did not stop within {Seconds} s after its token was canceled. Another instance may start it now, "
+        + "and this instance is unhealthy until the service stops. Restart this process. Then pass the cancellation token to every operation "
+        + "that the service awaits, or increase LeaderServiceOptions.StopTimeout")]
     private static partial void LogHangs(ILogger logger, string service, double seconds);
 
     [LoggerMessage(614, LogLevel.Warning,
-        "The writes of {Service} are not fenced, so it can still write when another instance leads. Register the client by AddDEngineClient, and add decorators after "
-        + "AddLeaderHostedService, as transient services")]
+        "The writes of {Service} are not fenced, so it can still write after another instance becomes the leader. Register the client with "
+        + "AddDEngineClient, and register any decorators as transient services after AddLeaderHostedService")]
     private static partial void LogUnfenced(ILogger logger, string service);
 
     /// <summary>A stop resigns only when the service has ended, or has had its time. One that hangs keeps this instance out of the next election.</summary>

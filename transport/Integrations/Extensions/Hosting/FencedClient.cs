@@ -59,7 +59,7 @@ internal sealed class FencedClient(DEngineClient client, KeyLeadership? election
         client.ScanAsync(prefix, after, limit, consistency, cancellationToken);
 
     private static NoLeaderException Deposed() => new(
-        "Nothing was written: this client belongs to a leader service, or to a task that the service started, and its instance has lost that election.");
+        "The write was rejected because this instance has lost leadership. This client belongs to a leader service, or to a task that the service started.");
 
     private async Call<TxnResult> WriteAsync(Txn transaction, CancellationToken cancellationToken)
     {

@@ -45,6 +45,6 @@ internal sealed partial class HostedPattern(Func<CancellationToken, Task> start,
 
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 
-    [LoggerMessage(607, LogLevel.Warning, "{Subject} has a problem: {Reason}")]
+    [LoggerMessage(607, LogLevel.Warning, "{Subject} encountered an error: {Reason}")]
     private static partial void LogFailed(ILogger logger, string subject, string reason);
 }

@@ -36,7 +36,7 @@ internal sealed partial class LeaderRuns(Type type, Func<IServiceProvider, Backg
     public ILogger Log => log;
 
     public static string ProblemOfHung(string service) =>
-        $"The leader service {service} has not ended after its token was cancelled, and cannot run here until it does. Restart this process.";
+        $"The leader service {service} has not stopped after its token was canceled, and cannot run on this instance until it does. Restart this process.";
 
     /// <summary>Completes when the tenure is over, and the service and its cancellation callbacks have ended.</summary>
     public static async Call<bool> RunUntilAsync(Task tenure, Func<CancellationToken, Task> service)
@@ -59,7 +59,7 @@ internal sealed partial class LeaderRuns(Type type, Func<IServiceProvider, Backg
     /// <inheritdoc cref="RunUntilAsync(Task, Func{CancellationToken, Task})"/>
     public Call<bool> RunUntilAsync(Task tenure, Fence fence) => RunUntilAsync(tenure, stopping => RunAsync(fence, stopping));
 
-    [LoggerMessage(88, LogLevel.Error, "{Service} has failed; it starts again in a second if this instance still leads")]
+    [LoggerMessage(88, LogLevel.Error, "{Service} failed; it will restart in one second if this instance is still the leader")]
     private static partial void LogFailed(ILogger logger, Exception failure, string service);
 
     /// <summary>Creates and runs the service, again after each failure, until it returns or the token is cancelled.</summary>

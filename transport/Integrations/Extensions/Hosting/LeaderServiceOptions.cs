@@ -1,13 +1,15 @@
 namespace DEngine;
 
-/// <summary>For all services of <c>AddLeaderHostedService</c>. Set it with <c>services.Configure&lt;LeaderServiceOptions&gt;(…)</c>.</summary>
+/// <summary>
+/// Options for all services that are registered with <c>AddLeaderHostedService</c>. Set them with <c>services.Configure&lt;LeaderServiceOptions&gt;(…)</c>.
+/// </summary>
 public sealed class LeaderServiceOptions
 {
     /// <summary>
-    /// How long a service may take to end after its token is cancelled. An orderly hand-over waits so long; after that the service counts as hung. Above 0, a
-    /// day at most; default 5 s.
+    /// Gets or sets how long a service may take to stop after its token is canceled. A graceful handover waits this long, after which the service is considered
+    /// hung. The default is 5 seconds.
     /// </summary>
-    /// <exception cref="ArgumentOutOfRangeException">It is not in that range.</exception>
+    /// <exception cref="ArgumentOutOfRangeException">The value is zero or negative, or is more than one day.</exception>
     public TimeSpan StopTimeout
     {
         get;
@@ -20,12 +22,15 @@ public sealed class LeaderServiceOptions
     } = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// Without an embedded node: each service has an election under this prefix, named after its class. Instances with the same prefix take turns. Null:
-    /// "leaders/" and the host's application name.
+    /// Gets or sets the key prefix for leader elections, which applies only without an embedded node. Each service has an election under this prefix, named
+    /// after its class, and instances with the same prefix compete in it. If null, the prefix is <c>leaders/</c> followed by the host's application name.
     /// </summary>
     public string? ElectionPrefix { get; set; }
 
-    /// <summary>Without an embedded node: how long an instance that has died keeps a service from starting elsewhere. 100 ms and up; default 10 s.</summary>
+    /// <summary>
+    /// Gets or sets the TTL of the election lease, which is how long a crashed instance prevents a service from starting on another instance. It applies only
+    /// without an embedded node. The minimum is 100 ms, and the default is 10 seconds.
+    /// </summary>
     public TimeSpan TimeToLive
     {
         get;

@@ -1,6 +1,8 @@
 namespace DEngine;
 
-/// <summary>What a service of <c>AddLeaderHostedService</c> may ask for in its constructor.</summary>
+/// <summary>
+/// Provides the fencing token of the current leadership. Inject it into the constructor of a service that is registered with <c>AddLeaderHostedService</c>.
+/// </summary>
 public sealed class Leadership
 {
     internal Leadership()
@@ -8,13 +10,19 @@ public sealed class Leadership
     }
 
     /// <summary>
-    /// Higher than that of every earlier run on another instance: the term of an embedded leader, or the revision that began the candidacy. Send it with what the service writes elsewhere, and have
-    /// lower numbers refused there. A process that stands still cannot be cancelled in time; only this keeps it from doing harm when it goes on.
+    /// Gets the fencing token, which is greater than that of every earlier run on another instance. It is the Raft term of an embedded leader, or the revision
+    /// at which this instance joined the election.
     /// </summary>
-    /// <exception cref="InvalidOperationException">This is not the scope of such a service.</exception>
+    /// <remarks>
+    /// Send the token with every write to an external system, and have that system reject lower tokens. A paused process cannot be canceled in time, so only
+    /// the token prevents it from making stale writes when it resumes.
+    /// </remarks>
+    /// <exception cref="InvalidOperationException">
+    /// This object was not resolved in the scope of a service that is registered with <c>AddLeaderHostedService</c>.
+    /// </exception>
     public long FencingNumber
     {
-        get => field > 0 ? field : throw new InvalidOperationException("Only a service of AddLeaderHostedService has a fencing number.");
+        get => field > 0 ? field : throw new InvalidOperationException("Only a service registered with AddLeaderHostedService has a fencing token.");
         internal set;
     }
 }

@@ -4,12 +4,12 @@ using Orleans.Messaging;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Registers clustering for Orleans. Each <c>ClusterId</c> has a table of its own.</summary>
+/// <summary>Provides extension methods that configure Orleans to use DEngine for clustering. Each <c>ClusterId</c> has its own membership table.</summary>
 public static class DEngineClusteringExtensions
 {
-    /// <summary>Keeps the silos' membership table in the registered <see cref="DEngine.IKeyValueClient"/>.</summary>
-    /// <param name="builder">The silo's.</param>
-    /// <param name="prefix">Of the tables' keys. A missing last slash is added.</param>
+    /// <summary>Configures the silo to store the membership table in DEngine, using the registered <see cref="DEngine.IKeyValueClient"/>.</summary>
+    /// <param name="builder">The silo builder.</param>
+    /// <param name="prefix">The key prefix for membership tables. A trailing slash is added if it is missing.</param>
     public static ISiloBuilder UseDEngineClustering(this ISiloBuilder builder, string prefix = "orleans/")
     {
         ArgumentNullException.ThrowIfNull(builder);
@@ -17,9 +17,12 @@ public static class DEngineClusteringExtensions
         return builder;
     }
 
-    /// <summary>Finds the gateways in the table of the registered <see cref="DEngine.IKeyValueClient"/>. It only reads.</summary>
-    /// <param name="builder">The client's.</param>
-    /// <param name="prefix">The same as the silos'.</param>
+    /// <summary>
+    /// Configures the Orleans client to discover gateways from the membership table in DEngine, using the registered <see cref="DEngine.IKeyValueClient"/>. The
+    /// client only reads the table.
+    /// </summary>
+    /// <param name="builder">The Orleans client builder.</param>
+    /// <param name="prefix">The key prefix for membership tables. It must match the prefix that the silos use.</param>
     public static IClientBuilder UseDEngineClustering(this IClientBuilder builder, string prefix = "orleans/")
     {
         ArgumentNullException.ThrowIfNull(builder);

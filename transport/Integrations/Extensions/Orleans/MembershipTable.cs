@@ -41,7 +41,7 @@ internal sealed partial class MembershipTable(
             }
             catch (DEngineException error) when (PassingErrors.OfReadFromPresent(error) && Stopwatch.GetElapsedTime(start) < membership.Value.MaxJoinAttemptTime)
             {
-                log.LogWarning("The silo waits for its membership table in DEngine: {Reason}", error.Message);
+                log.LogWarning("The silo is waiting for its membership table in DEngine: {Reason}", error.Message);
             }
         }
     }
@@ -101,7 +101,7 @@ internal sealed partial class MembershipTable(
         }
         catch (JsonException error)
         {
-            throw new InvalidDataException($"The key \"{entry.KeyText}\" holds no part of a membership table. Give Orleans a prefix of its own.", error);
+            throw new InvalidDataException($"The key \"{entry.KeyText}\" is not valid membership table data. Use a dedicated prefix for Orleans.", error);
         }
     }
 

@@ -7,5 +7,5 @@ internal static class RegisteredClient
 {
     public static IKeyValueClient GetStore(this IServiceProvider provider) => provider.GetService<IKeyValueClient>() ?? throw new InvalidOperationException(
         $"{typeof(RegisteredClient).Assembly.GetName().Name} needs an IKeyValueClient, and none is registered. Call services.AddDEngine(...) for an embedded "
-        + "node, or services.AddDEngineClient(\"HOST:PORT\") of DEngine.Extensions.Hosting for a cluster that runs elsewhere.");
+        + "node, or services.AddDEngineClient(\"HOST:PORT\") from DEngine.Extensions.Hosting for a remote cluster.");
 }

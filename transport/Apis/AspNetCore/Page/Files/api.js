@@ -16,7 +16,7 @@ export class Refusal extends Error {
   }
 }
 
-export const explain = error => error instanceof Refusal ? error.message : 'The node does not answer.';
+export const explain = error => error instanceof Refusal ? error.message : 'The node is not responding.';
 
 function withQuery(path, parameters = {}) {
   const pairs = Object.entries(parameters).filter(([, value]) => value != null).map(([name, value]) => `${name}=${toUrl(String(value))}`);

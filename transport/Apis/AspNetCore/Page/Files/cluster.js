@@ -6,7 +6,12 @@ import { count, duration, size, whole } from './format.js';
 import { recentErrors } from './plots.js';
 import { isCrowded, isOut, pageOf, problemOf } from './verdict.js';
 
-const LEARNERS = { promotable: 'It gets a vote when it has caught up.', read_only: 'It serves reads, and has no vote.', no_vote: 'It has no vote yet.', not_joined: 'It has not joined yet.' };
+const LEARNERS = {
+  promotable: 'It will be promoted to voter when it has caught up.',
+  read_only: 'It serves reads, and does not vote.',
+  no_vote: 'It is not a voter yet.',
+  not_joined: 'It has not joined yet.',
+};
 
 const facts = named => Object.entries(named).filter(([, value]) => value).map(([name, value]) => el('div', el('dt', name), el('dd', value)));
 
@@ -36,13 +41,14 @@ function useOf(state) {
   return {
     Connections: used(state.connections, state.connections_max),
     Watches: !state.witness && used(state.watches, state.watches_max),
-    'Errors in a minute': errors.length ? errors.slice(0, 3).map(([kind, number], at) => el(at ? 'p.muted' : 'span.warn', `${whole(number)} ${kind}`)) : 'none',
-    'Free disk': state.disk_free_bytes < 0 ? 'not known' : size(state.disk_free_bytes),
+    'Errors (last minute)': errors.length
+      ? errors.slice(0, 3).map(([kind, number], at) => el(at ? 'p.muted' : 'span.warn', `${whole(number)} ${kind}`)) : 'none',
+    'Free disk': state.disk_free_bytes < 0 ? 'unknown' : size(state.disk_free_bytes),
     Services: state.services > 0 && (state.shows_services ? el('a', { href: '#services' }, services) : services),
   };
 }
 
-const RESOURCES = { requests_per_second: 'Requests/s at this node', leases: 'Leases', bytes: 'Size', keys: 'Keys' };
+const RESOURCES = { requests_per_second: 'Requests/s on this node', leases: 'Leases', bytes: 'Size', keys: 'Keys' };
 
 function rowOf({ user, prefix, resource, used, limit }) {
   const amount = resource === 'bytes' ? size : whole;
@@ -59,26 +65,28 @@ function rowOf({ user, prefix, resource, used, limit }) {
 /** Only an administrator is sent the quotas. */
 const quotasOf = ({ quotas = [], quota_count: total }) => quotas.length > 0 && [
   el('div.heading', el('h2', 'Quotas'),
-    total > quotas.length && el('p', prose(`The fullest ${quotas.length} of ${whole(total)} limits; \`dengine quota list\` shows all`))),
+    total > quotas.length && el('p', prose(`The ${quotas.length} of ${whole(total)} limits with the highest usage; \`dengine quota list\` shows all`))),
   el('div.card', table(['Tenant', 'Limit', 'Used'], quotas.map(rowOf))),
 ];
 
 function whyNoKeys(state) {
-  if (state.shows_keys) return 'Your roles may read no key.';
-  if (state.witness) return 'A witness only votes. Open the page of another member to see the keys.';
+  if (state.shows_keys) return 'Your roles do not have permission to read any keys.';
+  if (state.witness) return 'A witness only votes. Open the web UI of another member to see the keys.';
   if (!state.monitoring_port) return 'This node has no key-value store, so it shows no keys.';
   const self = state.members.find(member => member.id === state.node_id);
-  return ['The monitoring port shows no keys.', self && [' They are on ', el('a', { href: pageOf(state, self) }, 'the node’s own port'), '.']];
+  return ['The monitoring port does not show keys.', self && [' Use ', el('a', { href: pageOf(state, self) }, 'the node’s own port'), '.']];
 }
 
 export function showCluster(state) {
-  show(byId('seen-by'), state.seen_by_leader ? 'As the leader sees them' : `As node ${state.node_id} sees them in term ${whole(state.term)}. Only a leader knows lag and round trips.`);
+  show(byId('seen-by'), state.seen_by_leader
+    ? 'As seen by the leader'
+    : `As seen by node ${state.node_id} in term ${whole(state.term)}. Only the leader reports lag and round-trip times.`);
   show(byId('members'), state.members.map(member => cardOf(member, state)));
-  show(byId('use-title'), `In use at node ${state.node_id}`);
+  show(byId('use-title'), `Resource usage on node ${state.node_id}`);
   show(byId('use'), facts(useOf(state)));
   show(byId('quotas'), quotasOf(state));
-  show(byId('activity'), `Activity at node ${state.node_id}`);
-  show(byId('store'), facts(state.witness ? { Keys: 'none at a witness' } : {
+  show(byId('activity'), `Activity on node ${state.node_id}`);
+  show(byId('store'), facts(state.witness ? { Keys: 'none on a witness' } : {
     Keys: whole(state.store_keys),
     Size: size(state.store_live_bytes) + (state.store_quota_bytes ? ` of ${size(state.store_quota_bytes)}` : ''),
     Memory: `${size(state.memory_data_bytes)} of ${size(state.memory_data_limit_bytes)}`,

@@ -19,8 +19,8 @@ function listOf({ rows, next }, here) {
   const { prefix, from } = here;
   if (!rows.length && !from) {
     return prefix
-      ? el('p.empty', 'No key that you may read begins like this. ', el('a', { href: link('keys', { prefix, key: prefix }) }, 'Look for a deleted key'))
-      : empty('There are no keys that you may read. `dengine put greeting hello` writes one.');
+      ? el('p.empty', 'No readable keys have this prefix. ', el('a', { href: link('keys', { prefix, key: prefix }) }, 'Look for a deleted key'))
+      : empty('There are no keys that you have permission to read. `dengine put greeting hello` creates one.');
   }
   const items = rows.map(row => {
     const key = atob(row.key);
@@ -41,14 +41,15 @@ function versionOf(row, isNewest) {
   return el('div.version',
     el('p.row', el('span', title, isNewest && el('span.pill.good', 'Current')), el('span.muted', `${row.version === 1 ? 'created' : `version ${whole(row.version)}`} · ${size(row.bytes)}`)),
     value ? valueOf(value, row.bytes) : el('p.muted', 'The value is empty.'),
-    row.lease && el('p.muted', 'Ends with lease ', isNewest ? el('a', { href: link('leases', { from: row.lease }) }, row.lease) : row.lease),
-    value.length < row.bytes && el('p.row', el('span.muted', `These are the first ${size(value.length)}.`), el('button', isNewest ? {} : { value: row.revision }, 'Download all')));
+    row.lease && el('p.muted', 'Attached to lease ', isNewest ? el('a', { href: link('leases', { from: row.lease }) }, row.lease) : row.lease),
+    value.length < row.bytes && el('p.row', el('span.muted', `Showing the first ${size(value.length)}.`),
+      el('button', isNewest ? {} : { value: row.revision }, 'Download all')));
 }
 
 const historyOf = ({ rows, next }, here, revision) => [
   el('div.title.row', el('h2', asText(here.key, { max: Infinity })), el('a', { href: link('keys', { ...here, key: null }) }, 'Close')),
-  rows.length ? rows.map((row, at) => versionOf(row, !revision && at === 0)) : empty('History has nothing of this key.'),
-  !next && rows.length > 0 && rows.at(-1).version !== 1 && el('p.note', 'History no longer keeps the versions before this one.'),
+  rows.length ? rows.map((row, at) => versionOf(row, !revision && at === 0)) : empty('This key has no history.'),
+  !next && rows.length > 0 && rows.at(-1).version !== 1 && el('p.note', 'Earlier versions have been compacted.'),
   pager(revision && link('keys', here), next && link('keys', { ...here, revision: next.revision }), ['Newest', 'Older']),
 ];
 
@@ -57,7 +58,7 @@ async function download(key, button) {
     // The oldest version may have been written before the first revision that can be read.
     const read = revision => get('get', { key, revision, encoding: 'base64' });
     const entry = await read(button.value || null).catch(error => error.code === 'compacted' ? read(error.compactRevision) : Promise.reject(error));
-    if (button.value && entry.revision !== Number(button.value)) return show(button.previousSibling, 'History no longer keeps this version.');
+    if (button.value && entry.revision !== Number(button.value)) return show(button.previousSibling, 'This version has been compacted.');
     const href = URL.createObjectURL(new Blob([toArray(atob(entry.value))], { type: 'application/octet-stream' }));
     el('a', { href, download: `value-${entry.revision}.bin` }).click();
     URL.revokeObjectURL(href);

@@ -24,11 +24,13 @@ const lockRow = lock => [
 ];
 
 export const openLeases = ({ from }, signal) => keepShowing(byId('lease-list'), signal, 'ui/leases', { from }, ({ rows, next }) => [
-  rows.length ? table(['Lease', 'Time left', 'Keys'], rows.map(leaseRow)) : empty('There are no leases to show. `dengine put greeting hello --ttl 60` makes one.'),
+  rows.length ? table(['Lease', 'Time left', 'Keys'], rows.map(leaseRow))
+    : empty('There are no leases to show. `dengine put greeting hello --ttl 60` creates one.'),
   pager(from && link('leases'), next && link('leases', { from: next.id })),
 ]);
 
 export const openLocks = ({ from }, signal) => keepShowing(byId('lock-list'), signal, 'ui/locks', { from }, ({ rows, next }) => [
-  rows.length ? table(['Name', 'Held by', 'Time left', 'Fencing number', 'Waiting'], rows.map(lockRow)) : empty('There are no locks to show. `dengine lock report -- sleep 60` holds one.'),
+  rows.length ? table(['Name', 'Held by', 'Time left', 'Fencing token', 'Waiting'], rows.map(lockRow))
+    : empty('There are no locks to show. `dengine lock report -- sleep 60` acquires one.'),
   pager(from && link('locks'), next && link('locks', { from: atob(next.name) })),
 ]);

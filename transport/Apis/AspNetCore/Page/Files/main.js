@@ -53,7 +53,7 @@ function render() {
 
 function askForLogin() {
   const form = byId('login');
-  show(byId('login-error'), hasToken() && 'Your login has ended.');
+  show(byId('login-error'), hasToken() && 'Your session has ended. Log in again.');
   forgetToken();
   state = failure = undefined;
   navigate();

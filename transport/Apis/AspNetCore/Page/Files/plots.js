@@ -10,7 +10,7 @@ const perSecond = rate => `${whole(rate)}/s`;
 
 const PLOTS = [
   { field: 'writes', title: 'Writes', about: () => 'log entries applied', tone: 'accent', read: perSecond, scale: linear },
-  { field: 'reads', title: 'Reads', about: () => 'asked of this node', tone: 'teal', read: perSecond, scale: linear },
+  { field: 'reads', title: 'Reads', about: () => 'received by this node', tone: 'teal', read: perSecond, scale: linear },
   { field: 'latency', title: 'Write latency', about: () => 'mean, append to apply', tone: 'violet', read: duration, scale: logarithmic },
   { field: 'syncs', title: 'Disk syncs', about: point => point?.syncTime ? `${duration(point.syncTime)} each` : 'of the log', tone: 'good', read: perSecond, scale: linear },
 ];
@@ -122,7 +122,7 @@ export function showActivity() {
   // A busy node's snapshots would crowd the elections out.
   const snapshot = events.findLast(event => event.kind === 'snapshot');
   const listed = events.filter(event => event.kind !== 'snapshot' || event === snapshot).slice(-4).reverse();
-  show(byId('events'), listed.length ? listed.map(event => el('li', el('time', event.time), event.text)) : el('li.muted', 'No election or snapshot in these minutes.'));
+  show(byId('events'), listed.length ? listed.map(event => el('li', el('time', event.time), event.text)) : el('li.muted', 'No recent elections or snapshots.'));
 }
 
 function pointAt(agoMs) {

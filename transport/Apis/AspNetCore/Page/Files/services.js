@@ -24,7 +24,8 @@ function jsonOf(row, field) {
 const messageOf = (row, field) => [row.message && [row.message, ' '], el('span.muted', text(jsonOf(row, field)))];
 
 const failureOf = row => row.last_failure
-  ? [el('p.warn', row.has_outcome ? 'answered: do not give it up' : count(row.failures, 'failure')), text(row.last_failure, 200)] : none();
+  ? [el('p.warn', row.has_outcome ? 'outcome not yet stored: do not give up this call' : count(row.failures, 'failure')), text(row.last_failure, 200)]
+  : none();
 
 /** A table with a title, and below it what to do. */
 const part = (title, total, columns, rows, advice) => rows.length > 0 && el('div.part',
@@ -37,19 +38,21 @@ const failedPart = service => part('Failed', service.failed_count, ['Key', 'Comm
   [messageOf(row, 'command'), row.outcome && el('p', `Result: ${row.outcome} `, el('span.muted', text(row.reason ?? jsonOf(row, 'answer'))))],
   el('code.whole', row.index),
   [el('span.bad', text(row.error)), el('p.muted', dateOf(row.date))],
-]), `Mend the code and run \`dengine machine retry ${service.name} --all\`, or drop one: \`dengine machine drop ${service.name} INDEX\`.`);
+]), `Fix the code and run \`dengine machine retry ${service.name} --all\`, or drop a command: \`dengine machine drop ${service.name} INDEX\`.`);
 
 const callsPart = (service, pending) => part('Pending calls', pending, ['Key', 'Request', 'Waiting for', 'Last failure'],
   service.calls.map(call => [text(call.key), messageOf(call, 'request'), span(call.age_ms), failureOf(call)]),
   service.calls.some(call => call.failures && !call.has_outcome)
-    && `A call is tried until it has an outcome, or its GiveUpAfter is over. \`dengine machine give-up ${service.name} KEY\` ends one as unknown.`);
+    && `An external call is retried until it has an outcome or its GiveUpAfter has elapsed. `
+      + `\`dengine machine give-up ${service.name} KEY\` ends a call with an unknown outcome.`);
 
 const dueOf = timer => timer.is_overdue ? el('span.warn', `${span(-timer.left_ms)} ago`)
   : timer.left_ms > NEVER_MS ? 'never' : timer.left_ms > 0 ? `in ${span(timer.left_ms)}` : 'now';
 
 const timersPart = service => part('Timers', service.timer_count, ['Key', 'Command', 'Due', 'Date'],
   service.timers.map(timer => [text(timer.key), messageOf(timer, 'command'), dueOf(timer), timer.date ? dateOf(timer.date) : none()]),
-  service.timers.some(timer => timer.is_overdue) && 'Timers wait while there is no leader, the service has halted, a disk is full, or handlers are far behind.');
+  service.timers.some(timer => timer.is_overdue)
+    && 'Timers are delayed while there is no leader, the service is halted, a disk is full, or handlers are far behind.');
 
 /** Handlers of events and of calls alike. The trouble is a word. */
 function handlersOf(service) {
@@ -62,10 +65,10 @@ function handlersOf(service) {
 
 function handlersPart(service, handlers) {
   const advice = service.handlers_are_held
-    ? 'This node fires no timer, runs no event handler and makes no call. To end that, remove handlers.hold and restart it.'
-    : !service.handlers_are_from_leader ? 'Only the leader knows the failures of handlers and calls, and it has not answered.'
-    : handlers.some(handler => handler.trouble) && `\`dengine machine show ${service.name}\` says how a handler can go on.`;
-  return part('Handlers', handlers.length, ['Name', 'Takes', 'Pending', 'State'], handlers.map(handler => [
+    ? 'Timers, event handlers and external calls are paused on this node. To resume them, remove handlers.hold and restart the node.'
+    : !service.handlers_are_from_leader ? 'Handler and call failures are unavailable: only the leader tracks them, and it did not respond.'
+    : handlers.some(handler => handler.trouble) && `\`dengine machine show ${service.name}\` explains how to get a handler running again.`;
+  return part('Handlers', handlers.length, ['Name', 'Handles', 'Pending', 'State'], handlers.map(handler => [
     text(handler.name),
     handler.takes,
     whole(handler.pending),
@@ -88,7 +91,7 @@ function workOf(service) {
       'Pending calls': whole(pending),
       'Stored events': whole(service.events.count),
       Failed: el(service.failed_count ? 'span.bad' : 'span', whole(service.failed_count)),
-      ...service.dropped_timers && { 'Timers ever dropped': whole(service.dropped_timers) },
+      ...service.dropped_timers && { 'Total dropped timers': whole(service.dropped_timers) },
     }),
     failedPart(service), handlersPart(service, handlers), callsPart(service, pending), timersPart(service),
   ]];
@@ -108,4 +111,4 @@ function cardOf(service) {
 
 // A leader that does not answer makes the request slow without any work, so the view keeps its pace.
 export const openServices = (_, signal) => keepShowing(byId('service-list'), signal, 'ui/services', {}, ({ services }) =>
-  services.length ? services.map(cardOf) : el('div.card', empty('Your roles have the right `inspect` on no service.')), 0);
+  services.length ? services.map(cardOf) : el('div.card', empty('Your roles do not have the `inspect` permission on any service.')), 0);

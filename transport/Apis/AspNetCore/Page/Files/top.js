@@ -28,7 +28,7 @@ const kindsOf = ({ error_kinds: kinds = [] }) => kinds.slice(0, 3).map(({ kind }
 const methodOf = (name = '') => name.startsWith('/') ? name : name.split('/').at(-1);
 
 const loadTable = (title, rows, nameOf, total, none) => el('div.card', rows.length
-  ? table([title, 'Mostly', 'Requests/s', 'Bytes/s', 'Time/s', 'Errors/s'], rows.map(row => [
+  ? table([title, 'Top method', 'Requests/s', 'Bytes/s', 'Time/s', 'Errors/s'], rows.map(row => [
     nameOf(row),
     el('code.muted', methodOf(row.per_second.mostly)),
     share(rate(row.per_second.requests), row.per_second.requests, total.requests),
@@ -43,7 +43,9 @@ const heading = (title, note) => el('div.heading', el('h2', title), el('p', note
 const figure = (name, value) => el('div', el('dt', name), el('dd', value));
 
 const heldTable = ({ total, owners, leases }) => [
-  heading('Who holds what', `${whole(total.connections)} of ${whole(total.connections_max)} connections, ${whole(total.watches)} of ${whole(total.watches_max)} watches, ${count(leases, 'lease')}`),
+  heading('Resources by owner',
+    `${whole(total.connections)} of ${whole(total.connections_max)} connections, `
+    + `${whole(total.watches)} of ${whole(total.watches_max)} watches, ${count(leases, 'lease')}`),
   el('div.card', table(['Owner', 'Connections', 'Watches', 'HTTP/2 calls', 'Leases', 'Idempotency keys'], owners.map(row => [
     callerOf(row),
     share(whole(row.connections), row.connections, total.connections_max),
@@ -55,7 +57,7 @@ const heldTable = ({ total, owners, leases }) => [
 ];
 
 const dataTable = data => [
-  heading('Most data', `${size(data.bytes)} in ${count(data.count, 'key')}${data.is_estimate ? '; by prefix estimated from a sample' : ''}`),
+  heading('Largest prefixes', `${size(data.bytes)} in ${count(data.count, 'key')}${data.is_estimate ? '; prefix figures are estimated from a sample' : ''}`),
   el('div.card', data.prefixes.length
     ? table(['Keys', 'Count', 'Size'], data.prefixes.map(row => [
       keysOf(row.keys), share(whole(row.count), row.count, data.count), share(size(row.bytes), row.bytes, data.bytes, '.teal')]))
@@ -66,16 +68,16 @@ function render({ seconds, is_estimate, nodes, total, callers, prefixes, data, h
   const missing = nodes.filter(node => node.problem);
   return [
     missing.length > 0 && el('div.card.verdict.warn',
-      el('h2', el('span.dot'), `${count(missing.length, 'node is', 'nodes are')} not counted`),
+      el('h2', el('span.dot'), `${count(missing.length, 'node is', 'nodes are')} not included`),
       missing.map(node => el('p', `Node ${node.id} at ${node.address} ${node.problem}.`))),
-    heading('Load of the cluster', `The last ${seconds} s${is_estimate ? ', estimated from samples' : ''}`),
+    heading('Cluster load', `The last ${seconds} s${is_estimate ? ', estimated from samples' : ''}`),
     el('dl.card',
       figure('Requests/s', rate(total.requests)), figure('Bytes/s', size(total.bytes)), figure('Errors/s', rate(total.errors)),
-      nodes.map(node => figure(`Requests/s at node ${node.id}`, node.per_second ? rate(node.per_second.requests) : 'unknown'))),
-    heading('Busiest callers', 'The largest share of requests, bytes or time comes first'),
+      nodes.map(node => figure(`Requests/s on node ${node.id}`, node.per_second ? rate(node.per_second.requests) : 'unknown'))),
+    heading('Busiest callers', 'Sorted by the largest share of requests, bytes or time'),
     loadTable('Caller', callers, callerOf, total, 'There have been no requests.'),
-    heading('Busiest keys', 'A prefix includes the longer ones'),
-    loadTable('Keys', prefixes, row => keysOf(row.keys), total, 'No request has named a key.'),
+    heading('Busiest keys', 'The figures for a prefix include the longer prefixes under it'),
+    loadTable('Keys', prefixes, row => keysOf(row.keys), total, 'There have been no requests for keys.'),
     held && heldTable(held),
     data && dataTable(data),
   ];

@@ -6,14 +6,14 @@ import { clock, count, duration, size, whole } from './format.js';
 
 /** For each problem of a member: what is wrong, and what to do. */
 const PROBLEMS = {
-  unreachable: () => ['does not answer', 'Check that it runs and can be reached; it then catches up by itself.'],
-  replaced: id => ['has another data directory',
-    `Put its old directory back, or run \`dengine replace ${id}\`. With \`replace_empty_after_secs\`, the leader replaces an empty node by itself.`],
-  abandoned: id => ['holds entries that were given up', `Keep a copy of its directory, reset it, and run \`dengine replace ${id}\`.`],
+  unreachable: () => ['is not responding', 'Check that it is running and reachable. It will then catch up automatically.'],
+  replaced: id => ['has a different data directory',
+    `Restore its original directory, or run \`dengine replace ${id}\`. With \`replace_empty_after_secs\`, the leader replaces an empty node automatically.`],
+  abandoned: id => ['holds entries that the cluster discarded', `Keep a copy of its directory, reset it, and run \`dengine replace ${id}\`.`],
   recovering: () => ['is recovering lost data', 'It does not vote until the leader has brought it up to date.'],
-  needs_snapshot: () => ['needs a snapshot', 'It is too far behind for the log, so the leader sends it the whole state. Its own page shows the progress.'],
-  lagging: () => ['is behind', 'If its lag does not fall, check its disk and its network.'],
-  storage_full: () => ['has a full disk', 'Free some space in its data directory. It needs no restart.'],
+  needs_snapshot: () => ['needs a snapshot', 'It is too far behind to catch up from the log, so the leader is sending one. Its web UI shows the progress.'],
+  lagging: () => ['is lagging', 'If its lag does not decrease, check its disk and its network.'],
+  storage_full: () => ['has a full disk', 'Free some space in its data directory. No restart is needed.'],
 };
 
 export const problemOf = member => PROBLEMS[member.problem]?.(member.id) ?? [`reports ${member.problem}`, ''];
@@ -29,7 +29,8 @@ function marginOf(members) {
   const working = voters.filter(voter => !isOut(voter)).length;
   const spare = working - Math.floor(voters.length / 2) - 1;
   if (voters.length === 1) return 'It is the only voter, so no other node can take over.';
-  const outlook = spare > 0 ? `writes go on if any ${spare === 1 ? 'one of them fails' : `${spare} of them fail`}` : spare === 0 ? 'writes stop if one of them fails' : 'that is no majority';
+  const outlook = spare > 0 ? `writes will continue if any ${spare === 1 ? 'one of them fails' : `${spare} of them fail`}`
+    : spare === 0 ? 'writes will stop if one of them fails' : 'that is not a majority';
   return `${working === voters.length ? 'All' : `Only ${working} of`} ${voters.length} voters are working, and ${outlook}.`;
 }
 
@@ -38,18 +39,18 @@ const isArchiveLate = state => state.backup_late || state.troubles?.backup_late;
 
 function* serviceWarningsOf({ troubles = {} }) {
   if (troubles.stuck_handlers) yield `${count(troubles.stuck_handlers, 'handler is', 'handlers are')} stuck`;
-  if (troubles.failed_call_results) yield `${count(troubles.failed_call_results, 'result of a call has', 'results of calls have')} failed`;
+  if (troubles.failed_call_results) yield `${count(troubles.failed_call_results, 'call result has', 'call results have')} failed`;
   if (troubles.failed_timers) yield `${count(troubles.failed_timers, 'timer has', 'timers have')} failed`;
 }
 
 function* warningsOf(state) {
   for (const member of state.members.filter(member => member.problem)) yield `Node ${member.id} ${problemOf(member)[0]}`;
-  if (!state.seen_by_leader) yield 'The leader does not report on its members';
+  if (!state.seen_by_leader) yield 'Member status from the leader is unavailable';
   if (state.halted_state_machines) yield `This node has halted ${count(state.halted_state_machines, 'state machine')}`;
   yield* serviceWarningsOf(state);
-  if (state.troubles?.is_held) yield 'The leader holds the work of services back (handlers.hold)';
+  if (state.troubles?.is_held) yield 'Timers, event handlers and external calls are paused on the leader (handlers.hold)';
   if (isArchiveLate(state)) {
-    yield state.backup_age_seconds > 60 ? `The archive lacks the writes of the last ${duration(state.backup_age_seconds)}` : 'The archive needs attention';
+    yield state.backup_age_seconds > 60 ? `The archive is missing writes from the last ${duration(state.backup_age_seconds)}` : 'The archive needs attention';
   }
   if (isCrowded(state.connections, state.connections_max)) yield `This node has ${whole(state.connections)} of its ${whole(state.connections_max)} connections in use`;
   if (isCrowded(state.watches, state.watches_max)) yield `This node has ${whole(state.watches)} of its ${whole(state.watches_max)} watches in use`;
@@ -58,20 +59,20 @@ function* warningsOf(state) {
     yield `The store has used ${size(state.store_live_bytes)} of its ${size(state.store_quota_bytes)}`;
   }
   if (state.memory_data_bytes > 0.9 * state.memory_data_limit_bytes) {
-    yield `The store takes ${size(state.memory_data_bytes)} of the ${size(state.memory_data_limit_bytes)} that this node's memory has for it`;
+    yield `The store is using ${size(state.memory_data_bytes)} of its ${size(state.memory_data_limit_bytes)} memory limit on this node`;
   }
 }
 
 function* archiveOf(state) {
-  if (isArchiveLate(state)) yield prose('`dengine cluster` at the leader says what is wrong with the archive.');
+  if (isArchiveLate(state)) yield prose('Run `dengine cluster` against the leader to see what is wrong with the archive.');
   else if (state.backup_age_seconds >= 0 && !state.backup_revision) yield 'The archive has no full backup yet.';
   else if (state.backup_age_seconds >= 0) yield `The archive reaches revision ${whole(state.backup_revision)}, and is ${whole(state.backup_age_seconds)} s behind.`;
 }
 
 function* servicesOf(state) {
   if (serviceWarningsOf(state).next().done) return;
-  yield state.shows_services ? ['The services need an operator:', el('a', { href: '#services' }, 'See what to do')]
-    : prose('`dengine machine show NAME` says what a service needs.');
+  yield state.shows_services ? ['Some services need attention:', el('a', { href: '#services' }, 'See what to do')]
+    : prose('Run `dengine machine show NAME` to see what is wrong with a service.');
 }
 
 export function judge(state) {
@@ -79,7 +80,7 @@ export function judge(state) {
     return { tone: 'bad', title: `Node ${state.node_id} ${state.leader ? 'is not ready' : 'has no leader'}`, lines: [prose(state.problem ?? 'An election is under way.')] };
   }
   const [first, ...others] = warningsOf(state);
-  const leader = `Node ${state.leader} leads in term ${whole(state.term)}. ${state.seen_by_leader ? marginOf(state.members) : ''}`;
+  const leader = `Node ${state.leader} is the leader in term ${whole(state.term)}. ${state.seen_by_leader ? marginOf(state.members) : ''}`;
   const lines = [...others.map(warning => `${warning}.`), ...servicesOf(state), leader, ...archiveOf(state)];
   return first ? { tone: 'warn', title: first, lines } : { tone: 'good', title: 'The cluster is healthy', lines };
 }
@@ -90,8 +91,8 @@ export function judgeFailure(error, state, heardAt) {
   const others = state?.members.filter(member => member.id !== state.node_id) ?? [];
   const lines = [
     error instanceof Refusal && prose(error.message),
-    `${state ? `Below is what it last said, at ${clock(heardAt)}. ` : ''}This page goes on by itself when the node is back.`,
-    others.length > 0 && ['The others may still be serving:', others.map(member => el('a', { href: pageOf(state, member) }, `Open node ${member.id}`))],
+    `${state ? `Showing its last known state, from ${clock(heardAt)}. ` : ''}This page will update automatically when the node is available again.`,
+    others.length > 0 && ['Other nodes may still be available:', others.map(member => el('a', { href: pageOf(state, member) }, `Open node ${member.id}`))],
   ];
-  return { tone: 'bad', title: error instanceof Refusal ? `${name} is not ready` : `${name} is gone or out of reach`, lines: lines.filter(Boolean) };
+  return { tone: 'bad', title: error instanceof Refusal ? `${name} is not ready` : `${name} is down or unreachable`, lines: lines.filter(Boolean) };
 }

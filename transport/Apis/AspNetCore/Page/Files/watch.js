@@ -72,7 +72,7 @@ async function partsOf(prefix) {
     if (!before || (before.end && before.end < start)) parts.push({ start, end });
     else if (before.end && (!end || end > before.end)) before.end = end;
   }
-  if (!parts.length) throw new Refusal({ message: 'Your roles may read no key that begins like this.' });
+  if (!parts.length) throw new Refusal({ message: 'Your roles do not have permission to read any keys with this prefix.' });
   return parts;
 }
 
@@ -96,9 +96,9 @@ async function follow(prefix, part, signal) {
         add(batch);
       }
     } catch (error) {
-      if (error instanceof TooBusy) return 'Paused: these keys change too fast to read along. Watch a longer prefix.';
+      if (error instanceof TooBusy) return 'Paused: these keys change too fast to display. Watch a longer prefix.';
       if (error instanceof Refusal && !PASSING_ERRORS.includes(error.code)) return error.message;
-      if (!signal.aborted) tell('warn', `${explain(error)} The watch will go on where it stopped.`);
+      if (!signal.aborted) tell('warn', `${explain(error)} The watch will resume where it stopped.`);
     }
   }
 }
@@ -120,7 +120,7 @@ export function openWatch({ prefix = '', part }, leaving) {
     if (!signal.aborted) pause(reason);
   }
 
-  toggle.onclick = () => running.signal.aborted ? start() : pause('Paused. Changes until you resume are not shown.');
+  toggle.onclick = () => running.signal.aborted ? start() : pause('Paused. Changes made while paused will not be shown.');
   search.elements.prefix.value = toField(prefix);
   search.onsubmit = event => {
     event.preventDefault();

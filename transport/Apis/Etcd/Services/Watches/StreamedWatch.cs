@@ -217,7 +217,8 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
             response = new WatchResponse { Header = call.Header(revision), WatchId = id };
             response.Fragment = lists.Add(response, WatchResponse.EventsFieldNumber, ItemMessage.Event, list, count).More;
             if (lists.ExceedsMessage)
-                throw new InvalidRequestException($"The events of revision {revision} exceed 2 GiB. Watch with fragment, or without prev_kv.", ErrorCodes.TooLarge);
+                throw new InvalidRequestException(
+                    $"The events of revision {revision} exceed 2 GiB. Enable the watch's fragment option, or disable prev_kv.", ErrorCodes.TooLarge);
             await output.WriteAsync(response, lists).ConfigureAwait(false);
         }
         while (response.Fragment);
