@@ -6,7 +6,7 @@ namespace DEngine.Store;
 internal static class PasswordText
 {
     /// <summary>What a person is told of a password that <see cref="IsMisread"/>.</summary>
-    public const string Misread = "is not valid UTF-8, or holds U+FFFD, which stands for such bytes";
+    public const string Misread = "is not valid UTF-8, or contains the replacement character U+FFFD";
 
     /// <summary>A decoder has put U+FFFD in place of bytes, or an encoder will put it in place of half a surrogate pair.</summary>
     public static bool IsMisread(string password) => password.EnumerateRunes().Contains(Rune.ReplacementChar);

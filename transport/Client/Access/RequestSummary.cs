@@ -61,11 +61,13 @@ internal sealed record RequestSummary(string Operation, params IReadOnlyList<Key
     public DEngineException ToRefusal(AccessVerdict verdict, string? user)
     {
         string caller = user is null ? "this caller" : $"the user \"{CertificateChecks.Show(user)}\"";
-        if (verdict == AccessVerdict.Denied) return new PermissionDeniedException($"Nothing was done: the roles of {caller} do not allow {this}. {Remedy}");
-        return new UnauthenticatedException($"Nothing was done: the cluster requires a login for {this}, and " + (user is null
-            ? "this request has none that is valid; a token may have expired."
-            : $"{caller} does not exist, or its login has ended, as it does when its password is changed or its token expires.")
-            + " Log in with --user on the command line, user= and password= in a connection string, or over HTTP with a token from POST /login.");
+        if (verdict == AccessVerdict.Denied)
+            return new PermissionDeniedException($"Permission denied: the roles of {caller} do not allow {this}. Nothing was done. {Remedy}");
+        return new UnauthenticatedException($"Authentication is required for {this}, but " + (user is null
+            ? "the request has no valid credentials; its token may have expired."
+            : $"{caller} does not exist, or its session has ended, for example because its password changed or its token expired.")
+            + " Nothing was done. Authenticate with --user on the command line, with user= and password= in a connection string, "
+            + "or over HTTP with a token from POST /login.");
     }
 
     public override string ToString()
@@ -76,14 +78,14 @@ internal sealed record RequestSummary(string Operation, params IReadOnlyList<Key
     }
 
     private string Remedy => Service is not null ? RemedyOf(Service)
-        : Operation == "lease" ? "A lease needs the permission for all its keys."
-        : Keys.Count == 0 ? "It needs the role root."
-        : "`dengine role grant-permission` grants keys.";
+        : Operation == "lease" ? "A lease operation requires permission for all keys that are attached to the lease."
+        : Keys.Count == 0 ? "This operation requires the root role."
+        : "To grant access to keys, run `dengine role grant-permission`.";
 
     /// <summary>Names that are not valid are left out, because the reader may paste the line into a shell.</summary>
     private static string RemedyOf(ServicePermission needed) => needed.MistakeOfNames
-        ?? $"`dengine role grant-permission ROLE {ServiceAccessText.Of(needed.Access)} --service {needed.Service}"
-            + $"{(needed.Message.Length > 0 ? $" --message {needed.Message}" : "")}` grants it.";
+        ?? $"To grant access, run `dengine role grant-permission ROLE {ServiceAccessText.Of(needed.Access)} --service {needed.Service}"
+            + $"{(needed.Message.Length > 0 ? $" --message {needed.Message}" : "")}`.";
 
     private static string Show(ServicePermission needed)
     {

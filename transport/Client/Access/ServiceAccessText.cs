@@ -3,7 +3,7 @@ namespace DEngine.Store;
 /// <summary>A <see cref="ServiceAccess"/> as the command line, the HTTP API and the audit log write it: <c>all</c>, or a list such as <c>commands,events</c>.</summary>
 internal static class ServiceAccessText
 {
-    public const string Allowed = "commands, queries, events, inspect or all, or several of them with commas";
+    public const string Allowed = "commands, queries, events, inspect or all, or a comma-separated list of these";
 
     private static readonly (ServiceAccess Access, string Name)[] Kinds =
         [(ServiceAccess.Commands, "commands"), (ServiceAccess.Queries, "queries"), (ServiceAccess.Events, "events"), (ServiceAccess.Inspect, "inspect")];

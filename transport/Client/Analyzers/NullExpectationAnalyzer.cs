@@ -11,8 +11,9 @@ public sealed class NullExpectationAnalyzer : DiagnosticAnalyzer
 {
     private static readonly DiagnosticDescriptor Rule = new(
         "DENGINE002",
-        "This null expects an empty value",
-        "This null becomes an empty value, so the swap fails on a key that does not exist. Write entry?.Value as the expected value, or call UpdateAsync.",
+        "A null expected value is converted to an empty value",
+        "This null is converted to an empty value, so the compare-and-swap fails if the key does not exist. "
+            + "Pass entry?.Value as the expected value, or call UpdateAsync.",
         "Usage",
         DiagnosticSeverity.Warning,
         isEnabledByDefault: true);

@@ -14,8 +14,8 @@ public sealed class OneKeyAnalyzer : DiagnosticAnalyzer
 {
     private static readonly DiagnosticDescriptor Rule = new(
         "DENGINE001",
-        "A string or bytes as a range are one key",
-        "{0} takes this for one key, not for a prefix. Write KeyRange.Prefix({1}) for the keys that begin so, or KeyRange.Key({1}) if one key is meant.",
+        "A string or byte sequence used as a KeyRange is a single key, not a prefix",
+        "{0} treats this value as a single key, not as a prefix. Use KeyRange.Prefix({1}) for all keys with this prefix, or KeyRange.Key({1}) for one key.",
         "Usage",
         DiagnosticSeverity.Warning,
         isEnabledByDefault: true);

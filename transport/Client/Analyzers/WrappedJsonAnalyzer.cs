@@ -11,8 +11,8 @@ public sealed class WrappedJsonAnalyzer : DiagnosticAnalyzer
 {
     private static readonly DiagnosticDescriptor Rule = new(
         "DENGINE003",
-        "This writes a wrapper as JSON",
-        "This writes the {0} itself as JSON, not the value in it. {1}.",
+        "A wrapper is serialized as JSON instead of its value",
+        "This call serializes the {0} itself as JSON, not the value that it contains. {1}.",
         "Usage",
         DiagnosticSeverity.Warning,
         isEnabledByDefault: true);

@@ -13,7 +13,8 @@ internal static class CertificateChecks
     public const string ServerUsage = "1.3.6.1.5.5.7.3.1";
     public const string ClientUsage = "1.3.6.1.5.5.7.3.2";
 
-    private const string UnreadableNames = "has a subject alternative name that cannot be read: a DNS name must be ASCII (xn--…), and an IP address has no mask";
+    private const string UnreadableNames =
+        "has a subject alternative name that cannot be read: a DNS name must be ASCII (xn--…), and an IP address must not have a mask";
     private const string CommonName = "2.5.4.3";
     private const int ShownCharactersMax = 200;
 
@@ -29,7 +30,7 @@ internal static class CertificateChecks
     public static string? CheckNames(X509Certificate2 certificate) => UsagesOf(certificate).Contains(ServerUsage) && NamesOf(certificate) is null ? UnreadableNames : null;
 
     public static string? CheckMark(X509Certificate2 certificate) =>
-        IsMember(certificate) ? null : "is not a member's: its extended key usage must have both serverAuth and clientAuth";
+        IsMember(certificate) ? null : "is not a member certificate: its extended key usage must include both serverAuth and clientAuth";
 
     /// <summary>The certificate must name one of the hosts, if there are any. A wildcard address means this machine, as it does for dialling.</summary>
     public static string? CheckHosts(X509Certificate2 certificate, params IReadOnlyCollection<string> hosts)
@@ -38,15 +39,15 @@ internal static class CertificateChecks
         if (NamesOf(certificate) is not { } names) return UnreadableNames;
         if (hosts.SelectMany(Meanings).Any(host => Matches(certificate, host))) return null;
         return names.Length > 0
-            ? $"is for {Show(string.Join(", ", names))}, not for {string.Join(" or ", hosts)}"
-            : $"names no host; it needs {string.Join(" or ", hosts)} as a subject alternative name";
+            ? $"is valid for {Show(string.Join(", ", names))}, not for {string.Join(" or ", hosts)}"
+            : $"has no host names; it needs {string.Join(" or ", hosts)} as a subject alternative name";
 
         static string[] Meanings(string host) => host is "0.0.0.0" or "::" ? [host, "localhost", "127.0.0.1", "::1"] : [host];
     }
 
     public static string? CheckTime(X509Certificate2 certificate) =>
         certificate.NotAfter.ToUniversalTime() < DateTime.UtcNow ? $"expired on {Show(certificate.NotAfter)}"
-        : certificate.NotBefore.ToUniversalTime() > DateTime.UtcNow ? $"is not valid before {Show(certificate.NotBefore)}; compare the clocks"
+        : certificate.NotBefore.ToUniversalTime() > DateTime.UtcNow ? $"is not valid before {Show(certificate.NotBefore)}; check the system clocks"
         : null;
 
     /// <summary>A stranger's text, short and on one line.</summary>

@@ -16,18 +16,18 @@ internal sealed record CertificatePath(IReadOnlyList<X509Certificate2> Certifica
 
     /// <summary>It comes from no trusted authority, or from one that may not issue it.</summary>
     public string? TrustProblem =>
-        !IsAnchored ? $"comes from \"{CertificateChecks.Show(Certificates[0].Issuer)}\", which is not among the trusted authorities"
+        !IsAnchored ? $"was issued by \"{CertificateChecks.Show(Certificates[0].Issuer)}\", which is not among the trusted certificate authorities"
         : (Faults & ~(X509ChainStatusFlags.NotTimeValid | X509ChainStatusFlags.NotValidForUsage)) != 0 ? $"is not valid ({Faults})"
         : null;
 
     public string? TimeProblem => Certificates
         .Select((certificate, at) => CertificateChecks.CheckTime(certificate) is not { } when ? null
             : at == 0 ? when
-            : $"comes from \"{CertificateChecks.Show(certificate.Subject)}\", which {when}")
+            : $"depends on the CA certificate \"{CertificateChecks.Show(certificate.Subject)}\", which {when}")
         .FirstOrDefault(problem => problem is not null);
 
     public string? UsageProblem => Faults.HasFlag(X509ChainStatusFlags.NotValidForUsage)
-        ? "is not for this use: the extended key usage of a node needs serverAuth and clientAuth, that of a client clientAuth"
+        ? "has the wrong extended key usage: a node certificate needs serverAuth and clientAuth, and a client certificate needs clientAuth"
         : null;
 
     public static CertificatePath Unanchored(X509Certificate2 certificate) => new([certificate], X509ChainStatusFlags.PartialChain);

@@ -17,7 +17,7 @@ internal sealed class CertificateSet
         HomeDirectory.Ensure();
         if (certificate is { HasPrivateKey: false }) throw new ArgumentException("The certificate has no private key.", nameof(certificate));
         Authorities = authorities is null ? null : [.. authorities];
-        if (Authorities is []) throw new ArgumentException("No authority is given.", nameof(authorities));
+        if (Authorities is []) throw new ArgumentException("The list of certificate authorities (CAs) is empty.", nameof(authorities));
         Intermediates = [.. intermediates ?? []];
         if (certificate is null) return;
 
@@ -61,7 +61,7 @@ internal sealed class CertificateSet
         key ??= certificate;
         (X509Certificate2 own, X509Certificate2[] others) = !PfxFile.Is(certificate) ? JoinPem(certificate, key, password)
             : key.Path == certificate.Path ? PfxFile.Open(certificate, password)
-            : throw new IOException($"{certificate.Path} is a PFX file, which holds its own key; leave out the key {key.Path}");
+            : throw new IOException($"{certificate.Path} is a PFX file, which already contains the private key; do not specify the key file {key.Path}");
         CertificateSet set = new(own, trusted, others) { CertificateFile = certificate.Path, AuthorityFile = authorities?.Path };
         return set.CheckOwn() is { } problem ? throw new IOException($"the certificate in {certificate.Path} {problem}") : set;
     }
@@ -83,7 +83,7 @@ internal sealed class CertificateSet
     /// <summary>Why no connection can be made with this side's certificate, whoever the other side trusts.</summary>
     private string? CheckOwn() => Own is null ? null
         : CertificateChecks.CheckNames(Own.TargetCertificate) ?? (TrialHandshake.Run(Own) is { } failure
-            ? $"fails a TLS handshake ({failure}); this system may refuse its key, its curve or a signature of its chain"
+            ? $"fails a TLS handshake ({failure}); this system may not accept its key, its elliptic curve or a signature in its chain"
             : null);
 
     private static (X509Certificate2 Own, X509Certificate2[] Others) JoinPem(PemFile certificate, PemFile key, KeyPassword password)
@@ -95,7 +95,7 @@ internal sealed class CertificateSet
             if (WithKey(candidate, keyText) is { } own) return (own, [.. chain.Where(other => other != candidate)]);
         }
 
-        throw new IOException($"{key.Path} has no RSA or ECDSA key that belongs to the certificate in {certificate.Path}");
+        throw new IOException($"{key.Path} has no RSA or ECDSA key that matches the certificate in {certificate.Path}");
     }
 
     /// <summary>Null: the key is another certificate's.</summary>

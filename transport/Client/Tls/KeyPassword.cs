@@ -27,6 +27,6 @@ internal sealed class KeyPassword
     /// <param name="path">Of that file.</param>
     /// <param name="otherCause">What else may be wrong with it.</param>
     public IOException DoesNotOpen(string path, string otherCause) => new(Text is null
-        ? $"{path} needs a password; give it in {Variable}, or in a file (tls.server_private_key_password_path, --key-password-file, keyPasswordFile=)"
-        : $"{path} does not open with the password in {_source}: that is wrong, or {otherCause}");
+        ? $"{path} requires a password; set {Variable}, or use a password file (tls.server_private_key_password_path, --key-password-file, keyPasswordFile=)"
+        : $"{path} cannot be opened with the password in {_source}: the password is wrong, or {otherCause}");
 }

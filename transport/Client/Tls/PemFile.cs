@@ -26,13 +26,13 @@ internal sealed partial record PemFile(string Path, byte[] Bytes)
             using MemoryStream content = new();
             Span<byte> piece = stackalloc byte[4096];
             for (int count; content.Length <= BytesMax && (count = file.Read(piece)) > 0;) content.Write(piece[..count]);
-            return content.Length <= BytesMax ? new PemFile(path, content.ToArray()) : throw new IOException($"it has more than {BytesMax >> 20} MiB");
+            return content.Length <= BytesMax ? new PemFile(path, content.ToArray()) : throw new IOException($"it is larger than {BytesMax >> 20} MiB");
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
         {
             string why = error is FileNotFoundException or DirectoryNotFoundException ? "there is no such file"
                 : Directory.Exists(path) ? "it is a directory"
-                : error is UnauthorizedAccessException ? "this user may not read it" : error.Message.TrimEnd('.');
+                : error is UnauthorizedAccessException ? "permission denied" : error.Message.TrimEnd('.');
             throw new IOException($"{path} cannot be read: {why}", error);
         }
     }
@@ -50,7 +50,7 @@ internal sealed partial record PemFile(string Path, byte[] Bytes)
         }
         catch (CryptographicException error)
         {
-            throw blocks.Count == 0 ? Lacks("certificate", blocks) : new IOException($"{Path} has a damaged certificate", error);
+            throw blocks.Count == 0 ? Lacks("certificate", blocks) : new IOException($"{Path} contains a corrupted certificate", error);
         }
     }
 
@@ -66,7 +66,7 @@ internal sealed partial record PemFile(string Path, byte[] Bytes)
             { Encryption: { } header } => (key.Label, EncryptedKeys.DecryptTraditional(key.Data, header, password.Text ?? "")),
             _ => (key.Label, key.Data),
         };
-        return PemEncoding.WriteString(label, plain ?? throw password.DoesNotOpen(Path, "it is no RSA or ECDSA key under AES or 3DES"));
+        return PemEncoding.WriteString(label, plain ?? throw password.DoesNotOpen(Path, "the key is not an RSA or ECDSA key encrypted with AES or 3DES"));
     }
 
     /// <summary>.NET decodes names and dates at their first use, which must not be in a running node.</summary>
@@ -82,8 +82,8 @@ internal sealed partial record PemFile(string Path, byte[] Bytes)
     private IOException Lacks(string what, List<Block> blocks) => new(
         blocks.Count > 0 ? $"{Path} has no {what}, only {string.Join(", ", blocks.Select(block => block.Label).Distinct())}"
         : Bytes.Length == 0 ? $"{Path} is empty"
-        : PfxFile.Is(this) ? $"{Path} is a PFX file, which can only be given as the certificate; keys and authorities of their own are PEM"
-        : $"{Path} has no {what} in PEM, which begins with -----BEGIN; openssl converts other formats");
+        : PfxFile.Is(this) ? $"{Path} is a PFX file, which can be used only as the certificate file; separate key and CA files must be in PEM format"
+        : $"{Path} has no {what} in PEM format (beginning with -----BEGIN); use openssl to convert other formats");
 
     private string Text()
     {
@@ -101,12 +101,13 @@ internal sealed partial record PemFile(string Path, byte[] Bytes)
             Match begin = marks[i];
             string label = begin.Groups["label"].Value;
             if (!begin.Groups["begin"].Success || i + 1 == marks.Count || marks[i + 1].Groups["begin"].Success)
-                throw new IOException($"{Path} is cut off: a {label} lacks its BEGIN or END line");
+                throw new IOException($"{Path} is truncated: a {label} block is missing its BEGIN or END line");
             string inside = text[(begin.Index + begin.Length)..marks[i + 1].Index];
             Match encryption = EncryptionHeader().Match(inside);
             string body = Filler().Replace(inside[(encryption.Index + encryption.Length)..], "");
             byte[] data = new byte[body.Length];
-            if (!Convert.TryFromBase64String(body, data, out int length)) throw new IOException($"{Path} has a damaged {label}: it is not base64");
+            if (!Convert.TryFromBase64String(body, data, out int length))
+                throw new IOException($"{Path} contains a corrupted {label} block: it is not valid base64");
             blocks.Add(new Block(label, data[..length], encryption.Success ? encryption.Groups["value"].Value : null));
         }
 

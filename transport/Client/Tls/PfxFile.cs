@@ -10,8 +10,8 @@ internal static class PfxFile
     private const int IterationsMax = 10_000_000;
 
     /// <summary>.NET reports an algorithm that it lacks as it does a wrong password.</summary>
-    private const string OtherCauses = "the file is damaged, or it uses an algorithm that .NET cannot read, such as a MAC by PBMAC1 or SHA-224. "
-        + "If the password is right, export it again with AES-256 and a MAC by SHA-256, as \"openssl pkcs12 -export\" does by default";
+    private const string OtherCauses = "the file is corrupted, or it uses an algorithm that .NET does not support, such as a PBMAC1 or SHA-224 MAC. "
+        + "If the password is correct, export the file again with AES-256 and a SHA-256 MAC, as \"openssl pkcs12 -export\" does by default";
 
     /// <summary>By the content, whatever the name: a SEQUENCE that begins with the version, INTEGER 3 (RFC 7292, section 4).</summary>
     public static bool Is(PemFile file) =>

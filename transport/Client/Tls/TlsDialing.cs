@@ -52,7 +52,7 @@ internal sealed record TlsDialing(TlsCertificates Certificates)
             await stream.DisposeAsync().ConfigureAwait(false);
             if (error is not (AuthenticationException or IOException or CryptographicException)) throw;
             string reason = problem is not null ? $"its certificate {problem}"
-                : error is IOException ? "it closed the connection in the TLS handshake; is TLS on there (tls.enable_tls)?"
+                : error is IOException ? "it closed the connection during the TLS handshake; is TLS enabled on that node (tls.enable_tls)?"
                 : $"the TLS handshake failed: {error.GetBaseException().Message.TrimEnd('.')}";
             throw new TlsException(reason, error) { IsUnanswered = !isAnswered, IsRefusal = problem is not null };
         }

@@ -24,6 +24,9 @@ internal static class TlsRefusal
             && await stream.ReadAsync(line.AsMemory(length), cancellationToken).ConfigureAwait(false) is > 0 and var count)
             length += count;
         string reason = Encoding.UTF8.GetString(line, 0, length).TrimStart((char)FirstByte).Split('\n')[0];
-        return new TlsException($"it refuses the connection: {string.Concat(reason.Select(c => c is >= ' ' and <= '~' || char.IsLetter(c) ? c : '?'))}") { IsRefusal = true };
+        return new TlsException($"it rejected the connection: {string.Concat(reason.Select(c => c is >= ' ' and <= '~' || char.IsLetter(c) ? c : '?'))}")
+        {
+            IsRefusal = true,
+        };
     }
 }

@@ -15,7 +15,7 @@ internal readonly record struct TlsVersions(bool RequiresTls13)
     /// <exception cref="AuthenticationException">The system allows a version before 1.2, and the other side has no newer one.</exception>
     public static void Check(SslStream stream)
     {
-        if (stream.SslProtocol < SslProtocols.Tls12) throw new AuthenticationException("the other side speaks a version of TLS before 1.2");
+        if (stream.SslProtocol < SslProtocols.Tls12) throw new AuthenticationException("the remote side uses a TLS version older than 1.2");
     }
 #pragma warning restore CA5398
 }

@@ -29,8 +29,8 @@ internal sealed class CallPath
     {
         (Purpose.Command, 0) => $"Every node runs {_entryPoint}",
         (Purpose.Query, 0) => $"Any node may run {_entryPoint}",
-        (Purpose.Saving, 0) => $"Nodes save and compare {_entryPoint}",
-        (Purpose.Saving, _) => $"Nodes save and compare {_entryPoint}, which reaches it through {string.Join(" > ", _steps)}",
+        (Purpose.Saving, 0) => $"Nodes serialize and compare {_entryPoint}",
+        (Purpose.Saving, _) => $"Nodes serialize and compare {_entryPoint}, which reaches it through {string.Join(" > ", _steps)}",
         _ => $"{_entryPoint} reaches it through {string.Join(" > ", _steps)}",
     };
 }

@@ -114,7 +114,7 @@ internal sealed class CultureUse(ProjectIndex project, MachineKind kind)
     private static Finding? CheckFormat(IOperation value, IOperation? format = null)
     {
         ITypeSymbol? type = value.WithoutConversions().Type.WithoutNullable();
-        return Finding.Of(Hazard.Formatting, $"The text of this {type?.Name}", FormatRisk(type, format?.ConstantValue.Value as string));
+        return Finding.Of(Hazard.Formatting, $"The string representation of this {type?.Name}", FormatRisk(type, format?.ConstantValue.Value as string));
     }
 
     private static Risk FormatRisk(ITypeSymbol? type, string? format)

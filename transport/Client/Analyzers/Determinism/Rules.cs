@@ -6,23 +6,23 @@ namespace DEngine.Analyzers.Determinism;
 internal static class Rules
 {
     public static readonly DiagnosticDescriptor Clock = Create("DENGINE004", "A state machine reads a clock");
-    public static readonly DiagnosticDescriptor Random = Create("DENGINE005", "A state machine draws a random number or id");
-    public static readonly DiagnosticDescriptor HashOrder = Create("DENGINE006", "A state machine depends on hash codes or on the order of threads");
+    public static readonly DiagnosticDescriptor Random = Create("DENGINE005", "A state machine generates a random number or ID");
+    public static readonly DiagnosticDescriptor HashOrder = Create("DENGINE006", "A state machine depends on hash codes or on thread scheduling");
     public static readonly DiagnosticDescriptor Culture = Create("DENGINE007", "A state machine depends on the culture");
     public static readonly DiagnosticDescriptor Outside = Create("DENGINE008", "A state machine does I/O or reads its environment");
-    public static readonly DiagnosticDescriptor ChangingField = Create("DENGINE009", "A state machine reads a changing field outside of its state");
+    public static readonly DiagnosticDescriptor ChangingField = Create("DENGINE009", "A state machine reads a mutable field outside of its state");
     public static readonly DiagnosticDescriptor Reference = Create("DENGINE012", "A state machine compares by reference");
 
     /// <summary>Takes the place of any other rule in a getter that JSON runs, because all of those have one cure.</summary>
-    public static readonly DiagnosticDescriptor ComputedProperty = Create("DENGINE013", "A saved property differs between nodes");
+    public static readonly DiagnosticDescriptor ComputedProperty = Create("DENGINE013", "A serialized property can differ between nodes");
 
     /// <summary>Takes the place of any other rule where the code is often right. A suggestion fails no build.</summary>
     public static readonly DiagnosticDescriptor Doubt = Create("DENGINE010", "A state machine may not be deterministic", DiagnosticSeverity.Info);
 
     public static readonly DiagnosticDescriptor NeverAdded = new(
         "DENGINE011",
-        "A service has a handler that it never adds",
-        "{0} is never added, so the service refuses {1}. Call {2} in its constructor.",
+        "A service has a handler that is never registered",
+        "{0} is never registered, so the service rejects {1}. Call {2} in the service's constructor.",
         "Reliability",
         DiagnosticSeverity.Warning,
         isEnabledByDefault: true,

@@ -1,34 +1,53 @@
 namespace DEngine.Configuration;
 
-/// <summary>The archive of continuous backups (<c>[backup]</c>), from feature level 0.4 on. Give every node with data the same settings.</summary>
+/// <summary>
+/// Options for the archive, which is a continuous backup for point-in-time recovery (<c>[backup]</c>). It requires feature level 0.4 or later. Use the same
+/// settings on every node that stores data.
+/// </summary>
 public sealed class BackupOptions
 {
-    /// <summary>An existing directory that all nodes reach, or <c>s3://BUCKET/PREFIX</c>. Default null: there is no archive.</summary>
+    /// <summary>
+    /// Gets or sets the location of the archive: an existing directory that all nodes can access, or <c>s3://BUCKET/PREFIX</c>. The default is null, which
+    /// disables continuous backup.
+    /// </summary>
     public string? To { get; set; }
 
     /// <summary>
-    /// A key file, with whose last key all is encrypted that goes to the archive. <see cref="BackupArchive.AddKey"/> writes it. It is read at the start, and needs
-    /// feature level 0.5. Default null: the archive is not encrypted.
+    /// Gets or sets the path of the key file whose last key encrypts everything that is written to the archive. The default is null, which leaves the archive
+    /// unencrypted.
     /// </summary>
+    /// <remarks>
+    /// <see cref="BackupArchive.AddKey"/> writes the key file, and the node reads it at startup. Encryption requires feature level 0.5 or later.
+    /// </remarks>
     public string? EncryptionKeyPath { get; set; }
 
-    /// <summary>A write waits at most so many seconds until it is sent to the archive. Default 5, range 1 to 3600.</summary>
+    /// <summary>Gets or sets the maximum time before a write is sent to the archive, in seconds. The default is 5, and the range is 1 to 3,600.</summary>
     public int IntervalSecs { get; set; } = 5;
 
-    /// <summary>Hours between two full backups. Default 24, range 1 to 8760.</summary>
+    /// <summary>Gets or sets the interval between full backups, in hours. The default is 24, and the range is 1 to 8,760.</summary>
     public int FullIntervalHours { get; set; } = 24;
 
-    /// <summary>Every point of so many days stays restorable. Default 7, range 0 to 36500; 0 deletes nothing.</summary>
+    /// <summary>
+    /// Gets or sets the retention period in days, within which any point in time can be restored. The default is 7, and the range is 0 to 36,500. 0 keeps all
+    /// files.
+    /// </summary>
     public int KeepDays { get; set; } = 7;
 
-    /// <summary>The first full backup of each of so many months stays beyond that, without its log. From feature level 0.5 on. Default 0, range 0 to 1200.</summary>
+    /// <summary>
+    /// Gets or sets the number of months for which each month's first full backup is kept, without its log, even if it is older than <see cref="KeepDays"/>.
+    /// This requires feature level 0.5 or later. The default is 0, and the range is 0 to 1,200.
+    /// </summary>
     public int KeepMonthly { get; set; }
 
-    /// <summary>Whether the leader merges old runs into larger, compressed files, for which it reads and deletes. From feature level 0.5 on. Default true.</summary>
+    /// <summary>
+    /// Gets or sets whether the leader merges older archive files into larger, compressed ones, for which it must read and delete files in the archive. This
+    /// requires feature level 0.5 or later. The default is true.
+    /// </summary>
     public bool Merge { get; set; } = true;
 
     /// <summary>
-    /// The archive's latest lineage, if a new cluster is meant to begin with less than that has. Default null: such a first start logs an error and raises an alert.
+    /// Gets or sets the ID of the archive's latest lineage, to confirm that a new cluster should start from an earlier state than that lineage holds. The
+    /// default is null, in which case such a first startup logs an error and raises an alert.
     /// </summary>
     public string? LeaveBehind { get; set; }
 }

@@ -1,14 +1,15 @@
 namespace DEngine.Configuration;
 
-/// <summary>How requests are batched (<c>[raft.batching]</c>).</summary>
+/// <summary>Options for request batching (<c>[raft.batching]</c>).</summary>
 public sealed class BatchingOptions
 {
-    /// <summary>The most requests taken from the queue in one pass. Default 1000, range 1 to 100000.</summary>
+    /// <summary>Gets or sets the maximum number of requests in one batch. The default is 1,000, and the range is 1 to 100,000.</summary>
     public int MaxBatchSize { get; set; } = 1000;
 
     /// <summary>
-    /// The longest that a leader holds a write, in microseconds, so that writes which arrive close together share one disk write and one message. A lone
-    /// writer and reads are not held. Default 1000, range 0 to 10000; 0 turns it off. It has no effect on Windows.
+    /// Gets or sets the maximum time that the leader delays a write, in microseconds, so that writes that arrive close together share one disk write and one
+    /// message. The default is 1,000, and the range is 0 to 10,000. 0 disables the delay.
     /// </summary>
+    /// <remarks>Reads, and writes from a single writer, are not delayed. The setting has no effect on Windows.</remarks>
     public int GatherIntervalUs { get; set; } = 1000;
 }

@@ -1,39 +1,55 @@
 namespace DEngine.Configuration;
 
-/// <summary>This node's number, where it listens, and the members (<c>[cluster]</c>).</summary>
+/// <summary>Options for this node's ID, addresses and directories, and for the cluster's initial members (<c>[cluster]</c>).</summary>
 public sealed class ClusterOptions
 {
-    /// <summary>This node's number; one of <see cref="InitialCluster"/>'s. Required. 1 to 4294967295.</summary>
+    /// <summary>
+    /// Gets or sets this node's ID, which must be the ID of a member in <see cref="InitialCluster"/>. It is required, and the range is 1 to 4,294,967,295.
+    /// </summary>
     public uint NodeId { get; set; }
 
-    /// <summary>HOST:PORT that this node listens on, for peers, clients and HTTP alike. Required. In a cluster of one, port 0 takes a free port.</summary>
+    /// <summary>
+    /// Gets or sets the address (HOST:PORT) on which this node listens for peers, clients and HTTP. It is required. In a single-node cluster, port 0 selects a
+    /// free port.
+    /// </summary>
     public string ListenAddress { get; set; } = "";
 
-    /// <summary>HOST:PORT that others are told to reach this node at. Default: null, its own address in <see cref="InitialCluster"/>.</summary>
+    /// <summary>
+    /// Gets or sets the address (HOST:PORT) that this node advertises to clients. The default is null, which uses this node's address in
+    /// <see cref="InitialCluster"/>.
+    /// </summary>
     public string? AdvertiseAddress { get; set; }
 
-    /// <summary>The members at the first start. Later the log knows better and wins. Required, at least one voter.</summary>
+    /// <summary>
+    /// Gets or sets the cluster's members at first startup. After that, the membership stored in the log takes precedence. The list is required, and must
+    /// contain at least one voter.
+    /// </summary>
     public IReadOnlyList<ClusterMember> InitialCluster { get; set; } = [];
 
-    /// <summary>Whether an empty directory may form a cluster. False: it waits until the members reach it. Default: true.</summary>
+    /// <summary>
+    /// Gets or sets whether a node with an empty data directory may form a new cluster. If false, the node waits for the existing members to contact it. The
+    /// default is true.
+    /// </summary>
     public bool Bootstrap { get; set; } = true;
 
     /// <summary>
-    /// While this node leads, it replaces a member that has answered with an empty directory for so many seconds (docs/operating/members.md). Default: 0, never.
+    /// Gets or sets how long a member must report an empty data directory before this node, as the leader, replaces it, in seconds. The default is 0, which
+    /// disables automatic replacement, and the range is 0 to 86,400. See docs/operating/members.md.
     /// </summary>
     public int ReplaceEmptyAfterSeconds { get; set; }
 
     /// <summary>
-    /// The directory of the log, the term and vote, and snapshots. Default "./db", relative to the working directory. It may begin with ~ or an environment
-    /// variable.
+    /// Gets or sets the data directory, which holds the Raft log, the term and vote, and snapshots. The default is "./db", relative to the working directory.
+    /// The path may begin with ~ or an environment variable.
     /// </summary>
     public string DbRootDir { get; set; } = "./db";
 
-    /// <summary>The directory of the text logs. Default "./logs", relative to the working directory.</summary>
+    /// <summary>Gets or sets the directory for the standalone server's text log files. The default is "./logs", relative to the working directory.</summary>
     public string LogDir { get; set; } = "./logs";
 
     /// <summary>
-    /// A name that keeps nodes of different clusters apart. Default: null, which means "dengine". At most 64 letters, digits, '_', '-' and '.'.
+    /// Gets or sets the cluster's name, which is used to reject nodes from other clusters. It consists of 1 to 64 letters, digits, '_', '-' and '.'. The
+    /// default is null, which means "dengine".
     /// </summary>
     public string? ClusterId { get; set; }
 
@@ -45,46 +61,50 @@ public sealed class ClusterOptions
     }
 }
 
-/// <summary>One member as <c>initial_cluster</c> lists it.</summary>
+/// <summary>Describes one member in <see cref="ClusterOptions.InitialCluster"/> (<c>initial_cluster</c>).</summary>
 public sealed class ClusterMember
 {
-    /// <summary>The member's number. Required. 1 to 4294967295, once in a cluster.</summary>
+    /// <summary>Gets or sets the member's ID, which must be unique in the cluster. It is required, and the range is 1 to 4,294,967,295.</summary>
     public uint Id { get; set; }
 
-    /// <summary>HOST:PORT that the others reach it at. Required, once in a cluster.</summary>
+    /// <summary>Gets or sets the address (HOST:PORT) at which other nodes reach the member. It is required, and must be unique in the cluster.</summary>
     public string Address { get; set; } = "";
 
-    /// <summary>Whether it votes. Default: <see cref="MemberRole.Voter"/>.</summary>
+    /// <summary>Gets or sets whether the member is a voter or a learner. The default is <see cref="MemberRole.Voter"/>.</summary>
     public MemberRole Role { get; set; } = MemberRole.Voter;
 
-    /// <summary>What becomes of it. Default: <see cref="MemberStatus.Active"/>.</summary>
+    /// <summary>Gets or sets how the member is promoted to voter if it is a learner. The default is <see cref="MemberStatus.Active"/>.</summary>
     public MemberStatus Status { get; set; } = MemberStatus.Active;
 
-    /// <summary>It votes, but keeps no data, serves nothing and never leads (docs/reference/witness.md). Default: false.</summary>
+    /// <summary>
+    /// Gets or sets whether the member is a witness, which votes but stores no data, serves no requests and never becomes the leader. The default is false. See
+    /// docs/reference/witness.md.
+    /// </summary>
     public bool Witness { get; set; }
 }
 
 /// <summary>
-/// Whether a member votes. Files also say follower (0), candidate (1) or leader (2): all of them are voters, and elections decide which one leads, not files.
+/// Specifies whether a member votes. A configuration file may also use follower (0), candidate (1) or leader (2). All three mean voter, because the leader is
+/// always chosen by an election.
 /// </summary>
 public enum MemberRole
 {
-    /// <summary>Votes and counts towards a majority.</summary>
+    /// <summary>The member votes and counts toward a quorum.</summary>
     Voter = 0,
 
-    /// <summary>Receives the log but does not count (3 in files).</summary>
+    /// <summary>The member receives the log, but does not vote or count toward a quorum. In a configuration file, this role is "learner" or 3.</summary>
     Learner = 3,
 }
 
-/// <summary>What becomes of a member.</summary>
+/// <summary>Specifies how a learner is promoted to voter. A voter is always treated as <see cref="Active"/>.</summary>
 public enum MemberStatus
 {
-    /// <summary>A learner that becomes a voter once it has caught up.</summary>
+    /// <summary>The learner is promoted to voter automatically when it has caught up with the leader.</summary>
     Promotable = 0,
 
-    /// <summary>A learner for good: it serves reads and is never promoted.</summary>
+    /// <summary>The learner is permanent: it serves reads and is never promoted.</summary>
     ReadOnly = 1,
 
-    /// <summary>A full member.</summary>
+    /// <summary>The member is a voter, or a learner that only an operator promotes.</summary>
     Active = 2,
 }

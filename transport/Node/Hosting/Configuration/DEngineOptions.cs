@@ -4,67 +4,69 @@ using DEngine.Configuration.Section;
 namespace DEngine.Configuration;
 
 /// <summary>
-/// Everything that a node is told before it starts, one property per section of the configuration file. Filled by
-/// <see cref="ConfigurationLoader"/> from a file, or by hand and then judged by <see cref="ConfigurationLoader.Check"/>. Not to be changed once
-/// the node runs: it reads them at start only.
+/// The options of a DEngine node, with one property for each section of the configuration file. Load them from a file with <see cref="ConfigurationLoader"/>,
+/// or set them in code and validate them with <see cref="ConfigurationLoader.Check"/>. The node reads them only at startup, so do not change them while it is
+/// running.
 /// </summary>
 public sealed class DEngineOptions
 {
-    /// <summary><c>[cluster]</c>: this node's number, where it listens, and the members.</summary>
+    /// <summary>Gets or sets this node's ID, addresses and directories, and the cluster's initial members (<c>[cluster]</c>).</summary>
     public ClusterOptions Cluster { get; set; } = new();
 
-    /// <summary><c>[raft.election]</c></summary>
+    /// <summary>Gets or sets the election timeouts (<c>[raft.election]</c>).</summary>
     public ElectionOptions Election { get; set; } = new();
 
-    /// <summary><c>[raft.replication]</c></summary>
+    /// <summary>Gets or sets the options for heartbeats and log replication (<c>[raft.replication]</c>).</summary>
     public ReplicationOptions Replication { get; set; } = new();
 
-    /// <summary><c>[raft.batching]</c></summary>
+    /// <summary>Gets or sets the options for request batching (<c>[raft.batching]</c>).</summary>
     public BatchingOptions Batching { get; set; } = new();
 
-    /// <summary><c>[raft.read_consistency]</c></summary>
+    /// <summary>Gets or sets the options for read consistency (<c>[raft.read_consistency]</c>).</summary>
     public ReadConsistencyOptions ReadConsistency { get; set; } = new();
 
-    /// <summary><c>[raft.persistence]</c></summary>
+    /// <summary>Gets or sets the options for write durability (<c>[raft.persistence]</c>).</summary>
     public PersistenceOptions Persistence { get; set; } = new();
 
-    /// <summary><c>[raft.snapshot]</c></summary>
+    /// <summary>Gets or sets the options for writing and sending snapshots (<c>[raft.snapshot]</c>).</summary>
     public SnapshotOptions Snapshot { get; set; } = new();
 
-    /// <summary><c>[raft.backpressure]</c></summary>
+    /// <summary>Gets or sets the limits on pending requests (<c>[raft.backpressure]</c>).</summary>
     public BackpressureOptions Backpressure { get; set; } = new();
 
-    /// <summary><c>[raft.membership.promotion]</c> and <c>learner_catchup_threshold</c> of <c>[raft]</c>.</summary>
+    /// <summary>
+    /// Gets or sets the options for promoting learners (<c>[raft.membership.promotion]</c>, and <c>learner_catchup_threshold</c> in <c>[raft]</c>).
+    /// </summary>
     public PromotionOptions Promotion { get; set; } = new();
 
-    /// <summary><c>[raft.watch]</c></summary>
+    /// <summary>Gets or sets the options for watches (<c>[raft.watch]</c>).</summary>
     public WatchOptions Watch { get; set; } = new();
 
-    /// <summary><c>[raft.limits]</c></summary>
+    /// <summary>Gets or sets the limits on keys, values, transactions and client connections (<c>[raft.limits]</c>).</summary>
     public LimitsOptions Limits { get; set; } = new();
 
-    /// <summary><c>[store]</c></summary>
+    /// <summary>Gets or sets the history retention and storage quota of the key-value store (<c>[store]</c>).</summary>
     public KeyValueStoreOptions Store { get; set; } = new();
 
-    /// <summary><c>[memory]</c></summary>
+    /// <summary>Gets or sets the node's memory budget (<c>[memory]</c>).</summary>
     public MemoryOptions Memory { get; set; } = new();
 
-    /// <summary><c>[storage]</c></summary>
+    /// <summary>Gets or sets the storage backends and the options for the background scrub (<c>[storage]</c>).</summary>
     public StorageOptions Storage { get; set; } = new();
 
-    /// <summary><c>[backup]</c></summary>
+    /// <summary>Gets or sets the options for continuous backup (<c>[backup]</c>).</summary>
     public BackupOptions Backup { get; set; } = new();
 
-    /// <summary><c>[handlers]</c></summary>
+    /// <summary>Gets or sets the options for pausing handlers, timers and leader services (<c>[handlers]</c>).</summary>
     public HandlersOptions Handlers { get; set; } = new();
 
-    /// <summary><c>[monitoring]</c></summary>
+    /// <summary>Gets or sets the options for the monitoring port and for logging slow and large requests (<c>[monitoring]</c>).</summary>
     public MonitoringOptions Monitoring { get; set; } = new();
 
-    /// <summary><c>[tls]</c></summary>
+    /// <summary>Gets or sets the TLS options (<c>[tls]</c>).</summary>
     public TlsOptions Tls { get; set; } = new();
 
-    /// <summary><c>[auth]</c></summary>
+    /// <summary>Gets or sets the options for authentication tokens and the audit log (<c>[auth]</c>).</summary>
     public AuthOptions Auth { get; set; } = new();
 
     /// <summary>Null unless a section of the application's configuration has been read into these options.</summary>

@@ -1,11 +1,15 @@
 namespace DEngine.Configuration;
 
-/// <summary>The application's code that acts on the outside world (<c>[handlers]</c>).</summary>
+/// <summary>Options for application code that has external side effects, such as event handlers and call handlers (<c>[handlers]</c>).</summary>
 public sealed class HandlersOptions
 {
     /// <summary>
-    /// This node runs no event handler, call handler or leader service, and while it leads it fires no timer and gives no call up. That work waits;
-    /// commands and queries go on. For a drill, or a look at a restored cluster: give it to every node, and keep callers away. Default false.
+    /// Gets or sets whether this node pauses event handlers, call handlers and leader services. As the leader, a paused node also fires no timers and does not
+    /// give up on any external call. The default is false.
     /// </summary>
+    /// <remarks>
+    /// The paused work stays pending, and commands and queries are still served. Use this setting for a restore drill or to inspect a restored cluster. Set it
+    /// on every node, and block client traffic while it is enabled.
+    /// </remarks>
     public bool Hold { get; set; }
 }

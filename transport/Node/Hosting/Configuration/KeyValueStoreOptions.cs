@@ -1,15 +1,23 @@
 namespace DEngine.Configuration;
 
-/// <summary>How much the key-value store keeps (<c>[store]</c>), from feature level 0.2 on. The leader's settings apply to all nodes. 0 is no bound.</summary>
+/// <summary>
+/// Options for the history retention and storage quota of the key-value store (<c>[store]</c>). They require feature level 0.2 or later, and the leader's
+/// values apply to all nodes.
+/// </summary>
 public sealed class KeyValueStoreOptions
 {
     private long? _keepBytes;
 
-    /// <summary>History older than so many minutes is compacted. Default 60, range 0 to 5256000.</summary>
+    /// <summary>Gets or sets the age at which history is compacted, in minutes. The default is 60, and the range is 0 to 5,256,000. 0 means no limit.</summary>
     public int KeepMinutes { get; set; } = 60;
 
-    /// <summary>Bytes of history beyond which the oldest is compacted. Default 67108864, range 0 to 1099511627776.</summary>
-    /// <remarks>Unless it is set, the bound is 2 GiB where all members with data have pages, and lower where memory or disk is short.</remarks>
+    /// <summary>
+    /// Gets or sets the size above which the oldest history is compacted, in bytes. The range is 0 to 1 TiB, and 0 means no limit. If it is not set, the
+    /// property returns 67,108,864 (64 MiB), but the node chooses the limit automatically.
+    /// </summary>
+    /// <remarks>
+    /// The automatic limit is 2 GiB if all members that store data use page storage, and 64 MiB otherwise. It is lower if memory or disk space is short.
+    /// </remarks>
     public long KeepBytes
     {
         get => _keepBytes ?? 64L << 20;
@@ -18,12 +26,18 @@ public sealed class KeyValueStoreOptions
 
     internal bool HasKeepBytes => _keepBytes is not null;
 
-    /// <summary>Revisions with a change beyond which the oldest are compacted. Default 0, range 0 to 1000000000.</summary>
+    /// <summary>
+    /// Gets or sets the number of revisions above which the oldest history is compacted. Only revisions that contain a change count. The default is 0, which
+    /// means no limit, and the range is 0 to 1,000,000,000.
+    /// </summary>
     public long KeepRevisions { get; set; }
 
     /// <inheritdoc cref="Core.Nodes.StoreBounds.HistoryRevisionsInterval"/>
     internal TimeSpan KeepRevisionsInterval { get; set; }
 
-    /// <summary>The quota: a write that would leave more bytes of live keys and values is refused. Default 0, range 0 to 1125899906842624.</summary>
+    /// <summary>
+    /// Gets or sets the storage quota for current keys and values, in bytes. A write that would exceed the quota is rejected. The default is 0, which means no
+    /// limit, and the range is 0 to 1 PiB.
+    /// </summary>
     public long MaxBytes { get; set; }
 }

@@ -3,7 +3,7 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Configuration;
 
 /// <summary>
-/// The largest key and value (<c>[raft.limits]</c>), larger ones are refused before they reach the log; and how many clients may be connected.
+/// Limits on keys, values, transactions and client connections (<c>[raft.limits]</c>). A key or value that is too large is rejected before it reaches the log.
 /// </summary>
 public sealed class LimitsOptions
 {
@@ -11,18 +11,21 @@ public sealed class LimitsOptions
 
     private int? _maxConnections;
 
-    /// <summary>Bytes of a key. Default 4096, range 1 to 65536.</summary>
+    /// <summary>Gets or sets the maximum size of a key, in bytes. The default is 4,096, and the range is 1 to 65,536.</summary>
     public int MaxKeyBytes { get; set; } = 4_096;
 
-    /// <summary>Bytes of a value. Default 1572864, range 1 to 16777216.</summary>
+    /// <summary>Gets or sets the maximum size of a value, in bytes. The default is 1,572,864 (1.5 MiB), and the range is 1 to 16,777,216 (16 MiB).</summary>
     public int MaxValueBytes { get; set; } = KeyValueLimits.DefaultValueBytesMax;
 
-    /// <summary>Conditions of a transaction, and operations of each branch. Default 128, range 128 to 4096. More than 128 need feature level 0.5.</summary>
+    /// <summary>
+    /// Gets or sets the maximum number of conditions in a transaction, and of operations in each of its branches. The default is 128, and the range is 128 to
+    /// 4,096. A value above 128 requires feature level 0.5 or later.
+    /// </summary>
     public int MaxTxnOps { get; set; } = StoreLimits.OperationsMax;
 
     /// <summary>
-    /// Connections of clients at one time, HTTP included. Default 10000, range 1 to 1000000. Unless it is set, it is no more than the memory budget
-    /// holds. It is never more than the system's limit on open files leaves: 576 of 1024.
+    /// Gets or sets the maximum number of concurrent client connections, including HTTP. The default is 10,000, or less with a small memory budget, and the
+    /// range is 1 to 1,000,000. The open-file limit also caps it: a limit of 1,024 files allows 576 connections.
     /// </summary>
     public int MaxConnections
     {

@@ -1,10 +1,11 @@
 namespace DEngine.Configuration;
 
-/// <summary>The node's memory budget (<c>[memory]</c>).</summary>
+/// <summary>Options for the node's memory budget (<c>[memory]</c>).</summary>
 public sealed class MemoryOptions
 {
     /// <summary>
-    /// What keys, values, history, log, caches and queues may take together. Default 0: derived from the heap limit of the process. Else 16 MiB to 1 PiB.
+    /// Gets or sets the total memory that keys, values, history, the log, caches and queues may use, in bytes. The default is 0, which derives the budget from
+    /// the heap limit of the process. Any other value must be between 16 MiB and 1 PiB.
     /// </summary>
     public long MaxBytes { get; set; }
 }

@@ -1,11 +1,16 @@
 namespace DEngine.Configuration;
 
-/// <summary>When a learner becomes a voter (<c>[raft.membership.promotion]</c>, <c>[raft]</c>).</summary>
+/// <summary>Options for promoting learners to voters (<c>[raft.membership.promotion]</c> and <c>[raft]</c>).</summary>
 public sealed class PromotionOptions
 {
-    /// <summary>A learner at most so many entries behind the leader is promoted. Default 100, range 0 to 1000000.</summary>
+    /// <summary>
+    /// Gets or sets how many entries a learner may be behind the leader and still be promoted. The default is 100, and the range is 0 to 1,000,000.
+    /// </summary>
     public int LearnerCatchupThreshold { get; set; } = 100;
 
-    /// <summary>A promotable learner that has not got closer for so many seconds is removed. Default 300, range 1 to 86400.</summary>
+    /// <summary>
+    /// Gets or sets how long a promotable learner may fail to get closer to the leader before it is removed, in seconds. The default is 300, and the range is 1
+    /// to 86,400.
+    /// </summary>
     public int StaleLearnerThresholdSeconds { get; set; } = 300;
 }

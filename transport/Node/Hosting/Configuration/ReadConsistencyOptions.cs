@@ -1,30 +1,37 @@
 namespace DEngine.Configuration;
 
-/// <summary>What a read may rely on (<c>[raft.read_consistency]</c>).</summary>
+/// <summary>Options for read consistency (<c>[raft.read_consistency]</c>).</summary>
 public sealed class ReadConsistencyOptions
 {
-    /// <summary>For reads that name no policy. Default: <see cref="ReadPolicy.LinearizableRead"/>.</summary>
+    /// <summary>Gets or sets the consistency level of reads that do not specify one. The default is <see cref="ReadPolicy.LinearizableRead"/>.</summary>
     public ReadPolicy DefaultPolicy { get; set; } = ReadPolicy.LinearizableRead;
 
     /// <summary>
-    /// How long a leader may answer alone after a majority has heard from it, in milliseconds. Default 500, range 1 to 60000. With the drift of both
-    /// clocks (5% each) less than <see cref="ElectionOptions.ElectionTimeoutMinMs"/>, so that no other leader exists while it holds.
+    /// Gets or sets how long the leader serves lease reads after a quorum has confirmed its leadership, in milliseconds. The default is 500, and the range is 1
+    /// to 60,000.
     /// </summary>
+    /// <remarks>
+    /// Allowing for 5% drift on each of two clocks, the duration must be less than <see cref="ElectionOptions.ElectionTimeoutMinMs"/>, so that no other leader
+    /// can be elected while the lease is valid.
+    /// </remarks>
     public int LeaseDurationMs { get; set; } = 500;
 
-    /// <summary>Whether a request may name another policy than the default. Default true.</summary>
+    /// <summary>Gets or sets whether a request may specify a consistency level other than <see cref="DefaultPolicy"/>. The default is true.</summary>
     public bool AllowClientOverride { get; set; } = true;
 }
 
-/// <summary>What a read may rely on, the strongest first.</summary>
+/// <summary>Specifies the consistency level of a read. The values are ordered from strongest to weakest.</summary>
 public enum ReadPolicy
 {
-    /// <summary>Sees every write acknowledged before it began; the leader asks a majority (ReadIndex).</summary>
+    /// <summary>The read sees every write that was acknowledged before it began. The leader confirms its leadership with a quorum (ReadIndex).</summary>
     LinearizableRead,
 
-    /// <summary>The same, answered by the leader alone while its lease holds; rests on clocks drifting less than 5%.</summary>
+    /// <summary>
+    /// The read sees every write that was acknowledged before it began, provided that clocks drift by less than 5%. While its lease is valid, the leader
+    /// responds without contacting a quorum.
+    /// </summary>
     LeaseRead,
 
-    /// <summary>What the asked node has applied; may be behind.</summary>
+    /// <summary>The read returns the state that the receiving node has applied, which may be stale.</summary>
     EventualConsistency,
 }

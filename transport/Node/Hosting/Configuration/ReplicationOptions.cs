@@ -1,14 +1,15 @@
 namespace DEngine.Configuration;
 
-/// <summary>How the leader sends its log (<c>[raft.replication]</c>).</summary>
+/// <summary>Options for heartbeats and log replication (<c>[raft.replication]</c>).</summary>
 public sealed class ReplicationOptions
 {
     /// <summary>
-    /// The heartbeat: the longest a leader is silent, in milliseconds. Default 100, range 1 to 30000. Less than half of
-    /// <see cref="ElectionOptions.ElectionTimeoutMinMs"/>, so that one lost heartbeat starts no election.
+    /// Gets or sets the interval between the leader's heartbeats, in milliseconds. It must be less than half of
+    /// <see cref="ElectionOptions.ElectionTimeoutMinMs"/>, so that one lost heartbeat does not start an election. The default is 100, and the range is 1 to
+    /// 30,000.
     /// </summary>
     public int HeartbeatIntervalMs { get; set; } = 100;
 
-    /// <summary>The most entries in one message to a follower. Default 1000, range 1 to 100000.</summary>
+    /// <summary>Gets or sets the maximum number of entries in one message to a follower. The default is 1,000, and the range is 1 to 100,000.</summary>
     public int AppendEntriesMaxEntries { get; set; } = 1000;
 }

@@ -1,40 +1,51 @@
 namespace DEngine.Configuration;
 
-/// <summary>When the log is replaced by a snapshot, and how one travels (<c>[raft.snapshot]</c>).</summary>
+/// <summary>Options for when a snapshot replaces old log entries, and for how snapshots are sent to other nodes (<c>[raft.snapshot]</c>).</summary>
 public sealed class SnapshotOptions
 {
     private int? _maxLogEntriesBeforeSnapshot;
 
-    /// <summary>Default true.</summary>
+    /// <summary>Gets or sets whether snapshots replace old log entries. The default is true.</summary>
     public bool Enable { get; set; } = true;
 
     /// <summary>
-    /// Entries since the last snapshot that call for the next. Default 100000, range 1 to 100000000. Unless this is set, a snapshot also waits until the
-    /// entries are twice the size of the last one, or ten times as many.
+    /// Gets or sets the number of log entries after which the next snapshot is written. The default is 100,000, and the range is 1 to 100,000,000.
     /// </summary>
+    /// <remarks>
+    /// If this property is not set, the snapshot also waits until the new entries are twice the size of the last snapshot, or until there are ten times the
+    /// default number of them.
+    /// </remarks>
     public int MaxLogEntriesBeforeSnapshot
     {
         get => _maxLogEntriesBeforeSnapshot ?? 100_000;
         set => _maxLogEntriesBeforeSnapshot = value;
     }
 
-    /// <summary>
-    /// The log size that triggers a snapshot, in bytes. If the last snapshot is smaller, its size is the limit (twice that, unless
-    /// <see cref="MaxLogEntriesBeforeSnapshot"/> is set), but at least a quarter of this.
-    /// Default 268435456, range 1048576 to 1099511627776.
-    /// </summary>
+    /// <summary>Gets or sets the log size that triggers a snapshot, in bytes. The default is 268,435,456 (256 MiB), and the range is 1 MiB to 1 TiB.</summary>
+    /// <remarks>
+    /// For a small state, the limit is lower: twice the size of the last snapshot, or just that size if <see cref="MaxLogEntriesBeforeSnapshot"/> is set. The
+    /// limit is always at least a quarter of this value.
+    /// </remarks>
     public long MaxLogBytesBeforeSnapshot { get; set; } = 256L << 20;
 
-    /// <summary>Entries kept before the snapshot for followers a little behind. Default 5000, range 0 to 100000000.</summary>
+    /// <summary>
+    /// Gets or sets the number of log entries from before the snapshot that are kept for slow followers. The default is 5,000, and the range is 0 to
+    /// 100,000,000.
+    /// </summary>
     public int RetainedLogEntries { get; set; } = 5_000;
 
-    /// <summary>Bytes in one message of a snapshot. Default 1048576, range 1024 to 16777216.</summary>
+    /// <summary>
+    /// Gets or sets the maximum size of a snapshot chunk in one message, in bytes. The default is 1,048,576 (1 MiB), and the range is 1 KiB to 16 MiB.
+    /// </summary>
     public int ChunkSizeBytes { get; set; } = 1 << 20;
 
-    /// <summary>Snapshots kept on disk. Default 2, range 1 to 100.</summary>
+    /// <summary>Gets or sets the number of snapshots that are kept on disk. The default is 2, and the range is 1 to 100.</summary>
     public int CleanupRetainCount { get; set; } = 2;
 
-    /// <summary>The most that sending a snapshot may take of the network, in megabits a second; 0 is no limit. Default 0, range 0 to 1000000.</summary>
+    /// <summary>
+    /// Gets or sets the maximum network bandwidth for sending snapshots, in megabits per second. The default is 0, which means no limit, and the range is 0 to
+    /// 1,000,000.
+    /// </summary>
     public int MaxBandwidthMbps { get; set; }
 
     internal bool ScalesWithState => _maxLogEntriesBeforeSnapshot is null;

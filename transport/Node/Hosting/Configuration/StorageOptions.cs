@@ -1,60 +1,75 @@
 namespace DEngine.Configuration;
 
-/// <summary>What keeps the log and the state (<c>[storage]</c>).</summary>
+/// <summary>Options for the storage backends of the Raft log and the key-value store, and for the background scrub (<c>[storage]</c>).</summary>
 public sealed class StorageOptions
 {
-    /// <summary>Default: <see cref="LogStorageKind.Wal"/>.</summary>
+    /// <summary>Gets or sets the storage backend for the Raft log. The default is <see cref="LogStorageKind.Wal"/>.</summary>
     public LogStorageKind Log { get; set; } = LogStorageKind.Wal;
 
-    /// <summary>Default: <see cref="StateMachineKind.Paged"/>.</summary>
+    /// <summary>Gets or sets the storage backend for the key-value store. The default is <see cref="StateMachineKind.Paged"/>.</summary>
     public StateMachineKind StateMachine { get; set; } = StateMachineKind.Paged;
 
-    /// <summary>Memory for the newest values of the state on FASTER, in bytes, rounded down to a power of two. Default: 256 MiB. 4 MiB to 1 TiB.</summary>
+    /// <summary>
+    /// Gets or sets the memory that the FASTER store uses for its newest values, in bytes, rounded down to a power of two. The default is 256 MiB, and the
+    /// range is 4 MiB to 1 TiB.
+    /// </summary>
     public long FasterMemoryBytes { get; set; } = 256L << 20;
 
-    /// <summary>Memory for the index of the state on FASTER, in bytes, rounded down to a power of two. Default: 64 MiB. 4 KiB to 64 GiB.</summary>
+    /// <summary>
+    /// Gets or sets the memory that the FASTER store uses for its index, in bytes, rounded down to a power of two. The default is 64 MiB, and the range is 4
+    /// KiB to 64 GiB.
+    /// </summary>
     public long FasterIndexBytes { get; set; } = 64L << 20;
 
     /// <summary>
-    /// The files of the state on FASTER are compacted when they exceed twice the values by so many bytes (docs/operating/storage.md). Default: 64 MiB. 4 MiB to 1 TiB.
+    /// Gets or sets the number of bytes by which the FASTER store's files may exceed twice the size of the current values before they are compacted. The
+    /// default is 64 MiB, and the range is 4 MiB to 1 TiB. See docs/operating/storage.md.
     /// </summary>
     public long FasterGarbageBytes { get; set; } = 64L << 20;
 
     /// <summary>
-    /// How fast log and snapshots are read again while the node runs, to find what the disk no longer gives back as it was written (docs/operating/recovery.md): in MB
-    /// (1,000,000 bytes) a second, for the log and for the snapshots each; 0: not at all. Default: 4. 0 to 10,000.
+    /// Gets or sets the rate at which the background scrub checks for disk corruption, in MB (1,000,000 bytes) per second. The default is 4, and the range is 0
+    /// to 10,000. 0 disables the scrub.
     /// </summary>
+    /// <remarks>The rate applies separately to the log and to snapshots. See docs/operating/recovery.md.</remarks>
     public int ScrubMbPerSecond { get; set; } = 4;
 
-    /// <summary>From the beginning of one pass over everything to the beginning of the next, at least, in seconds. Default: 3,600. 1 to 31,536,000.</summary>
+    /// <summary>
+    /// Gets or sets the minimum time from the start of one scrub to the start of the next, in seconds. The default is 3,600, and the range is 1 to 31,536,000.
+    /// </summary>
     public int ScrubIntervalSecs { get; set; } = 3_600;
 }
 
-/// <summary>What keeps the log.</summary>
+/// <summary>Specifies the storage backend for the Raft log.</summary>
 public enum LogStorageKind
 {
-    /// <summary>The write-ahead log in files.</summary>
+    /// <summary>The log is stored on disk, in a write-ahead log (WAL).</summary>
     Wal,
 
-    /// <summary>Memory alone: a node that stops has forgotten its votes, so this is for tests.</summary>
+    /// <summary>The log is kept only in memory. A node that stops loses its votes and log entries, so use this only for tests.</summary>
     Memory,
 
-    /// <summary>A log on FASTER, in files.</summary>
+    /// <summary>The log is stored on disk, in FASTER files.</summary>
     Faster,
 }
 
-/// <summary>What keeps the applied state.</summary>
+/// <summary>Specifies the storage backend for the key-value store.</summary>
 public enum StateMachineKind
 {
-    /// <summary>Memory; rebuilt from snapshot and log at start.</summary>
+    /// <summary>Keys and values are kept in memory, and are rebuilt from the snapshot and the log at startup.</summary>
     Memory,
 
-    /// <summary>Keys in memory, values on FASTER in files, for state larger than memory; rebuilt from snapshot and log at start.</summary>
+    /// <summary>
+    /// Keys are kept in memory and values in FASTER files, so the state can be larger than memory. Both are rebuilt from the snapshot and the log at startup.
+    /// </summary>
     Faster,
 
-    /// <summary>No key-value store: only the application's own state machines.</summary>
+    /// <summary>The key-value store is disabled, and the node runs only the application's state machines.</summary>
     None,
 
-    /// <summary>Keys in memory, values in pages on disk and in a cache. A snapshot writes only what is new. Without a disk or without snapshots, all is in memory.</summary>
+    /// <summary>
+    /// Keys are kept in memory, and values in page files on disk and in a cache. A snapshot writes only new data. If the node has no disk or snapshots are
+    /// disabled, everything is kept in memory.
+    /// </summary>
     Paged,
 }

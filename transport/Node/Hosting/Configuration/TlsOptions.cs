@@ -1,33 +1,48 @@
 namespace DEngine.Configuration;
 
-/// <summary>Encryption between nodes and towards clients (<c>[tls]</c>). Files are read again when they change. See docs/operating/security.md.</summary>
+/// <summary>
+/// Options for TLS between nodes and between nodes and clients (<c>[tls]</c>). The certificate files are reloaded when they change. See
+/// docs/operating/security.md.
+/// </summary>
 public sealed class TlsOptions
 {
-    /// <summary>Whether the node's port speaks TLS, and peers prove who they are. Default false.</summary>
+    /// <summary>Gets or sets whether the node's port uses TLS, and peers authenticate each other with certificates. The default is false.</summary>
     public bool EnableTls { get; set; }
 
-    /// <summary>Whether clients must show a certificate as well. Default false.</summary>
+    /// <summary>Gets or sets whether clients must also present a certificate (mutual TLS). The default is false.</summary>
     public bool EnableMtls { get; set; }
 
-    /// <summary>Whether connections without TLS are made and served too, while a running cluster moves to TLS. Default false.</summary>
+    /// <summary>
+    /// Gets or sets whether the node also makes and accepts unencrypted connections. Use this while you migrate a running cluster to TLS. The default is false.
+    /// </summary>
     public bool AllowClearText { get; set; }
 
-    /// <summary>The oldest version that the node speaks, unless the system's own minimum is higher. Default: <see cref="TlsVersion.Tls12"/>.</summary>
+    /// <summary>
+    /// Gets or sets the minimum TLS version. If the operating system's minimum is higher, that minimum applies. The default is <see cref="TlsVersion.Tls12"/>.
+    /// </summary>
     public TlsVersion MinVersion { get; set; }
 
-    /// <summary>PEM or PFX file of this node's certificate. Default: null, none.</summary>
+    /// <summary>Gets or sets the path of the PEM or PFX file with this node's certificate. The default is null.</summary>
     public string? ServerCertificatePath { get; set; }
 
-    /// <summary>PEM file of its private key. Default: null, the certificate's file.</summary>
+    /// <summary>
+    /// Gets or sets the path of the PEM file with this node's private key. The default is null, which reads the key from the certificate file.
+    /// </summary>
     public string? ServerPrivateKeyPath { get; set; }
 
-    /// <summary>File whose first line is the password of that key, or of the PFX file. Default: null, the variable DENGINE_KEY_PASSWORD.</summary>
+    /// <summary>
+    /// Gets or sets the path of a file whose first line is the password for the private key or the PFX file. The default is null, which reads the password from
+    /// the environment variable <c>DENGINE_KEY_PASSWORD</c>.
+    /// </summary>
     public string? ServerPrivateKeyPasswordPath { get; set; }
 
-    /// <summary>PEM file of the authorities that others' certificates are checked against. Default: null, none.</summary>
+    /// <summary>
+    /// Gets or sets the path of the PEM file with the certificate authorities (CAs) against which the certificates of peers and clients are verified. The
+    /// default is null.
+    /// </summary>
     public string? CertificateAuthorityRootPath { get; set; }
 
-    /// <summary>The node's certificate and authorities, given in code in place of the files. Default: null.</summary>
+    /// <summary>Gets or sets the node's certificate and trusted certificate authorities (CAs), to use instead of the file paths. The default is null.</summary>
     public TlsCertificates? Certificates { get; set; }
 
     /// <exception cref="IOException">A file cannot be used.</exception>

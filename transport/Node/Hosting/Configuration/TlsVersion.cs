@@ -1,6 +1,6 @@
 namespace DEngine.Configuration;
 
-/// <summary>A version of TLS.</summary>
+/// <summary>Specifies a TLS protocol version.</summary>
 public enum TlsVersion
 {
     /// <summary>TLS 1.2.</summary>

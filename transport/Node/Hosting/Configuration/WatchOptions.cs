@@ -1,24 +1,30 @@
 namespace DEngine.Configuration;
 
-/// <summary>Limits of watches (<c>[raft.watch]</c>).</summary>
+/// <summary>Options for watches (<c>[raft.watch]</c>).</summary>
 public sealed class WatchOptions
 {
     private int? _maxWatcherCount;
 
-    /// <summary>No effect: a watch reads from history, and has no queue. Default 1000, range 1 to 1000000.</summary>
+    /// <summary>Has no effect, because a watch reads from the history and has no event queue. The default is 1,000, and the range is 1 to 1,000,000.</summary>
     public int EventQueueSize { get; set; } = 1_000;
 
-    /// <summary>No effect: a watcher may lag as far as history reaches. Default 100, range 1 to 1000000.</summary>
+    /// <summary>Has no effect, because a watcher may lag as far behind as the history reaches. The default is 100, and the range is 1 to 1,000,000.</summary>
     public int WatcherBufferSize { get; set; } = 100;
 
-    /// <summary>Open watches on one node. At the limit, the caller that has most loses one or is refused, as overloaded. Default 10000, range 1 to 1000000.</summary>
+    /// <summary>Gets or sets the maximum number of open watches on this node. The default is 10,000, and the range is 1 to 1,000,000.</summary>
+    /// <remarks>
+    /// At the limit, the caller with the most watches gets an overloaded error: either one of its watches is closed, or its new watch is rejected.
+    /// </remarks>
     public int MaxWatcherCount
     {
         get => _maxWatcherCount ?? 10_000;
         set => _maxWatcherCount = value;
     }
 
-    /// <summary>An idle watch that asks for progress gets it this often, in milliseconds. Default 10000, range 100 to 3600000.</summary>
+    /// <summary>
+    /// Gets or sets the interval between progress notifications for an idle watch that requests them, in milliseconds. The default is 10,000, and the range is
+    /// 100 to 3,600,000.
+    /// </summary>
     public int HeartbeatIntervalMs { get; set; } = 10_000;
 
     internal bool HasMaxWatcherCount => _maxWatcherCount is not null;

@@ -16,13 +16,14 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
     /// <summary>The same rules in words, for the reference page.</summary>
     public static IReadOnlyList<string> Rules { get; } =
     [
-        $"`{FieldPaths.ElectionTimeoutMin}` is less than `{FieldPaths.ElectionTimeoutMax}`.",
-        $"`{FieldPaths.Heartbeat}` is less than half of `{FieldPaths.ElectionTimeoutMin}`: one lost heartbeat starts no election.",
-        $"`{FieldPaths.LeaseDuration}` × 1.05 / 0.95 is less than `{FieldPaths.ElectionTimeoutMin}`: "
-            + $"with clocks {DriftPercentMax}% wrong in opposite directions, no other leader is elected while a lease holds.",
-        $"Ids and addresses in `{FieldPaths.InitialCluster}` occur once, one of them is `{FieldPaths.NodeId}`, and at least one member is a voter.",
-        $"`{FieldPaths.DbRootDir}` and, for the server, `{FieldPaths.LogDir}` can be made and written.",
-        $"`{FieldPaths.PrometheusPort}`, when metrics are on, is not the port of `{FieldPaths.ListenAddress}`.",
+        $"`{FieldPaths.ElectionTimeoutMin}` must be less than `{FieldPaths.ElectionTimeoutMax}`.",
+        $"`{FieldPaths.Heartbeat}` must be less than half of `{FieldPaths.ElectionTimeoutMin}`, so that one lost heartbeat does not start an election.",
+        $"`{FieldPaths.LeaseDuration}` × 1.05 / 0.95 must be less than `{FieldPaths.ElectionTimeoutMin}`, "
+            + $"so that no other leader is elected while a lease is valid, even if clocks drift by {DriftPercentMax}% in opposite directions.",
+        $"IDs and addresses in `{FieldPaths.InitialCluster}` must be unique. One of the IDs must be `{FieldPaths.NodeId}`, "
+            + "and at least one member must be a voter.",
+        $"The node must be able to create and write to `{FieldPaths.DbRootDir}` and, for the standalone server, `{FieldPaths.LogDir}`.",
+        $"If the monitoring port is enabled, `{FieldPaths.PrometheusPort}` must differ from the port in `{FieldPaths.ListenAddress}`.",
     ];
 
     public void Run()
@@ -52,14 +53,14 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
 
         // A share that hangs must not hold up a start, so only 'dengine check' looks.
         if (purpose == ReadingPurpose.Check && ArchiveLocation.DirectoryOf(location) is { } directory && !Directory.Exists(directory))
-            ledger.Notice($"{FieldPaths.BackupTo}: there is no directory {directory}. Nothing is archived until you make it, or mount its share");
+            ledger.Notice($"{FieldPaths.BackupTo}: the directory {directory} does not exist. Nothing is archived until you create or mount it");
     }
 
     private void CheckMemory()
     {
         const long least = 16 << 20;
         if (ledger.AreUsable(FieldPaths.MemoryMaxBytes) && options.Memory.MaxBytes is > 0 and < least)
-            ledger.ReportAcross(FieldPaths.MemoryMaxBytes, $"{options.Memory.MaxBytes}", $"0, or at least {least}: it counts bytes");
+            ledger.ReportAcross(FieldPaths.MemoryMaxBytes, $"{options.Memory.MaxBytes}", $"0, or at least {least} (the value is in bytes)");
     }
 
     private void CheckTimes()
@@ -87,13 +88,13 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
         {
             long longest = ((electionMin * slow) - 1) / fast;
             ledger.ReportAcross(FieldPaths.LeaseDuration, $"{lease}",
-                $"less than {FieldPaths.ElectionTimeoutMin} ({electionMin} ms) with both clocks {DriftPercentMax}% wrong: {AtMost(longest)}",
+                $"less than {FieldPaths.ElectionTimeoutMin} ({electionMin} ms), allowing for {DriftPercentMax}% clock drift on each node: {AtMost(longest)}",
                 FieldPaths.ElectionTimeoutMin);
         }
     }
 
     private static string AtMost(long milliseconds) =>
-        milliseconds < 1 ? "nothing is short enough" : string.Create(CultureInfo.InvariantCulture, $"at most {milliseconds} ms");
+        milliseconds < 1 ? "no value is small enough" : string.Create(CultureInfo.InvariantCulture, $"at most {milliseconds} ms");
 
     private void CheckMembers()
     {
@@ -107,15 +108,16 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
             if (member.Id != 0 && !byId.TryAdd(member.Id, i))
             {
                 string holder = $"{FieldPaths.InitialCluster}[{byId[member.Id]}]";
-                ledger.ReportAcross($"{path}.id", $"{member.Id}", $"an id of its own: {holder} has it", FieldPaths.InitialCluster);
+                ledger.ReportAcross($"{path}.id", $"{member.Id}", $"a unique ID; {holder} already has this ID", FieldPaths.InitialCluster);
             }
             if (NodeAddress.TryParse(member.Address, out NodeAddress address) && !byAddress.TryAdd(address, i))
             {
                 string holder = $"{FieldPaths.InitialCluster}[{byAddress[address]}]";
-                ledger.ReportAcross($"{path}.address", $"\"{member.Address}\"", $"an address of its own: {holder} has it", FieldPaths.InitialCluster);
+                ledger.ReportAcross($"{path}.address", $"\"{member.Address}\"", $"a unique address; {holder} already has this address",
+                    FieldPaths.InitialCluster);
             }
             if (member.Role == MemberRole.Voter && member.Status != MemberStatus.Active && !ledger.IsBroken(path))
-                ledger.Notice($"{path}.status: only a learner is promotable or read-only; member {member.Id} is a voter and counts as active");
+                ledger.Notice($"{path}.status: only a learner can be promotable or read-only; member {member.Id} is a voter, so it is treated as active");
         }
 
         if (members.Count == 0 || ledger.IsBroken(FieldPaths.InitialCluster))
@@ -125,14 +127,14 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
         if (own != 0 && !ledger.IsBroken(FieldPaths.NodeId) && !byId.ContainsKey(own))
         {
             string ids = string.Join(", ", byId.Keys.Order());
-            ledger.ReportAcross(FieldPaths.NodeId, $"{own}", $"an id in {FieldPaths.InitialCluster}: {ids}", FieldPaths.InitialCluster);
+            ledger.ReportAcross(FieldPaths.NodeId, $"{own}", $"one of the IDs in {FieldPaths.InitialCluster}: {ids}", FieldPaths.InitialCluster);
         }
         if (members.All(m => m.Role == MemberRole.Learner))
             ledger.ReportAcross(FieldPaths.InitialCluster, "learners only", "at least one voter (role \"voter\")");
         if (2 * members.Count(m => m is { Role: MemberRole.Voter, Witness: true }) > members.Count(m => m.Role == MemberRole.Voter))
             ledger.ReportAcross(FieldPaths.InitialCluster, "witnesses as a majority of the voters", "more voters with data, such as two servers and one witness");
         if (members.Any(m => m is { Role: MemberRole.Learner, Status: MemberStatus.ReadOnly, Witness: true }))
-            ledger.ReportAcross(FieldPaths.InitialCluster, "a read-only witness", "status \"promotable\" or \"active\" for a witness: it has nothing to read");
+            ledger.ReportAcross(FieldPaths.InitialCluster, "a read-only witness", "status \"promotable\" or \"active\"; a witness has no data to read");
     }
 
     private void CheckOwnAddress()
@@ -143,19 +145,19 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
         if (!listening.IsLoopback && options.Tls is { EnableTls: true, EnableMtls: false })
         {
             ledger.Notice($"{FieldPaths.ListenAddress}: {listening} can be reached from other machines, "
-                + $"and without {FieldPaths.EnableMtls} or logins whoever reaches it can read and write everything");
+                + $"and without {FieldPaths.EnableMtls} or authentication, anyone who can connect can read and write all data");
         }
         else if (!listening.IsLoopback && !options.Tls.EnableTls)
         {
             ledger.Notice($"{FieldPaths.ListenAddress}: {listening} can be reached from other machines, "
-                + "and without TLS whoever reaches it can read and write everything");
+                + "and without TLS, anyone who can connect can read and write all data");
         }
 
         ClusterMember? self = options.Cluster.InitialCluster.FirstOrDefault(m => m.Id == options.Cluster.NodeId);
         if (self is not null && NodeAddress.TryParse(self.Address, out NodeAddress announced) && announced.Port != listening.Port)
         {
             ledger.Notice($"{FieldPaths.ListenAddress}: this node listens on port {listening.Port}, "
-                + $"but {FieldPaths.InitialCluster} sends the others to {announced}; right only if something forwards the one to the other");
+                + $"but {FieldPaths.InitialCluster} tells other nodes to connect to {announced}; this works only if that address is forwarded to this port");
         }
     }
 
@@ -164,7 +166,7 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
     {
         IReadOnlyList<ClusterMember> members = options.Cluster.InitialCluster;
         bool listensOnZero = AddressType.HasPortZero(options.Cluster.ListenAddress);
-        const string Shared = "a port from 1 to 65535: the other members cannot find port 0 (tests of several nodes use EmbeddedTestCluster)";
+        const string Shared = "a port from 1 to 65535, because other members cannot connect to port 0 (for multi-node tests, use EmbeddedTestCluster)";
         if (listensOnZero && members.Count > 1)
             ledger.ReportAcross(FieldPaths.ListenAddress, $"\"{options.Cluster.ListenAddress}\"", Shared);
 
@@ -173,7 +175,7 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
             if (!AddressType.HasPortZero(members[i].Address) || (listensOnZero && members.Count == 1))
                 continue;
 
-            string allowed = members.Count > 1 ? Shared : $"port 0 only if {FieldPaths.ListenAddress} has it too";
+            string allowed = members.Count > 1 ? Shared : $"port 0 only if {FieldPaths.ListenAddress} also uses port 0";
             ledger.ReportAcross($"{FieldPaths.InitialCluster}[{i}].address", $"\"{members[i].Address}\"", allowed, FieldPaths.InitialCluster);
         }
     }
@@ -185,7 +187,7 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
             && NodeAddress.TryParse(options.Cluster.ListenAddress, out NodeAddress listening)
             && listening.Port == metrics;
         if (isTaken && ledger.AreUsable(FieldPaths.PrometheusPort, FieldPaths.ListenAddress))
-            ledger.ReportAcross(FieldPaths.PrometheusPort, $"{metrics}", $"another port than {FieldPaths.ListenAddress} has", FieldPaths.ListenAddress);
+            ledger.ReportAcross(FieldPaths.PrometheusPort, $"{metrics}", $"a port that {FieldPaths.ListenAddress} does not use", FieldPaths.ListenAddress);
     }
 
     /// <summary>A node whose own directory exists writes nothing beside it.</summary>
@@ -196,13 +198,13 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
     private void CheckDirectory(string path, string directory)
     {
         if (ledger.AreUsable(path) && (purpose == ReadingPurpose.Check ? DirectoryProbe.ForeseeFault(directory) : DirectoryProbe.FindFault(directory)) is { } fault)
-            ledger.ReportAcross(path, $"\"{directory}\", {fault}", "a directory that this process can make and write");
+            ledger.ReportAcross(path, $"\"{directory}\", {fault}", "a directory that this process can create and write to");
     }
 
     private void NoticeMemoryLog()
     {
         if (options.Storage.Log == LogStorageKind.Memory)
-            ledger.Notice($"{FieldPaths.StorageLog}: memory forgets votes and entries when the process ends; for tests only");
+            ledger.Notice($"{FieldPaths.StorageLog}: the in-memory log loses all votes and entries when the process exits; use it only for tests");
     }
 
     private void NoticeFieldsWithoutEffect()
@@ -215,10 +217,12 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationL
 
         PersistenceOptions persistence = options.Persistence;
         if (persistence.Strategy == PersistenceStrategy.MemFirst && options.Storage.Log == LogStorageKind.Memory)
-            ledger.Notice($"{FieldPaths.Strategy}: has no effect with {FieldPaths.StorageLog} = \"memory\", which syncs nothing");
+            ledger.Notice($"{FieldPaths.Strategy}: has no effect with {FieldPaths.StorageLog} = \"memory\", which never writes the log to disk");
         if (persistence.Strategy == PersistenceStrategy.MemFirst && options.Storage.Log == LogStorageKind.Faster)
-            ledger.ReportAcross(FieldPaths.Strategy, "\"MemFirst\"", $"\"DiskFirst\" with {FieldPaths.StorageLog} = \"faster\", whose memory ends with the process", FieldPaths.StorageLog);
+            ledger.ReportAcross(FieldPaths.Strategy, "\"MemFirst\"",
+                $"\"DiskFirst\" with {FieldPaths.StorageLog} = \"faster\", because FASTER loses unflushed entries when the process exits",
+                FieldPaths.StorageLog);
         if (persistence.Strategy == PersistenceStrategy.DiskFirst && persistence.FlushPolicy.Batch is not null)
-            ledger.Notice($"{FieldPaths.FlushPolicy}: has no effect with DiskFirst, which syncs before it acknowledges");
+            ledger.Notice($"{FieldPaths.FlushPolicy}: has no effect with DiskFirst, which flushes every write to disk before acknowledging it");
     }
 }

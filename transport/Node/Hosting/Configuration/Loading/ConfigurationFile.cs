@@ -10,7 +10,7 @@ internal sealed record ConfigurationFile(string Name, TomlDocument Document, Con
 
     private const string Extension = ".toml";
     private const int CandidatesShownMax = 8;
-    private const string Wanted = "a file, a file without its .toml, or a directory with one .toml file in it";
+    private const string Wanted = "the path of a file, with or without its .toml extension, or of a directory that contains exactly one .toml file";
 
     public static ConfigurationFile Read(string path)
     {
@@ -56,7 +56,7 @@ internal sealed record ConfigurationFile(string Name, TomlDocument Document, Con
     {
         string parent = Path.GetDirectoryName(path) is { Length: > 0 } named ? named : ".";
         List<string> candidates = Candidates(parent);
-        return candidates.Count == 0 ? "" : $"; beside it: {Show(candidates)}";
+        return candidates.Count == 0 ? "" : $"; files in the same directory: {Show(candidates)}";
     }
 
     private static List<string> Candidates(string directory)

@@ -4,20 +4,22 @@ using DEngine.Configuration.Toml;
 namespace DEngine.Configuration.Loading;
 
 /// <summary>
-/// Reads a node's configuration. Never throws for what is in a file, a variable or an option: that is what mistakes are for. Makes the
-/// configured directories if they are missing, because that is how it finds out whether it can. Any thread.
+/// Loads and validates a node's configuration. Invalid files, environment variables and options do not cause exceptions, but are reported in
+/// <see cref="ConfigurationResult.Mistakes"/>. All methods are thread-safe.
 /// </summary>
+/// <remarks>Validation creates the configured directories if they are missing, to verify that they are writable.</remarks>
 public static class ConfigurationLoader
 {
     private const string SyntaxField = "syntax";
 
-    /// <summary>The file, overridden by the environment, overridden by the command line, all of it checked.</summary>
-    /// <param name="path">A file, a file without its .toml, or a directory with exactly one .toml file in it.</param>
+    /// <summary>Loads a configuration file, applies overrides from the environment and then from the command line, and validates the result.</summary>
+    /// <param name="path">The path of a file, with or without its .toml extension, or of a directory that contains exactly one .toml file.</param>
     /// <param name="environment">
-    /// All of the process's variables; those that begin with DENGINE__ are fields: DENGINE__CLUSTER__NODE_ID=2 is cluster.node_id.
+    /// The environment variables of the process. Those that begin with <c>DENGINE__</c> override settings: <c>DENGINE__CLUSTER__NODE_ID=2</c> sets
+    /// <c>cluster.node_id</c>.
     /// </param>
-    /// <param name="commandLineOverrides">Paths of fields, with or without leading dashes, and their values as text.</param>
-    /// <returns>Options with absolute directories, or every mistake there is.</returns>
+    /// <param name="commandLineOverrides">The paths of settings, with or without leading dashes, and their values as text.</param>
+    /// <returns>A result that contains either the options, with absolute directory paths, or all configuration errors.</returns>
     public static ConfigurationResult Load(
         string path,
         IReadOnlyDictionary<string, string> environment,
@@ -60,10 +62,12 @@ public static class ConfigurationLoader
         return new ConfigurationResult(ledger.HasMistakes ? null : options, ledger.Mistakes, ledger.Notices);
     }
 
-    /// <summary>
-    /// The same checks for options filled by hand; mistakes name their properties. The given options stay unchanged. They are the result's too, unless
-    /// their data directory begins with ~ or a variable: then the result has a copy with the expanded path.
-    /// </summary>
+    /// <summary>Validates options that were set in code, without modifying them. Errors identify each setting by its property name.</summary>
+    /// <param name="options">The options to validate.</param>
+    /// <returns>
+    /// A result that contains either the options or all configuration errors. The returned options are the same instance, unless the data directory begins with
+    /// ~ or an environment variable; in that case, they are a copy with the expanded path.
+    /// </returns>
     public static ConfigurationResult Check(DEngineOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);

@@ -1,19 +1,21 @@
 namespace DEngine.Configuration.Loading;
 
-/// <summary>One thing wrong with a configuration.</summary>
+/// <summary>Describes one error in a configuration.</summary>
 /// <param name="Source">
-/// The file, the environment variable, the command line option, the key in the application's configuration, or "options" for options filled by hand.
+/// The source of the invalid setting: a file, an environment variable, a command-line option, a key in the application's configuration, or "options" for
+/// options that were set in code.
 /// </param>
-/// <param name="Line">The line in the file, from 1; null where there are no lines.</param>
+/// <param name="Line">The 1-based line number in the file, or null if the source has no lines.</param>
 /// <param name="Field">
-/// The field's path, such as raft.election.election_timeout_min; of options filled by hand the property, such as Election.ElectionTimeoutMinMs; "syntax" where
-/// the text is not TOML; empty for the file as a whole, and for a key of the application's configuration.
+/// The path of the setting, such as <c>raft.election.election_timeout_min</c>, or the property name, such as <c>Election.ElectionTimeoutMinMs</c>, for options
+/// that were set in code. It is "syntax" if the text is not valid TOML, and empty if the error concerns the whole file or a key in the application's
+/// configuration.
 /// </param>
-/// <param name="Found">What is there.</param>
-/// <param name="Allowed">What may be there.</param>
+/// <param name="Found">The invalid value, or a description of what was found.</param>
+/// <param name="Allowed">A description of the allowed values.</param>
 public sealed record ConfigurationMistake(string Source, int? Line, string Field, string Found, string Allowed)
 {
-    /// <summary>All of it on one line: <c>config/n1.toml:7: raft.election.election_timeout_min: found 5, allowed: 10 to 60000 ms</c>.</summary>
+    /// <summary>Returns the error as one line, such as <c>config/n1.toml:7: raft.election.election_timeout_min: found 5, allowed: 10 to 60000 ms</c>.</summary>
     public override string ToString()
     {
         string place = Line is { } line ? $"{Source}:{line}" : Source;

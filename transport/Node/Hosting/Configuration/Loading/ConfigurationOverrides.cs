@@ -26,7 +26,7 @@ internal sealed class ConfigurationOverrides(DEngineOptions options, Configurati
             string path = name[Prefix.Length..].Replace(Separator, ".", StringComparison.Ordinal);
             path = Find(path)?.Path ?? path;
             if (!setBy.TryAdd(path, name))
-                ledger.Report(new ConfigurationOrigin(name, null), path, "the same field again", $"one variable for it: {setBy[path]} is set as well");
+                ledger.Report(new ConfigurationOrigin(name, null), path, "a duplicate setting", $"one variable per setting; {setBy[path]} is also set");
             else
                 Apply(name, path, text, known => Prefix + known.Replace(".", Separator, StringComparison.Ordinal).ToUpperInvariant());
         }

@@ -1,9 +1,12 @@
 namespace DEngine.Configuration.Loading;
 
-/// <summary>What came of reading a configuration.</summary>
-/// <param name="Options">The options, or null when there is any mistake: nothing runs on half a configuration.</param>
-/// <param name="Mistakes">Every mistake, in the order of the file, then of the environment, then of the command line.</param>
-/// <param name="Notices">What the operator should know and is no mistake: fields without effect, exposure without TLS. Show each once, at start.</param>
+/// <summary>The result of loading or validating a configuration.</summary>
+/// <param name="Options">The validated options, or null if the configuration has any errors.</param>
+/// <param name="Mistakes">All configuration errors: first those in the file, by line, then those in the environment, then those on the command line.</param>
+/// <param name="Notices">
+/// Warnings that do not prevent startup, such as a setting that has no effect or a port that is exposed without TLS. Show each one to the operator once, at
+/// startup.
+/// </param>
 public sealed record ConfigurationResult(
     DEngineOptions? Options,
     IReadOnlyList<ConfigurationMistake> Mistakes,

@@ -45,7 +45,7 @@ internal static class DirectoryProbe
         string? nearest = Path.GetFullPath(directory);
         while (nearest is not null && !Path.Exists(nearest))
             nearest = Path.GetDirectoryName(nearest);
-        string? cause = nearest is null ? "its drive is missing"
+        string? cause = nearest is null ? "the drive does not exist"
             : !Directory.Exists(nearest) ? $"{nearest} is a file"
             : !OperatingSystem.IsWindows() && Access(Encoding.UTF8.GetBytes($"{nearest}\0"), WriteAndSearch) != 0 ? $"{nearest}: {Marshal.GetLastPInvokeErrorMessage()}"
             : null;

@@ -39,14 +39,15 @@ internal sealed partial class PathExpansion(Func<string, string?> variable)
         string literal = Path.GetFullPath(Path.Combine(directory, node.ToString(CultureInfo.InvariantCulture)));
         if (HasFiles(literal))
         {
-            ledger.Notice($"{field}: {written} is not expanded, because this node has its files in {literal}. Write {TomlText.Quote($"./{directory}")} to keep "
-                + $"them there{(expanded is null ? "" : $", or stop the node and move that directory into {expanded}")}");
+            ledger.Notice($"{field}: {written} is not expanded, because this node already has files in {literal}. "
+                + $"Set it to {TomlText.Quote($"./{directory}")} to keep them there"
+                + $"{(expanded is null ? "" : $", or stop the node and move that directory into {expanded}")}");
             return directory;
         }
 
         if (expanded is not null) return expanded;
         ledger.Break(field);
-        string cause = start.Groups["name"].Success ? "is not set" : "is no known home directory";
+        string cause = start.Groups["name"].Success ? "is not set" : "is not a known home directory";
         ledger.ReportAcross(field, $"{written}, and {TomlText.Bare(start.Value)} {cause}", $"a full path, or {TomlText.Quote($"./{directory}")} for a directory of that name");
         return directory;
     }

@@ -7,7 +7,7 @@ namespace DEngine.Configuration.Loading;
 /// <summary>What <c>[tls]</c> needs. A node never starts with less protection than it is asked for.</summary>
 internal static class TlsChecks
 {
-    public const string UsableFiles = "a certificate with its key (PEM or PFX) and its authority (PEM); see docs/operating/security.md";
+    public const string UsableFiles = "a certificate with its private key (PEM or PFX), and a CA certificate (PEM); see docs/operating/security.md";
 
     /// <returns>What the files hold; null if none are used, or they cannot be.</returns>
     public static CertificateSet? Run(TlsOptions tls, ConfigurationLedger ledger)
@@ -17,25 +17,28 @@ internal static class TlsChecks
         if (!tls.EnableTls)
         {
             if (tls.EnableMtls) ledger.ReportAcross(FieldPaths.EnableMtls, "true", $"true only with {FieldPaths.EnableTls} = true");
-            if (tls.Certificates is not null) ledger.ReportAcross(FieldPaths.EnableTls, "false", "true, because certificates are given");
+            if (tls.Certificates is not null) ledger.ReportAcross(FieldPaths.EnableTls, "false", "true, because certificates are set in code");
             foreach ((string field, _) in files.Where(file => file.Path is not null)) ledger.Notice($"{field}: has no effect without {FieldPaths.EnableTls} = true");
             return null;
         }
 
         if (tls.AllowClearText)
-            ledger.Notice($"{FieldPaths.AllowClearText}: whoever reaches the port gets in without TLS, also as a peer; turn it off when all nodes and clients use TLS");
+            ledger.Notice($"{FieldPaths.AllowClearText}: anyone who can reach the port can connect without TLS, even as a cluster member; "
+                + "disable this setting once all nodes and clients use TLS");
         if (tls.Certificates is { Current: var given })
         {
             if (given.Own is null || given.Authorities is null)
-                ledger.ReportAcross(FieldPaths.EnableTls, "certificates without the node's own, or without an authority", "both of them");
-            foreach ((string field, _) in files.Where(file => file.Path is not null)) ledger.Notice($"{field}: has no effect, because certificates are given in code");
+                ledger.ReportAcross(FieldPaths.EnableTls, "that the node certificate or the CA certificate is missing", "a node certificate and a CA");
+            foreach ((string field, _) in files.Where(file => file.Path is not null))
+                ledger.Notice($"{field}: has no effect, because certificates are set in code");
             return null;
         }
 
         if (!ledger.AreUsable(FieldPaths.Certificate, FieldPaths.Authority) || ledger.IsBroken(FieldPaths.PrivateKey) || ledger.IsBroken(FieldPaths.KeyPassword)) return null;
         string[] missing = [.. files.Where(file => file is (FieldPaths.Certificate or FieldPaths.Authority, null)).Select(file => file.Field)];
         if (missing.Length == 0) return LoadFiles(tls, ledger);
-        ledger.ReportAcross(FieldPaths.EnableTls, "true", $"true only with {string.Join(" and ", missing)}; `dengine certs init DIRECTORY HOST…` makes the files");
+        ledger.ReportAcross(FieldPaths.EnableTls, "true",
+            $"true only with {string.Join(" and ", missing)}; run `dengine certs init DIRECTORY HOST…` to create the files");
         return null;
     }
 
@@ -48,7 +51,7 @@ internal static class TlsChecks
         {
             string found = $"the certificate in {certificates.CertificateFile} {fault}";
             if (cluster.InitialCluster.Count > 1 || fault == faults.Time)
-                ledger.ReportAcross(FieldPaths.Certificate, $"that {found}", "a member's certificate (docs/reference/own-certificates.md)");
+                ledger.ReportAcross(FieldPaths.Certificate, $"that {found}", "a valid member certificate (see docs/reference/own-certificates.md)");
             else
                 ledger.Notice($"{FieldPaths.Certificate}: no other node can join this one, because {found}");
         }

@@ -9,7 +9,7 @@ namespace DEngine.Configuration.Schema;
 /// </summary>
 internal static class ConfigurationSchema
 {
-    private const string NoQueue = "a watch reads from history, and has no queue";
+    private const string NoQueue = "watches read directly from the history, without a queue";
 
     public static IReadOnlyList<ConfigurationField<DEngineOptions>> Fields { get; } =
         [.. Cluster(), .. Raft(), .. RaftPersistence(), .. RaftSnapshot(), .. RaftServing(), .. Store(), .. Surroundings()];
@@ -132,7 +132,7 @@ internal static class ConfigurationSchema
             "The maximum number of acknowledged entries that `MemFirst` leaves unflushed. At this limit, acknowledgments wait for the flush."),
         Integer("raft.persistence.flush_workers", 1, 64, "threads",
             o => o.Persistence.FlushWorkers, (o, v) => o.Persistence.FlushWorkers = v,
-            "The number of threads that flush the log in the background.", "one sync runs at a time"),
+            "The number of threads that flush the log in the background.", "only one flush runs at a time"),
     ];
 
     private static IEnumerable<ConfigurationField<DEngineOptions>> RaftSnapshot() =>

@@ -8,8 +8,8 @@ internal static class ForeignSettings
     /// <summary>
     /// For a role of 4 or a status of 3. Every such file has an active member, and so gets this; its other numbers would pass with another meaning.
     /// </summary>
-    public const string Numbering = "d-engine 0.2.3 and later count from 1 (role 3 is its leader, 4 its learner; status 1 promotable, 2 read_only, 3 active): "
-        + "in such a file, replace every role and status by its name";
+    public const string Numbering = "d-engine 0.2.3 and later number these values from 1 (role 3 is leader and 4 is learner; "
+        + "status 1 is promotable, 2 is read_only and 3 is active). If the file was written for d-engine, replace every role and status number with its name";
 
     private static readonly string[] Paths =
     [
@@ -20,8 +20,8 @@ internal static class ForeignSettings
 
     /// <summary>What to write instead of a setting that only d-engine has; null for any other path.</summary>
     public static string? Advice(string path) =>
-        path == $"{FieldPaths.FlushPolicy}.Batch.idle_flush_interval_ms" ? "interval_ms in its place"
+        path == $"{FieldPaths.FlushPolicy}.Batch.idle_flush_interval_ms" ? "interval_ms instead"
         : Paths.Contains(path) || (path.StartsWith("raft.", StringComparison.Ordinal) && path.EndsWith("channel_capacity", StringComparison.Ordinal))
-            ? "nothing in its place: remove it"
+            ? "no equivalent setting; remove it"
         : null;
 }

@@ -100,7 +100,7 @@ internal sealed class SectionReader
         if (!settings.TryGetValue(path, out SectionSetting? other) || setting.Rank > other.Rank)
             settings[path] = setting;
         else if (setting.Rank == other.Rank && setting.Text != other.Text)
-            _report.Add(setting.Name, "the same setting again", $"one name for it: {other.Name} has another value");
+            _report.Add(setting.Name, "a duplicate setting", $"one name per setting; {other.Name} sets a different value");
     }
 
     private void ReportUnknown(IConfigurationSection section, string key, string nearest)

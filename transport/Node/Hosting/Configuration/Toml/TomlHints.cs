@@ -12,12 +12,12 @@ internal static partial class TomlHints
         Invisible().Match(line) is { Success: true } found ? $"; the line has the invisible character U+{(int)found.Value[0]:X4}"
         : line.Contains('\r', StringComparison.Ordinal) ? "; lines must end in LF or CRLF, not in CR alone"
         : line.StartsWith("```", StringComparison.Ordinal) ? "; remove the Markdown fence"
-        : openArrayLine is not null && Statement().IsMatch(line) ? $"; the array of line {openArrayLine} lacks its ]"
+        : openArrayLine is not null && Statement().IsMatch(line) ? $"; the array that starts on line {openArrayLine} has no closing ]"
         : Backslash().IsMatch(line) ? "; write a path with / or in single quotes"
         : UnclosedText().IsMatch(line) ? "; the closing quote is missing"
         : CapitalBoolean().IsMatch(line) ? "; write true or false in lower case"
         : NumberWithUnit().IsMatch(line) ? "; write the number without a unit"
-        : UnquotedText().IsMatch(line) ? "; text needs straight quotes"
+        : UnquotedText().IsMatch(line) ? "; a string must be enclosed in straight quotes"
         : "";
 
     [GeneratedRegex(@"[\p{Zs}\p{Cf}-[ ]]")]

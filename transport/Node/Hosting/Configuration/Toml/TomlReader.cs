@@ -56,7 +56,7 @@ internal sealed partial class TomlReader
         }
         catch (DecoderFallbackException)
         {
-            return Unreadable(new TomlError(null, "a file that begins as UTF-16 and is cut off or mixed with another encoding", "UTF-8 text; save the file as UTF-8"));
+            return Unreadable(new TomlError(null, "a UTF-16 file that is truncated or mixed with another encoding", "UTF-8 text; save the file as UTF-8"));
         }
     }
 
@@ -67,7 +67,7 @@ internal sealed partial class TomlReader
             return Read(text[..written].ToString());
 
         TomlPosition position = new(text[..written].Count('\n') + 1, written - text[..written].LastIndexOf('\n'));
-        return Unreadable(new TomlError(position, $"the byte 0x{utf8[read]:X2}, which is not UTF-8 here", "UTF-8 text"));
+        return Unreadable(new TomlError(position, $"the byte 0x{utf8[read]:X2}, which is not valid UTF-8", "UTF-8 text"));
     }
 
     public static TomlDocument Read(string text)
@@ -81,7 +81,7 @@ internal sealed partial class TomlReader
         }
         catch (TomlException)
         {
-            return Unreadable(new TomlError(null, "brackets nested too deeply", "at most 64 arrays and tables in one another"));
+            return Unreadable(new TomlError(null, "brackets nested too deeply", "at most 64 levels of nested arrays and tables"));
         }
     }
 

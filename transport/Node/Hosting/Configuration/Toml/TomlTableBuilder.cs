@@ -126,7 +126,7 @@ internal sealed class TomlTableBuilder(List<TomlError> errors)
         string name = TomlKey.Show(path.Take(length));
         errors.Add(new TomlError(
             position,
-            $"{name} again",
-            $"one definition of it: it is {existing.Value.KindName} since line {existing.KeyPosition.Line}"));
+            $"a duplicate definition of {name}",
+            $"one definition; it is already defined as {existing.Value.KindName} on line {existing.KeyPosition.Line}"));
     }
 }
