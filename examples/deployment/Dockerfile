@@ -1,4 +1,4 @@
-# From the root of the repository: docker build -f examples/deployment/Dockerfile -t dengine:0.7.0 .
+# Run from the repository root: docker build -f examples/deployment/Dockerfile -t dengine:0.7.0 .
 
 FROM mcr.microsoft.com/dotnet/sdk:10.0-noble AS build
 RUN apt-get update && apt-get install -y --no-install-recommends clang
@@ -6,12 +6,12 @@ WORKDIR /source
 COPY . .
 RUN dotnet publish transport/Server -c Release -o /published -p:NativeFile=true -p:RunAnalyzers=false && mkdir -p /state/dengine && chmod 700 /state/dengine
 
-# The C and TLS libraries, and no shell.
+# This base image contains the C and TLS libraries, but no shell.
 FROM mcr.microsoft.com/dotnet/runtime-deps:10.0-noble-chiseled
 COPY --from=build /published/dengine /opt/dengine/dengine
 COPY --from=build --chown=1654:1654 /state/ /var/lib/
 ENV PATH=/opt/dengine CONFIG_PATH=/etc/dengine/dengine.toml
-# The user "app" of the base image, as a number so that Kubernetes can check runAsNonRoot.
+# The base image's "app" user, as a numeric ID so that Kubernetes can verify runAsNonRoot.
 USER 1654:1654
 WORKDIR /var/lib/dengine
 VOLUME /var/lib/dengine

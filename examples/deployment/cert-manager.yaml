@@ -1,6 +1,7 @@
-# Certificates from cert-manager, for the release "dengine" in the namespace "infra". Give the chart these values:
+# Issues certificates with cert-manager for the Helm release "dengine" in the namespace "infra". Set these chart values:
 #     tls: { secret: dengine-tls, standardNames: true }
-# The authority serves this cluster alone, and is no ClusterIssuer: any certificate of it with both usages can join the cluster.
+# Use this certificate authority (CA) only for this cluster, and do not make it a ClusterIssuer: any certificate that it issues with both "server auth" and
+# "client auth" can join the cluster.
 apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata: { name: dengine-self-signed, namespace: infra }
@@ -15,7 +16,7 @@ spec:
   issuerRef: { name: dengine-self-signed }
   isCA: true
   commonName: DEngine authority
-  # Twenty years, and a renewal keeps the key. A new key would lock all clients out.
+  # Valid for 20 years. Renewal keeps the private key, because a new key would lock out all clients.
   duration: 175200h
   privateKey: { algorithm: ECDSA, rotationPolicy: Never }
 ---
@@ -25,7 +26,7 @@ metadata: { name: dengine, namespace: infra }
 spec:
   ca: { secretName: dengine-ca }
 ---
-# The nodes take a renewed certificate without a restart.
+# The nodes reload a renewed certificate without a restart.
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata: { name: dengine-tls, namespace: infra }
@@ -33,12 +34,12 @@ spec:
   secretName: dengine-tls
   issuerRef: { name: dengine }
   commonName: dengine node
-  # The members, the Service, and `kubectl port-forward`.
+  # The DNS names of the members, of the Service, and for `kubectl port-forward`.
   dnsNames: ["*.dengine-peers.infra.svc", dengine, dengine.infra, dengine.infra.svc, dengine.infra.svc.cluster.local, localhost]
   usages: [digital signature, server auth, client auth]
   privateKey: { algorithm: ECDSA }
 ---
-# One for each client. With logins on, the common name is the user. Never give a client "server auth".
+# Create one certificate per client. With authentication enabled, the common name is the user name. Never give a client "server auth".
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata: { name: dengine-client-shop, namespace: infra }

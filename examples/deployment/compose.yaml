@@ -1,5 +1,5 @@
-# Three nodes on one machine. Make certs/ as README.md says, then: docker compose up --build --wait
-# No node depends on another's health, because the first start needs all three.
+# Runs three nodes on one machine. Create certs/ as described in README.md, and then run: docker compose up --build --wait
+# No node depends on another node's health check, because the first startup needs all three nodes.
 name: dengine
 
 x-node: &node
@@ -12,7 +12,7 @@ x-node: &node
   tmpfs: [/tmp]
   cap_drop: [ALL]
 
-# For the command line in a container.
+# Settings for running the dengine CLI inside a container.
 x-client: &client
   DENGINE_ENDPOINTS: node1:9081,node2:9081,node3:9081
   DENGINE_CACERT: /etc/dengine-tls/ca.pem

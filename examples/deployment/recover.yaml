@@ -1,10 +1,10 @@
-# Runs `dengine recover` on the volume of one stopped pod of the chart. README.md has the steps, under "Recover from one volume".
-# If the chart has another name than "dengine", change claimName below.
+# Runs `dengine recover` on the volume of one stopped pod of the Helm chart. For the steps, see "Recover from one volume" in README.md.
+# If the StatefulSet is not named "dengine", change claimName below.
 apiVersion: v1
 kind: ConfigMap
 metadata: { name: dengine-recover }
 data:
-  # No node starts with this file, so its addresses do not matter.
+  # This file is never used to start a node, so its addresses do not matter.
   dengine.toml: |
     [cluster]
     node_id = NUMBER

@@ -5,7 +5,7 @@ using DEngine.Core.StateMachine;
 
 namespace Jobs;
 
-/// <summary>A job is lent to one worker at a time. If the worker does not finish in time, a timer takes the job back for the next one.</summary>
+/// <summary>A job queue that assigns each job to one worker at a time. If the worker does not finish in time, a timer returns the job to the queue.</summary>
 public class JobQueue() : JsonStateMachine<Backlog, JobCommand, Job?>(new Backlog(LastId: 0, []), version: 1)
 {
     protected override (Backlog, Job?) Apply(Backlog state, JobCommand command, ApplyContext context)
@@ -15,7 +15,7 @@ public class JobQueue() : JsonStateMachine<Backlog, JobCommand, Job?>(new Backlo
             case Enqueue(var text):
                 var added = new Job(state.LastId + 1, text);
 
-                // A text is not stored. It only wakes the workers that watch at this moment.
+                // Text events are not stored. This one only wakes the workers that are currently watching.
                 context.Emit($"job {added.Id} is waiting");
                 return (new Backlog(added.Id, state.Jobs.Add(added)), added);
             case Claim(var worker, var duration) when state.Jobs.Find(job => job.Worker is null) is { } free:

@@ -13,7 +13,7 @@ IServiceClient feed = host.Services.GetRequiredService<EmbeddedEngine>().Service
 await queue.ProposeAsync(new Enqueue("send the invoice"));
 await queue.ProposeAsync(new Enqueue("water the plants"));
 
-// Bob takes a job for a second, and never finishes it.
+// Bob claims a job for one second, and never finishes it.
 EventPosition before = await feed.GetNewestPositionAsync();
 await queue.ProposeAsync(new Claim("bob", TimeSpan.FromSeconds(1)));
 await foreach (ServiceEvent happened in feed.ReadEventsAsync(before))

@@ -1,5 +1,5 @@
-# Alerts for Prometheus. One job is one cluster. What a removed node still reports of the cluster is out of date, and is left out.
-# Each runbook_url is a path in the repository. docs/operating/monitoring.md shows how to put the address of your copy in front.
+# Prometheus alerting rules. Each job is one cluster. Cluster metrics from a removed node are stale, so the rules ignore them.
+# Each runbook_url is a path in the repository. docs/operating/monitoring.md shows how to prefix it with the URL of your copy.
 groups:
   - name: dengine
     rules:
@@ -8,8 +8,8 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} does not answer Prometheus."
-          description: "Start the node, or check the way to its monitoring port."
+          summary: "{{ $labels.instance }} is not responding to Prometheus."
+          description: "Start the node, or check that Prometheus can reach its monitoring port."
           runbook_url: docs/operating/runbook.md#if-a-node-is-down
 
       - alert: DEngineNoLeader
@@ -17,18 +17,18 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: "No node of {{ $labels.job }} reports that it leads."
-          description: "Writes need a majority of the voters. The page /ui of any running node says what is missing."
+          summary: "{{ $labels.job }} has no leader: no node reports itself as the leader."
+          description: "Writes need a quorum (a majority of the voters). The web UI at /ui on any running node shows what is missing."
           runbook_url: docs/operating/runbook.md#if-there-is-no-leader
 
-      # A pod that is deleted or not scheduled is no target, so it has no "up" that could be 0. The rule remembers a cluster for six hours, so that one which
-      # was removed on purpose stops alerting. Targets that are only down are left to the two rules above.
+      # A deleted or unscheduled pod is not a scrape target, so it has no "up" series that could be 0. This rule remembers a cluster for only six hours, so that
+      # a deliberately removed cluster stops alerting. The two rules above cover targets that exist but are down.
       - alert: DEngineClusterVanished
         expr: count by (job) (max_over_time(dengine_is_leader[6h])) unless on (job) (dengine_is_leader or up{job=~"dengine.*"})
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: "All nodes of {{ $labels.job }} have vanished from Prometheus."
+          summary: "All nodes of {{ $labels.job }} have disappeared from Prometheus."
           description: "Check that they still exist, and that service discovery finds them. If you have removed the cluster, silence this alert for six hours."
           runbook_url: docs/operating/runbook.md#if-the-cluster-has-vanished
 
@@ -37,18 +37,18 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} serves no requests."
-          description: "Its /readyz gives the reason."
+          summary: "{{ $labels.instance }} is not ready, and is not serving requests."
+          description: "The node's /readyz endpoint gives the reason."
           runbook_url: docs/operating/runbook.md#if-a-node-is-not-ready
 
-      # An hour is time enough to stop a node that was removed on purpose.
+      # One hour leaves enough time to stop a node that was removed on purpose.
       - alert: DEngineNodeRemoved
         expr: dengine_is_removed == 1
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} runs, but has been removed from its cluster."
-          description: "Stop it if you have removed it. Otherwise the cluster lacks a member: bring it back with `dengine join`."
+          summary: "{{ $labels.instance }} has been removed from its cluster, but is still running."
+          description: "If you removed the node, stop it. Otherwise the cluster is missing a member: add the node again with `dengine join`."
           runbook_url: docs/operating/runbook.md#if-a-removed-node-still-runs
 
       - alert: DEngineMemberUnwell
@@ -56,20 +56,20 @@ groups:
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: "Node {{ $labels.member }} of {{ $labels.job }} is unreachable, behind or without its data."
-          description: "`dengine cluster` names the problem."
+          summary: "Node {{ $labels.member }} of {{ $labels.job }} is unreachable, lagging or missing its data."
+          description: "Run `dengine cluster` to see the problem."
           runbook_url: docs/operating/runbook.md#if-a-member-is-behind
 
       - alert: DEngineFrequentElections
         expr: max by (job) (increase(dengine_leader_changes_total[15m])) > 4
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.job }} has had more than four elections in 15 minutes."
-          description: "Look for slow disks, pauses and lost packets."
+          summary: "{{ $labels.job }} has had more than four leader elections in 15 minutes."
+          description: "Check for slow disks, process pauses and packet loss."
           runbook_url: docs/operating/runbook.md#if-the-leader-keeps-changing
 
-      # A caller's own mistakes, such as a missing permission, are no failures of the node. Neither are the refusals by a tenant's quota, and a flood of
-      # those must not dilute the failures.
+      # Client errors, such as a missing permission, do not count as node failures. Neither do rejections by a tenant's quota, which are also excluded from the
+      # total so that a flood of them cannot dilute the failure rate.
       - alert: DEngineRequestsFail
         expr: >-
           sum by (job, instance) (rate(dengine_requests_total{outcome=~"overloaded|no_leader|not_ready|unknown_outcome|storage_full|halted|internal"}[2m]))
@@ -77,8 +77,8 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} fails {{ $value | humanizePercentage }} of its requests."
-          description: "The label outcome of dengine_requests_total says why, and `dengine top` shows whose requests they are."
+          summary: "{{ $labels.instance }} is failing {{ $value | humanizePercentage }} of its requests."
+          description: "The outcome label of dengine_requests_total shows the errors, and `dengine top` shows which clients get them."
           runbook_url: docs/operating/runbook.md#if-requests-fail
 
       - alert: DEngineRequestsSlow
@@ -86,8 +86,8 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "One {{ $labels.face }} request {{ $labels.method }} in a hundred takes over a second at {{ $labels.instance }}."
-          description: "The node's log names slow requests, and `dengine top` shows who loads the cluster."
+          summary: "The 99th percentile latency of {{ $labels.face }} {{ $labels.method }} requests on {{ $labels.instance }} is above one second."
+          description: "The node's log lists slow requests, and `dengine top` shows which clients cause the most load."
           runbook_url: docs/operating/runbook.md#if-everything-is-slow
 
       - alert: DEngineSlowDisk
@@ -95,8 +95,8 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "One sync in a hundred takes over 250 ms at {{ $labels.instance }}."
-          description: "Give the data directory a faster disk, or one of its own."
+          summary: "The 99th percentile fsync latency on {{ $labels.instance }} is above 250 ms."
+          description: "Move the data directory to a faster or dedicated disk."
           runbook_url: docs/operating/runbook.md#if-disks-are-slow
 
       - alert: DEngineDiskNearlyFull
@@ -108,11 +108,11 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "The disk of {{ $labels.instance }} has {{ $value | humanize1024 }}B free, which is little or does not last four hours."
+          summary: "Disk space on {{ $labels.instance }} is low, or will run out within four hours: {{ $value | humanize1024 }}B is free."
           description: "Delete keys, or enlarge the volume."
           runbook_url: docs/operating/runbook.md#if-the-disk-is-full
 
-      # Dead bytes in pages count as free, because a new node has none.
+      # Obsolete data in the page files counts as free space, because a new node has none.
       - alert: DEngineDiskHalfFull
         expr: >-
           dengine_disk_free_bytes >= 0 and dengine_page_bytes > 0
@@ -120,16 +120,16 @@ groups:
         for: 30m
         labels: { severity: warning }
         annotations:
-          summary: "The volume of {{ $labels.instance }} cannot hold its data twice."
-          description: "The node can still be replaced, but cannot take a state beside its own, and some restores do not fit. Enlarge the volume."
+          summary: "Data and history fill more than half of the volume on {{ $labels.instance }}."
+          description: "The node can still be replaced, but it has no space to receive a snapshot in addition to its own state, and some restores do not fit. Enlarge the volume."
           runbook_url: docs/operating/runbook.md#if-the-disk-is-full
 
       - alert: DEngineDiskFull
         expr: dengine_storage_full == 1
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} has no room for new data."
-          description: "Delete keys, or free some space. The node needs no restart."
+          summary: "{{ $labels.instance }} has no space for new data."
+          description: "Delete keys, or free up disk space. No restart is needed."
           runbook_url: docs/operating/runbook.md#if-the-disk-is-full
 
       - alert: DEngineQuotaNearlyUsed
@@ -137,18 +137,18 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.job }} has used over 90% of its quota."
+          summary: "{{ $labels.job }} has used over 90% of its storage quota."
           description: "Delete keys, or raise store.max_bytes."
           runbook_url: docs/operating/runbook.md#if-a-quota-is-used-up
 
-      # A quota has either a user or a prefix. A rate is that of the busiest node.
+      # Each quota has either a user label or a prefix label. For a rate limit, the value is that of the busiest node.
       - alert: DEngineTenantQuotaNearlyUsed
         expr: max by (job, user, prefix, resource) (dengine_quota_used / (dengine_quota_limit > 0) unless on (job, instance) dengine_is_removed == 1) > 0.9
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "The tenant '{{ $labels.user }}{{ $labels.prefix }}' of {{ $labels.job }} uses {{ $value | humanizePercentage }} of its quota of {{ $labels.resource }}."
-          description: "At 100% its requests are refused. Tell the tenant, or raise the limit with `dengine quota set`."
+          summary: "Tenant '{{ $labels.user }}{{ $labels.prefix }}' in {{ $labels.job }} is using {{ $value | humanizePercentage }} of its {{ $labels.resource }} quota."
+          description: "At 100%, the tenant's requests are rejected. Notify the tenant, or raise the limit with `dengine quota set`."
           runbook_url: docs/operating/runbook.md#if-a-quota-is-used-up
 
       - alert: DEngineMemoryNearlyUsed
@@ -156,8 +156,8 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} has used over 90% of its memory for data."
-          description: "Delete keys, or give the node more memory. At 100% the cluster refuses new data."
+          summary: "{{ $labels.instance }} has used over 90% of its memory limit for data."
+          description: "Delete keys, or give the node more memory. At 100%, the cluster rejects writes that add data."
           runbook_url: docs/operating/runbook.md#if-memory-is-full
 
       - alert: DEnginePagesDamaged
@@ -165,8 +165,8 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} cannot read a value, and no peer has given it back."
-          description: "Its log names the file and the key. Check the disk."
+          summary: "{{ $labels.instance }} cannot read a stored value, and no peer has supplied a copy to repair it."
+          description: "The node's log shows the file and the key. Check the disk."
           runbook_url: docs/operating/runbook.md#if-the-disk-returns-wrong-data
 
       - alert: DEngineConnectionsNearlyUsed
@@ -174,8 +174,8 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} has used over 90% of its connections."
-          description: "Look for a client that leaks them, or raise the limit."
+          summary: "{{ $labels.instance }} has used over 90% of its connection limit."
+          description: "Look for a client that leaks connections, or raise the limit."
           runbook_url: docs/operating/runbook.md#if-connections-run-out
 
       - alert: DEngineRecovering
@@ -183,32 +183,32 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} lacks data that it has acknowledged."
-          description: "It waits for a leader."
+          summary: "{{ $labels.instance }} is missing data that it had acknowledged."
+          description: "The node is waiting for a leader to send it the missing data."
           runbook_url: docs/operating/runbook.md#if-a-node-is-recovering
 
       - alert: DEngineDamageFound
         expr: increase(dengine_scrub_damage_total[1h]) > 0 or increase(dengine_scrub_repairs_total[1h]) > 0
         labels: { severity: warning }
         annotations:
-          summary: "The disk of {{ $labels.instance }} has returned wrong data, or cannot read a part of a page."
-          description: "Check the disk, and replace it if this returns."
+          summary: "{{ $labels.instance }} has found corrupted or unreadable data on its disk."
+          description: "Check the disk, and replace it if this happens again."
           runbook_url: docs/operating/runbook.md#if-the-disk-returns-wrong-data
 
       - alert: DEngineDamageAtStart
         expr: dengine_was_damaged + dengine_log_repairs_total > 0 and on (job, instance) time() - process_start_time_seconds < 3600
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} found damaged files when it started."
-          description: "Check the disk, and replace it if this returns."
+          summary: "{{ $labels.instance }} found corrupted files at startup."
+          description: "Check the disk, and replace it if this happens again."
           runbook_url: docs/operating/runbook.md#if-the-disk-returns-wrong-data
 
       - alert: DEngineStatesDiffer
         expr: dengine_state_doubt_index > 0
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} and another node have different states."
-          description: "Start all nodes, so that a majority can decide."
+          summary: "The state of {{ $labels.instance }} has diverged from that of another node."
+          description: "Start all nodes, so that a majority can decide which state is correct."
           runbook_url: docs/operating/runbook.md#if-two-nodes-differ
 
       # A loss may be accepted before the first scrape, where increase() would miss it.
@@ -216,26 +216,26 @@ groups:
         expr: dengine_losses_accepted_total > 0 unless (changes(dengine_losses_accepted_total[1h]) == 0 and on (job, instance) time() - process_start_time_seconds > 3600)
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} has gone on although acknowledged writes may be lost."
-          description: "Its log names the last entry that was kept."
+          summary: "{{ $labels.instance }} has resumed although acknowledged writes may be lost."
+          description: "The node's log shows the last entry that was kept."
           runbook_url: docs/operating/runbook.md#if-a-loss-was-accepted
 
       - alert: DEngineStateMachineHalted
         expr: dengine_halted_state_machines > 0 unless on (job, instance) dengine_is_removed == 1
         labels: { severity: critical }
         annotations:
-          summary: "A state machine has halted at {{ $labels.instance }}."
-          description: "`dengine machine list` names it and the cause."
+          summary: "A state machine has halted on {{ $labels.instance }}."
+          description: "`dengine machine list` shows the state machine and the cause."
           runbook_url: docs/operating/runbook.md#if-callers-get-halted
 
-      # Only the leader reports it, so the alert is of the job and outlasts a change of the leader.
+      # Only the leader reports this metric, so the alert is aggregated by job to survive a leader change.
       - alert: DEngineEventHandlerStuck
         expr: max by (job) (max_over_time(dengine_stuck_event_handlers[2m])) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "An event handler of {{ $labels.job }} keeps failing, hangs, or is missing from the leader's program."
-          description: "The leader's log names it. When its events reach their bound, its service refuses commands."
+          summary: "An event handler of {{ $labels.job }} keeps failing, hangs, or is missing from the application on the leader."
+          description: "The leader's log identifies the handler. When its pending events reach their size limit, the service rejects commands."
           runbook_url: docs/operating/runbook.md#if-a-handler-is-stuck
 
       - alert: DEngineCallHandlerStuck
@@ -243,16 +243,16 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "A call {{ $labels.call }} of {{ $labels.machine }} in {{ $labels.job }} keeps failing, hangs, has no handler, or has an answer that the log refuses."
-          description: "`dengine machine show {{ $labels.machine }}` lists the calls that wait, and why. Mend the cause. Give up only a call without an answer."
+          summary: "External call {{ $labels.call }} of {{ $labels.machine }} in {{ $labels.job }} keeps failing, hangs, has no handler, or has a response that cannot be committed."
+          description: "`dengine machine show {{ $labels.machine }}` lists the pending calls, and why they are waiting. Fix the cause. Give up a call only if it has no response."
           runbook_url: docs/operating/runbook.md#if-a-handler-is-stuck
 
       - alert: DEngineCallOutcomeLate
         expr: sum by (job, machine, call) (increase(dengine_late_call_outcomes_total[1h])) > 0
         labels: { severity: warning }
         annotations:
-          summary: "The outcome of a call {{ $labels.call }} of {{ $labels.machine }} in {{ $labels.job }} came after that call had ended."
-          description: "Log event 727 has its key. If the call was given up, it may have happened without the service knowing: look it up in the other system."
+          summary: "The outcome of external call {{ $labels.call }} of {{ $labels.machine }} in {{ $labels.job }} arrived after the call had ended."
+          description: "Log event 727 contains the call's key. If the call was given up, it may have taken effect without the service knowing. Look it up in the external system."
           runbook_url: docs/operating/runbook.md#if-a-handler-is-stuck
 
       - alert: DEngineCallResultFailed
@@ -260,8 +260,8 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.machine }} in {{ $labels.job }} has thrown on the result of a call, so its state lacks what has happened outside."
-          description: "`dengine machine show {{ $labels.machine }}` lists it. Mend the code, and use `dengine machine retry`."
+          summary: "{{ $labels.machine }} in {{ $labels.job }} threw an exception on the result of an external call, so its state does not reflect that result."
+          description: "`dengine machine show {{ $labels.machine }}` lists the failure. Fix the code, and then run `dengine machine retry`."
           runbook_url: docs/operating/runbook.md#if-a-timer-or-a-result-has-failed
 
       - alert: DEngineTimerFailed
@@ -269,27 +269,27 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "A timer of {{ $labels.machine }} in {{ $labels.job }} has thrown, and waits for an operator."
-          description: "`dengine machine show {{ $labels.machine }}` lists it. Mend the code and use `dengine machine retry`, or `dengine machine drop`."
+          summary: "A timer of {{ $labels.machine }} in {{ $labels.job }} threw an exception, and needs operator action."
+          description: "`dengine machine show {{ $labels.machine }}` lists the failure. Fix the code and run `dengine machine retry`, or discard the timer with `dengine machine drop`."
           runbook_url: docs/operating/runbook.md#if-a-timer-or-a-result-has-failed
 
-      # The count is replicated. A node that replays its log counts up to it again, which increase() would take for news.
+      # This counter is replicated. It rises again when a node replays its log, which increase() would mistake for newly dropped timers.
       - alert: DEngineTimersDropped
         expr: max by (job, machine) (dengine_dropped_timers_total) > max by (job, machine) (max_over_time(dengine_dropped_timers_total[1h] offset 1h))
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.machine }} in {{ $labels.job }} has dropped failed timers, because too many were kept."
-          description: "They never run. Mend the code, and retry the others: `dengine machine retry {{ $labels.machine }} --all`."
+          summary: "{{ $labels.machine }} in {{ $labels.job }} has dropped failed timers, because too many had accumulated."
+          description: "The dropped timers will never run. Fix the code, and retry the remaining ones: `dengine machine retry {{ $labels.machine }} --all`."
           runbook_url: docs/operating/runbook.md#if-a-timer-or-a-result-has-failed
 
-      # Raise the bound if backup.interval_secs is above 20. A node without an archive reports -1.
+      # Raise the threshold if backup.interval_secs is above 20. A node without an archive reports -1.
       - alert: DEngineBackupLate
         expr: max by (job) (dengine_backup_age_seconds unless on (job, instance) dengine_is_removed == 1) > 120
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "The archive of {{ $labels.job }} lacks the writes of the last {{ $value | humanizeDuration }}."
-          description: "`dengine cluster` at the leader says why."
+          summary: "Continuous backup of {{ $labels.job }} is lagging: the archive is missing the writes of the last {{ $value | humanizeDuration }}."
+          description: "Run `dengine cluster` against the leader to see the reason."
           runbook_url: docs/operating/runbook.md#if-the-archive-is-late
 
       - alert: DEngineLeaderCannotArchive
@@ -297,48 +297,49 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} leads {{ $labels.job }}, and cannot write the archive."
-          description: "Its log says why. If only {{ $labels.instance }} cannot reach the archive, let another node lead: `dengine transfer`."
+          summary: "{{ $labels.instance }}, the leader of {{ $labels.job }}, cannot write to the backup archive."
+          description: "The node's log gives the reason. If only {{ $labels.instance }} cannot reach the archive, move leadership to another node with `dengine transfer`."
           runbook_url: docs/operating/runbook.md#if-the-archive-is-late
 
-      # Raise the bound if a full backup takes more than an hour.
+      # Raise the threshold if a full backup takes more than an hour.
       - alert: DEngineFullBackupOverdue
         expr: dengine_backup_full_overdue_seconds > 3600
         labels: { severity: warning }
         annotations:
-          summary: "A full backup of {{ $labels.job }} has been due for {{ $value | humanizeDuration }}, so a restore has ever more to replay."
-          description: "`dengine backup now --endpoints {{ $labels.instance }}` tries one, and says why it fails."
+          summary: "A full backup of {{ $labels.job }} is overdue by {{ $value | humanizeDuration }}, so a restore has to replay more and more of the log."
+          description: "`dengine backup now --endpoints {{ $labels.instance }}` attempts a full backup, and prints the reason if it fails."
           runbook_url: docs/operating/runbook.md#if-the-archive-is-late
 
       - alert: DEngineArchiveUnlisted
         expr: dengine_backup_listing_overdue_seconds > 600
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} leads {{ $labels.job }}, and cannot list the archive. Its files may be gone."
-          description: "Check with `dengine backup list --from ARCHIVE`. If only {{ $labels.instance }} cannot reach the archive, let another node lead: `dengine transfer`."
+          summary: "{{ $labels.instance }}, the leader of {{ $labels.job }}, cannot list the backup archive. The archive's files may be missing."
+          description: "Check with `dengine backup list --from ARCHIVE`. If only {{ $labels.instance }} cannot reach the archive, move leadership to another node with `dengine transfer`."
           runbook_url: docs/operating/runbook.md#if-the-archive-is-late
 
       - alert: DEngineBackupGap
         expr: max by (job) (increase(dengine_backup_gaps_total[1h])) > 0
         labels: { severity: warning }
         annotations:
-          summary: "Some revisions of {{ $labels.job }} left the log before the archive took them, and cannot be restored."
-          description: "`dengine backup list` shows which, and whether a new full backup has followed."
+          summary: "Some revisions of {{ $labels.job }} were removed from the log before they were archived, and cannot be restored."
+          description: "`dengine backup list` shows which revisions are missing, and whether a new full backup has been taken since."
           runbook_url: docs/operating/runbook.md#if-the-archive-has-a-gap
 
       - alert: DEngineArchiveLeftBehind
         expr: max by (job) (dengine_backup_left_behind) > 0
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.job }} has begun as a new cluster, with less than its archive has."
-          description: "It may have been rebuilt without a restore. The nodes' logs name the lineage that has the later state."
+          summary: "{{ $labels.job }} started as a new cluster with an older state than its backup archive contains."
+          description: "The cluster may have been rebuilt without a restore. The nodes' logs show the lineage that has the newer state."
           runbook_url: docs/operating/runbook.md#if-a-new-cluster-has-less-than-its-archive
 
-      # A certificate that lives for a day is renewed when a third of it is left. Nodes of 0.2.0 report no lifetime, and go by the two weeks.
+      # The lifetime condition keeps short-lived certificates from alerting: a one-day certificate is renewed when a third of its lifetime is left.
+      # Nodes that run 0.2.0 report no lifetime, so only the two-week threshold applies to them.
       - alert: DEngineCertificateExpires
         expr: dengine_tls_expiry_seconds < 14 * 86400 unless dengine_tls_expiry_seconds > dengine_tls_lifetime_seconds / 5
         labels: { severity: warning }
         annotations:
           summary: "A certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
-          description: "Replace the files. The node needs no restart."
+          description: "Replace the certificate files. No restart is needed."
           runbook_url: docs/operating/runbook.md#if-certificates-expire

@@ -1,4 +1,4 @@
-# Scrapes the three nodes of `make start-cluster`. Give each cluster a job of its own, with a name that begins with "dengine".
+# Scrapes the three nodes of `make start-cluster`. Use a separate job for each cluster, with a name that starts with "dengine".
 global:
   scrape_interval: 5s
   evaluation_interval: 5s

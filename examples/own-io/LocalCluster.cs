@@ -3,21 +3,21 @@ using DEngine.Storage.Disk;
 
 namespace OwnIo;
 
-/// <summary>The I/O of several nodes on one thread: a queue is the network, and a variable is the clock.</summary>
+/// <summary>Performs the I/O for several nodes on one thread, with a queue as the network and a variable as the clock.</summary>
 internal sealed class LocalCluster(Func<uint, IDisk> diskOf, Random random) : IDisposable
 {
     private readonly SortedDictionary<uint, (RawNode Node, Counter Counter)> _running = [];
     private readonly Queue<RawMessage> _network = new();
     private TimeSpan _now;
 
-    /// <summary>The share of messages that the network loses, and of those that it delivers again later.</summary>
+    /// <summary>Gets the fraction of messages that the network drops. The same fraction is duplicated and delivered again later.</summary>
     public double FaultRate { get; init; }
 
     public RawNode this[uint id] => _running[id].Node;
 
-    /// <summary>The first start and a restart are the same call: the node reads what its disk holds.</summary>
-    /// <param name="id">Nodes 1 to 3 form the cluster.</param>
-    /// <param name="isJoining">The node is new to a cluster that runs, or has lost its disk.</param>
+    /// <summary>Starts or restarts a node. In both cases, the node loads whatever is on its disk.</summary>
+    /// <param name="id">The node ID. Nodes 1 to 3 bootstrap the cluster.</param>
+    /// <param name="isJoining">True if the node is joining a running cluster, or has lost its disk.</param>
     public void Start(uint id, bool isJoining = false)
     {
         RawNodeOptions options = new() { NodeId = id, Voters = [1, 2, 3], IsJoining = isJoining || id > 3, EntriesPerSnapshot = 20 };
@@ -30,7 +30,7 @@ internal sealed class LocalCluster(Func<uint, IDisk> diskOf, Random random) : ID
         if (_running.Remove(id, out (RawNode Node, Counter) stopped)) stopped.Node.Dispose();
     }
 
-    /// <summary>Adds through a node, and returns the new sum; null: the outcome is unknown.</summary>
+    /// <summary>Proposes an addition on the given node. Returns the new sum, or null if the outcome is unknown.</summary>
     public long? Add(uint id, long amount)
     {
         (RawNode node, Counter counter) = _running[id];
@@ -38,14 +38,17 @@ internal sealed class LocalCluster(Func<uint, IDisk> diskOf, Random random) : ID
         return request.Outcome == RawOutcome.Done ? counter.DecodeReply(request.Reply.Span, out _) : null;
     }
 
-    /// <summary>The sum, read linearizably at a node.</summary>
+    /// <summary>Returns the sum, using a linearizable read on the given node.</summary>
     public long Read(uint id)
     {
         Await(this[id].Read);
         return _running[id].Counter.State;
     }
 
-    /// <summary>Gives an order about the members to the leader, until it is done. Unlike a command, an order may be repeated after an unknown outcome.</summary>
+    /// <summary>
+    /// Sends a membership change or leadership transfer to the leader, and retries until it succeeds. Unlike a command, such a request is safe to retry after
+    /// an unknown outcome.
+    /// </summary>
     public void Order(Func<RawNode, TimeSpan, RawRequest> order)
     {
         for (int attempt = 0; attempt < 10; attempt++)
@@ -53,7 +56,7 @@ internal sealed class LocalCluster(Func<uint, IDisk> diskOf, Random random) : ID
             if (Await(() => order(Leader(), _now)).Outcome == RawOutcome.Done) return;
         }
 
-        throw new TimeoutException("The order has not been carried out.");
+        throw new TimeoutException("The membership change or leadership transfer did not succeed after 10 attempts.");
     }
 
     public void Dispose()
@@ -61,10 +64,10 @@ internal sealed class LocalCluster(Func<uint, IDisk> diskOf, Random random) : ID
         foreach (uint id in _running.Keys.ToArray()) Stop(id);
     }
 
-    /// <summary>Any node if none leads. That node then refuses the order, or carries it to the next leader.</summary>
+    /// <summary>Returns the leader, or any node if there is no leader. That node then rejects the request, or forwards it to the next leader.</summary>
     private RawNode Leader() => _running.OrderByDescending(running => running.Value.Node.LeaderId == running.Key).First().Value.Node;
 
-    /// <summary>Runs the nodes until a request has its answer. A refused request has had no effect, so it is made again.</summary>
+    /// <summary>Runs the nodes until a request completes. A rejected request had no effect, so it is retried.</summary>
     private RawRequest Await(Func<RawRequest> ask)
     {
         RawRequest request = ask();
@@ -74,10 +77,10 @@ internal sealed class LocalCluster(Func<uint, IDisk> diskOf, Random random) : ID
             if (request.Outcome == RawOutcome.Refused) request = ask();
         }
 
-        throw new TimeoutException("No majority of the nodes has answered.");
+        throw new TimeoutException("The request timed out, because a majority of the nodes did not respond.");
     }
 
-    /// <summary>The whole contract: hand in what has arrived, step what is due, send what comes out.</summary>
+    /// <summary>Does everything that a RawNode needs: delivers incoming messages, steps the nodes that are due, and sends their outgoing messages.</summary>
     private void RunOnce()
     {
         _now += TimeSpan.FromMilliseconds(5);

@@ -1,7 +1,7 @@
 using DEngine.Storage.Disk;
 using OwnIo;
 
-// A RealDisk is a directory; an IDisk of your own may be anything that can sync.
+// Use RealDisk to store the data in a directory, or implement IDisk for any storage that can flush writes durably (fsync).
 IDisk[] disks = [.. Enumerable.Range(1, 5).Select(_ => new MemoryDisk())];
 using LocalCluster cluster = new(id => disks[id - 1], Random.Shared);
 for (uint id = 1; id <= 3; id++) cluster.Start(id);
@@ -10,7 +10,7 @@ Console.WriteLine($"the sum is {cluster.Add(1, 100)}");
 cluster.Stop(3);
 for (int i = 0; i < 50; i++) cluster.Add(2, 1);
 cluster.Start(3);
-Console.WriteLine($"node 3 has caught up by a snapshot, and reads {cluster.Read(3)}");
+Console.WriteLine($"node 3 has caught up from a snapshot, and reads {cluster.Read(3)}");
 
 foreach (uint id in new uint[] { 4, 5 })
 {
@@ -20,7 +20,7 @@ foreach (uint id in new uint[] { 4, 5 })
 }
 
 cluster.Order((node, now) => node.TransferLeadership(5, now));
-Console.WriteLine($"node 5 has joined and reads {cluster.Read(5)}; the voters are {Voters(5)}, and node {cluster[5].LeaderId} leads");
+Console.WriteLine($"node 5 has joined and reads {cluster.Read(5)}; the voters are {Voters(5)}, and node {cluster[5].LeaderId} is the leader");
 
 cluster.Stop(2);
 disks[1] = new MemoryDisk();

@@ -15,7 +15,7 @@ Console.CancelKeyPress += (_, press) =>
 
 try
 {
-    // For a node inside this process, only this line changes: var store = (await EmbeddedEngine.StartAsync("n1.toml")).Client;
+    // To embed a node in this process instead, replace the next line with: var store = (await EmbeddedEngine.StartAsync("n1.toml")).Client;
     await using var store = DEngineClient.Connect(Environment.GetEnvironmentVariable("DENGINE_ENDPOINTS") ?? "127.0.0.1:9081");
     await using KeyRegistration own = await store.RegisterAsync($"services/web/{name}", address, TimeSpan.FromSeconds(5), stopping.Token);
     await using KeyView<string> instances = await store.OpenViewAsync("services/web/", entry => entry.ValueText, stopping.Token);
@@ -29,7 +29,7 @@ catch (DEngineException error)
 }
 catch (OperationCanceledException)
 {
-    // Ctrl+C.
+    // Ctrl+C was pressed.
 }
 
 return 0;

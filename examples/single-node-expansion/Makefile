@@ -1,21 +1,21 @@
-# One node that grows to three while it runs. `make help` lists what there is.
+# Expands a running single-node cluster to three nodes. Run `make help` to list the targets.
 
 ROOT := $(MAKE) --no-print-directory -C ../..
 
 .DEFAULT_GOAL := help
 .PHONY: build start-node1 join-node2 join-node3 clean clean-log-db help
 
-build: ## builds what is missing
+build: ## builds the binaries if needed
 	@$(ROOT) -s build
 
-start-node1 join-node2 join-node3: build ## one node in the foreground; the same command starts it again
+start-node1 join-node2 join-node3: build ## runs one node in the foreground; run the same command to restart it
 	@exec ../../dist/dengine start CONFIG_PATH=config/n$(lastword $(subst node, ,$@))
 
-clean: ## removes what was built, logs and data
+clean: ## removes build output, logs and data
 	@$(ROOT) clean
 
 clean-log-db: ## removes logs and data
 	rm -rf logs db
 
-help: ## this list
+help: ## shows this help
 	@awk -F ':.*## ' '/^[a-z0-9 -]+:.*## / { printf "  make %-36s %s\n", $$1, $$2 }' Makefile

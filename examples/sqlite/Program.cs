@@ -20,7 +20,7 @@ app.MapPost("/stock", (Restock command, CancellationToken aborted) => SendAsync(
 app.MapPost("/orders", (PlaceOrder command, CancellationToken aborted) => SendAsync(command, aborted));
 app.MapDelete("/orders/{id}", (long id, CancellationToken aborted) => SendAsync(new CancelOrder(id), aborted));
 
-// A query blocks its thread, and the node needs the thread pool too.
+// Limit concurrent queries, because each query blocks a thread and the node also needs the thread pool.
 using var queries = new SemaphoreSlim(Environment.ProcessorCount);
 app.MapPost("/query", async (Query query, CancellationToken aborted) =>
 {
@@ -45,7 +45,7 @@ try
 }
 catch (OperationCanceledException)
 {
-    // Ctrl+C while this instance was still building its database.
+    // Ctrl+C was pressed while this instance was still building its database.
 }
 catch (IOException failure)
 {
@@ -59,4 +59,4 @@ async Task<IResult> SendAsync(ShopCommand command, CancellationToken aborted)
     return outcome.Refusal is null ? Results.Ok(new { result = outcome.Result }) : Results.Conflict(new { error = outcome.Refusal });
 }
 
-string Required(string flag) => builder.Configuration[flag] ?? throw new ArgumentException($"Give --{flag}, as run.sh does.");
+string Required(string flag) => builder.Configuration[flag] ?? throw new ArgumentException($"The --{flag} option is required. See run.sh for an example.");

@@ -8,16 +8,16 @@ namespace ReplicatedSqlite;
 [JsonDerivedType(typeof(CancelOrder), "cancel")]
 internal abstract record ShopCommand;
 
-/// <summary>Its result is the new stock.</summary>
+/// <summary>Adds stock for a product. The result is the new stock level.</summary>
 internal sealed record Restock(string Sku, int Count) : ShopCommand;
 
-/// <summary>Its result is the order's id.</summary>
+/// <summary>Places an order. The result is the order ID.</summary>
 internal sealed record PlaceOrder(string Sku, int Count, string Note = "") : ShopCommand;
 
-/// <summary>Its result is 1, or 0 if there is no such order.</summary>
+/// <summary>Cancels an order. The result is 1, or 0 if the order does not exist.</summary>
 internal sealed record CancelOrder(long Id) : ShopCommand;
 
-/// <summary>The application: a schema, and the SQL of each command. Put your own in its place.</summary>
+/// <summary>The application's schema and the SQL for each command. Replace this class with your own.</summary>
 internal sealed class Shop(ScratchFolder folder) : SqliteStateMachine<ShopCommand>(folder, Schema)
 {
     private const string Schema = """
@@ -41,7 +41,7 @@ internal sealed class Shop(ScratchFolder folder) : SqliteStateMachine<ShopComman
                 database.Run("INSERT INTO products VALUES (?1, 0) ON CONFLICT DO NOTHING", restock.Sku);
                 return database.Run("UPDATE products SET stock = stock + ?2 WHERE sku = ?1 RETURNING stock", restock.Sku, restock.Count);
             case PlaceOrder order:
-                // The date comes from the context, because SQLite's own would differ on each node.
+                // Take the time from the context, because SQLite's clock would give a different value on each node.
                 database.Run("UPDATE products SET stock = stock - ?2 WHERE sku = ?1", order.Sku, order.Count);
                 return database.Run("INSERT INTO orders VALUES (NULL, ?1, ?2, ?3, ?4) RETURNING id", order.Sku, order.Count, context.UtcNow.ToString("O"), order.Note);
             case CancelOrder cancel:

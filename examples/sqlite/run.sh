@@ -1,5 +1,5 @@
 #!/bin/sh
-# Builds the example and runs instances in the foreground: all three, or those that are named. Ctrl+C stops them.
+# Runs instances in the foreground. Without arguments, it builds the example and runs all three. Otherwise it runs the given ones. Ctrl+C stops them.
 cd "$(dirname "$0")" || exit
 [ $# -gt 0 ] || { dotnet build -c Release --nologo -v quiet -p:RunAnalyzers=false || exit; set -- 1 2 3; }
 children=

@@ -1,9 +1,12 @@
 namespace ThreeNodesEmbedded;
 
-/// <summary>The health checks fail from SIGTERM on. The instance keeps serving a little longer, so that the balancer sends nothing to a closed port.</summary>
+/// <summary>
+/// Delays shutdown. Health checks fail as soon as SIGTERM arrives, but the instance keeps serving briefly, so that the load balancer sends no requests to a
+/// closed port.
+/// </summary>
 internal sealed class Drain : IHostedLifecycleService
 {
-    /// <summary>Longer than the balancer needs: three checks, 200 ms apart, in haproxy.cfg.</summary>
+    /// <summary>Longer than the load balancer needs to detect the shutdown: haproxy.cfg uses three checks, 200 ms apart.</summary>
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(1);
 
     public Task StoppingAsync(CancellationToken cancellationToken) => Task.Delay(Duration, cancellationToken);

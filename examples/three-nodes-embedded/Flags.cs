@@ -6,7 +6,7 @@ internal sealed record Flags(IPAddress Host, int Port, int HealthPort, string Co
 {
     public const string Usage = "Usage: three-nodes-embedded [--port 8081] [--health-port 10001] [--config-path config/n1] [--host 127.0.0.1]";
 
-    /// <summary>Null: the command line is wrong.</summary>
+    /// <summary>Parses the command-line arguments. Returns null if they are invalid.</summary>
     public static Flags? Parse(string[] arguments)
     {
         Flags? flags = new(IPAddress.Loopback, 8081, 10001, Environment.GetEnvironmentVariable("CONFIG_PATH") ?? "config/n1");

@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace ThreeNodesEmbedded;
 
-/// <summary>The application's own API. Every instance takes writes: its engine forwards them to the leader.</summary>
+/// <summary>The application's own HTTP API. Every instance accepts writes, because its embedded node forwards them to the leader.</summary>
 internal static class KeyValueRoutes
 {
     public static void Map(RouteGroupBuilder routes)
@@ -18,7 +18,7 @@ internal static class KeyValueRoutes
             await store.GetAsync(KeyOf(context)) is { } entry ? Results.Ok(new { value = entry.ValueText }) : Results.NotFound(new { error = "key_not_found" }));
     }
 
-    /// <summary>From the URL as it came: a route value leaves %2F undecoded, and cannot tell it from %252F.</summary>
+    /// <summary>Reads the key from the raw URL, because a route value leaves %2F undecoded, which makes it indistinguishable from %252F.</summary>
     private static string KeyOf(HttpContext context)
     {
         string path = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?')[0];

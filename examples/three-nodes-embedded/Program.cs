@@ -11,10 +11,10 @@ WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
 builder.Logging.AddSimpleConsole(console => (console.SingleLine, console.TimestampFormat) = (true, "HH:mm:ss.fff "));
 builder.Logging.AddFilter("Microsoft", LogLevel.Warning);
 
-// Services stop in reverse order, so a leader hands over before the drain begins, even without a signal.
+// Hosted services stop in reverse order, so a leader transfers leadership before the drain starts, even if no signal caused the shutdown.
 builder.Services.AddHostedService<Drain>();
 
-// For a cluster that runs elsewhere, only this line changes: AddDEngineClient("HOST:PORT").
+// To connect to an external cluster instead, change only this line, to AddDEngineClient("HOST:PORT").
 builder.Services.AddDEngine(flags.ConfigPath).AddDEngineHttpApi();
 builder.WebHost.ConfigureKestrel(kestrel =>
 {
@@ -37,6 +37,6 @@ catch (Exception error) when (error is ConfigurationException or IOException)
     return 2;
 }
 
-// The socket tells the port. RequireHost reads the Host header, which names the balancer.
+// Filter by the socket's local port. RequireHost would not work, because it reads the Host header, which names the load balancer.
 static RouteGroupBuilder OnPort(WebApplication app, int port) => app.MapGroup("").AddEndpointFilter(
     async (context, next) => context.HttpContext.Connection.LocalPort == port ? await next(context) : Results.NotFound());

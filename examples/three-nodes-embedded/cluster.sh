@@ -1,5 +1,5 @@
 #!/bin/sh
-# Runs three instances of the program $1 in the foreground. Ctrl+C (or TERM) stops all of them. One that ends does not end the others.
+# Runs three instances of the program $1 in the foreground. Ctrl+C or SIGTERM stops all of them. If one instance exits, the others keep running.
 children=
 
 greet() {

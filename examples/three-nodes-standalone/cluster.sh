@@ -1,6 +1,6 @@
 #!/bin/sh
-# Runs three nodes in the foreground. Ctrl+C (or TERM) stops all of them, once each, and waits until they have stopped.
-# A node that ends by itself, or is killed, does not end the others; one that is configured wrongly does.
+# Runs three nodes in the foreground. Ctrl+C or SIGTERM sends one stop signal to each node, and waits until all have stopped.
+# If a node exits or is killed, the others keep running. If a node has a configuration error, all nodes are stopped.
 dengine=${DENGINE:-../../dist/dengine}
 nodes=
 greeter=
@@ -15,15 +15,16 @@ run_node() {
     wait "$child"
     code=$?
     if [ -n "$stopping" ]; then
-        # The signal ended the waiting, not the node.
+        # The signal interrupted `wait`, but the node is still shutting down.
         wait "$child"
         exit 0
     fi
     [ "$code" -eq 2 ] && kill -USR1 $$
-    echo "node $1 has ended (exit code $code); 'make start-node$1${TLS:+ TLS=$TLS}${STORAGE:+ STORAGE=$STORAGE}' in another terminal starts it again" >&2
+    echo "node $1 exited with code $code; to restart it, run 'make start-node$1${TLS:+ TLS=$TLS}${STORAGE:+ STORAGE=$STORAGE}' in another terminal" >&2
 }
 
-# Says so when every node answers, so that this is the last line of a start. Exit codes 1 and 2 are answers: no such key, no login.
+# Prints a message once every node responds, so that it is the last line of the startup output.
+# Exit codes 1 (key not found) and 2 (credentials required) also count as responses.
 greet() {
     for node in 1 2 3; do
         address=$(sed -n 's/^listen_address = "\(.*\)".*/\1/p' "config/n$node.toml")
@@ -37,7 +38,7 @@ greet() {
     scheme=http files=
     [ "$DENGINE__TLS__ENABLE_TLS" = true ] && scheme=https files=" --cacert $DENGINE_CACERT"
     [ "$DENGINE__TLS__ENABLE_MTLS" = true ] && files="$files --cert $DENGINE_CERT --key $DENGINE_KEY"
-    echo "the live page is at $scheme://$address/ui"
+    echo "the web UI is at $scheme://$address/ui"
     echo "three nodes are up; try: curl$files -X POST $scheme://$address/put -d '{\"key\":\"greeting\",\"value\":\"hello\"}'"
 }
 
@@ -57,7 +58,7 @@ done
 greet &
 greeter=$!
 
-# A signal ends the waiting with a status above 128.
+# A signal interrupts `wait` with a status above 128.
 wait
 while [ $? -gt 128 ]; do wait; done
 exit "$failed"

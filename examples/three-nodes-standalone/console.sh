@@ -1,6 +1,6 @@
 #!/bin/sh
 # Shows loop lag, queues, thread pool and garbage collection of the three nodes, from their /metrics (docs/operating/profiling.md).
-# Starts the nodes unless one runs already; Ctrl+C stops what it has started.
+# Starts the nodes unless one is already running. Ctrl+C stops only the nodes that this script started.
 command -v curl >/dev/null || { echo "The console needs curl." >&2; exit 2; }
 cluster=
 
@@ -19,10 +19,10 @@ show() {
         $1 == "next" { sample = 1; next }
         { value[sample + 0, $1, $2] = $3 + 0 }
         END {
-            print "                          loop    sync   waiting in the node     thread pool    heap  allocated  GC pause"
+            print "                          loop   fsync   waiting in the node     thread pool    heap  allocated  GC pause"
             print "node role      applied  lag ms      ms   inbox writes  reads   threads queue     MiB        MiB        ms"
             for (node = 1; node <= 3; node++) {
-                if (!((1, node, "dengine_term") in value)) { printf "%4d does not answer\n", node; continue }
+                if (!((1, node, "dengine_term") in value)) { printf "%4d is not responding\n", node; continue }
                 printf "%4d %-8s %8d %7.2f %7.2f %7d %6d %6d %9d %5d %7.1f %10.1f %9.1f\n", node, now("dengine_is_leader") ? "leader" : "follower",
                     change("dengine_applied_index"), mean_ms("dengine_loop_lag_seconds_total", "dengine_loop_batches_total"),
                     mean_ms("dengine_disk_sync_seconds_sum", "dengine_disk_sync_seconds_count"),

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Caching.Distributed;
 
 WebApplicationBuilder builder = WebApplication.CreateBuilder(args);
 
-// For a cluster that runs elsewhere, only this line changes: AddDEngineClient("HOST:PORT").
+// To connect to an external cluster instead, change only this line, to AddDEngineClient("HOST:PORT").
 builder.Services.AddDEngine(builder.Configuration.GetSection("DEngine")).AddDEngineHttpApi();
 builder.Services.AddDataProtection().SetApplicationName("web-farm").PersistKeysToDEngine();
 builder.Services.AddDEngineCache();
@@ -43,5 +43,5 @@ try
 }
 catch (OperationCanceledException)
 {
-    // Ctrl+C while this instance still waits for a second one.
+    // Ctrl+C was pressed while this instance was still waiting for a second instance.
 }

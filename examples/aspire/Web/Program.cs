@@ -3,7 +3,7 @@ using Microsoft.Extensions.Caching.Distributed;
 
 WebApplicationBuilder builder = WebApplication.CreateBuilder(args);
 
-// For a node inside each instance, only this line changes: builder.Services.AddDEngine(…), of the package DEngine.
+// To embed a node in each instance instead, replace this line with builder.Services.AddDEngine(…) from the DEngine package.
 builder.AddDEngineClient("store");
 builder.Services.AddHealthChecks();
 builder.Services.AddDEngineCache();
@@ -16,7 +16,7 @@ var forAnHour = new DistributedCacheEntryOptions { AbsoluteExpirationRelativeToN
 app.MapPut("/cart/{id}/{item}", (string id, string item, IDistributedCache cache) => cache.SetStringAsync($"cart/{id}", item, forAnHour));
 app.MapGet("/cart/{id}", async (string id, IDistributedCache cache) => await cache.GetStringAsync($"cart/{id}") is { } item ? Results.Text(item) : Results.NotFound());
 
-// A vote is a write to the cluster. The tally comes from this instance's memory.
+// Each vote is a write to the cluster. The tally is read from an in-memory view on this instance.
 app.MapPost("/votes/{choice}", async (string choice, IKeyValueClient store) => await store.UpdateJsonAsync<int>($"votes/{choice}", votes => votes + 1));
 app.MapGet("/votes", (KeyView<int> votes) => votes.Current);
 

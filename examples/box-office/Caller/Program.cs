@@ -3,7 +3,7 @@ using Tickets;
 
 const int ToBuy = 200, ToAbandon = 10;
 
-// Aspire sets this variable. The timeout leaves room for an election, during which the client repeats a request by itself.
+// Aspire sets this variable. The timeout allows for a leader election, during which the client retries requests automatically.
 string nodes = Environment.GetEnvironmentVariable("ConnectionStrings__office") ?? "127.0.0.1:9081,127.0.0.1:9082,127.0.0.1:9083";
 await using var client = DEngineClient.Connect($"{nodes},requestTimeout=60s");
 IServiceClient seats = client.Service("seats");
@@ -14,7 +14,7 @@ for (int count = 0; count < ToAbandon; count++) await HoldAsync(seconds: 3);
 for (int bought = 1; bought <= ToBuy; bought++)
 {
     (int seat, Reservation reservation) = await HoldAsync(seconds: 120);
-    await Task.Delay(50); // The guest looks for a card.
+    await Task.Delay(50); // Simulates the guest entering card details.
     var confirm = new Confirm(seat, reservation.Id, OrderId: Guid.NewGuid(), Card: "valid");
     if (!await seats.SendAsync(confirm)) throw new TimeoutException($"The hold on seat {seat} has expired.");
     if (bought % 50 == 0) Console.WriteLine($"{guest} has ordered {bought} seats");

@@ -2,16 +2,16 @@ using DEngine;
 
 namespace Tickets;
 
-/// <summary>Keeps a seat for a guest who is still choosing, for ten minutes at most. The reply is null if the seat is not free.</summary>
+/// <summary>Holds a seat for up to ten minutes while a guest decides. The reply is null if the seat is not available.</summary>
 public sealed record Hold(int Seat, string Guest, int Seconds = 120) : ICommand<Reservation?>;
 
 /// <summary>
-/// Pays for a held seat. The reply is false if the hold has ended; else <see cref="Sold"/>, <see cref="Declined"/> or <see cref="InDoubt"/> follows. The guest
-/// makes up the id of the order once, and sends the same one with every repeat.
+/// Pays for a held seat. The reply is false if the hold has ended. Otherwise a <see cref="Sold"/>, <see cref="Declined"/> or <see cref="InDoubt"/> event
+/// follows. The guest generates the order ID once, and sends the same ID with every retry.
 /// </summary>
 public sealed record Confirm(int Seat, Guid ReservationId, Guid OrderId, string Card) : ICommand<bool>;
 
-/// <summary>Gives a held seat back. The reply is false if the hold has ended, or its payment has begun.</summary>
+/// <summary>Releases a held seat. The reply is false if the hold has ended, or if its payment has started.</summary>
 public sealed record Release(int Seat, Guid ReservationId) : ICommand<bool>;
 
 /// <summary>Finds the free seat with the lowest number. The result is null if there is none.</summary>
@@ -23,10 +23,10 @@ public sealed record Held(int Seat, string Guest) : IEvent;
 
 public sealed record Sold(int Seat, string Guest) : IEvent;
 
-/// <summary>The bank has taken nothing, and the seat is free again.</summary>
+/// <summary>The bank did not charge the guest, and the seat is available again.</summary>
 public sealed record Declined(int Seat, string Guest, string Reason) : IEvent;
 
-/// <summary>The bank has not answered, and may have taken the money. The seat waits until the guest repeats <see cref="Confirm"/>.</summary>
+/// <summary>The bank did not respond, and may have charged the guest. The seat stays reserved until the guest retries <see cref="Confirm"/>.</summary>
 public sealed record InDoubt(int Seat, string Guest) : IEvent;
 
 public sealed record Released(int Seat, string Guest) : IEvent;

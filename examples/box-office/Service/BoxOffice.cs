@@ -4,7 +4,7 @@ using DEngine.Core.StateMachine;
 
 namespace Tickets;
 
-/// <summary>Sells each seat once. A guest first holds a seat, and the seat is free again if the guest does not pay in time.</summary>
+/// <summary>Sells each seat at most once. A guest first holds a seat, and the hold expires if the guest does not pay in time.</summary>
 public sealed class BoxOffice : ReplicatedService<Hall>
 {
     private const int Seats = 2000, PriceCents = 2500;
@@ -40,8 +40,9 @@ public sealed class BoxOffice : ReplicatedService<Hall>
     {
         if (hall.Find(confirm.Seat, confirm.ReservationId) is not { } booking || (booking.OrderId ?? confirm.OrderId) != confirm.OrderId) return (hall, false);
 
-        // The bank knows a repeat by this key, so it comes from the guest's command. After a restore the guest holds the seat again, and gets another
-        // reservation: a key made of that, or of a counter, would be new to the bank, and the guest would pay twice.
+        // The bank detects retries by this idempotency key, so the key is derived from the guest's command. After a restore from backup, the guest holds the
+        // seat again and gets a different reservation. A key derived from the reservation, or from a counter, would be new to the bank, and the guest would pay
+        // twice.
         string key = $"order/{confirm.OrderId}/seat/{confirm.Seat}";
         if (booking.Receipt is null && !context.IsCallPending(key)) context.Call(key, new Charge(confirm.Seat, confirm.Card, PriceCents));
         context.CancelTimer(TimerOf(confirm.Seat));
@@ -60,7 +61,7 @@ public sealed class BoxOffice : ReplicatedService<Hall>
                 context.Emit(new Declined(charge.Seat, booking.Guest, result.Error!));
                 return new Hall(hall.Bookings.Remove(charge.Seat));
             default:
-                // Unknown: the guest may have paid, so the seat is neither sold nor free.
+                // The outcome is unknown: the guest may have paid, so the seat is neither sold nor released.
                 context.Emit(new InDoubt(charge.Seat, booking.Guest));
                 return hall;
         }
@@ -74,7 +75,7 @@ public sealed class BoxOffice : ReplicatedService<Hall>
         return (new Hall(hall.Bookings.Remove(release.Seat)), true);
     }
 
-    // A cancelled timer never fires, so the seat is still held.
+    // A canceled timer never fires, so the seat is still held.
     private static Hall OnExpire(Hall hall, Expire expire, ApplyContext context)
     {
         context.Emit(new Expired(expire.Seat, hall.Bookings[expire.Seat].Guest));
@@ -86,10 +87,12 @@ public sealed class BoxOffice : ReplicatedService<Hall>
     private static string TimerOf(int seat) => $"seat/{seat}";
 }
 
-/// <summary>The command of a hold's timer. It is not among the contracts, because no caller sends it.</summary>
+/// <summary>The command that a hold's timer applies. It is not in the Contracts project, because clients never send it.</summary>
 public sealed record Expire(int Seat);
 
-/// <summary>The call to the bank. A real card would be a token of the payment provider, because a request is kept in the log.</summary>
+/// <summary>
+/// The external call to the bank. In production, send the payment provider's token instead of card details, because the request is stored in the Raft log.
+/// </summary>
 public sealed record Charge(int Seat, string Card, int Cents) : ICall<Receipt>;
 
 public sealed record Receipt(string Number);
@@ -99,5 +102,5 @@ public sealed record Hall(ImmutableSortedDictionary<int, Booking> Bookings)
     public Booking? Find(int seat, Guid reservationId) => Bookings.TryGetValue(seat, out Booking? booking) && booking.ReservationId == reservationId ? booking : null;
 }
 
-/// <summary>A seat is held at first. With an order it is being paid, and with a receipt it is sold.</summary>
+/// <summary>A held seat. If it has an order ID, payment is in progress. If it also has a receipt, the seat is sold.</summary>
 public sealed record Booking(string Guest, Guid ReservationId, Guid? OrderId = null, Receipt? Receipt = null);

@@ -13,12 +13,14 @@ public sealed class BoxOfficeTests
             .Answer<Charge, Receipt>((dice, charge) => dice.Next(4) == 0 ? throw new CallFailedException("No funds.") : new Receipt($"for {charge.Card}"));
         simulation.Sweep(seeds: 5);
 
-        // A sweep proves nothing about what it has never reached.
+        // Check the coverage, because a simulation proves nothing about cases that it never reached.
         Assert.All(["Held", "Sold", "Declined", "InDoubt", "Released", "Expired"], name => Assert.Contains(name, simulation.Coverage.Events));
         Assert.All(["Hold: null", "Confirm: False"], reply => Assert.Contains(reply, simulation.Coverage.Replies));
     }
 
-    /// <summary>A guest who has got a hold pays, gives it back, or walks away, and may repeat a payment. Each order has a card of its own.</summary>
+    /// <summary>
+    /// Picks the next command. A guest with a hold pays, releases it or abandons it, and may retry a payment. Each order uses a different card.
+    /// </summary>
     private static object NextCommand(Dice dice, ClientView<Hall, object, object?> guest)
     {
         var next = new Hold(1 + dice.Next(60), dice.Pick("ada", "bob"));
@@ -31,7 +33,7 @@ public sealed class BoxOfficeTests
         };
     }
 
-    /// <summary>Knows only what guests were told and what the bank has done, and never looks at the service's state.</summary>
+    /// <summary>A reference model that uses only the replies to guests and the bank's actions. It never reads the service's state.</summary>
     private sealed class Model
     {
         private readonly Dictionary<int, (string Guest, Guid Id, TimeSpan Until)> _held = [];
@@ -47,7 +49,7 @@ public sealed class BoxOfficeTests
                     Assert.True(_held.TryAdd(hold.Seat, (hold.Guest, reservation.Id, step.Context.Time + TimeSpan.FromSeconds(hold.Seconds))), "The seat is held twice.");
                     break;
                 case (Hold hold, null):
-                    Assert.True(_held.ContainsKey(hold.Seat) || _ordered.ContainsKey(hold.Seat), "A free seat is refused.");
+                    Assert.True(_held.ContainsKey(hold.Seat) || _ordered.ContainsKey(hold.Seat), "A hold on a free seat was rejected.");
                     break;
                 case (Confirm confirm, bool isTaken):
                     if (IsHeld(confirm.Seat, confirm.ReservationId)) _ordered.Add(confirm.Seat, (EndHold(confirm.Seat), confirm));
@@ -79,7 +81,7 @@ public sealed class BoxOfficeTests
             // No card is charged twice.
             Assert.Distinct(step.Effects.Select(effect => effect.Request));
 
-            // Every hold has a timer, so none lasts for ever.
+            // Every hold has a timer, so no hold lasts forever.
             Assert.Equal(_held.Values.Select(hold => hold.Until).Order(), step.Timers.Select(timer => timer.Due));
         }
 

@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Tickets.Tests;
 
-/// <summary>Plain unit tests: no cluster runs, the test moves the clock, and the test plays the bank.</summary>
+/// <summary>Plain unit tests that run without a cluster. Each test advances the clock and simulates the bank.</summary>
 public sealed class PaymentTests
 {
     private readonly ServiceTest<Hall> _office = ServiceTest.Of(new BoxOffice());

@@ -12,7 +12,7 @@ public sealed class ReplayTests : IDisposable
     [Fact]
     public async Task Todays_code_does_with_the_archived_commands_what_the_release_before_does()
     {
-        // In your application: open your cluster's archive, and give the class of your last release as UpdatedFrom.
+        // In your application, open your cluster's backup archive, and set UpdatedFrom to create the service class from your previous release.
         using var archive = new BackupArchive(_directory.FullName);
         await FillAsync(archive);
 
@@ -21,7 +21,7 @@ public sealed class ReplayTests : IDisposable
         Assert.Equal(2, result.Commands);
     }
 
-    /// <summary>Stands in for a cluster in production.</summary>
+    /// <summary>Fills the archive from a test cluster, which takes the place of a production cluster.</summary>
     private async Task FillAsync(BackupArchive archive)
     {
         using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));

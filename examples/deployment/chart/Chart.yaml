@@ -1,7 +1,7 @@
 apiVersion: v2
 name: dengine
-description: A DEngine cluster with mutual TLS, which updates itself one pod at a time and replaces a lost volume
+description: A DEngine cluster with mutual TLS, updates that replace one pod at a time, and automatic recovery from a lost volume
 version: 0.7.0
 appVersion: 0.7.0
-# The pause before a stop is a sleep action, because the image has no shell.
+# The preStop hook uses the sleep action, which requires Kubernetes 1.30, because the image has no shell.
 kubeVersion: ">=1.30.0-0"

@@ -1,97 +1,101 @@
-# Build ../Dockerfile, and push it to a registry of yours.
+# Build the image from ../Dockerfile, and push it to your own registry.
 image: dengine:0.7.0
-# For the Job and a restore, which need DEngine 0.5.0 or later. Empty: the same image.
+# The image for the rollout Job and for restores, which require DEngine 0.5.0 or later. If empty, `image` is used.
 toolsImage: ""
 imagePullPolicy: ""
 imagePullSecrets: []
 
-# The name of the StatefulSet and the Service, with which all other names begin. Empty: the release's name.
-# Set it in a dependency, whose parent uses that name too. It cannot change later.
+# The name of the StatefulSet and the Service, and the prefix of all other object names. If empty, the release name is used.
+# Set it if this chart is a dependency, because the parent chart also uses the release name. It cannot be changed after installation.
 fullnameOverride: ""
 
-# 3, 5 or 7. The first three form the cluster, and the others join it.
+# The number of nodes: 3, 5 or 7. The first three bootstrap the cluster, and the others join it.
 replicas: 3
 
-# Each pod's volume. For a later change, see "Update" in ../README.md.
+# The persistent volume of each pod. To resize it later, see "Update" in ../README.md.
 storage:
   size: 10Gi
-  # Empty: the default class.
+  # If empty, the default storage class is used.
   className: ""
 
-# Set a memory limit: a node takes its memory budget from it. See docs/operating/sizing.md.
+# Set a memory limit, because each node derives its memory budget from it. See docs/operating/sizing.md.
 resources: {}
 
-# Any field of docs/reference/configuration.md that is no list, by section. The chart refuses the fields that it sets itself, such as cluster.db_root_dir.
+# DEngine settings, grouped by section. You can use any setting in docs/reference/configuration.md that is not a list.
+# The chart rejects the settings that it manages, such as cluster.db_root_dir.
 settings:
   cluster:
-    # The leader replaces a member that has come back with an empty volume for this long. 0 is never.
+    # The leader automatically replaces a member that has been running with an empty volume for this many seconds. 0 disables replacement.
     replace_empty_after_secs: 60
 
 tls:
-  # Clients need a certificate of the authority. If you turn this off, turn logins on.
+  # Requires clients to present a certificate from the cluster's certificate authority (CA). If you disable this, enable authentication.
   mutual: true
-  # Further names and IP addresses for the nodes' certificate, such as a load balancer's.
+  # Additional DNS names and IP addresses for the node certificate, such as those of a load balancer.
   hosts: []
-  # A Secret of your own with ca.pem, node.pem and node-key.pem. Empty: the chart makes an authority and keeps it.
-  # Argo CD and `helm template` need this value.
+  # The name of an existing Secret that contains ca.pem, node.pem and node-key.pem. If empty, the chart creates a CA and reuses it on upgrades.
+  # Required with Argo CD and `helm template`.
   secret: ""
-  # That Secret's entries are named ca.crt, tls.crt and tls.key instead, as those of ../cert-manager.yaml are.
+  # Set to true if the Secret's keys are named ca.crt, tls.crt and tls.key instead, as with ../cert-manager.yaml.
   standardNames: false
 
 archive:
-  # s3://BUCKET/PREFIX, or a directory in volumeMounts that all pods share. Empty: no archive.
+  # The location of the archive (continuous backup): s3://BUCKET/PREFIX, or a directory in volumeMounts that all pods share. If empty, the archive is disabled.
   to: ""
-  # A Secret whose entry archive.key is from `dengine backup key`. It encrypts the archive, and is the key for a restore.
+  # The name of a Secret whose archive.key entry was created by `dengine backup key`. The key encrypts the archive, and decrypts it during a restore.
   keySecret: ""
-  # A new cluster waits if its archive has a later state than it would begin with. To begin anyway, give the lineage that the pods' logs name, in quotes.
+  # A new cluster waits if its archive contains a newer state than the cluster would start with.
+  # To start anyway, set this to the lineage shown in the pods' logs, in quotes.
   leaveBehind: ""
 
-# The state with which a new cluster begins. It has no effect once the cluster has formed.
+# The backup to restore into a new cluster. These values have no effect once the cluster has formed.
 restore:
-  # A file from `dengine snapshot save`, in volumeMounts that all pods share.
+  # A file created by `dengine snapshot save`, on a volume in volumeMounts that all pods share.
   file: ""
-  # Or an archive. With neither, the cluster begins empty.
+  # An archive to restore from instead of a file. If neither is set, the cluster starts empty.
   from: ""
-  # As the options of `dengine snapshot restore`. Without revision and at, it is the archive's last state.
+  # These values match the options of `dengine snapshot restore`. If neither `revision` nor `at` is set, the archive's latest state is restored.
   revision: 0
   at: ""
-  # The lineage, in quotes.
+  # The lineage to restore, in quotes.
   history: ""
   bumpRevision: 0
 
-# The number of the pod on whose volume ../recover.yaml has run. That pod begins as the only voter, and the others join it. 0 is none.
+# The ordinal of the pod whose volume you recovered with ../recover.yaml, or 0 for none. That pod starts as the only voter, and the others join it.
 recoveredNode: 0
 
 metrics:
-  # Make a PodMonitor for the Prometheus Operator, with these labels. The pods have prometheus.io annotations either way.
+  # Creates a PodMonitor for the Prometheus Operator, with the labels below. The pods always have prometheus.io annotations.
   podMonitor: false
   labels: {}
 
-# An upgrade cannot change these.
+# The ports cannot be changed after installation.
 ports:
   node: 9081
-  # Health, metrics and the live page without keys, in clear text.
+  # Serves health checks, metrics and the web UI (without access to keys). This port does not use TLS.
   monitoring: 8081
 
-# The Service for clients. Empty type: ClusterIP. Add a load balancer's name to the nodes' certificate.
+# The Service that clients connect to. If `type` is empty, it is ClusterIP. If you use a load balancer, add its name to the node certificate.
 service:
   type: ""
   annotations: {}
 
 clusterDomain: cluster.local
 
-# An update stops a ready pod only when the others have been ready for this long. Keep it above the time for which DNS keeps a pod's old address, which is 30 s as a rule.
+# An update stops a ready pod only after all other pods have been ready for this many seconds.
+# Keep it longer than the time for which DNS caches a pod's old address, which is usually 30 s.
 settleSeconds: 35
 
-# Members are named as dengine-1.dengine-peers, which only their own namespace resolves. For a cluster that began with the template of 0.4.0.
+# Uses short member addresses such as dengine-1.dengine-peers, which resolve only within the namespace.
+# Set this for a cluster that was created from the 0.4.0 template.
 shortNames: false
 
-# For the container of the node and that of a restore, as Kubernetes spells them. Credentials for S3 go here.
+# Added to the node container and the restore container, in standard Kubernetes syntax. Provide S3 credentials here.
 env: []
 envFrom: []
 volumeMounts: []
 
-# For the nodes' pods. The Job's pod gets nodeSelector and tolerations too.
+# Applied to the node pods. nodeSelector and tolerations also apply to the Job's pod.
 volumes: []
 serviceAccountName: ""
 priorityClassName: ""
@@ -99,24 +103,24 @@ podAnnotations: {}
 podLabels: {}
 nodeSelector: {}
 tolerations: []
-# Beside your rules, the pods prefer different zones and different machines.
+# In addition to your rules, the pods prefer different zones and different machines.
 affinity: {}
-# A constraint without a labelSelector counts this cluster's pods.
+# A constraint without a labelSelector selects this cluster's pods.
 topologySpreadConstraints: []
 
-# For all objects and pods. No value replaces the label "app", which is the selector.
+# Added to all objects and pods. No value can override the "app" label, because it is the selector.
 commonLabels: {}
 
-# For all pods and all containers. Each field replaces that of the chart, whose own fields meet the policy "restricted".
-# An empty string takes a field out: fsGroup is 1654, and `fsGroup: ""` lets the platform choose the group.
+# Applied to all pods and containers. Each field overrides the chart's default. The defaults meet the "restricted" Pod Security Standard.
+# An empty string removes a field. For example, fsGroup defaults to 1654, and `fsGroup: ""` lets the platform choose the group.
 podSecurityContext: {}
 securityContext: {}
 
-# The Job that replaces the pods.
+# The rollout Job, which replaces outdated pods one at a time.
 job:
-  # The Job fails after this time. 0: ten minutes and settleSeconds for each pod, and none for `helm install`.
+  # The Job fails after this many seconds. If 0, the deadline is ten minutes plus settleSeconds per pod, and `helm install` has no deadline.
   deadlineSeconds: 0
-  # Empty: it requests 10m of CPU and 64Mi of memory, and is limited to 256Mi.
+  # If empty, the Job requests 10m of CPU and 64Mi of memory, and has a memory limit of 256Mi.
   resources: {}
   podAnnotations: {}
   podLabels: {}

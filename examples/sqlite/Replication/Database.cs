@@ -2,7 +2,7 @@ using Microsoft.Data.Sqlite;
 
 namespace ReplicatedSqlite;
 
-/// <summary>One scratch file, with its only writer. The file is deleted when the database and all its readers have been disposed of.</summary>
+/// <summary>A scratch database file and its only writer. The file is deleted after the database and all its readers have been disposed.</summary>
 internal sealed class Database : IDisposable
 {
     private readonly string _path;
@@ -11,7 +11,7 @@ internal sealed class Database : IDisposable
     private bool _isInTransaction;
     private int _users = 1;
 
-    /// <summary>Begins an empty database, set up for filling: a file that is not whole is thrown away, so it needs no journal.</summary>
+    /// <summary>Creates an empty database, configured for bulk loading. It needs no journal, because an incomplete file is discarded.</summary>
     public Database(string path)
     {
         _path = path;
@@ -19,18 +19,20 @@ internal sealed class Database : IDisposable
         Run("PRAGMA synchronous = OFF; PRAGMA journal_mode = OFF; PRAGMA foreign_keys = OFF");
     }
 
-    /// <summary>With a write-ahead log, readers keep their moment while the writer goes on.</summary>
+    /// <summary>Switches to WAL mode, in which each reader keeps a consistent snapshot while the writer continues.</summary>
     public void BeginServing() => Run("PRAGMA journal_mode = WAL; PRAGMA journal_size_limit = 67108864; PRAGMA foreign_keys = ON");
 
-    /// <summary>Runs SQL whose parameters are <c>?1</c>, <c>?2</c> and so on. Each text stays prepared, so pass values as parameters.</summary>
-    /// <returns>The first value that it gives; 0 if that is no whole number.</returns>
+    /// <summary>
+    /// Runs SQL with the parameters <c>?1</c>, <c>?2</c> and so on. Every distinct SQL string is cached as a prepared statement, so pass values as parameters.
+    /// </summary>
+    /// <returns>The first value that the SQL returns, or 0 if there is none or it is not an integer.</returns>
     public long Run(string sql, params ReadOnlySpan<object?> parameters)
     {
         if (!_prepared.TryGetValue(sql, out SqliteCommand? command)) _prepared[sql] = command = new SqliteCommand(sql, _writer);
         command.Parameters.Clear();
         for (int i = 0; i < parameters.Length; i++) command.Parameters.AddWithValue($"?{i + 1}", parameters[i] ?? DBNull.Value);
 
-        // Every row is read, because SQLite reports a broken foreign key only at the end of the statement.
+        // Read every row, because SQLite reports a foreign key violation only at the end of the statement.
         long? first = null;
         using SqliteDataReader rows = command.ExecuteReader();
         do
@@ -54,7 +56,7 @@ internal sealed class Database : IDisposable
         _isInTransaction = false;
     }
 
-    /// <summary>Opens a connection that sees what has been committed, and keeps the file alive. Any thread.</summary>
+    /// <summary>Opens a read-only connection that sees committed data, and keeps the file from being deleted. Can be called from any thread.</summary>
     public Reader OpenReader()
     {
         var reader = new Reader(this, Open(SqliteOpenMode.ReadOnly));

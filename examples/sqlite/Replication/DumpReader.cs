@@ -2,7 +2,9 @@ using DEngine.Core.StateMachine;
 
 namespace ReplicatedSqlite;
 
-/// <summary>A restore: runs the pieces of a <see cref="DumpWriter"/> on a second database, while the first one still serves.</summary>
+/// <summary>
+/// Restores a snapshot by running the pieces from a <see cref="DumpWriter"/> on a second database, while the first one keeps serving queries.
+/// </summary>
 internal sealed class DumpReader(Database database) : IStateRestore
 {
     private bool _isHandedOver;
@@ -22,7 +24,7 @@ internal sealed class DumpReader(Database database) : IStateRestore
         database.Commit();
     }
 
-    /// <summary>The caller owns the database from now on.</summary>
+    /// <summary>Completes the restore, and transfers ownership of the database to the caller.</summary>
     public Database Finish()
     {
         database.BeginServing();

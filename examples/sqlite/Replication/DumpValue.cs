@@ -3,7 +3,10 @@ using SQLitePCL;
 
 namespace ReplicatedSqlite;
 
-/// <summary>One value in a dump: SQLite's number for its type, and then the value. Snapshots hold these bytes, so a later release must still read them.</summary>
+/// <summary>
+/// Serializes one value in a dump, as SQLite's type code followed by the value. Snapshots contain these bytes, so later releases must still be able to read
+/// them.
+/// </summary>
 internal static class DumpValue
 {
     public static void Write(BinaryWriter writer, SqliteDataReader row, int column)
@@ -14,7 +17,7 @@ internal static class DumpValue
         if (type == raw.SQLITE_FLOAT) writer.Write(row.GetDouble(column));
         if (type is not (raw.SQLITE_TEXT or raw.SQLITE_BLOB)) return;
 
-        // A text's UTF-8 is copied as it is, in the form in which BinaryReader reads a string.
+        // Text is copied as raw UTF-8, in the length-prefixed format that BinaryReader.ReadString expects.
         ReadOnlySpan<byte> bytes = raw.sqlite3_column_blob(row.Handle, column);
         writer.Write7BitEncodedInt(bytes.Length);
         writer.Write(bytes);

@@ -5,8 +5,8 @@ using Microsoft.Data.Sqlite;
 namespace ReplicatedSqlite;
 
 /// <summary>
-/// A capture: a read transaction that writes the database as SQL. It writes rows in the order of their keys, and not pages, so equal databases give equal bytes
-/// however their files are laid out. Each piece is one statement, followed by the parameters of each of its runs.
+/// Captures a snapshot by dumping the database as SQL inside a read transaction. It writes rows in key order instead of copying pages, so equal databases
+/// produce identical bytes regardless of their file layout. Each piece is one statement, followed by the parameters for each of its executions.
 /// </summary>
 internal sealed class DumpWriter : IStateCapture
 {
@@ -21,7 +21,7 @@ internal sealed class DumpWriter : IStateCapture
         _reader = reader;
         try
         {
-            // The transaction takes its moment at its first read, which has to be now.
+            // SQLite fixes a transaction's snapshot at its first read, so read immediately.
             Select("BEGIN");
             _pieces = Pieces(Select("SELECT type, name, sql FROM sqlite_schema WHERE sql IS NOT NULL ORDER BY rowid")).GetEnumerator();
         }
@@ -49,13 +49,13 @@ internal sealed class DumpWriter : IStateCapture
 
     private IEnumerable<MemoryStream> Pieces(List<string[]> schema)
     {
-        // SQLite makes its own tables itself. Triggers come last, so that filling the tables does not fire them.
+        // SQLite creates its internal tables automatically. Triggers come last, so that loading the tables does not fire them.
         ILookup<bool, string[]> isOwn = schema.ToLookup(item => item[1].StartsWith("sqlite_", StringComparison.Ordinal));
         foreach (string[] item in isOwn[false].Where(item => item[0] != "trigger")) yield return Statement(item[2]);
         foreach (MemoryStream piece in isOwn[false].Where(item => item[0] == "table").SelectMany(table => RowsOf(table[1]))) yield return piece;
         if (isOwn[true].Any(table => table[1] == "sqlite_sequence") && Select("SELECT name FROM sqlite_sequence").Count > 0)
         {
-            // The counters of AUTOINCREMENT may be ahead of the rows. Their table stays, empty, when the last table with a counter is dropped.
+            // AUTOINCREMENT counters may be ahead of the rows. sqlite_sequence remains, empty, after the last table with a counter is dropped.
             yield return Statement("DELETE FROM sqlite_sequence");
             foreach (MemoryStream piece in RowsOf("sqlite_sequence")) yield return piece;
         }

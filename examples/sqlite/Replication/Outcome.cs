@@ -4,13 +4,13 @@ using SQLitePCL;
 namespace ReplicatedSqlite;
 
 /// <summary>The reply to a command.</summary>
-/// <param name="Result">What the command has returned.</param>
-/// <param name="Refusal">Why it has changed nothing; null: it has been applied.</param>
+/// <param name="Result">The value that the command returned.</param>
+/// <param name="Refusal">The reason that the command was rejected and changed nothing, or null if it was applied.</param>
 internal sealed record Outcome(long Result, string? Refusal = null)
 {
     public static Outcome Decode(ReadOnlyMemory<byte> reply) => JsonSerializer.Deserialize<Outcome>(reply.Span)!;
 
-    /// <summary>Nodes compare their replies, and SQLite's own message may change with its version.</summary>
+    /// <summary>Maps a constraint violation to a fixed message, because nodes compare their replies and SQLite's message may differ between versions.</summary>
     public static Outcome OfConstraint(int code) => new(0, code switch
     {
         raw.SQLITE_CONSTRAINT_CHECK => "A CHECK constraint refuses the command.",

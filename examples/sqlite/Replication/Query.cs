@@ -5,29 +5,29 @@ using SQLitePCL;
 
 namespace ReplicatedSqlite;
 
-/// <summary>The answer to a <see cref="Query"/>.</summary>
+/// <summary>The result of a <see cref="Query"/>.</summary>
 internal sealed record Rows(string[] Columns, List<object?[]> Values);
 
-/// <summary>The caller's mistake.</summary>
+/// <summary>The exception that is thrown when a client's query is invalid or exceeds a limit.</summary>
 internal sealed class BadQueryException(string message) : Exception(message);
 
-/// <summary>A <c>SELECT</c> from a caller, with the values of <c>?1</c>, <c>?2</c> and so on. It can only read. Limits on its time and size catch mistakes.</summary>
+/// <summary>A read-only <c>SELECT</c> from a client, with the values for <c>?1</c>, <c>?2</c> and so on. Time and size limits guard against mistakes.</summary>
 internal sealed record Query(string Sql, JsonElement[]? Parameters = null)
 {
     private const int BytesMax = 8 << 20, ValueBytesMax = 2 << 20, ColumnsMax = 100, ValueOverheadBytes = 32, StepsBetweenLooks = 1000;
 
-    /// <summary>While a query runs, SQLite cannot shorten its write-ahead log.</summary>
+    /// <summary>The time limit for a query. While a query runs, SQLite cannot truncate its write-ahead log.</summary>
     private static readonly TimeSpan TimeMax = TimeSpan.FromSeconds(10);
 
     public Rows Run(SqliteConnection connection, CancellationToken cancellationToken)
     {
-        // SQLite ends a statement there, and the provider would try the rest for ever.
+        // SQLite ends a statement at a NUL character, and the provider would loop forever on the remaining text.
         if (Sql.Contains('\0', StringComparison.Ordinal)) throw new BadQueryException("The SQL has a NUL character.");
 
-        // This loads the schema, which the limits below are not meant for.
+        // Load the schema first, because the limits below should not apply to it.
         raw.sqlite3_exec(connection.Handle, "SELECT count(*) FROM sqlite_schema");
 
-        // A read-only connection could still ATTACH other files, or write one by VACUUM INTO.
+        // A read-only connection could still ATTACH other files, or write one with VACUUM INTO.
         raw.sqlite3_set_authorizer(connection.Handle, (delegate_authorizer)OnlyReads, null);
         raw.sqlite3_limit(connection.Handle, raw.SQLITE_LIMIT_LENGTH, ValueBytesMax);
         raw.sqlite3_limit(connection.Handle, raw.SQLITE_LIMIT_COLUMN, ColumnsMax);
@@ -74,7 +74,7 @@ internal sealed record Query(string Sql, JsonElement[]? Parameters = null)
             object?[] row = new object?[reader.FieldCount];
             for (int i = 0; i < row.Length; i++)
             {
-                // JSON has no infinite numbers.
+                // JSON cannot represent infinity.
                 row[i] = reader.GetValue(i) is not (DBNull or double.PositiveInfinity or double.NegativeInfinity) and var value ? value : null;
                 bytes += ValueOverheadBytes + ((row[i] as string)?.Length ?? (row[i] as byte[])?.Length ?? 0);
                 if (bytes > BytesMax) throw new BadQueryException($"The answer has more than {BytesMax >> 20} MiB. Ask for less, as with LIMIT.");

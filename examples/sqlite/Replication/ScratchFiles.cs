@@ -1,11 +1,11 @@
 namespace ReplicatedSqlite;
 
-/// <summary>The directory of a node's databases. Nothing in it is needed after a stop.</summary>
+/// <summary>The directory for a node's scratch databases. Its contents are not needed after the node stops.</summary>
 internal sealed record ScratchFolder(string Path);
 
 /// <summary>
-/// Names the files of one instance of the state machine. Other instances may use the same folder, as for the check of an archive, so each holds a lock, and
-/// deletes only the files of those that have ended.
+/// Generates the file names for one instance of the state machine. Other instances may share the folder, for example to verify an archive, so each instance
+/// holds a lock file, and deletes only the files of instances that have exited.
 /// </summary>
 internal sealed class ScratchFiles : IDisposable
 {
@@ -21,7 +21,7 @@ internal sealed class ScratchFiles : IDisposable
         _lock = Lock($"{_stem}.lock", FileMode.CreateNew);
     }
 
-    /// <summary>Any thread.</summary>
+    /// <summary>Returns the path for a new database file. Can be called from any thread.</summary>
     public string NextPath() => $"{_stem}-{Interlocked.Increment(ref _count)}.db";
 
     public void Dispose() => _lock.Dispose();

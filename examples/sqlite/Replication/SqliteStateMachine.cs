@@ -7,10 +7,10 @@ using SQLitePCL;
 namespace ReplicatedSqlite;
 
 /// <summary>
-/// A state machine whose state is an SQLite database. The database is a scratch file: each start begins a new one, and the engine fills it from its snapshot
-/// and its log. So it is never synced, and never backed up.
+/// A state machine whose state is a SQLite database. The database is a scratch file: a new one is created at every startup, and the engine rebuilds it from the
+/// snapshot and the Raft log. The file therefore needs no fsync and no backup.
 /// </summary>
-/// <typeparam name="TCommand">Travels as JSON.</typeparam>
+/// <typeparam name="TCommand">The command type, which is serialized as JSON.</typeparam>
 internal abstract class SqliteStateMachine<TCommand> : IVersionedStateMachine, IDisposable
     where TCommand : class
 {
@@ -18,7 +18,7 @@ internal abstract class SqliteStateMachine<TCommand> : IVersionedStateMachine, I
 
     private readonly ScratchFiles _files;
 
-    /// <summary>Keeps a query from opening a database that a restore is putting away.</summary>
+    /// <summary>Prevents a query from opening a database that a restore is replacing.</summary>
     private readonly Lock _replacing = new();
     private Database _database;
 
@@ -41,8 +41,8 @@ internal abstract class SqliteStateMachine<TCommand> : IVersionedStateMachine, I
 
     public static byte[] Encode(TCommand command) => JsonSerializer.SerializeToUtf8Bytes(command, Json);
 
-    /// <summary>Runs a query on what has been published. Any thread; call it within <c>ReadAsync</c>.</summary>
-    /// <exception cref="BadQueryException">The query is wrong, or too large.</exception>
+    /// <summary>Runs a query against the published state. Call it inside <c>ReadAsync</c>, from any thread.</summary>
+    /// <exception cref="BadQueryException">The query is invalid, or exceeds a limit.</exception>
     public Rows Read(Query query, CancellationToken cancellationToken = default)
     {
         using Database.Reader reader = OpenReader();
@@ -61,7 +61,10 @@ internal abstract class SqliteStateMachine<TCommand> : IVersionedStateMachine, I
         reply.Write(outcome.Encode());
     }
 
-    /// <summary>Foreign keys are off meanwhile, or a table that is rebuilt would take the rows that refer to it along. Only outside a transaction can that be set.</summary>
+    /// <summary>
+    /// Migrates the schema with foreign keys disabled, because rebuilding a table would otherwise also delete the rows that reference it. SQLite allows this
+    /// setting to change only outside a transaction.
+    /// </summary>
     public void OnVersionRaised(int previousVersion, in ApplyContext context)
     {
         _database.Commit();
@@ -73,7 +76,7 @@ internal abstract class SqliteStateMachine<TCommand> : IVersionedStateMachine, I
         _database.Run("PRAGMA foreign_keys = ON");
     }
 
-    /// <summary>All commands since the last call share one transaction, and queries see them from now on.</summary>
+    /// <summary>Commits the transaction shared by all commands since the previous call, which makes their changes visible to queries.</summary>
     public void Publish(long appliedIndex) => _database.Commit();
 
     public IStateCapture Capture() => new DumpWriter(OpenReader());
@@ -94,16 +97,18 @@ internal abstract class SqliteStateMachine<TCommand> : IVersionedStateMachine, I
         _files.Dispose();
     }
 
-    /// <summary>Runs one command. Its SQL must give the same result on every node: no <c>random()</c>, no <c>'now'</c>, and no <c>LIMIT</c> without <c>ORDER BY</c>.</summary>
+    /// <summary>Applies one command. Its SQL must be deterministic: no <c>random()</c>, no <c>'now'</c>, and no <c>LIMIT</c> without <c>ORDER BY</c>.</summary>
     protected abstract long Apply(TCommand command, Database database, in ApplyContext context);
 
-    /// <summary>The first version that knows a command and all its values. The leader refuses the command until every node runs that version.</summary>
+    /// <summary>
+    /// Returns the first version that supports a command and all its values. The leader rejects the command until every node runs that version.
+    /// </summary>
     protected abstract int VersionOf(TCommand command);
 
-    /// <summary>Whether a command makes the database no larger, so that the cluster takes it even on a full disk.</summary>
+    /// <summary>Returns true if a command never makes the database larger, so that the cluster accepts it even when the disk is full.</summary>
     protected virtual bool Shrinks(TCommand command) => false;
 
-    /// <summary>Changes the schema when the cluster's version is raised. The constructor's schema is always that of the newest version.</summary>
+    /// <summary>Migrates the schema during a version upgrade. The schema passed to the constructor must always be that of the newest version.</summary>
     protected virtual void Migrate(Database database, int fromVersion, int toVersion)
     {
     }
@@ -121,8 +126,8 @@ internal abstract class SqliteStateMachine<TCommand> : IVersionedStateMachine, I
     }
 
     /// <summary>
-    /// A broken constraint is the same on every node, so it is an answer. Any other failure, such as a full disk, may be this node's alone: it is thrown, which
-    /// halts this replica.
+    /// Applies a command atomically. A constraint violation is the same on every node, so it is returned as a reply. Any other failure, such as a full disk,
+    /// may affect only this node, so it is thrown, which halts this replica.
     /// </summary>
     private Outcome ApplyWhole(TCommand command, in ApplyContext context)
     {

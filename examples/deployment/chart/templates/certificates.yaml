@@ -8,7 +8,7 @@
   {{- $authority = buildCustomCert (get . "ca.pem") (get . "ca-key.pem") }}
 {{- else }}
   {{- if $old }}
-    {{- fail (printf "The Secret %s-authority is gone, and a new authority would lock every client out. Put it back, or set tls.secret=%s-node to go on with the nodes' present certificate" $name $name) }}
+    {{- fail (printf "The Secret %s-authority is missing, and creating a new certificate authority (CA) would lock out all clients. Restore the Secret, or set tls.secret=%s-node to keep using the current node certificate" $name $name) }}
   {{- end }}
   {{- $authority = genCAWithKey (print "DEngine authority " (randAlphaNum 8 | lower)) 7300 (genPrivateKey "ecdsa") }}
 {{- end }}

@@ -3,11 +3,11 @@
 {{- $namespace := .Release.Namespace }}
 
 {{- if and .Values.restore.file (or .Values.restore.from .Values.restore.revision .Values.restore.at .Values.restore.history) }}
-  {{- fail "restore.from, revision, at and history are for an archive. Set either them or restore.file" }}
+  {{- fail "restore.file cannot be combined with restore.from, restore.revision, restore.at or restore.history, which apply to an archive. Set either them or restore.file" }}
 {{- end }}
 
 {{- if gt (int .Values.recoveredNode) (int .Values.replicas) }}
-  {{- fail (printf "recoveredNode=%v names no pod, because replicas=%v" .Values.recoveredNode .Values.replicas) }}
+  {{- fail (printf "recoveredNode=%v does not match any pod, because replicas=%v" .Values.recoveredNode .Values.replicas) }}
 {{- end }}
 
 {{- if .Release.IsInstall }}
@@ -16,13 +16,13 @@
     {{- if lookup "v1" "PersistentVolumeClaim" $namespace (printf "data-%s-%d" $name .) }}{{ $hasVolumes = true }}{{ end }}
   {{- end }}
   {{- if and $hasVolumes (or .Values.restore.from .Values.restore.file) }}
-    {{- fail (printf "An earlier %s has left volumes, and a restore needs new ones. Install without restore.from and restore.file to go on with their data, or check your backup (dengine backup verify, dengine snapshot inspect) and then give their data up: kubectl delete pvc,configmap -n %s -l app=%s" $name $namespace $name) }}
+    {{- fail (printf "Volumes from an earlier installation of %s still exist, and a restore needs new ones. To keep their data, install without restore.from and restore.file. To discard their data, verify your backup (dengine backup verify, dengine snapshot inspect) and then run: kubectl delete pvc,configmap -n %s -l app=%s" $name $namespace $name) }}
   {{- end }}
   {{- if and .Values.recoveredNode (not $hasVolumes) (include "dengine.seesCluster" .) }}
-    {{- fail "recoveredNode is set, but there is no volume to go on from. Take it out of the values" }}
+    {{- fail "recoveredNode is set, but there is no existing volume to recover from. Remove recoveredNode from the values" }}
   {{- end }}
   {{- if and (not $hasVolumes) (lookup "v1" "ConfigMap" $namespace (print $name "-state")).data }}
-    {{- fail (printf "%s has been a cluster here, and its volumes are gone. Put their claims back. To begin anew, empty or with a restore: kubectl delete configmap -n %s %s-state" $name $namespace $name) }}
+    {{- fail (printf "The cluster %s previously ran in this namespace, but its volumes are gone. Restore their PersistentVolumeClaims. To create a new cluster instead, empty or from a backup, first run: kubectl delete configmap -n %s %s-state" $name $namespace $name) }}
   {{- end }}
 {{- end }}
 
@@ -33,7 +33,7 @@
     {{- $labels := .metadata.labels | default dict }}
     {{- $isOfRelease := and (eq (get $labels "app.kubernetes.io/name") "dengine") (eq (get $labels "app.kubernetes.io/instance") $.Release.Name) }}
     {{- if and $isOfRelease (eq (dig "annotations" "dengine/chart" $.Chart.Name .metadata) $.Chart.Name) }}
-      {{- fail (printf "This cluster is named %s, and under the name %s it would begin empty. Set fullnameOverride=%s" .metadata.name $name .metadata.name) }}
+      {{- fail (printf "The cluster %s cannot be renamed to %s, because it would start with empty volumes. Set fullnameOverride=%s" .metadata.name $name .metadata.name) }}
     {{- end }}
   {{- end }}
 {{- end }}
@@ -42,7 +42,7 @@
 {{- range dig "spec" "template" "spec" "containers" list $set }}
   {{- range .ports }}
     {{- if and (hasKey $.Values.ports (toString .name)) (ne (int .containerPort) (int (get $.Values.ports (toString .name)))) }}
-      {{- fail (printf "The ports of a running cluster cannot change. Set ports.%s=%v" .name .containerPort) }}
+      {{- fail (printf "The ports of a running cluster cannot be changed. Set ports.%s=%v" .name .containerPort) }}
     {{- end }}
   {{- end }}
 {{- end }}
@@ -65,18 +65,18 @@
   "monitoring.prometheus_enabled" "monitoring.prometheus_port" "backup.to" "backup.encryption_key_path"
   "tls.enable_tls" "tls.enable_mtls" "tls.certificate_authority_root_path" "tls.server_certificate_path" "tls.server_private_key_path" }}
   {{- if contains (printf "\"%s=" (replace "_" "" .)) $given }}
-    {{- fail (printf "The chart sets %s itself. Take it out of settings and env; values.yaml has values for ports, tls and archive" .) }}
+    {{- fail (printf "The chart sets %s itself. Remove it from settings and env. To configure ports, TLS or the archive, use the ports, tls and archive values in values.yaml" .) }}
   {{- end }}
 {{- end }}
 {{- if contains "\"storage.log=memory\"" $given }}
-  {{- fail "With storage.log=memory a pod loses its data when it is replaced. Take it out of settings and env" }}
+  {{- fail "The chart does not support storage.log=memory, because a pod loses its data when it is replaced. Remove it from settings and env" }}
 {{- end }}
 
 {{- if .Values.tls.secret }}
   {{- $entries := (lookup "v1" "Secret" $namespace .Values.tls.secret).data | default dict }}
   {{- if and (not .Values.tls.standardNames) (hasKey $entries "tls.crt") (not (hasKey $entries "node.pem")) }}
-    {{- fail (printf "The Secret %s has tls.crt and no node.pem, so no pod would start. Set tls.standardNames=true" .Values.tls.secret) }}
+    {{- fail (printf "The Secret %s contains tls.crt but not node.pem, so no pod would start. Set tls.standardNames=true" .Values.tls.secret) }}
   {{- end }}
 {{- else if not (or (lookup "v1" "Secret" $namespace (print $name "-authority")) (include "dengine.seesCluster" .)) }}
-  {{- fail (printf "This rendering cannot see the cluster, so it would make a new authority each time and lock all clients out. Set tls.secret to a Secret of your own: see \"Argo CD and Flux\" in examples/deployment/README.md, also if the chart has made %s-authority already. To preview an install or an upgrade, use --dry-run=server" $name) }}
+  {{- fail (printf "The chart is being rendered without access to the Kubernetes API, so it would create a new certificate authority (CA) each time and lock out all clients. Set tls.secret to your own Secret. See \"Argo CD and Flux\" in examples/deployment/README.md, which also explains what to do if the chart has already created %s-authority. To preview an install or an upgrade, use --dry-run=server" $name) }}
 {{- end }}
