@@ -3,20 +3,22 @@ using DEngine.Simulation.Checking.Histories;
 namespace DEngine.Simulation.Checking;
 
 /// <summary>
-/// Judges whether every key of a history behaved like one copy that takes one operation at a time. Keys are independent: a history is
-/// linearizable exactly when each key's is (Herlihy and Wing, 1990, locality).
+/// Checks whether a history is linearizable, which means that every key behaved like a single copy that executes one operation at a time. Keys are checked
+/// independently, because a history is linearizable exactly when each key's history is (the locality property; Herlihy and Wing, 1990).
 /// </summary>
 public static class LinearizabilityChecker
 {
-    /// <summary>Judges <paramref name="history"/>. Pure: the same history gives the same result.</summary>
-    /// <exception cref="ArgumentException">The model does not know an operation: see <see cref="FindForeign"/>.</exception>
+    /// <summary>
+    /// Checks whether <paramref name="history"/> is linearizable. The check is deterministic: the same arguments always produce the same result.
+    /// </summary>
+    /// <exception cref="ArgumentException">The history contains an operation that the model does not support. See <see cref="FindForeign"/>.</exception>
     public static LinearizabilityResult Check(History history, LinearizabilityModel model, LinearizabilityOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(history);
         options ??= new LinearizabilityOptions();
         ArgumentOutOfRangeException.ThrowIfLessThan(options.ConfigurationsMax, 1);
         if (FindForeign(history, model) is { } foreign)
-            throw new ArgumentException($"{foreign} is no operation of the model {model}", nameof(history));
+            throw new ArgumentException($"{foreign} is not supported by the model {model}", nameof(history));
 
         List<List<Operation>> keys = Partition(history.Operations);
         List<string> violating = [];
@@ -43,7 +45,7 @@ public static class LinearizabilityChecker
             worst, history.Operations.Count, keys.Count, violating, undecided, violation, configurations);
     }
 
-    /// <summary>The first operation that <paramref name="model"/> does not know, or null.</summary>
+    /// <summary>Returns the first operation in the history that <paramref name="model"/> does not support, or null if it supports them all.</summary>
     public static Operation? FindForeign(History history, LinearizabilityModel model)
     {
         ArgumentNullException.ThrowIfNull(history);

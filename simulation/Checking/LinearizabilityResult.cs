@@ -2,50 +2,56 @@ using DEngine.Simulation.Checking.Histories;
 
 namespace DEngine.Simulation.Checking;
 
-/// <summary>What the keys of a history hold.</summary>
+/// <summary>Specifies the operations that the keys of a history support.</summary>
 public enum LinearizabilityModel
 {
-    /// <summary>read, write.</summary>
+    /// <summary>A register that supports read and write.</summary>
     Register,
 
-    /// <summary>read, write, cas.</summary>
+    /// <summary>A register that supports read, write and compare-and-set.</summary>
     Cas,
 
-    /// <summary>read, write, cas, delete, append.</summary>
+    /// <summary>A key-value store that supports read, write, compare-and-set, delete and append.</summary>
     KeyValue,
 }
 
-/// <summary>What is known about a history.</summary>
+/// <summary>Specifies the outcome of a linearizability check.</summary>
 public enum Verdict
 {
-    /// <summary>An order exists that respects real time and the model.</summary>
+    /// <summary>The history is linearizable: its operations can be ordered consistently with real time and the model.</summary>
     Linearizable,
 
-    /// <summary>None exists: proven.</summary>
+    /// <summary>The history is proven not to be linearizable: no order of its operations is consistent with real time and the model.</summary>
     NotLinearizable,
 
-    /// <summary>The search reached its bound. Nothing is known; never take it for an ok.</summary>
+    /// <summary>The search reached its limit, so it is unknown whether the history is linearizable. Never treat this as a pass.</summary>
     Undecided,
 }
 
-/// <summary>Limits of the search.</summary>
+/// <summary>Provides the limits for a linearizability check.</summary>
 public sealed record LinearizabilityOptions
 {
-    /// <summary>The default of <see cref="ConfigurationsMax"/>.</summary>
+    /// <summary>The default value of <see cref="ConfigurationsMax"/>.</summary>
     public const int DefaultConfigurationsMax = 4_000_000;
 
-    /// <summary>How many configurations are remembered for one key at a time; 1 and up. A million takes 100 MB at most.</summary>
+    /// <summary>
+    /// Gets the maximum number of search states (configurations) to keep in memory for one key, beyond which the key is undecided. It must be at least 1, and
+    /// the default is 4,000,000. A million configurations take at most 100 MB.
+    /// </summary>
     public int ConfigurationsMax { get; init; } = DefaultConfigurationsMax;
 }
 
-/// <summary>The verdict on a history.</summary>
-/// <param name="Verdict">NotLinearizable if any key is; else Undecided if any key is; else Linearizable.</param>
-/// <param name="OperationCount">All operations, whatever became of them.</param>
-/// <param name="KeyCount">The keys that occur.</param>
-/// <param name="ViolatingKeys">The keys that are not linearizable, in order of appearance.</param>
-/// <param name="UndecidedKeys">The keys of which nothing is known, in order of appearance.</param>
-/// <param name="Violation">The first violating key explained; null if there is none.</param>
-/// <param name="Configurations">How many configurations the search remembered, over all keys.</param>
+/// <summary>Represents the result of a linearizability check.</summary>
+/// <param name="Verdict">
+/// The overall verdict: <c>NotLinearizable</c> if any key is not linearizable; otherwise <c>Undecided</c> if any key is undecided; otherwise
+/// <c>Linearizable</c>.
+/// </param>
+/// <param name="OperationCount">The number of operations in the history, with any outcome.</param>
+/// <param name="KeyCount">The number of distinct keys in the history.</param>
+/// <param name="ViolatingKeys">The keys that are not linearizable, in order of first appearance.</param>
+/// <param name="UndecidedKeys">The keys for which the search reached its limit, in order of first appearance.</param>
+/// <param name="Violation">The violation on the first key that is not linearizable, or null if there is none.</param>
+/// <param name="Configurations">The total number of search states (configurations) that were stored, over all keys.</param>
 public sealed record LinearizabilityResult(
     Verdict Verdict,
     int OperationCount,
@@ -55,7 +61,7 @@ public sealed record LinearizabilityResult(
     Violation? Violation,
     long Configurations)
 {
-    /// <summary>One line, or for a violation its whole explanation.</summary>
+    /// <summary>Returns a one-line summary of the result or, for a violation, its full explanation.</summary>
     public override string ToString() => Verdict switch
     {
         Verdict.Linearizable => $"ok: {OperationCount} operations on {KeyCount} keys linearizable",
@@ -63,21 +69,26 @@ public sealed record LinearizabilityResult(
             ? $"\n  {ViolatingKeys.Count - 1} more of {KeyCount} keys are not linearizable"
             : string.Empty),
         Verdict.Undecided => $"undecided: the search of {UndecidedKeys.Count} of {KeyCount} keys, "
-            + $"first {HistoryValue.From(UndecidedKeys[0])}, reached its limit of configurations; this is no statement about the history",
+            + $"first {HistoryValue.From(UndecidedKeys[0])}, reached its limit of configurations; the history may or may not be linearizable",
         _ => throw new InvalidOperationException($"no such verdict: {Verdict}"),
     };
 }
 
-/// <summary>Why a key's history is not linearizable.</summary>
-/// <param name="Key">The key.</param>
+/// <summary>Explains why a key's history is not linearizable.</summary>
+/// <param name="Key">The key whose history is not linearizable.</param>
 /// <param name="Unplaceable">
-/// The operation with whose completion the history stopped being linearizable: all that completed before it can be ordered, but then
-/// no place for this one is left.
+/// The operation whose completion made the history non-linearizable. All operations that completed before it can be ordered, but no such order has a valid
+/// position for this one.
 /// </param>
-/// <param name="IsEarliest">False when the search for it reached its bound: an earlier completion may already be to blame.</param>
-/// <param name="Placed">One valid order of everything that completed before; open operations only where they explain something.</param>
-/// <param name="Concurrent">The operations that overlap the unplaceable one, by invoke; failed ones excepted.</param>
-/// <param name="Explanation">For people, 30 lines at most.</param>
+/// <param name="IsEarliest">
+/// Whether this is known to be the earliest violation on the key. If false, the search reached its limit, and an earlier operation may already violate
+/// linearizability.
+/// </param>
+/// <param name="Placed">
+/// One valid order of the operations that completed earlier. Open operations are included only where they are needed to explain a result.
+/// </param>
+/// <param name="Concurrent">The operations that overlap the unplaceable operation in time, in order of invocation. Failed operations are omitted.</param>
+/// <param name="Explanation">A human-readable explanation of at most 30 lines.</param>
 public sealed record Violation(
     string Key,
     Operation Unplaceable,

@@ -3,20 +3,23 @@ using DEngine.Simulation.Checking.Histories;
 
 namespace DEngine.Simulation.Checking;
 
-/// <summary>What became of an operation.</summary>
+/// <summary>Specifies the outcome of an operation in a history.</summary>
 public enum OperationResult : byte
 {
-    /// <summary>It took effect between its invoke and its completion.</summary>
+    /// <summary>The operation took effect between its invocation and its completion.</summary>
     Ok,
 
-    /// <summary>It never takes effect.</summary>
+    /// <summary>The operation did not take effect, and never will.</summary>
     Fail,
 
-    /// <summary>It may take effect at any time after its invoke, or never: reported as info, or never completed.</summary>
+    /// <summary>
+    /// The outcome is unknown, because the operation was reported as <c>info</c> or never completed. It may take effect at any time after its invocation, or
+    /// never.
+    /// </summary>
     Info,
 }
 
-/// <summary>An invoke together with its completion.</summary>
+/// <summary>Represents one client operation in a history: an invocation together with its completion.</summary>
 public sealed class Operation
 {
     private const int ShownTextMax = 48;
@@ -32,28 +35,31 @@ public sealed class Operation
         InvokePosition = invokePosition;
     }
 
-    /// <summary>The client that asked for it.</summary>
+    /// <summary>Gets the ID of the logical client that invoked the operation.</summary>
     public long Process { get; }
 
-    /// <summary>What it does.</summary>
+    /// <summary>Gets what the operation does to its key.</summary>
     public HistoryFunction Function { get; }
 
-    /// <summary>What it does it to.</summary>
+    /// <summary>Gets the key that the operation accesses.</summary>
     public string Key { get; }
 
-    /// <summary>Written or appended; expected by a cas; read, if it is a read that ended ok; otherwise null.</summary>
+    /// <summary>
+    /// Gets the value that is written or appended, the value that a compare-and-set expects, or the value that a successful read returned. Otherwise it is
+    /// <see cref="HistoryValue.Null"/>.
+    /// </summary>
     public HistoryValue Value { get; private set; }
 
-    /// <summary>What a cas writes; otherwise null.</summary>
+    /// <summary>Gets the value that a compare-and-set writes, or <see cref="HistoryValue.Null"/> for other operations.</summary>
     public HistoryValue NewValue { get; }
 
-    /// <summary>When the client sent it.</summary>
+    /// <summary>Gets the time at which the client sent the operation, in nanoseconds.</summary>
     public long InvokedAtNanoseconds { get; }
 
-    /// <summary>When the client learnt its outcome; null for one that stays open for ever.</summary>
+    /// <summary>Gets the time at which the client learned the outcome, in nanoseconds, or null if the outcome is unknown.</summary>
     public long? CompletedAtNanoseconds { get; private set; }
 
-    /// <summary>What became of it.</summary>
+    /// <summary>Gets the outcome of the operation.</summary>
     public OperationResult Outcome { get; private set; } = OperationResult.Info;
 
     // Places in the history's total order of events: a precedes b in real time exactly when a.CompletePosition < b.InvokePosition.
@@ -61,7 +67,7 @@ public sealed class Operation
 
     internal int CompletePosition { get; private set; } = int.MaxValue;
 
-    /// <summary>For people: <c>write(3) by process 2 [1.5ms..2.25ms]</c>.</summary>
+    /// <summary>Returns a human-readable description, such as <c>write(3) by process 2 [1.5ms..2.25ms]</c>.</summary>
     public override string ToString()
     {
         string end = CompletedAtNanoseconds is { } at ? Milliseconds(at) : "open";

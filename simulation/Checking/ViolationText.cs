@@ -24,10 +24,10 @@ internal static class ViolationText
         if (before is not null)
             text.Append("after ").Append(before).Append(", ");
         text.Append(culprit).Append(culprit.Function == HistoryFunction.Read
-            ? " gave a value that no order of the concurrent operations explains"
+            ? " returned a value that no order of the concurrent operations explains"
             : " succeeded, which no order of the concurrent operations explains");
         if (!exact)
-            text.Append("\n  (at the latest: the search for an earlier contradiction reached its limit)");
+            text.Append("\n  (there may be an earlier violation: the search for one reached its limit)");
 
         AddPlaced(text, placed);
         AddWriters(text, operations, culprit);
@@ -39,15 +39,15 @@ internal static class ViolationText
     {
         if (placed.Length == 0)
         {
-            text.Append("\n  nothing completed before it that says anything about the value");
+            text.Append("\n  no operation that completed before it determines the value");
             return;
         }
 
         int shown = Math.Min(placed.Length, PlacedMax);
-        text.Append($"\n  what completed before can be ordered ({placed.Length} operations); one such order ends:");
+        text.Append($"\n  the {placed.Length} earlier operations can be ordered; one valid order ends with:");
         foreach (Operation operation in placed.AsSpan(placed.Length - shown))
             text.Append("\n    ").Append(operation);
-        text.Append("\n    leaving ").Append(Operation.Shown(StateAfter(placed)));
+        text.Append("\n    leaving the value ").Append(Operation.Shown(StateAfter(placed)));
     }
 
     private static void AddWriters(StringBuilder text, IReadOnlyList<Operation> operations, Operation culprit)

@@ -44,7 +44,7 @@ internal sealed class BitFlipTotals
     /// <summary>A line for each kind of file, and the sum. When all runs are over.</summary>
     public void Write(TextWriter output)
     {
-        output.WriteLine($"{"a bit of",-14}{"runs",8}{"harmless",12}{"put right",12}{"fetched back",14}{"refused",9}");
+        output.WriteLine($"{"file",-14}{"runs",8}{"harmless",12}{"self-repair",12}{"peer repair",14}{"no start",9}");
         foreach ((string kind, long[] counts) in _byKind) WriteLine(output, kind, counts);
         var sums = new long[Outcomes.Length];
         foreach (long[] counts in _byKind.Values)
@@ -53,7 +53,7 @@ internal sealed class BitFlipTotals
         }
 
         WriteLine(output, "all", sums);
-        output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{Count} runs, {_failures.Count} failed, {_operations} operations judged"));
+        output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{Count} runs, {_failures.Count} failed, {_operations} operations checked"));
     }
 
     private static void WriteLine(TextWriter output, string kind, long[] counts) => output.WriteLine(string.Create(

@@ -14,7 +14,8 @@ internal static class BitFlipsCommand
         Option<int> jobs = SeedOptions.Jobs();
         var command = new Command(
             "flip-bits",
-            "In each run of three nodes one bit of one data directory turns over. Exit code 1: a wrong answer, something acknowledged that is lost, damage that stays, or a run that is stuck.")
+            "For each seed, run a three-node cluster and flip one bit in one data directory. "
+            + "Exits with code 1 if a response is wrong, acknowledged data is lost, corruption is not repaired, or a run is stuck.")
         {
             seeds, jobs,
         };

@@ -20,26 +20,28 @@ internal static class CheckCommand
     {
         var history = new Option<string>("--history")
         {
-            Description = "The history, one JSON object a line; - reads standard input.",
+            Description = "The history file, with one JSON object per line. Use - to read standard input.",
             HelpName = "FILE",
             Required = true,
         };
         var model = new Option<string>("--model")
         {
-            Description = "register: read, write; cas: and cas; kv: and append, delete.",
+            Description = "The operations to allow: register (read, write), cas (adds cas), or kv (adds cas, append and delete).",
             Required = true,
         };
         model.AcceptOnlyFromAmong(Models);
         var configurationsMax = new Option<int>("--configurations-max")
         {
-            Description = "Configurations of one key to remember before giving up as undecided; a million takes 100 MB at most.",
+            Description = "The maximum number of search states to keep for one key before reporting it as undecided. A million take at most 100 MB.",
             HelpName = "N",
             DefaultValueFactory = _ => LinearizabilityOptions.DefaultConfigurationsMax,
             CustomParser = WholeNumber.From(1),
         };
         var json = new Option<bool>("--json") { Description = "Print the verdict as one JSON object." };
 
-        const string Description = "Judge whether a history is linearizable. Exit code 0: it is; 1: it is not, or undecided; 2: wrong use.";
+        const string Description =
+            "Check whether a history of operations is linearizable. "
+            + "Exits with code 0 if it is, 1 if it is not or the check is undecided, and 2 if the arguments or the file are invalid.";
         var command = new Command("check", Description)
         {
             history,
@@ -91,18 +93,18 @@ internal static class CheckCommand
         // A recorder that has written nothing must not pass for a system that is right.
         if (history.Operations.Count == 0)
         {
-            error.WriteLine($"{name}: there is no operation in it, so there is nothing to judge");
+            error.WriteLine($"{name}: the history contains no operations, so there is nothing to check");
             return ExitCodes.WrongUse;
         }
 
         if (LinearizabilityChecker.FindForeign(history, model) is { } foreign)
         {
-            error.WriteLine($"{name}: {foreign} is not an operation of the model {modelName}");
+            error.WriteLine($"{name}: {foreign} is not supported by the model {modelName}");
             return ExitCodes.WrongUse;
         }
 
         if (history.Operations.All(operation => operation.Key.Length == 0))
-            error.WriteLine($"{name}: no line names a \"key\", so all operations are judged as those of one register");
+            error.WriteLine($"{name}: no line has a \"key\" field, so the history is checked as a single register");
 
         var options = new LinearizabilityOptions { ConfigurationsMax = configurationsMax };
         LinearizabilityResult result = LinearizabilityChecker.Check(history, model, options);

@@ -14,7 +14,7 @@ internal static class FailureShrinker
 
     public static Option<int> Seconds() => new("--shrink")
     {
-        Description = "How long the first failure is shrunk to a scenario; 0: not at all.",
+        Description = "How long to spend shrinking the first failure to a short scenario. 0 disables shrinking.",
         HelpName = "SECONDS",
         DefaultValueFactory = _ => 20,
         CustomParser = WholeNumber.From(0),
@@ -45,7 +45,7 @@ internal static class FailureShrinker
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            output.WriteLine($"  its scenario could not be written: {failure.Message}");
+            output.WriteLine($"  the scenario file could not be written: {failure.Message}");
         }
     }
 }

@@ -11,11 +11,12 @@ internal static class ReportCommand
 {
     public static Command Create()
     {
-        var seed = new Option<ulong?>("--seed") { Description = "Which run.", HelpName = "N", CustomParser = WholeNumber.OptionalFrom(0UL) };
-        var scenario = new Option<string?>("--scenario") { Description = "Which scenario, instead of a seed.", HelpName = "FILE" };
-        var page = new Option<string>("--out") { Description = "Where the page goes.", HelpName = "FILE.html", Required = true };
+        var seed = new Option<ulong?>("--seed") { Description = "The seed to run.", HelpName = "N", CustomParser = WholeNumber.OptionalFrom(0UL) };
+        var scenario = new Option<string?>("--scenario") { Description = "The scenario file to run, instead of a seed.", HelpName = "FILE" };
+        var page = new Option<string>("--out") { Description = "The HTML file to write.", HelpName = "FILE.html", Required = true };
         const string Description =
-            "Write a run as one HTML page that any browser shows without a server. Exit code 1: violation or stuck, or a scenario that does not hold.";
+            "Run a seed or a scenario, and write a self-contained HTML report of the run. "
+            + "Exits with code 1 if a guarantee is violated, the run is stuck, or the scenario fails.";
         var command = new Command("report", Description)
         {
             seed,
@@ -24,7 +25,7 @@ internal static class ReportCommand
         };
         command.Validators.Add(given =>
         {
-            if (given.GetResult(seed) is null == given.GetResult(scenario) is null) given.AddError("Give either --seed or --scenario.");
+            if (given.GetResult(seed) is null == given.GetResult(scenario) is null) given.AddError("Specify either --seed or --scenario.");
         });
         command.SetAction(parsed => Run(
             parsed.GetValue(seed),

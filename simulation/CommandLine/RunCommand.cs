@@ -15,12 +15,19 @@ internal static class RunCommand
 {
     public static Command Create()
     {
-        var seed = new Option<ulong>("--seed") { Description = "Which run.", HelpName = "N", Required = true, CustomParser = WholeNumber.From(0UL) };
-        var history = new Option<string?>("--history") { Description = "Write what the clients saw, for check.", HelpName = "FILE" };
+        var seed = new Option<ulong>("--seed") { Description = "The seed to run.", HelpName = "N", Required = true, CustomParser = WholeNumber.From(0UL) };
+        var history = new Option<string?>("--history")
+        {
+            Description = "Write the history of client operations to a file, for the check command.",
+            HelpName = "FILE",
+        };
         var json = new Option<bool>("--json") { Description = "Print the result as one JSON object." };
-        var trace = new Option<bool>("--trace") { Description = "Print every event, without those of clients." };
+        var trace = new Option<bool>("--trace") { Description = "Print every event, except client events." };
         Option<int> shrink = FailureShrinker.Seconds();
-        var command = new Command("run", "Run one seed. The same seed prints the same line on every machine. Exit code 1: violation or stuck.")
+        var command = new Command(
+            "run",
+            "Run the simulation for one seed. The same seed produces the same result on every machine. "
+            + "Exits with code 1 if a guarantee is violated or the run is stuck.")
         {
             seed,
             history,

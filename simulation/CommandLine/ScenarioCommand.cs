@@ -8,9 +8,13 @@ internal static class ScenarioCommand
 {
     public static Command Create()
     {
-        var files = new Argument<string[]>("FILE") { Description = "Scenario files; docs/internals/scenarios.md says how they are written.", Arity = ArgumentArity.OneOrMore };
-        var trace = new Option<bool>("--trace") { Description = "Print what happens, a line each: steps, roles, logs, commit indices, operations." };
-        var command = new Command("scenario", "Carry out scenario files. Exit code 1: a line does not hold, or the verdict is another one.") { files, trace };
+        var files = new Argument<string[]>("FILE")
+        {
+            Description = "The scenario files to run. See docs/internals/scenarios.md for the syntax.",
+            Arity = ArgumentArity.OneOrMore,
+        };
+        var trace = new Option<bool>("--trace") { Description = "Print a line for each step, operation, and change of role, log or commit index." };
+        var command = new Command("scenario", "Run scenario files. Exits with code 1 if a line fails or the verdict is not the expected one.") { files, trace };
         command.Aliases.Add("replay");
         command.SetAction(parsed => Run(
             parsed.GetRequiredValue(files),

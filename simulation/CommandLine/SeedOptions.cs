@@ -9,7 +9,7 @@ internal static class SeedOptions
     /// <summary><c>--seeds A-B</c>, required.</summary>
     public static Option<string> Seeds()
     {
-        var seeds = new Option<string>("--seeds") { Description = "From A to B, both included. A alone is that one seed.", HelpName = "A-B", Required = true };
+        var seeds = new Option<string>("--seeds") { Description = "The seeds from A to B, inclusive, or a single seed.", HelpName = "A-B", Required = true };
         seeds.Validators.Add(given =>
         {
             if (!SeedRange.TryParse(given.GetValueOrDefault<string>() ?? "", out _)) given.AddError("--seeds must be A-B with A <= B, such as 1-2000");
@@ -23,14 +23,18 @@ internal static class SeedOptions
         string text = parsed.GetRequiredValue(seeds);
         _ = SeedRange.TryParse(text, out SeedRange range);
         if (range.First > 1 && !text.Contains('-', StringComparison.Ordinal))
-            parsed.InvocationConfiguration.Error.WriteLine($"--seeds {text} runs the one seed {range.First}. For {range.First} seeds, write --seeds 1-{range.First}.");
+        {
+            parsed.InvocationConfiguration.Error.WriteLine(
+                $"--seeds {text} runs only seed {range.First}. To run {range.First} seeds, use --seeds 1-{range.First}.");
+        }
+
         return range;
     }
 
     /// <summary><c>--jobs J</c>; default: one for each core.</summary>
     public static Option<int> Jobs() => new("--jobs")
     {
-        Description = "Runs at the same time; each takes one core.",
+        Description = "The number of seeds to run concurrently. Each uses one core.",
         HelpName = "J",
         DefaultValueFactory = _ => Environment.ProcessorCount,
         CustomParser = WholeNumber.From(1),

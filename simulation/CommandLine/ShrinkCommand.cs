@@ -14,12 +14,15 @@ internal static class ShrinkCommand
         var file = new Option<string>("--out") { Description = "The scenario file to write.", HelpName = "FILE", Required = true };
         var time = new Option<int>("--seconds")
         {
-            Description = "How long to try.",
+            Description = "The time limit for shrinking, in seconds.",
             HelpName = "S",
             DefaultValueFactory = _ => 120,
             CustomParser = WholeNumber.From(1),
         };
-        var command = new Command("shrink", "Turn a failing seed into a short scenario that fails in the same way. Exit code 1: the seed passes.") { seed, file, time };
+        var command = new Command("shrink", "Shrink a failing seed to a short scenario that fails in the same way. Exits with code 1 if the seed passes.")
+        {
+            seed, file, time,
+        };
         command.SetAction(parsed => Run(
             parsed.GetValue(seed),
             parsed.GetRequiredValue(file),

@@ -8,7 +8,7 @@ namespace DEngine.Simulation.CommandLine;
 internal static class SimulatorCommand
 {
     private const string Description =
-        "The DEngine simulator: runs clusters under injected faults from a seed, and judges what clients saw.";
+        "DEngine's deterministic simulator. Runs a cluster under faults that are generated from a seed, and checks the engine's guarantees.";
 
     /// <summary>Parses and carries out; gives the exit code.</summary>
     public static int Run(string[] args, Stream input, TextWriter output, TextWriter error)
@@ -28,7 +28,7 @@ internal static class SimulatorCommand
         ParseResult parsed = root.Parse(args);
         if (args.Contains(""))
         {
-            error.WriteLine("An argument is empty. If it comes from a variable, that is not set.");
+            error.WriteLine("An argument is empty. If it comes from a shell variable, check that the variable is set.");
             return ExitCodes.WrongUse;
         }
 

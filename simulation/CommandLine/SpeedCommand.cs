@@ -11,7 +11,7 @@ internal static class SpeedCommand
 {
     public static Command Create()
     {
-        var command = new Command("speed", "Measure how much simulated time one core does in a second: a cluster under steady load, and an idle one.");
+        var command = new Command("speed", "Measure simulated time per second on one core, for a cluster under steady load and for an idle cluster.");
         command.SetAction(parsed =>
         {
             TextWriter output = parsed.InvocationConfiguration.Output;
@@ -35,7 +35,9 @@ internal static class SpeedCommand
         pauses = GC.GetTotalPauseDuration() - pauses;
         output.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
-            $"{name,-20} {result.SimulatedTime.TotalSeconds / wall,8:F0} times real time: {result.SimulatedTime.TotalSeconds:F0} s in {wall:F2} s, {result.Events / wall:F0} events/s, {result.Operations / result.SimulatedTime.TotalSeconds:F0} operations in a simulated second, {bytes / result.Events} bytes an event, {100 * pauses.TotalSeconds / wall:F1} % in collections"));
+            $"{name,-20} {result.SimulatedTime.TotalSeconds / wall,8:F0} times real time: {result.SimulatedTime.TotalSeconds:F0} s in {wall:F2} s, "
+            + $"{result.Events / wall:F0} events/s, {result.Operations / result.SimulatedTime.TotalSeconds:F0} operations per simulated second, "
+            + $"{bytes / result.Events} bytes allocated per event, {100 * pauses.TotalSeconds / wall:F1} % in GC pauses"));
         if (result.Verdict != RunVerdict.Passed) output.WriteLine(result.ToString());
     }
 }

@@ -21,22 +21,22 @@ internal static class SweepCommand
     {
         Option<string> seeds = SeedOptions.Seeds();
         Option<int> jobs = SeedOptions.Jobs();
-        var stopAtFirst = new Option<bool>("--stop-at-first") { Description = "End with the first seed that fails." };
-        var coverage = new Option<bool>("--coverage") { Description = "The same as --contents." };
+        var stopAtFirst = new Option<bool>("--stop-at-first") { Description = "Stop at the first seed that fails." };
+        var coverage = new Option<bool>("--coverage") { Description = "An alias for --contents." };
         var corpus = new Option<string?>("--corpus")
         {
-            Description = "Write the first seed that has had each thing which --contents counts.",
+            Description = "For each item that --contents counts, write the first seed in which it occurred to a file.",
             HelpName = "FILE",
         };
-        var joining = new Option<bool>("--joining") { Description = "Run only those of the seeds in which nodes join and operators give orders." };
-        var witnesses = new Option<bool>("--witnesses") { Description = "Run only those of the seeds that have a witness." };
-        var hardships = new Option<bool>("--hardships") { Description = "Run only those of the seeds in which an operator must find a way out." };
-        var services = new Option<bool>("--services") { Description = "Run only those of the seeds that have a service with timers and events." };
-        var archives = new Option<bool>("--archives") { Description = "Run only those of the seeds in which the cluster writes an archive." };
-        var lostVolumes = new Option<bool>("--lost-volumes") { Description = "Run only those of the seeds in which leaders replace empty members." };
-        var contents = new Option<bool>("--contents") { Description = "Print how much of everything the runs have had, and what they have had together." };
+        var joining = new Option<bool>("--joining") { Description = "Run only the seeds in which nodes join and operators issue admin commands." };
+        var witnesses = new Option<bool>("--witnesses") { Description = "Run only the seeds that have a witness." };
+        var hardships = new Option<bool>("--hardships") { Description = "Run only the seeds in which recovery needs an operator." };
+        var services = new Option<bool>("--services") { Description = "Run only the seeds that have a service with timers and events." };
+        var archives = new Option<bool>("--archives") { Description = "Run only the seeds in which the cluster writes an archive." };
+        var lostVolumes = new Option<bool>("--lost-volumes") { Description = "Run only the seeds in which leaders replace empty members." };
+        var contents = new Option<bool>("--contents") { Description = "Print how often each feature, fault and code path occurred, alone and in pairs." };
         Option<int> shrink = FailureShrinker.Seconds();
-        var command = new Command("sweep", "Run many seeds. Exit code 1: at least one violation or stuck run.")
+        var command = new Command("sweep", "Run a range of seeds. Exits with code 1 if any run violates a guarantee or is stuck.")
         {
             seeds, jobs, stopAtFirst, coverage, corpus, joining, witnesses, hardships, services, archives, lostVolumes, contents, shrink,
         };
@@ -58,7 +58,8 @@ internal static class SweepCommand
             if (totals.Runs == 0)
             {
                 parsed.InvocationConfiguration.Error.WriteLine(
-                    "No seed was run: --joining, --witnesses, --hardships, --services, --archives or --lost-volumes leaves out all of these. Give more with --seeds.");
+                    "No seed was run: --joining, --witnesses, --hardships, --services, --archives or --lost-volumes excluded every seed in the range. "
+                    + "Specify a larger range with --seeds.");
                 return ExitCodes.WrongUse;
             }
 

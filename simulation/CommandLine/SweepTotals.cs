@@ -42,11 +42,11 @@ internal sealed class SweepTotals
     /// <summary>Null: it is not gathered.</summary>
     public SweepContents? Contents { get; init; }
 
-    public string Excuses => "runs that needed an excuse: " + string.Join(", ", _excuses
+    public string Excuses => "runs with a tolerated failure: " + string.Join(", ", _excuses
         .Select(taken => string.Create(CultureInfo.InvariantCulture, $"#{(int)taken.Key} {taken.Key} {taken.Value} ({100.0 * taken.Value / Runs:F1} %)"))
         .DefaultIfEmpty("none"));
 
-    public string Slowest => string.Create(CultureInfo.InvariantCulture, $"the slowest seed is {_slowest.Seed}, with {_slowest.Time.TotalSeconds:F1} s");
+    public string Slowest => string.Create(CultureInfo.InvariantCulture, $"slowest seed: {_slowest.Seed} ({_slowest.Time.TotalSeconds:F1} s)");
 
     public long Runs { get; private set; }
 
@@ -98,7 +98,7 @@ internal sealed class SweepTotals
     {
         double cores = elapsed.TotalSeconds * jobs;
         string excused = _unrecoverable > 0 ? $", {_unrecoverable} unrecoverable by design" : "";
-        if (_neededOperator > 0) excused += $", {_neededOperator} went on when an operator had accepted a loss";
+        if (_neededOperator > 0) excused += $", {_neededOperator} continued after an operator accepted a data loss";
         return string.Create(
             CultureInfo.InvariantCulture,
             $"{Runs} seeds, {_failures.Count} failed{excused}: {_simulated.TotalHours:F2} h simulated in {elapsed.TotalSeconds:F0} s, {_events} events, {_operations} operations, {_faults} faults; all traces {_traces:x16}\neach core: {_simulated.TotalSeconds / cores:F0} times real time, {_events / cores:F0} events/s, {_operations / cores:F0} operations/s");

@@ -14,11 +14,11 @@ internal sealed class SweepContents
     private readonly SortedDictionary<Quantity, ulong> _firstSeeds = [];
 
     private readonly PairTable _troubles = new(
-        "passed, with both",
+        "passed with both",
         [
             ("members change", Quantity.MemberChanges, 1),
             ("memory-first", Quantity.UnsyncedWrites, 1),
-            ("damage", Quantity.Damages, 1),
+            ("corruption", Quantity.Damages, 1),
             ("wrong effect", Quantity.WrongStates, 1),
             ("wipe", Quantity.Wipes, 1),
             ("snapshots", Quantity.Snapshots, 1),
@@ -30,7 +30,7 @@ internal sealed class SweepContents
             ("5 nodes or more", Quantity.Nodes, 5),
         ]);
 
-    private readonly PairTable _features = new("features that met", [.. Enum.GetValues<Feature>().Select(feature => ($"{feature}", EvidenceOf(feature), 1))]);
+    private readonly PairTable _features = new("feature pairs", [.. Enum.GetValues<Feature>().Select(feature => ($"{feature}", EvidenceOf(feature), 1))]);
 
     /// <summary>Those that have met in no run that was judged to its end.</summary>
     public IEnumerable<string> MissingPairs => _troubles.Missing.Concat(_features.Missing);
@@ -51,12 +51,12 @@ internal sealed class SweepContents
 
     public void Write(TextWriter output)
     {
-        output.WriteLine($"\n{"in one run",-22}{"runs",6}{string.Concat(Percentiles.Select(percent => $"{$"p{percent}",9}"))}");
+        output.WriteLine($"\n{"count per run",-22}{"runs",6}{string.Concat(Percentiles.Select(percent => $"{$"p{percent}",9}"))}");
         foreach (Quantity quantity in Enum.GetValues<Quantity>())
             output.WriteLine($"{quantity,-22}{RunsWith(quantity),6}{string.Concat(Percentiles.Select(percent => $"{Percentile(quantity, percent),9}"))}");
         _troubles.Write(output);
         _features.Write(output);
-        output.WriteLine($"never together: {string.Join(", ", MissingPairs.DefaultIfEmpty("none"))}");
+        output.WriteLine($"pairs that never occurred together: {string.Join(", ", MissingPairs.DefaultIfEmpty("none"))}");
     }
 
     /// <summary>A few seeds that together have had all that the sweep has had. Each is followed by the quantities that it adds.</summary>

@@ -56,11 +56,13 @@ internal sealed class DeadEndExcuses(SimulatedWorld world)
     /// <param name="makesNoProgress">Clients have not been served.</param>
     /// <returns>Its words; null: none does.</returns>
     public string? Take(bool makesNoProgress) =>
-        world.Excuses.Take(Excuse.NoQuorumOfDisks, LacksQuorumOfDisks) ? "the nodes that can start are no quorum"
-        : world.Excuses.WrongStates.ExcusesUndecided() ? "a wrong state has spread, and the others are no quorum"
-        : world.Excuses.Take(Excuse.OnlyWitnessLeft, makesNoProgress && IsOnlyWitnessLeft) ? "the servers that have what a witness has seen are gone"
-        : world.Excuses.Take(Excuse.VotersWiped, AreTooManyVotersWiped || HaveAllLostTheirLogs) ? "voters have lost their directories, and the others can elect no leader"
-        : world.Excuses.Take(Excuse.NoSoundState, HasNoSoundState) ? "every node that could lead has lost a value that no other has"
+        world.Excuses.Take(Excuse.NoQuorumOfDisks, LacksQuorumOfDisks) ? "too few nodes can start to form a quorum"
+        : world.Excuses.WrongStates.ExcusesUndecided() ? "a diverged state has spread, and the other nodes are not a quorum"
+        : world.Excuses.Take(Excuse.OnlyWitnessLeft, makesNoProgress && IsOnlyWitnessLeft)
+            ? "the nodes that stored the last entries that a witness has seen are gone"
+        : world.Excuses.Take(Excuse.VotersWiped, AreTooManyVotersWiped || HaveAllLostTheirLogs)
+            ? "voters have lost their data directories, and the other nodes cannot elect a leader"
+        : world.Excuses.Take(Excuse.NoSoundState, HasNoSoundState) ? "every node that could become leader has lost a value that no other node has"
         : null;
 
     /// <summary>

@@ -5,23 +5,26 @@ using DEngine.Simulation.Machines.Services;
 
 namespace DEngine.Simulation.Machines;
 
-/// <summary>One command as a model sees it. A model sees each committed command once, in the order of the log, and throws if something is wrong.</summary>
-/// <param name="Context">Index, term and time of its entry.</param>
-/// <param name="Command">What a client has proposed, or a timer has fired.</param>
-/// <param name="Reply">What the state machine has answered.</param>
-/// <param name="State">What readers see after it.</param>
+/// <summary>
+/// Describes one committed command to a model, which is the code that checks a simulated run. The model receives each committed command once, in log order, and
+/// throws an exception if a result is wrong.
+/// </summary>
+/// <param name="Context">The index, term and time of the command's log entry.</param>
+/// <param name="Command">The command that a client proposed or a timer fired.</param>
+/// <param name="Reply">The state machine's reply.</param>
+/// <param name="State">The state that readers see after the command.</param>
 public sealed record Applied<TState, TCommand, TReply>(ApplyContext Context, TCommand Command, TReply Reply, TState State)
 {
-    /// <summary>What the command has emitted, in order.</summary>
+    /// <summary>Gets the untyped events that the command emitted, in order.</summary>
     public IReadOnlyList<StateMachineEvent> Events { get; init; } = [];
 
-    /// <summary>The typed events that the command has emitted, in order.</summary>
+    /// <summary>Gets the typed events that the command emitted, in order.</summary>
     public IReadOnlyList<IEvent> StoredEvents { get; init; } = [];
 
-    /// <summary>The timers that are pending after the command, in the order in which they fire.</summary>
+    /// <summary>Gets the timers that are pending after the command, in the order in which they will fire.</summary>
     public IReadOnlyList<ScheduledTimer> Timers { get; init; } = [];
 
-    /// <summary>The key of the timer that has fired; null: a client has proposed the command.</summary>
+    /// <summary>Gets the key of the timer that fired the command, or null if a client proposed it.</summary>
     public string? TimerKey { get; init; }
 
     /// <summary>The timer or the result of a call that the entry has run or dropped; null: a client has sent the command.</summary>
@@ -36,7 +39,7 @@ public sealed record Applied<TState, TCommand, TReply>(ApplyContext Context, TCo
     /// <summary>What the service has called.</summary>
     internal OutsideWorld? Outside { get; init; }
 
-    /// <summary>Compares context, command, reply and state, but not the events and timers.</summary>
+    /// <summary>Compares the context, command, reply and state with those of another instance. Events and timers are not compared.</summary>
     public bool Equals(Applied<TState, TCommand, TReply>? other) =>
         other is not null && (Context, Command, Reply, State).Equals((other.Context, other.Command, other.Reply, other.State));
 

@@ -1,7 +1,10 @@
 namespace DEngine.Simulation.Machines;
 
-/// <summary>What the outside world has done for one key. It has happened whether or not the service has learnt of it, and no restore undoes it.</summary>
-/// <param name="Key">Of the call.</param>
-/// <param name="Request">The first that has arrived under this key.</param>
-/// <param name="Answer">What the outside world has answered to it, and to each repeat.</param>
+/// <summary>
+/// Describes an action that the simulated external system performed for one external call key. The effect has happened whether or not the service has received
+/// the response, and restoring a backup does not undo it.
+/// </summary>
+/// <param name="Key">The key of the external call.</param>
+/// <param name="Request">The first request that arrived with this key.</param>
+/// <param name="Answer">The external system's response to that request, and to every retry of it.</param>
 public sealed record CallEffect(string Key, object Request, object? Answer);

@@ -1,13 +1,20 @@
 namespace DEngine.Simulation.Machines;
 
-/// <summary>What a workload knows when it draws the next command of one simulated client. Valid during that call only.</summary>
+/// <summary>
+/// Provides what a workload can see when it generates the next command of one simulated client. It is valid only during that call to the workload.
+/// </summary>
 public sealed class ClientView<TState, TCommand, TReply>
 {
     internal ClientView(TState state, IReadOnlyList<(TCommand Command, TReply Reply)> replies) => (State, Replies) = (state, replies);
 
-    /// <summary>The state after the newest command that any node has applied. Commands of other clients may change it before this one is applied.</summary>
+    /// <summary>
+    /// Gets the state after the latest command that any node has applied. Other clients' commands may change the state before this client's command is applied.
+    /// </summary>
     public TState State { get; }
 
-    /// <summary>This client's commands of this run that were answered, oldest first. Commands that timed out, were refused or threw are missing.</summary>
+    /// <summary>
+    /// Gets the commands that this client has sent in this run, with their replies, oldest first. Commands that timed out, were rejected or threw an exception
+    /// are omitted.
+    /// </summary>
     public IReadOnlyList<(TCommand Command, TReply Reply)> Replies { get; }
 }

@@ -28,12 +28,15 @@ internal sealed class EventChecker(NodeId node)
         {
             StateMachineEvent? expected = _expected.ElementAtOrDefault(i), told = _told.ElementAtOrDefault(i);
             if (expected is null || told is null || expected.Index != told.Index || !expected.Data.Span.SequenceEqual(told.Data.Span))
-                throw new ViolationException($"OWN {node} emits {Show(told)}, where a replica that was never restored emits {Show(expected)}");
+            {
+                throw new ViolationException(
+                    $"OWN replicas diverged: {node} emitted {Show(told)}, but a replica that was never restored from a snapshot emitted {Show(expected)}");
+            }
         }
 
         Clear();
     }
 
     private static string Show(StateMachineEvent? emitted) =>
-        emitted is null ? "no event" : $"the event {ReferenceReplica.Show(emitted.Data.Span)} at entry {emitted.Index}";
+        emitted is null ? "no event" : $"the event {ReferenceReplica.Show(emitted.Data.Span)} at log entry {emitted.Index}";
 }

@@ -147,7 +147,7 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
         }
 
         string given = ReferenceReplica.ShowReply(StepKind.Service, reply.ToArray());
-        throw new ViolationException($"OWN client {client} is answered {given}, and no entry with its call has that reply");
+        throw new ViolationException($"OWN client {client} received the reply {given}, but no log entry with its command produced that reply");
     }
 
     /// <summary>A client has been told that its command was applied. The reply is the reference's, since a node with another reply fails the run.</summary>
@@ -172,10 +172,12 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
         if (reference.Context != step.Context) throw new ViolationException($"OWN {node} applies a command with {step.Context}; elsewhere it was {reference.Context}");
         ReadOnlyMemory<byte> reply = kept;
         if (step.Kind == StepKind.Command && !NamedStateMachine.TryReadReply(kept, out reply))
-            throw new ViolationException($"OWN the reply to entry {step.Index} is longer than {NamedStateMachine.ReplyBytesMax} bytes");
+            throw new ViolationException($"OWN the reply to log entry {step.Index} is longer than the limit of {NamedStateMachine.ReplyBytesMax} bytes");
         if (step.Kind == StepKind.Service ? IsServiceReply(reply.Span, reference.Reply) : reply.Span.SequenceEqual(reference.Reply)) return reference.Events;
         (string given, string right) = (ReferenceReplica.ShowReply(step.Kind, reply), ReferenceReplica.ShowReply(step.Kind, reference.Reply));
-        throw new ViolationException($"OWN {node} answers entry {step.Index} with {given}, a replica that was never restored with {right}", failure);
+        throw new ViolationException(
+            $"OWN replicas diverged: {node} replied {given} to log entry {step.Index}, but a replica that was never restored from a snapshot replied {right}",
+            failure);
     }
 
     /// <summary>A node has published its state, or restored it. Which branch that is on, its store shows.</summary>
@@ -184,7 +186,10 @@ internal sealed class MachineBooks(OwnMachine own, CommittedBranches branches, S
         if (machine is Meter { IsTainted: true }) return;
         if (machine is Meter meter) machine = meter.Copy();
         if (branches.All.All(branch => ReplicaOf(branch).LastUpTo(index) is { } last && last.Digest != ReferenceReplica.DigestOf(machine)))
-            throw new ViolationException($"OWN the state of {node} at entry {index} differs from that of a replica that was never restored");
+        {
+            throw new ViolationException(
+                $"OWN replicas diverged: the state of {node} at log entry {index} differs from that of a replica that was never restored from a snapshot");
+        }
     }
 
     /// <summary>At the end: each command was told the term and time of its entry, and a service its caller.</summary>

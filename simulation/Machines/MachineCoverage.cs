@@ -6,8 +6,8 @@ using DEngine.Core.StateMachine;
 namespace DEngine.Simulation.Machines;
 
 /// <summary>
-/// How often a sweep reached each kind of command, reply, event, timer and call. Each committed command counts once, and a kind that never occurred is
-/// absent. <see cref="MachineSimulation.KindOf"/> says what a kind is.
+/// Counts how often each kind of command, query, reply, event, timer and external call occurred in a sweep. Each committed command is counted once, and a kind
+/// that never occurred is absent. <see cref="MachineSimulation.KindOf"/> defines the kinds.
 /// </summary>
 public sealed class MachineCoverage
 {
@@ -25,25 +25,31 @@ public sealed class MachineCoverage
 
     internal MachineCoverage(Func<object, string?>? kindOf) => _kindOf = kindOf;
 
-    /// <summary>By kind, such as <c>Confirm</c>. Here and in the other tables, kinds after the first 100 are counted as <c>(other)</c>.</summary>
+    /// <summary>
+    /// Gets the number of commands of each kind, such as <c>Confirm</c>. In each table of counts, kinds beyond the first 100 are counted as <c>(other)</c>.
+    /// </summary>
     public IReadOnlyDictionary<string, int> Commands => _commands;
 
-    /// <summary>By the kinds of command and reply, such as <c>Confirm: Sold</c> or <c>Confirm: threw KeyNotFoundException</c>.</summary>
+    /// <summary>
+    /// Gets the number of replies for each kind of command and reply, such as <c>Confirm: Sold</c> or <c>Confirm: threw KeyNotFoundException</c>.
+    /// </summary>
     public IReadOnlyDictionary<string, int> Replies => _replies;
 
-    /// <summary>By kind, such as <c>Sold</c> or <c>seat # is sold</c>.</summary>
+    /// <summary>Gets the number of events of each kind, such as <c>Sold</c> or <c>seat # is sold</c>.</summary>
     public IReadOnlyDictionary<string, int> Events => _events;
 
-    /// <summary>The timers that have fired, by the kind of their command, such as <c>Expire</c>. They are not among the <see cref="Commands"/>.</summary>
+    /// <summary>Gets the number of fired timers for each kind of command, such as <c>Expire</c>. They are not counted in <see cref="Commands"/>.</summary>
     public IReadOnlyDictionary<string, int> Timers => _timers;
 
-    /// <summary>The calls that have ended, by the kind of their request and their outcome, such as <c>Charge: Unknown</c>.</summary>
+    /// <summary>Gets the number of finished external calls for each kind of request and outcome, such as <c>Charge: Unknown</c>.</summary>
     public IReadOnlyDictionary<string, int> Calls => _calls;
 
-    /// <summary>By kind. They are not among the <see cref="Commands"/>, but their results are among the <see cref="Replies"/>.</summary>
+    /// <summary>
+    /// Gets the number of queries of each kind. Queries are not counted in <see cref="Commands"/>, but their results are counted in <see cref="Replies"/>.
+    /// </summary>
     public IReadOnlyDictionary<string, int> Queries => _queries;
 
-    /// <summary>The counts as a table, below a line with the cluster time that the runs have reached.</summary>
+    /// <summary>Returns the counts as a table, preceded by the number of runs and the median and longest cluster time that they reached.</summary>
     public override string ToString()
     {
         if (_runTimes.Count == 0) return "no runs";

@@ -13,10 +13,37 @@ using DEngine.Simulation.Shrinking;
 
 namespace DEngine.Simulation.Machines;
 
-/// <summary>Runs an application's state machine in simulated clusters, under the faults that the engine is tested with. See docs/guides/state-machines.md.</summary>
+/// <summary>
+/// Tests a service or custom state machine by deterministic simulation. It runs your code in a simulated cluster under crashes, network partitions, disk faults
+/// and clock skew, and every failure can be reproduced from its seed. See docs/guides/simulation.md.
+/// </summary>
+/// <example>
+/// <code>
+/// using DEngine;
+/// using DEngine.Simulation.Machines;
+///
+/// var simulation = MachineSimulation.OfService(
+///     () => new Account(),
+///     workload: (dice, client) => new Change(dice.Next(200) - 100),
+///     model: () => step =>
+///     {
+///         if (step.State &lt; 0) throw new InvalidOperationException("The account is overdrawn.");
+///     });
+/// simulation.Sweep(seeds: 10); // Throws SimulationFailedException if a run fails.
+/// Console.WriteLine(simulation.Coverage);
+///
+/// sealed record Change(long Amount) : ICommand&lt;bool&gt;;
+/// sealed class Account : ReplicatedService&lt;long&gt;
+/// {
+///     public Account() : base(initial: 0) =>
+///         AddCommand&lt;Change, bool&gt;((balance, change, context) =>
+///             balance + change.Amount &lt; 0 ? (balance, false) : (balance + change.Amount, true));
+/// }
+/// </code>
+/// </example>
 public sealed class MachineSimulation
 {
-    private const string WorkloadFailure = "CRASH the workload has thrown";
+    private const string WorkloadFailure = "CRASH the workload threw";
 
     /// <summary>In half of the runs a fault strikes so often when a call has had its effect, or its outcome is on its way to the log.</summary>
     private const double CallStrikeChance = 0.05;
@@ -29,12 +56,15 @@ public sealed class MachineSimulation
     private MachineSimulation(OwnMachine own, Func<byte[], byte[], MachineCoverage.Decoded> decode) =>
         (_own, _decode) = (own with { NeedsNewCluster = true }, decode);
 
-    /// <summary>How long a failure is shrunk: about so many runs are tried. 0 and up; default 2,000.</summary>
+    /// <summary>
+    /// Gets or sets the approximate number of runs to try when shrinking a failure to a short scenario. It must be 0 or more. The default is 2,000.
+    /// </summary>
     public int ShrinkEffort { get; set; } = 2_000;
 
     /// <summary>
-    /// The most that <see cref="ApplyContext.Time"/> is moved ahead at once, so that timeouts expire and timers fire. Skips of every order of magnitude up to
-    /// this one occur. Up to 1,000 days; default one day. Zero: no time is skipped, and a run lasts some seconds.
+    /// Gets or sets the longest single skip of <see cref="ApplyContext.Time"/>. The simulator skips time forward, by amounts of every order of magnitude up to
+    /// this one, so that timeouts expire and timers fire. The default is one day and the maximum is 1,000 days; zero disables skips, so that a run covers only
+    /// seconds.
     /// </summary>
     public TimeSpan TimeSkipMax
     {
@@ -48,19 +78,30 @@ public sealed class MachineSimulation
     } = TimeSpan.FromDays(1);
 
     /// <summary>
-    /// Names the kind of a command, a reply or an event for <see cref="Coverage"/>. Where it is null or gives null, the kind of a
-    /// boolean or an enum is its value, that of a text is its first 60 characters with # for each number, and that of anything else is the name of its type.
+    /// Gets or sets a function that names the kind of a command, reply or event for <see cref="Coverage"/>. If it is null or returns null, the kind of a
+    /// Boolean or an enum is its value, the kind of a string is its first 60 characters with each number replaced by #, and the kind of anything else is its
+    /// type name.
     /// </summary>
     public Func<object, string?>? KindOf { get; set; }
 
-    /// <summary>What the latest <see cref="Sweep"/> has reached, also if it has failed.</summary>
+    /// <summary>Gets the counts of what occurred in the latest <see cref="Sweep"/>, even if that sweep failed.</summary>
     public MachineCoverage Coverage { get; private set; } = new(kindOf: null);
 
-    /// <summary>A simulation of a <see cref="ReplicatedService{TState}"/>. Its timers fire, and its calls are made; the host's handlers do not run.</summary>
-    /// <param name="create">Makes an empty service.</param>
-    /// <param name="workload">Draws a client's next command or query, from its arguments alone. It sees the state, and the replies that this client has received.</param>
-    /// <param name="model">Makes the judge of one run, which sees each <see cref="ServiceStep{TState}"/>; null: the nodes are only compared with each other.</param>
-    /// <param name="mayThrow">False: a step that throws fails the run. True: it is a refusal, which the model does not see.</param>
+    /// <summary>
+    /// Creates a simulation of a <see cref="ReplicatedService{TState}"/>. The service's timers fire, and its external calls go to a simulated external system.
+    /// The host's event handlers and call handlers do not run.
+    /// </summary>
+    /// <param name="create">Creates the service in its initial state.</param>
+    /// <param name="workload">
+    /// Generates a client's next command or query. It can see the state and the replies that this client has received, and must depend only on its arguments.
+    /// </param>
+    /// <param name="model">
+    /// Creates the model for one run. The model receives each <see cref="ServiceStep{TState}"/>, and throws an exception if a result is wrong. If null, the
+    /// nodes are only compared with each other.
+    /// </param>
+    /// <param name="mayThrow">
+    /// If false, a step that throws an exception fails the run. If true, the exception counts as a rejection, and the model does not receive that step.
+    /// </param>
     public static MachineSimulation OfService<TState>(
         Func<ReplicatedService<TState>> create, Func<Dice, ClientView<TState, object, object?>, object> workload, Func<Action<ServiceStep<TState>>>? model = null,
         bool mayThrow = false)
@@ -90,7 +131,7 @@ public sealed class MachineSimulation
             {
                 (object? command, object? reply, string? failure) = codec.Decode(applied.Command, applied.Reply);
                 if (failure is null) judge?.Invoke(StepOf(applied, command!, reply));
-                else if (!mayThrow) throw new InvalidOperationException($"The handler has thrown {failure}; if it is meant to, say mayThrow: true");
+                else if (!mayThrow) throw new InvalidOperationException($"The handler threw {failure}. If that is intended, pass mayThrow: true.");
             };
         }
 
@@ -107,11 +148,16 @@ public sealed class MachineSimulation
             };
     }
 
-    /// <summary>A simulation of a <see cref="JsonStateMachine{TState, TCommand, TReply}"/>.</summary>
-    /// <param name="create">Makes an empty state machine.</param>
-    /// <param name="workload">Draws a command, from its arguments alone.</param>
-    /// <param name="model">Makes the judge of one run; null: the nodes are only compared with each other.</param>
-    /// <param name="mayThrow">False: a command that throws fails the run. True: it is a refusal, which the model does not see.</param>
+    /// <summary>Creates a simulation of a <see cref="JsonStateMachine{TState, TCommand, TReply}"/>.</summary>
+    /// <param name="create">Creates a state machine in its initial state.</param>
+    /// <param name="workload">Generates the next command. It must depend only on its argument, so that a run can be reproduced.</param>
+    /// <param name="model">
+    /// Creates the model for one run. The model receives each committed command, and throws an exception if a result is wrong. If null, the nodes are only
+    /// compared with each other.
+    /// </param>
+    /// <param name="mayThrow">
+    /// If false, a command that throws an exception fails the run. If true, the exception counts as a rejection, and the model does not receive that command.
+    /// </param>
     public static MachineSimulation Of<TState, TCommand, TReply>(
         Func<JsonStateMachine<TState, TCommand, TReply>> create, Func<Dice, TCommand> workload, Func<Action<Applied<TState, TCommand, TReply>>>? model = null,
         bool mayThrow = false)
@@ -127,17 +173,25 @@ public sealed class MachineSimulation
                 if (failure is null)
                     judge?.Invoke(applied.As(codec.Decode(applied.Command), reply!, applied.State.State));
                 else if (!mayThrow)
-                    throw new InvalidOperationException($"Apply has thrown {failure}; if it is meant to, say mayThrow: true");
+                    throw new InvalidOperationException($"Apply threw {failure}. If that is intended, pass mayThrow: true.");
             };
         });
         return new(ofBytes._own, (command, reply) => new(codec.Decode(command), codec.DecodeReply(reply, out string? failure), failure));
     }
 
-    /// <summary>A simulation of a JSON state machine, with a workload that sees the state and the replies that its client has received.</summary>
-    /// <param name="create">Makes an empty state machine.</param>
-    /// <param name="workload">Draws a command, from its arguments alone.</param>
-    /// <param name="model">Makes the judge of one run; null: the nodes are only compared with each other.</param>
-    /// <param name="mayThrow">False: a command that throws fails the run. True: it is a refusal, which the model does not see.</param>
+    /// <summary>
+    /// Creates a simulation of a <see cref="JsonStateMachine{TState, TCommand, TReply}"/>, with a workload that can see the state and the replies that its
+    /// client has received.
+    /// </summary>
+    /// <param name="create">Creates a state machine in its initial state.</param>
+    /// <param name="workload">Generates a client's next command. It must depend only on its arguments, so that a run can be reproduced.</param>
+    /// <param name="model">
+    /// Creates the model for one run. The model receives each committed command, and throws an exception if a result is wrong. If null, the nodes are only
+    /// compared with each other.
+    /// </param>
+    /// <param name="mayThrow">
+    /// If false, a command that throws an exception fails the run. If true, the exception counts as a rejection, and the model does not receive that command.
+    /// </param>
     [OverloadResolutionPriority(-1)]
     public static MachineSimulation Of<TState, TCommand, TReply>(
         Func<JsonStateMachine<TState, TCommand, TReply>> create, Func<Dice, ClientView<TState, TCommand, TReply>, TCommand> workload,
@@ -162,10 +216,15 @@ public sealed class MachineSimulation
         }
     }
 
-    /// <summary>A simulation of any state machine that keeps its state in memory. Instances are not disposed of.</summary>
-    /// <param name="create">Makes an empty state machine.</param>
-    /// <param name="workload">Draws a command, from its arguments alone.</param>
-    /// <param name="model">Makes the judge of one run; null: the nodes are only compared with each other.</param>
+    /// <summary>
+    /// Creates a simulation of any <see cref="IStateMachine"/> that keeps its state in memory. The simulator does not dispose of the instances that it creates.
+    /// </summary>
+    /// <param name="create">Creates a state machine in its initial state.</param>
+    /// <param name="workload">Generates the next command. It must depend only on its argument, so that a run can be reproduced.</param>
+    /// <param name="model">
+    /// Creates the model for one run. The model receives each committed command, and throws an exception if a result is wrong. If null, the nodes are only
+    /// compared with each other.
+    /// </param>
     public static MachineSimulation OfBytes<TMachine>(
         Func<TMachine> create, Func<Dice, byte[]> workload, Func<Action<Applied<TMachine, byte[], byte[]>>>? model = null)
         where TMachine : class, IStateMachine
@@ -178,10 +237,16 @@ public sealed class MachineSimulation
         return new(own, (command, reply) => new(command, reply, Failure: null));
     }
 
-    /// <summary>A simulation of any state machine, with a workload that sees it and the replies that its client has received. It must change neither.</summary>
-    /// <param name="create">Makes an empty state machine.</param>
-    /// <param name="workload">Draws a command, from its arguments alone.</param>
-    /// <param name="model">Makes the judge of one run; null: the nodes are only compared with each other.</param>
+    /// <summary>
+    /// Creates a simulation of any <see cref="IStateMachine"/> that keeps its state in memory, with a workload that can see the state machine and the replies
+    /// that its client has received. The workload must not modify either. The simulator does not dispose of the instances that it creates.
+    /// </summary>
+    /// <param name="create">Creates a state machine in its initial state.</param>
+    /// <param name="workload">Generates a client's next command. It must depend only on its arguments, so that a run can be reproduced.</param>
+    /// <param name="model">
+    /// Creates the model for one run. The model receives each committed command, and throws an exception if a result is wrong. If null, the nodes are only
+    /// compared with each other.
+    /// </param>
     [OverloadResolutionPriority(-1)]
     public static MachineSimulation OfBytes<TMachine>(
         Func<TMachine> create, Func<Dice, ClientView<TMachine, byte[], byte[]>, byte[]> workload, Func<Action<Applied<TMachine, byte[], byte[]>>>? model = null)
@@ -201,10 +266,14 @@ public sealed class MachineSimulation
     }
 
     /// <summary>
-    /// The same simulation as a release. Nodes begin with the code before, and each restart may update one or put it back; an operator raises the version when all
-    /// have the new code. Both must give the same replies and snapshots until then. Commands that some member could not apply are refused. See docs/guides/releases.md.
+    /// Creates a copy of this simulation that tests a rolling upgrade from the previous release of the state machine. See docs/guides/releases.md.
     /// </summary>
-    /// <param name="createOld">Makes an empty state machine of the release before.</param>
+    /// <param name="createOld">Creates a state machine of the previous release in its initial state.</param>
+    /// <returns>A new simulation. This simulation is unchanged.</returns>
+    /// <remarks>
+    /// Nodes start with the previous release, and each restart may upgrade a node or roll it back. A simulated operator raises the version once all nodes run
+    /// the new release. Until then, both releases must produce the same replies and snapshots. Commands that some member could not apply are rejected.
+    /// </remarks>
     public MachineSimulation UpdatedFrom(Func<IStateMachine> createOld)
     {
         ArgumentNullException.ThrowIfNull(createOld);
@@ -212,27 +281,36 @@ public sealed class MachineSimulation
     }
 
     /// <summary>
-    /// Says how the outside world answers one type of the service's calls. It is asked once for each key, and a repeat of the key gets the same outcome, also in a
-    /// cluster that is restored from a backup. The simulator delays, repeats and loses requests and answers.
+    /// Defines how the simulated external system responds to one type of the service's external calls. The function runs once for each call key, and every
+    /// retry with that key gets the same outcome, even in a cluster that was restored from a backup. The simulator delays, duplicates and drops requests and
+    /// responses.
     /// </summary>
-    /// <param name="answer">Gives the answer from its arguments alone, or throws a <see cref="CallFailedException"/> to fail the call for good.</param>
+    /// <param name="answer">
+    /// Returns the response, or throws a <see cref="CallFailedException"/> to fail the call permanently. It must depend only on its arguments.
+    /// </param>
     /// <returns>This simulation.</returns>
-    /// <exception cref="InvalidOperationException">The service has no such call.</exception>
+    /// <exception cref="InvalidOperationException">The service has not registered an external call of this type.</exception>
     public MachineSimulation Answer<TRequest, TAnswer>(Func<Dice, TRequest, TAnswer> answer)
         where TRequest : ICall<TAnswer>
     {
         ArgumentNullException.ThrowIfNull(answer);
         CallType type = CallTypes().FirstOrDefault(type => type.Format.Type == typeof(TRequest))
-            ?? throw new InvalidOperationException($"The service has no call {typeof(TRequest).Name}. Add it with AddCall in the service's constructor.");
+            ?? throw new InvalidOperationException(
+                $"The service has no external call of type {typeof(TRequest).Name}. Register it with AddCall in the service's constructor.");
         _own = _own with { Answerers = _own.Answerers.SetItem(type.Name, new Answerer((dice, request) => answer(dice, (TRequest)request))) };
         return this;
     }
 
-    /// <summary>Runs seeds one after the other, on the calling thread. <see cref="Coverage"/> then says what they have reached.</summary>
-    /// <param name="seeds">How many; 1 and up.</param>
-    /// <param name="first">The first of them.</param>
-    /// <exception cref="SimulationFailedException">A seed has failed. It has been shrunk.</exception>
-    /// <exception cref="InvalidOperationException">A type of call has no <see cref="Answer"/>.</exception>
+    /// <summary>
+    /// Runs one simulation for each of a range of seeds, sequentially on the calling thread, and stops at the first failure. Afterward, <see cref="Coverage"/>
+    /// shows what occurred in the runs.
+    /// </summary>
+    /// <param name="seeds">The number of seeds to run. It must be at least 1.</param>
+    /// <param name="first">The first seed.</param>
+    /// <exception cref="SimulationFailedException">A run failed. The exception contains the seed, and the run shrunk to a short scenario.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// No response has been defined with <see cref="Answer"/> for one of the service's external call types.
+    /// </exception>
     public void Sweep(int seeds, ulong first = 1)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(seeds, 1);
@@ -255,10 +333,13 @@ public sealed class MachineSimulation
         }
     }
 
-    /// <summary>Runs the scenario of an earlier failure, as a regression test.</summary>
-    /// <exception cref="FormatException">The text is no scenario.</exception>
-    /// <exception cref="SimulationFailedException">It still fails.</exception>
-    /// <exception cref="InvalidOperationException">A type of call has no <see cref="Answer"/>.</exception>
+    /// <summary>Replays the scenario of an earlier failure, as a regression test.</summary>
+    /// <param name="scenario">The text of the scenario, from <see cref="SimulationFailedException.Scenario"/>.</param>
+    /// <exception cref="FormatException">The text is not a valid scenario.</exception>
+    /// <exception cref="SimulationFailedException">The scenario still fails.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// No response has been defined with <see cref="Answer"/> for one of the service's external call types.
+    /// </exception>
     public void Replay(string scenario)
     {
         CheckAnswers();
@@ -287,7 +368,8 @@ public sealed class MachineSimulation
         if (CallTypes().FirstOrDefault(type => !_own.Answerers.ContainsKey(type.Name)) is not { } unanswered) return;
         (string request, string answer) = (unanswered.Format.Type.Name, unanswered.Answer!.Type.Name);
         throw new InvalidOperationException(
-            $"The service can call {request}, and nothing says how the outside world answers. Say so with Answer<{request}, {answer}>((dice, request) => ...).");
+            $"No simulated response is defined for the service's external call {request}. "
+            + $"Define one with Answer<{request}, {answer}>((dice, request) => ...).");
     }
 
     private Scenario Parse(string text)

@@ -106,11 +106,12 @@ internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<ISt
         }
         catch (Exception wrong) when (wrong is not OutOfMemoryException)
         {
-            string what = command is not null ? $"{Show(command)}, is answered {ShowReply(step.Kind, reply.WrittenMemory)}"
-                : step.Kind == StepKind.Version ? $"the raise to version {step.Context.Version}, has failed" : "a timer or a result, has failed";
+            string what = command is not null ? $"command {Show(command)}, reply {ShowReply(step.Kind, reply.WrittenMemory)}"
+                : step.Kind == StepKind.Version ? $"the upgrade to version {step.Context.Version}" : "a timer or the result of an external call";
 
             // A JSON state machine catches what its Apply throws. That exception, and not the model's complaint about it, shows the place.
-            throw new ViolationException($"MODEL entry {step.Index}, {what}: {wrong.Message.ReplaceLineEndings(" ")}", events.Failure ?? wrong);
+            throw new ViolationException(
+                $"MODEL check failed at log entry {step.Index} ({what}): {wrong.Message.ReplaceLineEndings(" ")}", events.Failure ?? wrong);
         }
 
         foreach (StoredEvent stored in Events.All.Skip(storedBefore)) keys.OnEmitted(stored, step.Context);
@@ -147,8 +148,9 @@ internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<ISt
         }
         catch (Exception wrong) when (wrong is not OutOfMemoryException)
         {
-            string what = $"{Show(text)}, is answered {ShowReply(StepKind.Service, applied.Reply)}";
-            throw new ViolationException($"MODEL a query after entry {context.Index}, {what}: {wrong.Message.ReplaceLineEndings(" ")}", thrown ?? wrong);
+            string what = $"query {Show(text)}, reply {ShowReply(StepKind.Service, applied.Reply)}";
+            throw new ViolationException(
+                $"MODEL check failed after log entry {context.Index} ({what}): {wrong.Message.ReplaceLineEndings(" ")}", thrown ?? wrong);
         }
     }
 

@@ -2,14 +2,17 @@ using DEngine.Core.StateMachine;
 
 namespace DEngine.Simulation.Machines;
 
-/// <summary>A timer that has not fired yet, as a model sees it.</summary>
-/// <param name="Key">Under which it was scheduled.</param>
-/// <param name="Due">It fires with an <see cref="ApplyContext.Time"/> that is later than this. Of a timer with a <see cref="Date"/>, this is an estimate.</param>
-/// <param name="Command">What it will apply.</param>
+/// <summary>Describes a pending timer to the model of a simulation.</summary>
+/// <param name="Key">The key with which the timer was scheduled.</param>
+/// <param name="Due">
+/// The time at which the timer is due. It fires with an <see cref="ApplyContext.Time"/> that is later than this. For a timer that has a <see cref="Date"/>,
+/// this is an estimate.
+/// </param>
+/// <param name="Command">The command that the timer applies when it fires.</param>
 public sealed record ScheduledTimer(string Key, TimeSpan Due, object Command)
 {
 #pragma warning disable RS0030 // The date comes from the log, and no clock is read.
-    /// <summary>The date at which it fires; null: it was set for a delay.</summary>
+    /// <summary>Gets the date and time at which the timer fires, or null if it was scheduled with a delay.</summary>
     public DateTimeOffset? Date => DateMs == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(DateMs);
 #pragma warning restore RS0030
 

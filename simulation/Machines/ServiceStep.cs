@@ -3,36 +3,39 @@ using DEngine.Core.StateMachine;
 namespace DEngine.Simulation.Machines;
 
 /// <summary>
-/// One step of a service as a model sees it: a caller's command or query, a timer that has fired, or the result of a call. A model sees each once, in the order
-/// of the log, and throws if something is wrong.
+/// Describes one step of a service to a model, which is the code that checks a simulated run. A step is a command, a query, a fired timer or the result of an
+/// external call. The model receives each step once, in log order, and throws an exception if a result is wrong.
 /// </summary>
-/// <param name="Context">Index, time and date of its entry. A query has the index of the entry before it.</param>
-/// <param name="Command">As its own type: the command, the query, or the request of the call.</param>
-/// <param name="Reply">As its own type; of a call, its answer. Null for a command that was added by <c>AddTimer</c>, and for a call without an answer.</param>
-/// <param name="State">What readers see after it.</param>
+/// <param name="Context">The index, time and date of the step's log entry. A query has the index of the preceding entry.</param>
+/// <param name="Command">The command, the query or the request of the external call, as an object of its own type.</param>
+/// <param name="Reply">
+/// The reply, or the response to the external call, as an object of its own type. It is null for a command that was registered with <c>AddTimer</c>, and for an
+/// external call that ended without a response.
+/// </param>
+/// <param name="State">The state that readers see after the step.</param>
 public sealed record ServiceStep<TState>(ApplyContext Context, object Command, object? Reply, TState State)
 {
-    /// <summary>What the command has emitted, in order.</summary>
+    /// <summary>Gets the events that the step emitted, in order.</summary>
     public IReadOnlyList<IEvent> Events { get; init; } = [];
 
-    /// <summary>The timers that are pending after the command, in the order in which they fire.</summary>
+    /// <summary>Gets the timers that are pending after the step, in the order in which they will fire.</summary>
     public IReadOnlyList<ScheduledTimer> Timers { get; init; } = [];
 
-    /// <summary>The key of the timer that has fired; null: none has.</summary>
+    /// <summary>Gets the key of the timer that fired, or null if the step is not a timer.</summary>
     public string? TimerKey { get; init; }
 
-    /// <summary>The key of the call whose result the service has got; null: the step is no result.</summary>
+    /// <summary>Gets the key of the external call that ended, or null if the step is not the result of an external call.</summary>
     public string? CallKey { get; init; }
 
-    /// <summary>How that call has ended; null: the step is no result.</summary>
+    /// <summary>Gets the outcome of the external call that ended, or null if the step is not the result of an external call.</summary>
     public CallOutcome? Outcome { get; init; }
 
-    /// <summary>The keys of the calls that are pending after the step.</summary>
+    /// <summary>Gets the keys of the external calls that are pending after the step.</summary>
     public IReadOnlyList<string> PendingCalls { get; init; } = [];
 
     /// <summary>
-    /// What the outside world has done so far, once for each key and oldest first. Two effects for one purchase are a double charge. In a restored cluster they
-    /// include what was done after the backup, which the state does not know of.
+    /// Gets the actions that the external system has performed so far, one for each call key, oldest first. For example, two effects for one purchase are a
+    /// double charge. In a restored cluster, the list includes effects that happened after the backup, which the state does not reflect.
     /// </summary>
     public IReadOnlyList<CallEffect> Effects { get; init; } = [];
 }

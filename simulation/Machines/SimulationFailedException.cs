@@ -3,24 +3,29 @@ using DEngine.Simulation.Runs;
 namespace DEngine.Simulation.Machines;
 
 /// <summary>
-/// A simulated run has failed. The message has the seed, the reason and the scenario. If the state machine, the model or the workload has thrown an exception,
-/// that is the inner exception.
+/// The exception that is thrown when a simulated run fails. The message contains the seed, the reason and a scenario that reproduces the failure. If the state
+/// machine, the model or the workload threw an exception, that is the inner exception.
 /// </summary>
 public sealed class SimulationFailedException : Exception
 {
     internal SimulationFailedException(RunResult run, string scenario, string page, string? unmetLine = null)
-        : base($"Seed {run.Seed}: {unmetLine ?? run.Describe()}\n\n{scenario}", run.Cause) =>
+        : base(
+            $"The simulation failed with seed {run.Seed}.\n{unmetLine ?? run.Describe()}"
+                + (scenario.Length == 0 ? "" : $"\n\nTo reproduce the failure, pass this scenario to MachineSimulation.Replay:\n\n{scenario}"),
+            run.Cause) =>
         (Run, Scenario, Page) = (run, scenario, page);
 
-    /// <summary>The run that has failed first.</summary>
+    /// <summary>Gets the result of the run that failed, before it was shrunk.</summary>
     public RunResult Run { get; }
 
     /// <summary>
-    /// A shorter run that fails in the same way, for <see cref="MachineSimulation.Replay"/>. Empty: the seed has not failed a second time, or the
-    /// workload has thrown.
+    /// Gets a shorter run that fails in the same way, as text to pass to <see cref="MachineSimulation.Replay"/>. It is empty if the seed did not fail when it
+    /// was rerun, or if the workload threw an exception.
     /// </summary>
     public string Scenario { get; }
 
-    /// <summary>That run as one HTML page.</summary>
+    /// <summary>
+    /// Gets a self-contained HTML report of the scenario's run, or of the original run if there is no scenario. Save it as a file to view it.
+    /// </summary>
     public string Page { get; }
 }

@@ -19,16 +19,16 @@ internal static class FailureReport
 
         using var events = new LastLines();
         Simulator.Run(plan, new RunOptions { Watcher = new TraceWriter(events) { ShowsClients = false } });
-        output.WriteLine("  last events, without those of clients:");
+        output.WriteLine("  last events (excluding client events):");
         foreach (string line in events.Lines) output.WriteLine($"  {line}");
 
         if (failure.Cause is { } cause)
         {
-            output.WriteLine("  stack:");
+            output.WriteLine("  stack trace:");
             foreach (string line in cause.ToString().Split('\n')) output.WriteLine($"    {line.TrimEnd()}");
         }
 
-        output.WriteLine($"  to shrink it for longer: dengine-sim shrink --seed {plan.Seed} --out seed-{plan.Seed}.scenario");
+        output.WriteLine($"  to shrink the failure further: dengine-sim shrink --seed {plan.Seed} --out seed-{plan.Seed}.scenario");
     }
 
     private static IEnumerable<string> FeaturesOf(RunPlan plan)
@@ -36,7 +36,7 @@ internal static class FailureReport
         yield return $"nodes {plan.NodeCount}";
         if (!plan.Profile.IsNone) yield return $"profile {string.Join('+', plan.Profile.Features)}";
         if (plan.IsForming) yield return "new cluster";
-        if (plan.OldNodes > 0) yield return $"old programs of level {plan.OldLevel}";
+        if (plan.OldNodes > 0) yield return $"old nodes at feature level {plan.OldLevel}";
         if (plan.Faults.Updates != Updates.None) yield return "updates";
         if (plan.Spares > 0) yield return "spares";
         if (plan.Witnesses > 0) yield return "witnesses";

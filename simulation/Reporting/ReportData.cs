@@ -59,7 +59,8 @@ internal static class ReportData
         Write(json, "lease", [plan.Node.Raft.LeaseDuration.Ticks]);
         Write(json, "delay", [plan.Network.DelayMin.Ticks, plan.Network.DelayMax.Ticks]);
         Write(json, "disk", [plan.Disk.LatencyMin.Ticks, plan.Disk.LatencyMax.Ticks]);
-        json.WriteString("clocks", plan.Clocks.IsBounded ? $"drift by {plan.Clocks.Drift.ToString("P1", CultureInfo.InvariantCulture)}" : "stand, jump and race");
+        json.WriteString(
+            "clocks", plan.Clocks.IsBounded ? $"drift by {plan.Clocks.Drift.ToString("P1", CultureInfo.InvariantCulture)}" : "stop, jump and race");
         json.WriteEndObject();
         json.WriteEndObject();
     }

@@ -21,7 +21,7 @@ internal static class ReportPage
         {
             page.Write(part switch
             {
-                "title" => HtmlEncoder.Default.Encode($"{head.Name}: {(head.Problem.Length > 0 && !head.Result.IsFailure ? "Does not hold" : head.Result.Verdict)}"),
+                "title" => HtmlEncoder.Default.Encode($"{head.Name}: {(head.Problem.Length > 0 && !head.Result.IsFailure ? "Failed" : head.Result.Verdict)}"),
                 "style" => Read("report.css"),
                 "script" => script.ToString(),
                 "data" => data,

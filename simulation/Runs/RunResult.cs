@@ -5,31 +5,35 @@ using DEngine.Simulation.Excuses;
 
 namespace DEngine.Simulation.Runs;
 
-/// <summary>How a run was judged.</summary>
+/// <summary>Specifies the outcome of a simulated run.</summary>
 public enum RunVerdict
 {
+    /// <summary>Every check passed.</summary>
     Passed,
 
-    /// <summary>A promise was broken.</summary>
+    /// <summary>A safety guarantee was violated, or the code under test threw an unexpected exception.</summary>
     Violation,
 
-    /// <summary>No progress although a quorum was up and nothing went wrong any more.</summary>
+    /// <summary>The cluster made no progress, although a quorum was running and the faults had ended.</summary>
     Stuck,
 
-    /// <summary>No promise was broken, and the disks that are left whole are no quorum: by design no node goes on then.</summary>
+    /// <summary>
+    /// The faults exceeded what the cluster tolerates, for example by corrupting the disks of a majority, and the cluster behaved as documented. This is not a
+    /// failure.
+    /// </summary>
     Unrecoverable,
 }
 
-/// <summary>What came out of a run.</summary>
-/// <param name="Seed">The seed; together with the code it determines everything else here.</param>
-/// <param name="Verdict">The judgement.</param>
-/// <param name="Reason">What was broken, when and where; empty when passed.</param>
-/// <param name="TraceHash">One number for everything that happened.</param>
-/// <param name="SimulatedTime">True time that passed in the simulated world.</param>
-/// <param name="Events">Events processed.</param>
-/// <param name="Operations">Client operations completed, one way or another.</param>
-/// <param name="Faults">Faults injected: crashes, losses, partitions, pauses, lost and doubled frames.</param>
-/// <param name="History">The clients' history.</param>
+/// <summary>Represents the result of a simulated run.</summary>
+/// <param name="Seed">The seed of the run. The seed and the code determine every other value in the result.</param>
+/// <param name="Verdict">The outcome of the run.</param>
+/// <param name="Reason">A description of why the run did not pass. It is empty if the run passed.</param>
+/// <param name="TraceHash">A hash of everything that happened in the run. Identical runs have the same hash.</param>
+/// <param name="SimulatedTime">The time that passed in the simulation, unaffected by faults of the nodes' clocks.</param>
+/// <param name="Events">The number of simulation events that were processed.</param>
+/// <param name="Operations">The number of client operations that ended, with any outcome.</param>
+/// <param name="Faults">The number of injected faults, such as crashes, losses, partitions, pauses, and dropped or duplicated messages.</param>
+/// <param name="History">The history of client operations.</param>
 public sealed record RunResult(
     ulong Seed,
     RunVerdict Verdict,
@@ -42,7 +46,8 @@ public sealed record RunResult(
     HistoryRecorder History)
 {
     /// <summary>
-    /// The cluster went on only because an operator accepted that something may be lost: a majority of the voters lacked what it had acknowledged.
+    /// Gets a value indicating whether the cluster continued only because the simulated operator accepted a possible data loss. That is necessary when a
+    /// majority of the voters have lost data that they had acknowledged.
     /// </summary>
     public bool NeededOperator { get; init; }
 
@@ -53,14 +58,20 @@ public sealed record RunResult(
 
     internal RunContents Contents { get; init; } = new();
 
-    /// <summary>Whether the code is to blame.</summary>
+    /// <summary>
+    /// Gets a value indicating whether the run found a bug, which means that the verdict is <see cref="RunVerdict.Violation"/> or
+    /// <see cref="RunVerdict.Stuck"/>.
+    /// </summary>
     public bool IsFailure => Verdict is RunVerdict.Violation or RunVerdict.Stuck;
 
-    /// <summary>Which promise was broken: the first word of the reason, such as LIN; empty when passed.</summary>
+    /// <summary>
+    /// Gets the tag of the check that failed, such as <c>MODEL</c> or <c>LIN</c>. It is the first word of <see cref="Reason"/>, and is empty if the run passed.
+    /// </summary>
     public string Tag => Reason.Split(' ')[0];
 
     /// <summary>
-    /// Seed and trace as one number. The sum of many says whether the same seeds did the same, whatever order they were run in.
+    /// Gets a hash of the seed and the trace hash. The sum of the fingerprints of many runs shows whether the same seeds behaved identically, regardless of the
+    /// order in which they ran.
     /// </summary>
     public ulong Fingerprint
     {
@@ -74,12 +85,12 @@ public sealed record RunResult(
         }
     }
 
-    /// <summary>How much happened.</summary>
+    /// <summary>Gets a one-line summary of the run: the simulated time, the numbers of events, client operations and faults, and the trace hash.</summary>
     public string Summary => string.Create(
         CultureInfo.InvariantCulture,
-        $"trace {TraceHash:x16}, {SimulatedTime.TotalSeconds:F3} s simulated, {Events} events, {Operations} operations, {Faults} faults");
+        $"{SimulatedTime.TotalSeconds:F3} s simulated, {Events} events, {Operations} client operations, {Faults} faults injected, trace hash {TraceHash:x16}");
 
-    /// <summary>The verdict, and what is behind it.</summary>
+    /// <summary>Returns the verdict and, if the run did not pass, the simulated time at which it ended and the reason.</summary>
     public string Describe()
     {
         string verdict = Verdict switch
@@ -95,7 +106,9 @@ public sealed record RunResult(
             : string.Create(CultureInfo.InvariantCulture, $"{verdict} at {SimulatedTime.TotalSeconds:F6} s: {Reason}");
     }
 
-    /// <summary>The one line that <c>run</c> prints, and why if it did not pass; the same on every machine.</summary>
+    /// <summary>
+    /// Returns the result line that <c>dengine-sim run</c> prints, followed by the reason if the run did not pass. The text is the same on every machine.
+    /// </summary>
     public override string ToString()
     {
         string verdict = IsFailure ? Verdict.ToString().ToUpperInvariant() : Verdict.ToString().ToLowerInvariant();

@@ -76,7 +76,8 @@ public static class ScenarioRunner
         };
         if (problem.Length == 0 && IsExpected(scenario.ExpectedVerdict, result) && run.Effects.FindMissed() is { } missed) (line, problem) = missed;
         bool isRight = problem.Length == 0 && IsExpected(scenario.ExpectedVerdict, result);
-        if (!isRight && problem.Length == 0 && scenario.ExpectedVerdict is { } expected) problem = $"{expected} is expected; {result.Describe()}";
+        if (!isRight && problem.Length == 0 && scenario.ExpectedVerdict is { } expected)
+            problem = $"expected the verdict '{expected}', but got: {result.Describe()}";
         return new ScenarioResult(scenario.Name, isRight, result, isRight ? 0 : line, problem);
     }
 
@@ -207,7 +208,7 @@ internal sealed class ScenarioRun
             World.RunUntil(World.Queue.Now + (raft.ElectionTimeoutMin / 4), IsDecided);
         }
 
-        if (!leads.Holds(_scene)) throw new UnmetException(Line, $"{leads.Text} was tried in vain; {leads.Actual(_scene)}");
+        if (!leads.Holds(_scene)) throw new UnmetException(Line, $"the election did not result in '{leads.Text}'; {leads.Actual(_scene)}");
     }
 
     private long TermOf(int node) => World.Nodes[node].Node?.Raft.Term ?? 0;
@@ -222,12 +223,12 @@ internal sealed class ScenarioRun
             CheckNever();
             return condition.Holds(_scene);
         });
-        if (!held) throw new UnmetException(Line, $"{Times.Write(within)} have passed without {condition.Text}; {condition.Actual(_scene)}");
+        if (!held) throw new UnmetException(Line, $"timed out after {Times.Write(within)} waiting until {condition.Text}; {condition.Actual(_scene)}");
     }
 
     private void GoTo(TimeSpan instant)
     {
-        if (instant < World.Queue.Now) throw new UnmetException(Line, $"it is {Times.Write(World.Queue.Now)} already");
+        if (instant < World.Queue.Now) throw new UnmetException(Line, $"this line's time has passed: it is already {Times.Write(World.Queue.Now)}");
         if (instant == World.Queue.Now) return;
         Go(instant - World.Queue.Now - new TimeSpan(1));
         World.AdvanceTo(instant);
@@ -240,7 +241,8 @@ internal sealed class ScenarioRun
         _checkedAt = World.Queue.Now;
         foreach (NeverStatement never in _never)
         {
-            if (never.Condition.Holds(_scene)) throw new UnmetException(never.Line, $"{never.Condition.Text} must never be, and it was at {Times.Write(World.Queue.Now)}");
+            if (never.Condition.Holds(_scene))
+                throw new UnmetException(never.Line, $"'{never.Condition.Text}' must never be true, but it was true at {Times.Write(World.Queue.Now)}");
         }
 
         return false;

@@ -19,5 +19,5 @@ public sealed record ShrinkResult(ulong Seed, RunResult Failure, string Scenario
 
     /// <summary>What <c>shrink</c> prints.</summary>
     public override string ToString() => string.Create(
-        CultureInfo.InvariantCulture, $"seed {Seed}: {Before} decisions before, {After} after, in {Lines} lines; {Runs} runs tried");
+        CultureInfo.InvariantCulture, $"seed {Seed}: shrunk from {Before} random decisions to {After}, in {Lines} lines; {Runs} runs tried");
 }

@@ -44,8 +44,9 @@ internal sealed class Story : IWorldWatcher
     public void OnNode(TimeSpan now, SimulatedNode node, EventKind happened)
     {
         if (node.Node is not null) _up.Add(node.Position);
-        else if (_up.Remove(node.Position) && happened != EventKind.Fault) Note(now, $"the process of {node.Id} ends");
-        if (node.Node is { Raft: { IsLeader: true } raft } && _leaders.Add((node.Position, raft.Term))) Note(now, $"{node.Id} leads term {raft.Term}");
+        else if (_up.Remove(node.Position) && happened != EventKind.Fault) Note(now, $"the process of {node.Id} exits");
+        if (node.Node is { Raft: { IsLeader: true } raft } && _leaders.Add((node.Position, raft.Term)))
+            Note(now, $"{node.Id} becomes leader in term {raft.Term}");
     }
 
     public void OnSent(in SentFrame frame, ReadOnlySpan<byte> bytes) => _sent.TryAdd(frame.Name, frame.At);
@@ -56,7 +57,7 @@ internal sealed class Story : IWorldWatcher
     }
 
     public void OnEnded(TimeSpan now, OperationStep operation, string outcome) =>
-        Note(now, $"c{operation.Client} has its answer: {Outcomes.Write(Enum.Parse<HistoryEventType>(outcome))}");
+        Note(now, $"the operation of client c{operation.Client} ends: {Outcomes.Write(Enum.Parse<HistoryEventType>(outcome))}");
 
     public void OnSettled(TimeSpan now) => _isSettled = true;
 

@@ -1,8 +1,8 @@
 namespace DEngine.Simulation.Checking.Histories;
 
 /// <summary>
-/// What clients saw, as events and as operations. Events are ordered by time, those of one instant in the order in which they were
-/// recorded: files merged from several recorders that share a clock are therefore judged rightly without being sorted first.
+/// Represents what clients observed, both as events and as operations. Events are ordered by time, and events with the same time stay in the order in which
+/// they were recorded. Files from several recorders that share a clock can therefore be merged and checked without sorting them first.
 /// </summary>
 public sealed class History
 {
@@ -12,10 +12,10 @@ public sealed class History
         Operations = operations;
     }
 
-    /// <summary>Every event, in order.</summary>
+    /// <summary>Gets all events, ordered by time.</summary>
     public IReadOnlyList<HistoryEvent> Events { get; }
 
-    /// <summary>Every operation, in the order of their invokes.</summary>
+    /// <summary>Gets all operations, in the order in which they were invoked.</summary>
     public IReadOnlyList<Operation> Operations { get; }
 
     // The events have passed HistoryRecorder.TryAdd: well formed, and time never goes back within a process.

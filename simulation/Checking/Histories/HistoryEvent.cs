@@ -1,48 +1,51 @@
 namespace DEngine.Simulation.Checking.Histories;
 
-/// <summary>What a line of a history says about an operation.</summary>
+/// <summary>Specifies whether an event in a history starts an operation, or how it completes one.</summary>
 public enum HistoryEventType : byte
 {
-    /// <summary>The client sent it.</summary>
+    /// <summary>The client sent the operation.</summary>
     Invoke,
 
-    /// <summary>It happened, at some instant between its invoke and this event.</summary>
+    /// <summary>The operation took effect at some instant between its invocation and this event.</summary>
     Ok,
 
-    /// <summary>It certainly did not happen and never will.</summary>
+    /// <summary>The operation definitely did not take effect, and never will.</summary>
     Fail,
 
-    /// <summary>Unknown: it may have happened, or happen at any later time, or never.</summary>
+    /// <summary>The outcome is unknown. The operation may have taken effect, may take effect at any later time, or may never take effect.</summary>
     Info,
 }
 
-/// <summary>What an operation does to its key.</summary>
+/// <summary>Specifies what an operation does to its key.</summary>
 public enum HistoryFunction : byte
 {
-    /// <summary>Gives the value.</summary>
+    /// <summary>Returns the value.</summary>
     Read,
 
     /// <summary>Replaces the value.</summary>
     Write,
 
-    /// <summary>Replaces the value if it equals an expected one.</summary>
+    /// <summary>Replaces the value if it equals an expected value (compare-and-set).</summary>
     Cas,
 
-    /// <summary>Adds to the end of a string; an absent value counts as empty.</summary>
+    /// <summary>Appends to a string. An absent value is treated as an empty string.</summary>
     Append,
 
-    /// <summary>Makes the value absent.</summary>
+    /// <summary>Removes the value.</summary>
     Delete,
 }
 
-/// <summary>One line of a history.</summary>
-/// <param name="Process">The logical client; it has one operation at a time.</param>
-/// <param name="Type">Invoke, or how it ended.</param>
-/// <param name="Function">The same for the invoke and its completion.</param>
-/// <param name="Key">The same for the invoke and its completion.</param>
-/// <param name="Value">Written or appended; expected by a cas; what a read that is <see cref="HistoryEventType.Ok"/> gave.</param>
-/// <param name="NewValue">What a cas writes; otherwise null.</param>
-/// <param name="TimeNanoseconds">From any origin, the same for the whole history.</param>
+/// <summary>Represents the invocation or completion of an operation, which is one line of a history file.</summary>
+/// <param name="Process">The ID of the logical client. A process runs one operation at a time.</param>
+/// <param name="Type">Whether the event invokes the operation, or how it completes it.</param>
+/// <param name="Function">What the operation does. An invocation and its completion have the same function.</param>
+/// <param name="Key">The key that the operation accesses. An invocation and its completion have the same key.</param>
+/// <param name="Value">
+/// The value that is written or appended, the value that a compare-and-set expects, or the value that a read returned in its <see cref="HistoryEventType.Ok"/>
+/// event.
+/// </param>
+/// <param name="NewValue">The value that a compare-and-set writes, or <see cref="HistoryValue.Null"/> for other operations.</param>
+/// <param name="TimeNanoseconds">The time of the event in nanoseconds. The origin is arbitrary, but must be the same for the whole history.</param>
 public readonly record struct HistoryEvent(
     long Process,
     HistoryEventType Type,

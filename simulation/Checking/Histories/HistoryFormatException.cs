@@ -1,11 +1,13 @@
 namespace DEngine.Simulation.Checking.Histories;
 
-/// <summary>A history that cannot be judged: which line, and what is wrong with it. Correct the file.</summary>
+/// <summary>The exception that is thrown when a line of a history file is invalid.</summary>
+/// <param name="lineNumber">The number of the invalid line, starting at 1.</param>
+/// <param name="reason">A description of what is wrong with the line.</param>
 public sealed class HistoryFormatException(int lineNumber, string reason) : FormatException($"line {lineNumber}: {reason}")
 {
-    /// <summary>From 1.</summary>
+    /// <summary>Gets the number of the invalid line, starting at 1.</summary>
     public int LineNumber { get; } = lineNumber;
 
-    /// <summary>What is wrong, without the line number.</summary>
+    /// <summary>Gets a description of what is wrong, without the line number.</summary>
     public string Reason { get; } = reason;
 }

@@ -4,17 +4,20 @@ using System.Text.Json;
 namespace DEngine.Simulation.Checking.Histories;
 
 /// <summary>
-/// Reads a history, one JSON object a line. Strict, because a misread history is a wrong verdict: the first line that does not follow
-/// the format is an error. Blank lines, lines of Jepsen's nemesis and fields that other tools add are skipped. Without the field <c>key</c>
-/// the history is of one register, or each value is Jepsen's pair of key and value.
+/// Reads a history from JSON Lines (one JSON object per line). Parsing is strict, and stops with an error at the first invalid line, because a misread history
+/// would produce a wrong verdict.
 /// </summary>
+/// <remarks>
+/// Blank lines, Jepsen's nemesis lines and fields that other tools add are ignored. If the lines have no <c>key</c> field, either the history describes a
+/// single register, or each value is a Jepsen key-value pair.
+/// </remarks>
 public static class HistoryReader
 {
     private const string Functions = "read, write, cas, append, delete";
     private static readonly string[] Known = ["process", "type", "f", "key", "value", "time"];
 
-    /// <summary>Reads to the end of <paramref name="input"/>, which stays open.</summary>
-    /// <exception cref="HistoryFormatException">A line is not of the format, or cannot follow those before it.</exception>
+    /// <summary>Reads a history to the end of <paramref name="input"/>, and leaves the reader open.</summary>
+    /// <exception cref="HistoryFormatException">A line is malformed, or is inconsistent with the preceding lines.</exception>
     public static History Read(TextReader input)
     {
         ArgumentNullException.ThrowIfNull(input);
@@ -76,7 +79,8 @@ public static class HistoryReader
     {
         var json = new Utf8JsonReader(line);
         if (!json.Read() || json.TokenType != JsonTokenType.StartObject)
-            throw new LineException($"not a JSON object{(json.TokenType == JsonTokenType.StartArray ? "; write an array as one object a line: jq -c '.[]' FILE" : "")}");
+            throw new LineException(
+                $"not a JSON object{(json.TokenType == JsonTokenType.StartArray ? "; convert the array to one object per line: jq -c '.[]' FILE" : "")}");
         var fields = new Fields();
         while (json.Read() && json.TokenType == JsonTokenType.PropertyName)
         {
@@ -97,7 +101,7 @@ public static class HistoryReader
         foreach (string name in fields.Names.Where(name => !Known.Contains(name)))
         {
             if (Array.Find(Known, known => Resembles(name.ToLowerInvariant(), known) && !fields.Names.Contains(known)) is { } meant)
-                throw new LineException($"unknown field {HistoryValue.From(name)}, and no \"{meant}\"; known are {string.Join(", ", Known)}");
+                throw new LineException($"unknown field {HistoryValue.From(name)}; did you mean \"{meant}\"? The known fields are {string.Join(", ", Known)}");
         }
 
         static bool Resembles(string name, string known) =>
@@ -147,7 +151,7 @@ public static class HistoryReader
         if (fields.Key is null && values is [{ Kind: HistoryValueKind.Text or HistoryValueKind.Number } key, _, ..] && fields.IsNested == (function is HistoryFunction.Cas))
             (fields.Key, values) = (key.Text, values[1..]);
         else if (fields.IsNested)
-            throw new LineException("an array as value must be a cas's [old,new]; without \"key\", also [key,value] or [key,[old,new]]");
+            throw new LineException("an array value must be [old,new] for a cas or, on a line without \"key\", [key,value] or [key,[old,new]]");
         bool absent = values is null or [{ Kind: HistoryValueKind.Null }];
 
         if (type is HistoryEventType.Ok && function is HistoryFunction.Read && values is null)
@@ -155,7 +159,7 @@ public static class HistoryReader
         if (type is HistoryEventType.Invoke && function is HistoryFunction.Write or HistoryFunction.Append && values is null)
             throw Missing("value");
         if (function is HistoryFunction.Delete && !absent)
-            throw new LineException("a delete carries no value");
+            throw new LineException("a delete must not have a value");
         if (function is HistoryFunction.Cas)
         {
             if (type is not HistoryEventType.Invoke && absent)
@@ -190,7 +194,7 @@ public static class HistoryReader
             }
         }
 
-        return values.Count == (fields.IsNested ? 3 : 2) ? [.. values] : throw new LineException("an array as value must be a cas's [old,new]");
+        return values.Count == (fields.IsNested ? 3 : 2) ? [.. values] : throw new LineException("an array value must be [old,new] for a cas");
     }
 
     private static HistoryValue Scalar(ref Utf8JsonReader json)
@@ -216,7 +220,7 @@ public static class HistoryReader
     private static long Integer(ref Utf8JsonReader json, string name) =>
         json.TokenType == JsonTokenType.Number && json.TryGetInt64(out long value)
             ? value
-            : throw new LineException($"field \"{name}\" must be an integer of 64 bits");
+            : throw new LineException($"field \"{name}\" must be a 64-bit integer");
 
     private static string String(ref Utf8JsonReader json, string name) =>
         json.TokenType == JsonTokenType.String ? Text(ref json) : throw new LineException($"field \"{name}\" must be a string");
@@ -240,12 +244,12 @@ public static class HistoryReader
     private static void Set<T>(ref T? field, T value, string name) where T : class =>
         field = field is null ? value : throw Twice(name);
 
-    private static LineException Twice(string name) => new($"field \"{name}\" is there twice");
+    private static LineException Twice(string name) => new($"field \"{name}\" appears twice");
 
     private static LineException Missing(string name) => new($"field \"{name}\" is missing");
 
     private static LineException NotAmong(string name, string found, string allowed) =>
-        new($"field \"{name}\" is {HistoryValue.From(found)}; allowed are {allowed}");
+        new($"field \"{name}\" is {HistoryValue.From(found)}; the allowed values are {allowed}");
 
     private sealed class Fields
     {

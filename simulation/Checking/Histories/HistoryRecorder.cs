@@ -1,12 +1,13 @@
 namespace DEngine.Simulation.Checking.Histories;
 
 /// <summary>
-/// Takes down what clients do while they do it. A process has one operation at a time; after <see cref="Info"/> it may go on, and
-/// that operation stays open for ever. Call it from one thread, at the instant of the event itself: an invoke before the request
-/// leaves, a completion after the reply is in.
+/// Records client operations as they happen, for a linearizability check. Record an invocation just before the request is sent, and a completion just after the
+/// response arrives. This class is not thread-safe.
 /// </summary>
 /// <remarks>
-/// Misuse (two operations open, a completion of nothing, time going back) throws <see cref="InvalidOperationException"/>.
+/// A process (a logical client) runs one operation at a time. After <see cref="Info"/>, the process may continue, and the operation with the unknown outcome
+/// stays open forever. Invoking a second operation while one is in progress, completing an operation that was not invoked, or recording a time earlier than the
+/// process's previous event throws <see cref="InvalidOperationException"/>.
 /// </remarks>
 public sealed class HistoryRecorder
 {
@@ -16,39 +17,44 @@ public sealed class HistoryRecorder
     private readonly Dictionary<long, HistoryEvent> _open = [];
     private readonly Dictionary<long, long> _lastTimes = [];
 
-    /// <summary>Every event so far, in the order of recording.</summary>
+    /// <summary>Gets all events so far, in the order in which they were recorded.</summary>
     public IReadOnlyList<HistoryEvent> Events => _events;
 
-    /// <summary>Whether <paramref name="process"/> must be completed before it can invoke again.</summary>
+    /// <summary>Returns whether <paramref name="process"/> has an operation that must be completed before it can invoke another.</summary>
     public bool IsOpen(long process) => _open.ContainsKey(process);
 
-    /// <summary>A read is sent.</summary>
+    /// <summary>Records that a process is sending a read.</summary>
     public void InvokeRead(long process, string key, TimeSpan now) => Invoke(process, HistoryFunction.Read, key, default, now);
 
-    /// <summary>A write is sent.</summary>
+    /// <summary>Records that a process is sending a write.</summary>
     public void InvokeWrite(long process, string key, HistoryValue value, TimeSpan now) =>
         Invoke(process, HistoryFunction.Write, key, value, now);
 
-    /// <summary>A compare-and-set is sent; <paramref name="expected"/> null means that the key must not exist.</summary>
+    /// <summary>
+    /// Records that a process is sending a compare-and-set. If <paramref name="expected"/> is <see cref="HistoryValue.Null"/>, the key must not exist.
+    /// </summary>
     public void InvokeCas(long process, string key, HistoryValue expected, HistoryValue value, TimeSpan now) =>
         Add(new HistoryEvent(process, HistoryEventType.Invoke, HistoryFunction.Cas, key, expected, value, Nanoseconds(now)));
 
-    /// <summary>An append is sent.</summary>
+    /// <summary>Records that a process is sending an append.</summary>
     public void InvokeAppend(long process, string key, HistoryValue value, TimeSpan now) =>
         Invoke(process, HistoryFunction.Append, key, value, now);
 
-    /// <summary>A delete is sent.</summary>
+    /// <summary>Records that a process is sending a delete.</summary>
     public void InvokeDelete(long process, string key, TimeSpan now) => Invoke(process, HistoryFunction.Delete, key, default, now);
 
-    /// <summary>An operation other than a cas is sent; use <see cref="InvokeCas"/> for that one.</summary>
+    /// <summary>Records that a process is sending an operation other than a compare-and-set. For a compare-and-set, use <see cref="InvokeCas"/>.</summary>
     public void Invoke(long process, HistoryFunction function, string key, HistoryValue value, TimeSpan now)
     {
         if (function == HistoryFunction.Cas)
-            throw new ArgumentException("a cas has two values: use InvokeCas", nameof(function));
+            throw new ArgumentException("A compare-and-set has two values. Use InvokeCas to record it.", nameof(function));
         Add(new HistoryEvent(process, HistoryEventType.Invoke, function, key, value, default, Nanoseconds(now)));
     }
 
-    /// <summary>It happened. For a read, <paramref name="read"/> is what it gave (null: absent); for others it is ignored.</summary>
+    /// <summary>
+    /// Records that the process's open operation took effect. For a read, <paramref name="read"/> is the value that it returned, or
+    /// <see cref="HistoryValue.Null"/> if the key was absent. For other operations, it is ignored.
+    /// </summary>
     public void Ok(long process, TimeSpan now, HistoryValue read = default)
     {
         HistoryEvent invoke = Opened(process, HistoryEventType.Ok);
@@ -60,15 +66,17 @@ public sealed class HistoryRecorder
         });
     }
 
-    /// <summary>It certainly did not and will not happen (a cas whose comparison failed is one such).</summary>
+    /// <summary>
+    /// Records that the process's open operation definitely did not take effect and never will, such as a compare-and-set whose comparison failed.
+    /// </summary>
     public void Fail(long process, TimeSpan now) =>
         Add(Opened(process, HistoryEventType.Fail) with { Type = HistoryEventType.Fail, TimeNanoseconds = Nanoseconds(now) });
 
-    /// <summary>It is not known whether the operation took effect. The process may invoke again.</summary>
+    /// <summary>Records that the outcome of the process's open operation is unknown. The process may then invoke another operation.</summary>
     public void Info(long process, TimeSpan now) =>
         Add(Opened(process, HistoryEventType.Info) with { Type = HistoryEventType.Info, TimeNanoseconds = Nanoseconds(now) });
 
-    /// <summary>What was recorded so far, to be checked or written; recording may go on.</summary>
+    /// <summary>Returns the history that has been recorded so far, to be checked or written. Recording can continue afterward.</summary>
     public History ToHistory() => History.From(_events);
 
     /// <summary>The event with which the open operation of a process began.</summary>
@@ -139,7 +147,7 @@ public sealed class HistoryRecorder
         bool repeats = open.Value == completion.Value && open.NewValue == completion.NewValue;
         bool silent = completion.Value == HistoryValue.Null && completion.NewValue == HistoryValue.Null;
         if (!repeats && !silent)
-            return $"{type} of {HistoryWords.Of(completion.Function)} carries another value than its invoke";
+            return $"{type} of {HistoryWords.Of(completion.Function)} has a different value from its invoke";
         whole = completion with { Value = open.Value, NewValue = open.NewValue };
         return null;
     }

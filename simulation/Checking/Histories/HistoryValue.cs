@@ -4,13 +4,13 @@ using System.Text.Encodings.Web;
 
 namespace DEngine.Simulation.Checking.Histories;
 
-/// <summary>The kinds of scalar that a history's value can be.</summary>
+/// <summary>Specifies the JSON type of a value in a history.</summary>
 public enum HistoryValueKind : byte
 {
-    /// <summary>Absent: what a read of a missing key gives.</summary>
+    /// <summary>An absent value, which a read of a missing key returns.</summary>
     Null,
 
-    /// <summary>true or false.</summary>
+    /// <summary>A Boolean value: true or false.</summary>
     Boolean,
 
     /// <summary>A decimal number of any size.</summary>
@@ -21,8 +21,8 @@ public enum HistoryValueKind : byte
 }
 
 /// <summary>
-/// A JSON scalar in canonical form: two values are equal exactly when a client could not tell them apart. 1, 1.0 and 10e-1 are one
-/// number; the number 1 and the string "1" are two values.
+/// Represents a value in a history, as a JSON scalar in canonical form. Two values are equal exactly when a client could not distinguish them. For example, 1,
+/// 1.0 and 10e-1 are equal, but the number 1 and the string "1" are not.
 /// </summary>
 public readonly record struct HistoryValue
 {
@@ -38,26 +38,29 @@ public readonly record struct HistoryValue
         _text = text;
     }
 
-    /// <summary>The absent value; also <c>default</c>.</summary>
+    /// <summary>Gets the absent value, which is also the <c>default</c> of this type.</summary>
     public static HistoryValue Null => default;
 
-    /// <summary>Which scalar this is.</summary>
+    /// <summary>Gets the JSON type of the value.</summary>
     public HistoryValueKind Kind { get; }
 
-    /// <summary>The canonical text without quotes: the string itself, the number's digits, true, false, or nothing for null.</summary>
+    /// <summary>
+    /// Gets the canonical text of the value, without quotes: the string itself, the number's digits, <c>true</c> or <c>false</c>. It is empty for the absent
+    /// value.
+    /// </summary>
     public string Text => _text ?? string.Empty;
 
-    /// <summary>A string, or the absent value for null.</summary>
+    /// <summary>Creates a string value, or returns the absent value if <paramref name="text"/> is null.</summary>
     public static HistoryValue From(string? text) => text is null ? Null : new HistoryValue(HistoryValueKind.Text, text);
 
-    /// <summary>A number.</summary>
+    /// <summary>Creates a numeric value.</summary>
     public static HistoryValue From(long number) =>
         new(HistoryValueKind.Number, number.ToString(CultureInfo.InvariantCulture));
 
-    /// <summary>A boolean.</summary>
+    /// <summary>Creates a Boolean value.</summary>
     public static HistoryValue From(bool value) => new(HistoryValueKind.Boolean, value ? "true" : "false");
 
-    /// <summary>As JSON; strings are quoted and escaped.</summary>
+    /// <summary>Returns the value as JSON. Strings are quoted and escaped.</summary>
     public override string ToString() => Kind switch
     {
         HistoryValueKind.Null => "null",

@@ -5,12 +5,12 @@ using System.Text.Json;
 
 namespace DEngine.Simulation.Checking.Histories;
 
-/// <summary>Writes a history, one JSON object a line; <see cref="HistoryReader"/> reads it back to the same history.</summary>
+/// <summary>Writes a history as JSON Lines (one JSON object per line), in the format that <see cref="HistoryReader"/> reads.</summary>
 public static class HistoryWriter
 {
     private static readonly JsonWriterOptions Options = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    /// <summary>Writes <paramref name="history"/> to <paramref name="output"/>, which stays open.</summary>
+    /// <summary>Writes <paramref name="history"/> to <paramref name="output"/>, and leaves the writer open.</summary>
     public static void Write(TextWriter output, History history)
     {
         ArgumentNullException.ThrowIfNull(output);

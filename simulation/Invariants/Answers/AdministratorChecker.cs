@@ -58,13 +58,13 @@ internal sealed class AdministratorChecker(SimulatedWorld world, RunPlan plan)
         LoginRule before = RememberedBy(raft.Identity);
         _remembered[raft.Identity] = raft.Logins;
         if (before.IsRequired && before.Root == raft.History.Root && !raft.LacksData && !running.Access.Published.IsEnabled && !node.IsEstranged && !WereLoginsTurnedOff)
-            throw new ViolationException($"AUTH {node.Id} has required logins, and lets anyone in now");
+            throw new ViolationException($"AUTH {node.Id} required authentication, but now lets anyone in");
     }
 
     /// <summary>At peace: what keeps logins from being on again; empty: nothing.</summary>
     public string FindOpen() =>
         !world.States.Access.IsEnabled && !WereLoginsTurnedOff && world.LeaderOr(-1) is >= 0 and var leader && world.Nodes[leader].Node!.Raft.Logins.IsRequired
-            ? "AUTH the leader knows that logins were required, and its log leaves them off"
+            ? "AUTH the leader knows that authentication was enabled, but its log leaves it disabled"
             : "";
 
     private void Judge(Given given, OrderStatus status)

@@ -65,7 +65,7 @@ internal sealed class OutsideWorld(OwnMachine own)
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            throw new ViolationException($"CRASH the answer to {type.Name} has thrown {failure.GetType().Name}: {failure.Message}", failure);
+            throw new ViolationException($"CRASH the Answer function for {type.Name} threw {failure.GetType().Name}: {failure.Message}", failure);
         }
     }
 }

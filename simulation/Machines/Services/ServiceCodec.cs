@@ -14,7 +14,9 @@ internal sealed class ServiceCodec(IServiceHolder holder)
         ArgumentNullException.ThrowIfNull(command);
         return _messages.Find(command.GetType()) is { Role: MessageRole.Command or MessageRole.Query } type
             ? CallText.Write(new ServiceCommand.Call(type.Name, idempotencyKey, type.Format.Write(command, "command"), IsRemote: false))
-            : throw new ArgumentException($"{command.GetType().Name} is no command of the service. A workload draws only what was added by AddCommand or AddQuery.");
+            : throw new ArgumentException(
+                $"{command.GetType().Name} is not a command or query of the service. "
+                + "A workload may return only types that were registered with AddCommand or AddQuery.");
     }
 
     /// <summary>Null: it is a timer, or a call that has no answer.</summary>

@@ -145,7 +145,7 @@ function point(e) {
   const operation = frame < 0 ? operationAt(e.offsetX, e.offsetY) : null;
   const cut = layout.cuts.find((c) => e.offsetY >= AXIS + c.row * CUT_ROW && e.offsetY < AXIS + (c.row + 1) * CUT_ROW && e.offsetX >= xOf(c.step.at) && e.offsetX <= xOf(c.end));
   if (frame >= 0) tip.textContent = `${nameOf(frames.from[frame])} → ${nameOf(frames.to[frame])}  ${frameText(frame)}\n${fateText(frame)}`;
-  else if (operation) tip.textContent = `${operation.text}\n${OUTCOME_WORDS[operation.outcome] || 'never over'}${valueText(operation)}`;
+  else if (operation) tip.textContent = `${operation.text}\n${OUTCOME_WORDS[operation.outcome] || 'never completes'}${valueText(operation)}`;
   else if (cut) tip.textContent = cut.step.text;
   tip.hidden = frame < 0 && !operation && !cut;
   tip.style.left = `${Math.min(e.offsetX + 14, view.width - 300)}px`;
@@ -171,7 +171,7 @@ function listenToOverview() {
 function fillHead() {
   const set = (id, text) => { document.getElementById(id).textContent = text; };
   set('name', run.name.split(/[\\/]/).pop());
-  set('verdict', ['passed', 'unrecoverable'].includes(run.verdict) && run.problem ? 'does not hold' : run.verdict);
+  set('verdict', ['passed', 'unrecoverable'].includes(run.verdict) && run.problem ? 'failed' : run.verdict);
   document.getElementById('verdict').classList.toggle('bad', violationRow >= 0);
   const number = (value) => value.toLocaleString('en');
   set('facts', `${nodes.length} nodes · ${(endAt / 1000).toFixed(3)} s · ${number(rowCount)} events · ${number(run.operations)} operations · ${number(run.faults)} faults · trace ${run.trace}`);
@@ -180,11 +180,11 @@ function fillHead() {
   reason.textContent = run.reason || run.problem;
   document.getElementById('first-violation').disabled = violationRow < 0;
   slider.max = rowCount - 1;
-  document.getElementById('help').innerHTML = `<h1>Keys</h1><br><dl>${[
-    ['← →', 'one event back or on, as the filters let through'], ['Page up, down', 'a hundred events'], ['Home, End', 'first and last event'],
-    ['v', 'first violation'], ['r, Shift+R', 'next or last role change'], ['f, Shift+F', 'next or last fault'], ['+ −', 'zoom at the event'],
-    ['z', 'a stretch in which single messages can be told apart'], ['0', 'the whole run'], ['Shift + ← →', 'move in time'], ['/', 'search; Enter and Shift+Enter go through what was found'],
-    ['Wheel, drag', 'zoom, move'], ['Click', 'go to the message, operation or event there'],
+  document.getElementById('help').innerHTML = `<h1>Keyboard shortcuts</h1><br><dl>${[
+    ['← →', 'previous or next event that matches the filters'], ['Page up, down', 'move by 100 events'], ['Home, End', 'first or last event'],
+    ['v', 'first violation'], ['r, Shift+R', 'next or previous role change'], ['f, Shift+F', 'next or previous fault'], ['+ −', 'zoom in or out at the selected event'],
+    ['z', 'zoom in to show individual messages'], ['0', 'show the whole run'], ['Shift + ← →', 'pan the timeline'], ['/', 'search; Enter and Shift+Enter go to the next and previous match'],
+    ['Wheel, drag', 'zoom, pan'], ['Click', 'select a message, operation or event'],
   ].map(([key, text]) => `<dt>${key}</dt><dd>${text}</dd>`).join('')}</dl>`;
 }
 

@@ -118,7 +118,7 @@ function roleOf(node, i) {
 
 // Clocks are worth showing when they stand, or run at a pace that no good clock has.
 function clockOf(rate) {
-  return rate <= -1e9 ? 'stands' : rate < -0.1e9 ? 'crawls' : rate > 0.1e9 ? 'races' : '';
+  return rate <= -1e9 ? 'stopped' : rate < -0.1e9 ? 'slow' : rate > 0.1e9 ? 'fast' : '';
 }
 
 // Stretches of time in which something stayed the same.

@@ -10,7 +10,7 @@ function onError(message) {
   tell('errors', ++errorCount);
   tell('error', message);
   if (document.getElementById('broken')) return;
-  document.body.append(Object.assign(document.createElement('div'), { id: 'broken', textContent: `This page is broken: ${message}` }));
+  document.body.append(Object.assign(document.createElement('div'), { id: 'broken', textContent: `This report failed with a script error: ${message}` }));
 }
 
 window.addEventListener('error', (e) => onError(e.message));

@@ -12,7 +12,7 @@ function buildFilters() {
 }
 
 function chip(name, flags, i, key) {
-  const button = element('button', { class: 'chip', 'aria-pressed': 'true', title: 'Click: on or off. Double click: nothing else.' });
+  const button = element('button', { class: 'chip', 'aria-pressed': 'true', title: 'Click to show or hide. Double-click to show only this.' });
   if (key) button.append(element('span', { class: 'key', style: `--key: ${key}` }));
   button.append(name);
   const refresh = () => {
@@ -41,11 +41,11 @@ function legend() {
   box.innerHTML = ['leader', 'candidate', 'pre-candidate', 'follower'].map((role) => swatch(role, `background: var(--${role})`)).join('')
     + swatch('lease', 'background: var(--lease); height: 3px')
     + swatch('log: synced', 'background: color-mix(in srgb, var(--entries) 30%, var(--lane))')
-    + swatch('only written', 'background: repeating-linear-gradient(135deg, var(--entries) 0 1px, var(--lane) 1px 3px)')
+    + swatch('not yet synced', 'background: repeating-linear-gradient(135deg, var(--entries) 0 1px, var(--lane) 1px 3px)')
     + stroke('committed', 'var(--ink)', 'stroke-width="1.2"')
     + swatch('fault', 'background: var(--fault); width: 9px; height: 8px; clip-path: polygon(0 0, 100% 0, 50% 100%)')
     + stroke('lost', 'var(--lost)', '', '<path d="M17 2l6 6m0-6l-6 6" stroke="var(--lost)" stroke-width="1.6"/>')
-    + stroke('copy', 'var(--entries)', 'stroke-dasharray="4 3"') + stroke('late', 'var(--entries)', 'stroke-width="2" stroke-dasharray="9 3"')
+    + stroke('duplicate', 'var(--entries)', 'stroke-dasharray="4 3"') + stroke('late', 'var(--entries)', 'stroke-width="2" stroke-dasharray="9 3"')
     + swatch('operation: ok', 'background: var(--ok)') + swatch('failed', 'background: var(--fail)') + swatch('unknown', 'background: var(--info)');
   return box;
 }

@@ -148,7 +148,7 @@ function drawClock(context, clock, bar) {
   const left = Math.max(xOf(clock.from), GUTTER);
   const right = Math.min(xOf(clock.to), view.width);
   context.strokeStyle = colours.candidate;
-  context.setLineDash(clock.what === 'stands' ? [1, 3] : [4, 2]);
+  context.setLineDash(clock.what === 'stopped' ? [1, 3] : [4, 2]);
   context.lineWidth = 2;
   context.beginPath();
   context.moveTo(left, bar - BAR / 2 - 9);

@@ -28,7 +28,7 @@ function drawEvent() {
   if (rows.kind[row] === RowKind.begun || rows.kind[row] === RowKind.ended) {
     const operation = operations[rows.subject[row]];
     const other = rows.kind[row] === RowKind.begun ? operation.end : operation.begin;
-    list.append(element('li', {}, other < 0 ? 'never over' : link(rows.kind[row] === RowKind.begun ? `${OUTCOME_WORDS[operation.outcome]} ${span(rows.at[other] - rows.at[row])} later${valueText(operation)}` : `began ${span(rows.at[row] - rows.at[other])} earlier`, other)));
+    list.append(element('li', {}, other < 0 ? 'never completes' : link(rows.kind[row] === RowKind.begun ? `${OUTCOME_WORDS[operation.outcome]} ${span(rows.at[other] - rows.at[row])} later${valueText(operation)}` : `began ${span(rows.at[row] - rows.at[other])} earlier`, other)));
   }
   const text = rowText(row);
   section.replaceChildren(
@@ -61,7 +61,7 @@ function drawCluster() {
   section.innerHTML = `<svg width="${size}" height="${size}" viewBox="0 0 ${size} ${size}">${parts.join('')}</svg>`;
   const list = element('ul');
   for (const step of broken) list.append(element('li', { class: 'on' }, `${shortText(step)}${step.kind === 'rule' || step.lasts === Infinity ? '' : `, ${span(step.at + step.lasts - rows.at[row])} left`}`));
-  if (!broken.length) list.append(element('li', {}, 'every link is whole'));
+  if (!broken.length) list.append(element('li', {}, 'all links are up'));
   list.append(element('li', {}, `election ${range('election')}, heartbeat ${range('heartbeat')}, lease ${range('lease')}`));
   list.append(element('li', {}, `delay ${range('delay')}, disk ${range('disk')}, clocks ${run.plan.clocks}`));
   section.append(list);
@@ -133,19 +133,19 @@ function notesOf(node, i, row) {
   if (isOn(value(Field.diskHangsUntil), row)) notes.push(`disk hangs${leftOf(value(Field.diskHangsUntil), row)}`);
   if (value(Field.flags) & Flag.diskIsFull) notes.push('disk full');
   if (value(Field.flags) & Flag.diskHasRotted) notes.push('a bit of its disk has flipped');
-  if (value(Field.flags) & Flag.isBroken) notes.push('its log is damaged: does not start');
+  if (value(Field.flags) & Flag.isBroken) notes.push('cannot start: its log is corrupted');
   if (clockOf(value(Field.clockRate))) notes.push(`clock ${clockOf(value(Field.clockRate))}`);
   if (value(Field.flags) & Flag.up) {
-    if (value(Field.transferTarget)) notes.push(`hands over to n${value(Field.transferTarget)}`);
+    if (value(Field.transferTarget)) notes.push(`transferring leadership to n${value(Field.transferTarget)}`);
     if (value(Field.writes)) notes.push(counted(value(Field.writes), 'write'));
     if (value(Field.reads)) notes.push(counted(value(Field.reads), 'read'));
   }
   return notes;
 }
 
-const counted = (count, what) => `${count} ${what}${count === 1 ? ' waits' : 's wait'}`;
+const counted = (count, what) => `${count} ${what}${count === 1 ? ' waiting' : 's waiting'}`;
 
-const leftOf = (until, row) => (until < 0 ? ' for good' : `, ${span(until / TICKS_PER_MS - rows.at[row])} left`);
+const leftOf = (until, row) => (until < 0 ? ' indefinitely' : `, ${span(until / TICKS_PER_MS - rows.at[row])} left`);
 
 function drawLogs() {
   const row = view.row;
@@ -159,7 +159,7 @@ function drawLogs() {
     section.append(element('div', { class: 'log' }, element('b', {}, node.name), canvas));
     drawLog(canvas, node, row, first);
   }
-  section.append(element('div', { class: 'log-scale' }, element('span', {}, `index ${first}`), element('span', {}, 'coloured by term'), element('span', {}, `${high}`)));
+  section.append(element('div', { class: 'log-scale' }, element('span', {}, `index ${first}`), element('span', {}, 'colored by term'), element('span', {}, `${high}`)));
 }
 
 function drawLog(canvas, node, row, first) {
@@ -203,5 +203,5 @@ function drawList() {
     list.append(element('li', { class: row === view.row ? 'now' : undefined, style: `border-left-color: ${colour}`, onclick: () => select(row) },
       element('time', {}, (rows.at[row] / 1000).toFixed(6)), element('b', {}, node), element('span', { title: rowText(row) }, rowText(row).replace(new RegExp(`^${node}:? `), ''))));
   }
-  document.getElementById('list').replaceChildren(element('h2', {}, 'Events around'), list);
+  document.getElementById('list').replaceChildren(element('h2', {}, 'Nearby events'), list);
 }

@@ -86,7 +86,7 @@ function bandLinks(context, step, left, right, colour) {
 function drawMarks(context) {
   const bottom = layout.clients + run.clients * CLIENT_ROW + 4;
   if (settledRow >= 0) mark(context, settledAt, bottom, colours.soft, 'faults end', [2, 3]);
-  if (violationRow >= 0) mark(context, rows.at[violationRow], bottom, colours.lost, run.verdict === 'passed' ? 'does not hold' : run.verdict, []);
+  if (violationRow >= 0) mark(context, rows.at[violationRow], bottom, colours.lost, run.verdict === 'passed' ? 'failed' : run.verdict, []);
 }
 
 function mark(context, at, bottom, colour, label, dash) {

@@ -1,6 +1,6 @@
 // Everything in words: rows, frames, what a row has changed.
 
-const OUTCOME_WORDS = { ok: 'succeeds', fail: 'fails', info: 'ends without anybody knowing how' };
+const OUTCOME_WORDS = { ok: 'succeeds', fail: 'fails', info: 'ends with an unknown outcome' };
 
 const nameOf = (position) => `n${position + 1}`;
 
@@ -9,13 +9,13 @@ function seconds(ms) {
 }
 
 function span(ms) {
-  if (ms === Infinity) return 'for good';
+  if (ms === Infinity) return 'indefinitely';
   if (ms >= 1000) return `${(ms / 1000).toFixed(2)}\u2009s`;
   return ms >= 1 ? `${ms.toFixed(ms >= 100 ? 0 : 1)}\u2009ms` : `${(ms * 1000).toFixed(0)}\u2009µs`;
 }
 
 // A step where there is little room: without its duration, which is drawn, and without numbers that nobody reads.
-const shortText = (step) => step.text.replace(/ for [\d.]+(us|ms|s)$/, '').replace(/ damages at \d+/, ': a bit turns over').replace(/(\d+\.\d)\d+/g, '$1');
+const shortText = (step) => step.text.replace(/ for [\d.]+(us|ms|s)$/, '').replace(/ damages at \d+/, ': bit flip').replace(/(\d+\.\d)\d+/g, '$1');
 
 const frameName = (frame) => frames.names[frames.kind[frame]];
 
@@ -24,32 +24,32 @@ const frameText = (frame) => `${frameName(frame)} (${frames.texts[frames.text[fr
 function fateText(frame) {
   const parts = [];
   if (frames.fate[frame] === Fate.cut) return 'lost: the link is cut';
-  if (frames.fate[frame] === Fate.lost) return 'lost on the way';
+  if (frames.fate[frame] === Fate.lost) return 'lost in transit';
   if (frames.arrival[frame] >= 0) parts.push(`${frames.fate[frame] === Fate.late ? 'late: ' : ''}arrives after ${span(rows.at[frames.arrival[frame]] - frames.sentAt[frame])}`);
-  if (frames.copy[frame] >= 0) parts.push(`a copy after ${span(rows.at[frames.copy[frame]] - frames.sentAt[frame])}`);
-  if (frames.loss[frame] >= 0) parts.push(frames.fate[frame] === Fate.damaged ? 'damaged, and refused on arrival' : 'lost: nobody there, or the link is cut');
-  return parts.length ? parts.join('; ') : 'held back, or still under way at the end';
+  if (frames.copy[frame] >= 0) parts.push(`a duplicate arrives after ${span(rows.at[frames.copy[frame]] - frames.sentAt[frame])}`);
+  if (frames.loss[frame] >= 0) parts.push(frames.fate[frame] === Fate.damaged ? 'corrupted, and rejected on arrival' : 'lost: the receiver is down, or the link is cut');
+  return parts.length ? parts.join('; ') : 'held back, or still in transit at the end of the run';
 }
 
 function rowText(row) {
   const node = nameOf(rows.node[row]);
   const subject = rows.subject[row];
   switch (rows.kind[row]) {
-    case RowKind.arrived: return `${node} receives ${frameText(subject)} from ${nameOf(frames.from[subject])}${frames.copy[subject] === row ? ', a copy' : ''}`;
-    case RowKind.damaged: return `${node} refuses a damaged ${frameName(subject)} from ${nameOf(frames.from[subject])}`;
+    case RowKind.arrived: return `${node} receives ${frameText(subject)} from ${nameOf(frames.from[subject])}${frames.copy[subject] === row ? ' (duplicate)' : ''}`;
+    case RowKind.damaged: return `${node} rejects a corrupted ${frameName(subject)} from ${nameOf(frames.from[subject])}`;
     case RowKind.lost: return `${frameText(subject)} from ${nameOf(frames.from[subject])} to ${node} is lost`;
     case RowKind.diskDone: return `${node}: the disk has finished a job`;
-    case RowKind.snapshot: return `${node}: a step with a snapshot`;
+    case RowKind.snapshot: return `${node}: a snapshot step`;
     case RowKind.wake: return `${node}: a timer is due`;
-    case RowKind.pass: return `${node} ends a pass${sentText(row)}`;
-    case RowKind.request: return `${node} gets a client's request`;
+    case RowKind.pass: return `${node} ends an event loop pass${sentText(row)}`;
+    case RowKind.request: return `${node} receives a client request`;
     case RowKind.start: return `${node} starts`;
-    case RowKind.mended: return `${node}: clock or disk as usual again`;
+    case RowKind.mended: return `${node}: the clock or disk is back to normal`;
     case RowKind.step: return steps[subject].text;
     case RowKind.begun: return `${operations[subject].text} begins`;
     case RowKind.ended: return `${operations[subject].text} ${OUTCOME_WORDS[operations[subject].outcome] || operations[subject].outcome}${valueText(operations[subject])}`;
     case RowKind.settled: return `faults end${leftText()}`;
-    case RowKind.verdict: return run.verdict === 'passed' ? run.problem || 'the run is over: passed' : `${run.verdict}: ${run.reason}`;
+    case RowKind.verdict: return run.verdict === 'passed' ? run.problem || 'the run passed' : `${run.verdict}: ${run.reason}`;
     default: throw new Error(`unknown kind of row ${rows.kind[row]}`);
   }
 }
@@ -94,7 +94,7 @@ function changes(row) {
     add('role', i ? roleOf(node, i - 1) : 'down', roleOf(node, i));
     for (const [field, name] of FIELD_NAMES) add(name, i ? node.fields[field][i - 1] : 0, node.fields[field][i]);
     add('vote', voteText(i ? node.fields[Field.votedFor][i - 1] : 0), voteText(node.fields[Field.votedFor][i]));
-    const clock = (at) => clockOf(node.fields[Field.clockRate][at]) || 'as usual';
+    const clock = (at) => clockOf(node.fields[Field.clockRate][at]) || 'normal';
     if (i) add('clock', clock(i - 1), clock(i));
   }
   return found;

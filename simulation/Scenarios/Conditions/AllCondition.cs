@@ -16,7 +16,7 @@ internal sealed record AllCondition(string Text, IReadOnlyList<Condition> Parts)
     public override string Actual(Scene scene)
     {
         Condition? wrong = Parts.FirstOrDefault(part => !part.Holds(scene));
-        return wrong is null ? "all of it is the case" : $"not {wrong.Text}: {wrong.Actual(scene)}";
+        return wrong is null ? "all of the conditions are true" : $"not {wrong.Text}: {wrong.Actual(scene)}";
     }
 }
 

@@ -13,10 +13,10 @@ internal sealed record AnswerCondition(string Text, int Client, HistoryEventType
 
     public override string Actual(Scene scene) => scene.World.Clients[Client].Latest switch
     {
-        null => "it has begun nothing",
-        { Outcome: null } => "it is at it",
-        { Outcome: nameof(HistoryEventType.Ok), Function: ClientFunction.Read } last => $"it was told {last.ValueRead ?? "absent"}",
-        { } last => $"it was told {Outcomes.Write(OutcomeOf(last))}",
+        null => "the client has not started an operation",
+        { Outcome: null } => "the operation is still in progress",
+        { Outcome: nameof(HistoryEventType.Ok), Function: ClientFunction.Read } last => $"the client read {last.ValueRead ?? "absent"}",
+        { } last => $"the outcome was {Outcomes.Write(OutcomeOf(last))}",
     };
 
     private static HistoryEventType OutcomeOf(ClientOperation operation) =>

@@ -24,5 +24,5 @@ internal sealed record OlderImageCondition(string Text, int Node) : Condition(Te
     public override bool Holds(Scene scene) => scene.World.Nodes[Node].Node is { Raft.Standing: DirectoryStanding.OlderImage };
 
     public override string Actual(Scene scene) =>
-        scene.World.Nodes[Node].Node is { } node ? $"its directory is taken for: {node.Raft.Standing}" : "it is down";
+        scene.World.Nodes[Node].Node is { } node ? $"the status of its data directory is {node.Raft.Standing}" : "it is down";
 }

@@ -58,7 +58,7 @@ internal sealed record LeaderCondition(string Text, int Node) : Condition(Text)
     public override string Actual(Scene scene)
     {
         int leader = scene.World.LeaderOr(Nobody);
-        return leader < 0 ? "nobody leads" : $"{scene.World.Nodes[leader].Id} leads term {scene.World.Nodes[leader].Node!.Raft.Term}";
+        return leader < 0 ? "there is no leader" : $"{scene.World.Nodes[leader].Id} leads term {scene.World.Nodes[leader].Node!.Raft.Term}";
     }
 }
 

@@ -26,7 +26,7 @@ internal sealed class EffectChecker
         {
             bool isOfClient = Math.Max(frame.From, frame.To) >= scenario.Plan.NodeCount;
             if (isOfClient && fate.Kind is FateKind.Copied or FateKind.Corrupted) Await(line, () => false, "a client's message can only be lost or postponed");
-            else if (fate == new FrameFate(FateKind.Late)) Await(line, () => false, "the frame is postponed by no time");
+            else if (fate == new FrameFate(FateKind.Late)) Await(line, () => false, "the frame's delay is zero");
             else if (scenario.Script.Fates[frame] != fate) Await(line, () => false, "a later line names the same frame");
             else Await(line, () => happened.Fates.ContainsKey(frame), "no such frame was sent over an open link");
         }
@@ -98,7 +98,7 @@ internal sealed class EffectChecker
         switch (step)
         {
             case RuleStep rule:
-                Await(line, () => _world.Network.Rules.WasMet(rule), "no frame met the rule");
+                Await(line, () => _world.Network.Rules.WasMet(rule), "no frame matched the rule");
                 break;
             case ReleaseStep release:
                 AwaitArrival(line, [.. _world.Network.Rules.HeldFor(release).Select(held => held.Id)]);
@@ -107,17 +107,17 @@ internal sealed class EffectChecker
                 AwaitOperation(line, operation);
                 break;
             case DiskFaultStep fault:
-                Await(line, () => NodeOf(fault).Faults.Struck.Contains(fault), "the disk never came to that operation");
+                Await(line, () => NodeOf(fault).Faults.Struck.Contains(fault), "the disk never performed that operation");
                 break;
             case MisdirectStep write:
-                Await(line, () => NodeOf(write).Faults.Struck.Contains(write), "no write came, or no later one that says that it was synced");
+                Await(line, () => NodeOf(write).Faults.Struck.Contains(write), "no write occurred, or no later write recorded that it was synced");
                 break;
             case CrashInPassStep crash:
                 int life = NodeOf(crash).Life;
-                Await(line, () => NodeOf(crash).LivesEndedInPass.Contains(life), "the process never came to that effect");
+                Await(line, () => NodeOf(crash).LivesEndedInPass.Contains(life), "the process never reached that effect");
                 break;
             case ThreadReadStep read:
-                Await(line, () => NodeOf(read).ReachedReads.Contains(read), "no pass came to that point");
+                Await(line, () => NodeOf(read).ReachedReads.Contains(read), "no pass reached that point");
                 break;
             case WrongEffectStep wrong when NodeOf(wrong).Node is { AppliedIndex: var applied } process:
                 Await(line, () => process.AppliedIndex > applied && _world.Divergence.WasWrong(NodeOf(wrong)), "the process applied no command after it");
@@ -130,7 +130,7 @@ internal sealed class EffectChecker
     /// <summary>Every operation of a line, and so its last one, has to begin, and time has to pass behind that.</summary>
     private void AwaitOperation(int line, OperationStep operation)
     {
-        string reason = $"c{operation.Client} did not get to all of it; add 'until c{operation.Client} done'";
+        string reason = $"c{operation.Client} did not start all of the line's operations; add 'until c{operation.Client} done'";
         _awaited.RemoveAll(awaited => awaited.Line == line);
         Await(line, () => _tally.BegunAt.TryGetValue(operation, out TimeSpan at) && at < _world.Queue.Now, reason);
     }
@@ -139,6 +139,6 @@ internal sealed class EffectChecker
     {
         TimeSpan now = _world.Queue.Now;
         bool HasArrived(long frame) => _tally.ArrivedAt.TryGetValue(frame, out TimeSpan at) && at >= now;
-        Await(line, () => frames.Any(HasArrived), "nothing arrived; the link was cut, the receiver did not run, or no time passed");
+        Await(line, () => frames.Any(HasArrived), "nothing arrived; the link was cut, the receiver was not running, or no time passed");
     }
 }

@@ -24,7 +24,8 @@ internal sealed class Hindrance(Func<long> count, Func<bool> lasts, string reaso
         return (step, step is NodeStep ofNode ? world.Nodes[ofNode.Node] : null) switch
         {
             (CutStep { Links: var links }, _) => new(
-                () => links.Sum(link => network.CountHindered(link).Lost), () => links.All(link => network.IsCut(link.From, link.To)), "the cut lost no frame"),
+                () => links.Sum(link => network.CountHindered(link).Lost), () => links.All(link => network.IsCut(link.From, link.To)),
+                "the cut dropped no frame"),
             (ClogStep { Links: var links }, _) => new(
                 () => links.Sum(link => network.CountHindered(link).Held), () => !links.Any(link => network.IsOpen(link.From, link.To)), "the clog held no frame"),
             (PauseStep, { } node) => new(() => node.EventsPaused, () => node.PausedUntil > world.Queue.Now, $"nothing was due at {node.Id} while it was paused"),

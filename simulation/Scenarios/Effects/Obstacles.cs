@@ -26,7 +26,7 @@ internal static class Obstacles
 
     public static string? ToCampaign(SimulatedNode node) => IfDown(node) ?? ToElection(node);
 
-    public static string? ToElection(SimulatedNode node) => node.IsLeader ? $"{node.Id} leads already" : null;
+    public static string? ToElection(SimulatedNode node) => node.IsLeader ? $"{node.Id} is already the leader" : null;
 
     private static string? ToRelease(List<FrameRules.Held> frames, SimulatedWorld world) => frames.Count == 0
         ? "no such frame is held"
@@ -34,19 +34,19 @@ internal static class Obstacles
 
     private static string? ToMachine(NodeStep step, SimulatedNode node, TimeSpan now) => step switch
     {
-        ClockJumpStep { By.Ticks: 0 } => "the clock jumps by no time",
-        ClockRateStep { Duration.Ticks: 0 } or DiskFullStep { Duration.Ticks: 0 } => "it lasts no time",
-        ClockRateStep { Rate: 1 } when node.Clock.Rate == 1 => $"the clock of {node.Id} has that rate already",
-        SlowStep { Factor: 1 } when !node.IsSlow => "x1 is the usual pace",
+        ClockJumpStep { By.Ticks: 0 } => "the clock jump is zero",
+        ClockRateStep { Duration.Ticks: 0 } or DiskFullStep { Duration.Ticks: 0 } => "its duration is zero",
+        ClockRateStep { Rate: 1 } when node.Clock.Rate == 1 => $"the clock of {node.Id} already has that rate",
+        SlowStep { Factor: 1 } when !node.IsSlow => "x1 is the normal speed",
 
         // A machine can lose power while its process is down.
         CrashStep { Unsynced: Unsynced.Stays } or ClockJumpStep => IfDown(node),
-        RestartStep when node.Node is not null => $"{node.Id} still runs",
-        RestartStep when node.IsBroken || node.Aftermath == Aftermath.Down => $"{node.Id} is down for good",
-        InstallStep install when node.Installed.Level == install.Level => $"{node.Id} has that program already",
+        RestartStep when node.Node is not null => $"{node.Id} is still running",
+        RestartStep when node.IsBroken || node.Aftermath == Aftermath.Down => $"{node.Id} is permanently down",
+        InstallStep install when node.Installed.Level == install.Level => $"{node.Id} already has that version installed",
         RollbackStep when node.Image is null => $"there is no image of {node.Id}",
         DiskResumeStep resume when !IsEndless(HangsUntil(node, resume.Part), now) => "only what hangs without 'for' can resume",
-        DiskAdvanceStep advance when !node.HasWaitingJob(advance.Part) => "no job waits there; the disk must hang without 'for', and time must pass",
+        DiskAdvanceStep advance when !node.HasWaitingJob(advance.Part) => "no disk job is waiting; the disk must hang without 'for', and time must pass",
         _ => null,
     };
 
@@ -58,14 +58,14 @@ internal static class Obstacles
         _ when node.HasLeftLoop || (step is StopStep && node.IsStopping) => $"{node.Id} is stopping",
         MembershipStep or OrderStep or TransferStep or UpgradeStep or ForgeStep or SuspectStep when node.PausedUntil > world.Queue.Now => $"{node.Id} is paused",
         ResumeStep when node.PausedUntil <= world.Queue.Now => $"{node.Id} is not paused",
-        MembershipStep or TransferStep or UpgradeStep or ReadStormStep when !node.IsLeader => $"{node.Id} does not lead",
-        SuspectStep when node.IsLeader => $"{node.Id} leads",
-        ProposeStep or SuspectStep when node.Node.Raft.Leader.IsNone => $"{node.Id} knows no leader",
+        MembershipStep or TransferStep or UpgradeStep or ReadStormStep when !node.IsLeader => $"{node.Id} is not the leader",
+        SuspectStep when node.IsLeader => $"{node.Id} is the leader",
+        ProposeStep or SuspectStep when node.Node.Raft.Leader.IsNone => $"{node.Id} has no known leader",
         AcceptLossStep when !node.Node.Raft.IsRecovering => $"{node.Id} is not recovering",
-        SaveSnapshotStep when node.Node.AppliedIndex == node.Node.Raft.Snapshot.Last.Index => $"{node.Id} has applied nothing that a snapshot lacks",
+        SaveSnapshotStep when node.Node.AppliedIndex == node.Node.Raft.Snapshot.Last.Index => $"{node.Id} has applied nothing since its last snapshot",
         SendStep send => IfDown(world.Nodes[send.From]) ?? IfCut(send.From, send.Node, world),
         ForgeStep forge when !world.CanForge(forge) =>
-            IfDown(world.Nodes[forge.From]) ?? IfCut(forge.From, forge.Node, world) ?? $"{node.Id} could not tell now that the frame is forged",
+            IfDown(world.Nodes[forge.From]) ?? IfCut(forge.From, forge.Node, world) ?? $"{node.Id} could not detect the forgery at this point",
         _ => null,
     };
 

@@ -19,7 +19,7 @@ internal sealed class ConditionParser(RunPlan plan)
         string joint = words.Peek;
         if (joint is not ("and" or "or")) return parts[0];
         while (words.Skip(joint)) parts.Add(ReadOne(words));
-        if (words.Peek is "and" or "or") throw words.Wrong("a line has 'and' or 'or', not both; write two lines, or leave one out");
+        if (words.Peek is "and" or "or") throw words.Wrong("a line cannot have both 'and' and 'or'; write two lines, or remove one");
         string text = string.Join($" {joint} ", parts.Select(part => part.Text));
         return joint == "and" ? new AllCondition(text, parts) : new AnyCondition(text, parts);
     }
@@ -65,9 +65,9 @@ internal sealed class ConditionParser(RunPlan plan)
 
     private static Condition ReadOfClient(Words words, string name, int client)
     {
-        string word = words.Next("what became of the client's operation");
+        string word = words.Next("the outcome of the client's operation");
         if (word == "done") return new DoneCondition($"{name} done", client);
-        if (!Outcomes.TryRead(word, out HistoryEventType type)) throw words.Wrong($"'{word}' is no outcome; ok, failed, unknown, busy and done are");
+        if (!Outcomes.TryRead(word, out HistoryEventType type)) throw words.Wrong($"'{word}' is not an outcome; expected ok, failed, unknown, busy or done");
         string? value = type != HistoryEventType.Ok || IsOver(words) ? null : words.Next("a value");
         return new AnswerCondition($"{name} {word}{(value is null ? "" : $" {value}")}", client, type, value);
     }
@@ -75,7 +75,7 @@ internal sealed class ConditionParser(RunPlan plan)
     /// <summary>What is said, of whichever node.</summary>
     private Func<int, Condition> ReadOfNode(Words words, int example)
     {
-        string word = words.Next($"what is to be the case with n{example + 1}");
+        string word = words.Next($"a condition for n{example + 1}");
         switch (word)
         {
             case "leads":
@@ -99,7 +99,7 @@ internal sealed class ConditionParser(RunPlan plan)
                 string role = words.Next("a role");
                 return Enum.TryParse(role, ignoreCase: true, out Role found)
                     ? node => new RoleCondition($"{Name(node)} is {role}", node, found)
-                    : throw words.Wrong($"'{role}' is no role; {string.Join(", ", Enum.GetNames<Role>())} are");
+                    : throw words.Wrong($"'{role}' is not a role; expected one of {string.Join(", ", Enum.GetNames<Role>())}");
             case "has":
                 words.Expect("lease");
                 return node => new LeaseCondition($"{Name(node)} has lease", node);
@@ -114,7 +114,12 @@ internal sealed class ConditionParser(RunPlan plan)
         }
 
         if (!Enum.TryParse(word, ignoreCase: true, out JudgedNumber number))
-            throw words.Wrong($"'{word}' is nothing that can be said of a node; leads, down, is, replaced, older-image, outdated, level, members, has lease, log, holds, term, commit, applied, last, durable, first, snapshot, refused and missing are");
+        {
+            throw words.Wrong(
+                $"'{word}' is not a node condition; expected leads, down, is, replaced, older-image, outdated, level, members, has lease, log, "
+                + "holds, term, commit, applied, last, durable, first, snapshot, refused or missing");
+        }
+
         Bound bound = ReadBound(words);
         return node => new NumberCondition($"{Name(node)} {word} {bound}", node, number, bound);
     }

@@ -18,8 +18,8 @@ internal sealed class LineParser(Scenario scenario)
     public static Dictionary<string, Func<Words, FrameFate>> Fates { get; } = new()
     {
         ["lose"] = _ => new FrameFate(FateKind.Lost),
-        ["double"] = words => new FrameFate(FateKind.Copied, words.Expect("after").Time("how much later the copy comes")),
-        ["postpone"] = words => new FrameFate(FateKind.Late, words.Expect("by").Time("how much later the frame comes")),
+        ["double"] = words => new FrameFate(FateKind.Copied, words.Expect("after").Time("the delay of the copy")),
+        ["postpone"] = words => new FrameFate(FateKind.Late, words.Expect("by").Time("the delay of the frame")),
         ["damage"] = words => new FrameFate(FateKind.Corrupted, Bit: (int)words.Expect("at").Expect("bit").Number("bit", 0, int.MaxValue)),
     };
 
@@ -39,11 +39,11 @@ internal sealed class LineParser(Scenario scenario)
     /// <summary>Reads a line into the scenario.</summary>
     public void Read(Words words)
     {
-        TimeSpan? at = words.Skip("at") ? words.Time("the instant") : null;
+        TimeSpan? at = words.Skip("at") ? words.Time("the time after 'at'") : null;
         if (words.Skip("maybe")) scenario.OptionalLines.Add(words.Line);
         int before = scenario.Statements.Count;
         Read(words, at);
-        if (at is not null && scenario.Statements.Count == before) throw words.Wrong("'at' has no effect here: this line holds for the whole run");
+        if (at is not null && scenario.Statements.Count == before) throw words.Wrong("'at' has no effect here: this line applies to the whole run");
     }
 
     private void Read(Words words, TimeSpan? at)
@@ -63,14 +63,14 @@ internal sealed class LineParser(Scenario scenario)
             return;
         }
 
-        string verb = words.Next("what happens");
+        string verb = words.Next("a statement");
         scenario.Statements.Add(verb switch
         {
             _ when Verbs.TryGetValue(verb, out Func<Words, TimeSpan?, Statement>? read) => read(words, at),
             _ when ScenarioParser.Presets.ContainsKey(verb) =>
-                throw words.Wrong($"'{verb}' comes after the settings, before the first line that does something"),
-            _ when PlanSetting.Find(verb) is not null => throw words.Wrong($"'{verb}' is a setting; settings come before everything else"),
-            _ => throw words.Wrong($"'{verb}' begins no line; a line begins with {Beginnings}, see docs/internals/scenarios.md"),
+                throw words.Wrong($"'{verb}' must come after the settings, and before the first line that does something"),
+            _ when PlanSetting.Find(verb) is not null => throw words.Wrong($"'{verb}' is a setting; settings must come before everything else"),
+            _ => throw words.Wrong($"unknown statement '{verb}'; a line must begin with {Beginnings} (see docs/internals/scenarios.md)"),
         });
         words.End();
     }
@@ -94,11 +94,11 @@ internal sealed class LineParser(Scenario scenario)
         while (words.Skip("leaving"))
         {
             int node = words.Node(scenario.Plan);
-            string word = words.Next("how the node is left");
-            if (left.ContainsKey(node)) throw words.Wrong($"n{node + 1} is left in two ways; leave one out");
+            string word = words.Next("the state in which to leave the node");
+            if (left.ContainsKey(node)) throw words.Wrong($"n{node + 1} has two 'leaving' clauses; remove one");
             left[node] = Enum.TryParse(word, ignoreCase: true, out Aftermath aftermath) && Enum.IsDefined(aftermath)
                 ? aftermath
-                : throw words.Wrong($"'{word}' is no way to leave a node; {string.Join(", ", Enum.GetNames<Aftermath>())} are");
+                : throw words.Wrong($"'{word}' is not a state in which to leave a node; expected one of {string.Join(", ", Enum.GetNames<Aftermath>())}");
         }
 
         return new FinishStatement(words.Line, at, left);
@@ -113,7 +113,7 @@ internal sealed class LineParser(Scenario scenario)
             return false;
         }
 
-        if (scenario.ExpectedVerdict is { } earlier) throw words.Wrong($"a run has one verdict, and '{earlier}' is expected already; leave one out");
+        if (scenario.ExpectedVerdict is { } earlier) throw words.Wrong($"a run has only one verdict, and '{earlier}' is already expected; remove one");
         string verdict = words.Next("a verdict");
         scenario.ExpectedVerdict = words.AtEnd ? verdict : $"{verdict} {words.Next("a tag")}";
         words.End();
@@ -134,7 +134,8 @@ internal sealed class LineParser(Scenario scenario)
         }
 
         string ordinal = words.Next("the number of the frame, such as #12,");
-        if (!ordinal.StartsWith('#') || !long.TryParse(ordinal.AsSpan(1), out long number)) throw words.Wrong($"'{ordinal}' is no number of a frame; it is written #12");
+        if (!ordinal.StartsWith('#') || !long.TryParse(ordinal.AsSpan(1), out long number))
+            throw words.Wrong($"'{ordinal}' is not a frame number; write a frame number as #12");
         scenario.AddFate(words.Line, new FrameName(from, to, kind, term, number), readFate(words));
         words.End();
         return true;

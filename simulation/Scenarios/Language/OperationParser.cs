@@ -58,18 +58,18 @@ internal sealed class OperationParser(RunPlan plan)
     private OperationStep ReadOne(Words words, int client, string[] name)
     {
         long number = NextNumber(client);
-        if (name.Length > 1 && !long.TryParse(name[1], out number)) throw words.Wrong($"'#{name[1]}' is no number of an operation");
+        if (name.Length > 1 && !long.TryParse(name[1], out number)) throw words.Wrong($"'#{name[1]}' is not a valid operation number");
         _numbers[client] = number;
         if (words.Skip("store")) return ReadRoute(words, OperationStep.OfStore(client, number, ReadAction(words)));
         (ClientFunction function, ReadConsistency consistency) = ReadVerb(words);
         string key = words.Next("a key");
         if (function == ClientFunction.Scan && key == "all") key = "";
         if (function == ClientFunction.Add && !WorkloadPlan.IsCounter(key))
-            throw words.Wrong($"'{key}' is no counter; their names begin with '{WorkloadPlan.CounterPrefix}'");
+            throw words.Wrong($"'{key}' is not a counter; counter names begin with '{WorkloadPlan.CounterPrefix}'");
         if (function is ClientFunction.Write or ClientFunction.Cas or ClientFunction.Append or ClientFunction.Delete && WorkloadPlan.IsCounter(key))
-            throw words.Wrong($"'{key}' is a counter, as it begins with '{WorkloadPlan.CounterPrefix}', and only 'add' changes those; take another name");
+            throw words.Wrong($"'{key}' is a counter because it begins with '{WorkloadPlan.CounterPrefix}', and only 'add' can change it; use another name");
         string? expected = null;
-        if (function == ClientFunction.Cas && !words.Skip("last")) expected = words.Next("what the key is expected to hold, or 'last',");
+        if (function == ClientFunction.Cas && !words.Skip("last")) expected = words.Next("the expected value, or 'last',");
         string value = function is ClientFunction.Write or ClientFunction.Cas or ClientFunction.Append ? words.Next("a value") : "";
         if (function == ClientFunction.Add && words.Skip("proposing")) value = ProposalText.ReadCommand(words);
         TimeSpan timeSkip = function == ClientFunction.Add ? ProposalText.ReadSkip(words) : TimeSpan.Zero;
@@ -82,11 +82,11 @@ internal sealed class OperationParser(RunPlan plan)
 
     private static StoreAction ReadAction(Words words)
     {
-        string word = words.Next("what is done with the store");
+        string word = words.Next("a store action");
         StoreAction[] actions = Enum.GetValues<StoreAction>()[1..];
         return Array.Find(actions, action => StepWriter.Write(action) == word) is not StoreAction.None and var found
             ? found
-            : throw words.Wrong($"'{word}' is nothing that is done with the store; {string.Join(", ", actions.Select(StepWriter.Write))} are");
+            : throw words.Wrong($"'{word}' is not a store action; expected one of {string.Join(", ", actions.Select(StepWriter.Write))}");
     }
 
     private OperationStep ReadRoute(Words words, OperationStep step)
@@ -110,10 +110,10 @@ internal sealed class OperationParser(RunPlan plan)
 
     private static (ClientFunction Function, ReadConsistency Consistency) ReadVerb(Words words)
     {
-        string verb = words.Next("what the client does");
+        string verb = words.Next("a client operation");
         return Verbs.TryGetValue(verb, out (ClientFunction, ReadConsistency) known)
             ? known
-            : throw words.Wrong($"'{verb}' is nothing that a client does; {string.Join(", ", Verbs.Keys)} and works are");
+            : throw words.Wrong($"'{verb}' is not a client operation; expected {string.Join(", ", Verbs.Keys)} or works");
     }
 
     private long NextNumber(int client) => _numbers[client] = _numbers.GetValueOrDefault(client) + 1;

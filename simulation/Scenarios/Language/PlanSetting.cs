@@ -207,7 +207,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         new(name, p => get(p).ToString(CultureInfo.InvariantCulture), (p, w) => set(p, (int)w.Number(name, min, max)));
 
     private static PlanSetting PowerOfTwo(string name, Func<RunPlan, int> get, Func<RunPlan, int, RunPlan> set, int min, int max) =>
-        new(name, p => $"{get(p)}", (p, w) => (int)w.Number(name, min, max) is var n && int.IsPow2(n) ? set(p, n) : throw w.Wrong($"{n} is no power of two"));
+        new(name, p => $"{get(p)}", (p, w) => (int)w.Number(name, min, max) is var n && int.IsPow2(n) ? set(p, n) : throw w.Wrong($"{n} is not a power of 2"));
 
     private static PlanSetting Range(string name, Func<RunPlan, (TimeSpan Min, TimeSpan Max)> get, Func<RunPlan, TimeSpan, TimeSpan, RunPlan> set) =>
         new(name, p => WriteRange(get(p)), (p, w) => ReadRange(name, p, w, set));
@@ -220,7 +220,9 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         string word = words.Next($"the range of {name}, such as 1ms..5ms,");
         string[] ends = word.Split("..");
         bool reads = Times.TryRead(ends[0], out TimeSpan min) & Times.TryRead(ends[^1], out TimeSpan max) & ends.Length <= 2;
-        return reads && min <= max ? set(plan, min, Bounded(name, max, words)) : throw words.Wrong($"'{word}' is no range of times; it is written 1ms..5ms, or 1ms");
+        return reads && min <= max
+            ? set(plan, min, Bounded(name, max, words))
+            : throw words.Wrong($"'{word}' is not a valid time range; write a range as 1ms..5ms, or 1ms");
     }
 
     private static string WriteMix(WorkloadPlan load) =>
@@ -241,7 +243,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
 
         return reads && load.TotalWeight > 0
             ? WithLoad(plan, load)
-            : throw words.Wrong($"'{word}' is no mix; it is written 8/8/3/1/0/0/0, weights of {string.Join(", ", functions)}");
+            : throw words.Wrong($"'{word}' is not a valid mix; write a mix as 8/8/3/1/0/0/0, with the weights of {string.Join(", ", functions)}");
     }
 
     private static RunPlan ReadNodes(RunPlan plan, Words words)
@@ -260,7 +262,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
 
     private static Hardship ReadHardship(Words words) => Array.FindIndex(HardshipWords, word => words.Skip(word)) is >= 0 and var found
         ? (Hardship)found
-        : throw words.Wrong($"'{words.Peek}' is none of {string.Join(", ", HardshipWords)}");
+        : throw words.Wrong($"'{words.Peek}' is not one of {string.Join(", ", HardshipWords)}");
 
     private static bool YesNo(Words words) => words.Skip("yes") || (words.Skip("no") ? false : throw words.Wrong($"'{words.Peek}' is neither yes nor no"));
 

@@ -14,7 +14,7 @@ internal static class PresetParser
     public static void Read(Scenario scenario, Words words)
     {
         int node = words.Node(scenario.Plan);
-        if (scenario.Presets.Exists(other => other.Node == node)) throw words.Wrong($"n{node + 1} has a preset already; leave one out");
+        if (scenario.Presets.Exists(other => other.Node == node)) throw words.Wrong($"n{node + 1} already has a preset; remove one");
         long term = -1;
         NodeId vote = NodeId.None;
         if (words.Skip("term")) term = words.Number("term", 0, TermMax);
@@ -27,7 +27,7 @@ internal static class PresetParser
         List<long> terms = words.Skip("log") ? ReadLog(words) : [];
         long last = terms.Count == 0 ? 0 : terms[^1];
         if (term < 0) term = last;
-        if (term < last) throw words.Wrong($"the node's term {term} lies before that of its last entry, {last}");
+        if (term < last) throw words.Wrong($"the node's term {term} is lower than the term of its last entry, {last}");
         var preset = new Preset(node, terms, new HardState(term, vote));
 
         // A recorded run may begin with what a faulty engine has written.
@@ -52,11 +52,11 @@ internal static class PresetParser
     private static void Check(Preset preset, Scenario scenario, Words words)
     {
         if (preset.Terms.Any(term => term is < 1 or > TermMax) || !preset.Terms.Order().SequenceEqual(preset.Terms))
-            throw words.Wrong($"the terms of a log are from 1 to {TermMax}, and never fall; write them in order, such as 1 2 2 3");
+            throw words.Wrong($"the terms in a log must be from 1 to {TermMax}, and must never decrease; write them in order, such as 1 2 2 3");
         if (preset.HardState is { Term: 0, VotedFor.IsNone: false }) throw words.Wrong("there is no vote in term 0; write 'term 1' before 'voted'");
         foreach (Preset other in scenario.Presets) CheckMatching(preset.Terms, other, words);
         long bytes = DirectoryBytes + ((long)EntryBytes * preset.Terms.Count);
-        if (bytes > scenario.Plan.Disk.CapacityBytes) throw words.Wrong($"this preset needs more room; set 'disk-bytes' to {bytes} or more");
+        if (bytes > scenario.Plan.Disk.CapacityBytes) throw words.Wrong($"this preset needs more disk space; set 'disk-bytes' to {bytes} or more");
     }
 
     /// <summary>Log Matching (Raft, figure 3).</summary>
@@ -67,7 +67,7 @@ internal static class PresetParser
         {
             if (terms[index - 1] != other.Terms[index - 1]) differs = index;
             else if (differs > 0)
-                throw words.Wrong($"n{other.Node + 1} has the same entry {index} and another entry {differs}; logs that share an entry agree before it");
+                throw words.Wrong($"n{other.Node + 1} has the same entry {index} but a different entry {differs}; logs must match up to a shared entry");
         }
     }
 }

@@ -31,8 +31,8 @@ internal static class ProposalText
     public static DeadlineAim ReadAim(Words words)
     {
         if (!words.Skip(Aiming)) return DeadlineAim.None;
-        string word = words.Next($"'before', 'at' or 'after' behind '{Aiming}'");
-        return Array.IndexOf(Aims, word) is > 0 and var aim ? (DeadlineAim)aim : throw words.Wrong($"'{word}' is no aim; say 'before', 'at' or 'after'");
+        string word = words.Next($"'before', 'at' or 'after' following '{Aiming}'");
+        return Array.IndexOf(Aims, word) is > 0 and var aim ? (DeadlineAim)aim : throw words.Wrong($"'{word}' is not an aim; use 'before', 'at' or 'after'");
     }
 
     /// <returns>The whole command, by <see cref="OwnMachine.Escape"/>.</returns>
@@ -49,7 +49,7 @@ internal static class ProposalText
         }
         catch (FormatException)
         {
-            throw words.Wrong($"'{word}' is no command: two hexadecimal digits must follow each %, such as %20 for a space and %25 for %");
+            throw words.Wrong($"'{word}' is not a valid command: two hexadecimal digits must follow each %, such as %20 for a space and %25 for %");
         }
 
         if (!isJson) return word;

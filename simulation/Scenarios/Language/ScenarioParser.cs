@@ -82,8 +82,8 @@ internal sealed class ScenarioParser
         {
             int before = scenario.Statements.Count;
             end = ReadBlock(scenario, parser, next + 1, repeat);
-            if (scenario.Statements.Count == before) throw repeat.Wrong("nothing happens between this 'repeat' and its 'end'; add a step, or leave it out");
-            if (scenario.Statements.Count > StatementsMax) throw repeat.Wrong($"this 'repeat' makes more than {StatementsMax} steps; repeat less often");
+            if (scenario.Statements.Count == before) throw repeat.Wrong("nothing happens between this 'repeat' and its 'end'; add a step, or remove it");
+            if (scenario.Statements.Count > StatementsMax) throw repeat.Wrong($"this 'repeat' produces more than {StatementsMax} steps; reduce the count");
         }
 
         return end;

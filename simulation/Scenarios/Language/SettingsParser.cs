@@ -17,12 +17,12 @@ internal sealed class SettingsParser
         {
             string name = words.Next("a setting");
             PlanSetting setting = PlanSetting.Find(name)
-                ?? throw words.Wrong($"'{name}' is no setting; {string.Join(", ", PlanSetting.All.Select(s => s.Name))} are");
+                ?? throw words.Wrong($"'{name}' is not a setting; expected one of {string.Join(", ", PlanSetting.All.Select(s => s.Name))}");
             if (_given.Find(given => given.Setting == setting).Line is { } first)
-                throw words.Wrong($"'{name}' is set in line {first.Line} already; leave one out");
+                throw words.Wrong($"'{name}' is already set on line {first.Line}; remove one");
             Plan = setting.Read(Plan, words);
             if (_given.Find(given => given.Setting.Write(Plan) != given.Value) is { Setting: { } undone } earlier)
-                throw words.Wrong($"'{name}' undoes '{undone.Name} {earlier.Value}'; leave one out");
+                throw words.Wrong($"'{name}' overrides '{undone.Name} {earlier.Value}'; remove one");
             _given.Add((setting, setting.Write(Plan), words));
             if (!words.AtEnd) words.Expect(",");
         }
@@ -39,7 +39,7 @@ internal sealed class SettingsParser
         if (raft.HeartbeatInterval >= raft.ElectionTimeoutMin / 2)
             throw TooLong("heartbeat", raft.HeartbeatInterval, raft.ElectionTimeoutMin / 2, "half of the shortest 'election' timeout");
         if (raft.LeaseDuration >= raft.LeaseDurationMax)
-            throw TooLong("lease", raft.LeaseDuration, raft.LeaseDurationMax, "the shortest 'election' timeout less the drift bound");
+            throw TooLong("lease", raft.LeaseDuration, raft.LeaseDurationMax, "the shortest 'election' timeout minus the drift bound");
     }
 
     /// <summary>Refuses a witness that is not among the nodes.</summary>

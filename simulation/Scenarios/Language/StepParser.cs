@@ -81,7 +81,7 @@ internal sealed class StepParser(RunPlan plan)
         int node = words.Node(plan);
         if (!isSwap) words.Expect("from");
         int other = words.Node(plan);
-        if (node == other) throw words.Wrong("a directory that is in its own place is not misplaced; two nodes belong here");
+        if (node == other) throw words.Wrong("a node's directory cannot be misplaced on the same node; name two different nodes");
         return isSwap ? new SwapStep(node, other, words.For()) : new MisplaceStep(node, other, words.For());
     }
 
@@ -218,12 +218,14 @@ internal sealed class StepParser(RunPlan plan)
             }
         }
 
-        string operation = words.Next("an operation of the disk");
+        string operation = words.Next("a disk operation");
         DiskOperationKind? kind = null;
         if (operation != "change")
         {
             bool isKnown = Enum.TryParse(operation, ignoreCase: true, out DiskOperationKind found) && Enum.IsDefined(found);
-            kind = isKnown ? found : throw words.Wrong($"'{operation}' is no operation of a disk; write, sync, rename, create, syncdirectory are, and 'change' is any");
+            kind = isKnown
+                ? found
+                : throw words.Wrong($"'{operation}' is not a disk operation; expected write, sync, rename, create, syncdirectory, or 'change' for any");
         }
 
         int count = (int)words.Number("count", 1, int.MaxValue);
@@ -295,7 +297,7 @@ internal sealed class StepParser(RunPlan plan)
         }
 
         if (verb == OrderVerb.Change && (changes.Count == 0 || changes.DistinctBy(change => change.Node).Count() < changes.Count))
-            throw words.Wrong("an order is join, misjoin, transfer, or promote and remove with each node once");
+            throw words.Wrong("an order must be join, misjoin, transfer, or promote and remove clauses that name each node once");
         return new OrderStep(asked, verb, changes, words.For());
     }
 
@@ -306,12 +308,15 @@ internal sealed class StepParser(RunPlan plan)
         while (!words.AtEnd)
         {
             int node = words.Node(plan);
-            string target = words.Next("what the node becomes");
+            string target = words.Next("the node's new role");
             bool isKnown = Enum.TryParse(target, ignoreCase: true, out MembershipTarget found) && Enum.IsDefined(found);
-            changes.Add(new MemberChange(node, isKnown ? found : throw words.Wrong($"'{target}' is nothing a node can become; learner, voter and removed are")));
+            changes.Add(new MemberChange(
+                node, isKnown ? found : throw words.Wrong($"'{target}' is not a membership role; expected learner, voter or removed")));
         }
 
-        return changes.Count > 0 ? new MembershipStep(asked, changes) : throw words.Wrong("a change of the members names a node and what it becomes, such as n4 learner");
+        return changes.Count > 0
+            ? new MembershipStep(asked, changes)
+            : throw words.Wrong("a membership change must name a node and its new role, such as n4 learner");
     }
 
     /// <summary>A node, what is read there and how, and where in a pass.</summary>
@@ -323,15 +328,15 @@ internal sealed class StepParser(RunPlan plan)
         {
             "lease-get" => ReadConsistency.Lease,
             "eventual-get" => ReadConsistency.Eventual,
-            _ => throw words.Wrong($"'{asked}' is nothing that a thread does without asking the node; lease-get and eventual-get are"),
+            _ => throw words.Wrong($"'{asked}' is not a read that a thread can do outside the event loop; expected lease-get or eventual-get"),
         };
         string key = words.Next("a key");
         words.Expect("at");
         string at = words.Next("a point in a pass");
         if (!Enum.TryParse(at, ignoreCase: true, out PassPoint point) || !Enum.IsDefined(point))
-            throw words.Wrong($"'{at}' is no point in a pass; rest, send, apply, publish and answer are");
+            throw words.Wrong($"'{at}' is not a point in a pass; expected rest, send, apply, publish or answer");
         int count = char.IsAsciiDigit(words.Peek.FirstOrDefault()) ? (int)words.Number("count", 1, int.MaxValue) : 1;
-        TimeSpan stall = words.Skip("after") ? words.Time("how long the pass stands still") : TimeSpan.Zero;
+        TimeSpan stall = words.Skip("after") ? words.Time("the duration of the stall") : TimeSpan.Zero;
         return new ThreadReadStep(node, consistency, key, point) { Count = count, Stall = stall };
     }
 
@@ -339,9 +344,10 @@ internal sealed class StepParser(RunPlan plan)
     private ForgeStep ReadForgery(Words words)
     {
         Link link = words.Link(plan, words.Next("a link"));
-        string said = words.Next("what is said");
+        string said = words.Next("the kind of forgery");
         bool isKnown = Enum.TryParse(said.Replace("-", "", StringComparison.Ordinal), ignoreCase: true, out Forgery what) && Enum.IsDefined(what);
-        if (!isKnown) throw words.Wrong($"'{said}' is nothing that is forged; {string.Join(", ", Enum.GetValues<Forgery>().Select(StepWriter.Write))} are");
+        if (!isKnown)
+            throw words.Wrong($"'{said}' is not a kind of forgery; expected one of {string.Join(", ", Enum.GetValues<Forgery>().Select(StepWriter.Write))}");
         return new ForgeStep(link.To, link.From, what, words.Skip("by") ? words.Number("number", 1, 1L << 40) : 1);
     }
 
@@ -358,7 +364,7 @@ internal sealed class StepParser(RunPlan plan)
     private Step ReadClock(Words words)
     {
         int node = words.Node(plan);
-        if (words.Skip("jumps")) return new ClockJumpStep(node, words.Time("how far the clock jumps"));
+        if (words.Skip("jumps")) return new ClockJumpStep(node, words.Time("the size of the clock jump"));
         if (words.Skip("stands")) return new ClockRateStep(node, 0, words.For());
         words.Expect("rate");
         return new ClockRateStep(node, words.Fraction("rate", 100), words.For());
@@ -406,7 +412,7 @@ internal sealed class StepParser(RunPlan plan)
         : words.Skip($"{FeatureLevel.Third}") ? FeatureLevel.Third
         : words.Skip($"{FeatureLevel.Fourth}") ? FeatureLevel.Fourth
         : words.Skip($"{FeatureLevel.Fifth}") ? FeatureLevel.Fifth
-        : throw words.Wrong($"'{words.Peek}' is no feature level; the levels are {FeatureLevel.First} to {FeatureLevel.Newest}");
+        : throw words.Wrong($"'{words.Peek}' is not a feature level; the levels are {FeatureLevel.First} to {FeatureLevel.Newest}");
 
     public static MessageKind? ReadKind(Words words)
     {
@@ -425,5 +431,5 @@ internal sealed class StepParser(RunPlan plan)
     public static T ReadName<T>(Words words)
         where T : struct, Enum => Array.Find(Enum.GetNames<T>(), words.Skip) is { } name
         ? Enum.Parse<T>(name)
-        : throw words.Wrong($"'{words.Peek}' is none of {string.Join(", ", Enum.GetNames<T>())}");
+        : throw words.Wrong($"'{words.Peek}' is not one of {string.Join(", ", Enum.GetNames<T>())}");
 }

@@ -46,7 +46,7 @@ internal sealed class Words
 
     public Words Expect(string word)
     {
-        if (!Skip(word)) throw Wrong(AtEnd ? $"'{word}' is missing at the end of the line" : $"'{Peek}' stands where '{word}' belongs");
+        if (!Skip(word)) throw Wrong(AtEnd ? $"'{word}' is missing at the end of the line" : $"expected '{word}', but found '{Peek}'");
         return this;
     }
 
@@ -59,7 +59,7 @@ internal sealed class Words
 
     public void End()
     {
-        if (!AtEnd) throw Wrong($"'{Peek}' is too much");
+        if (!AtEnd) throw Wrong($"unexpected '{Peek}'; the line should end before it");
     }
 
     public ScenarioSyntaxException Wrong(string message) => new(_file, Line, message);
@@ -67,7 +67,9 @@ internal sealed class Words
     public TimeSpan Time(string what)
     {
         string word = Next(what);
-        return Language.Times.TryRead(word, out TimeSpan time) ? time : throw Wrong($"'{word}' is no time; {what} is a number with s, ms or us, such as 150ms");
+        return Language.Times.TryRead(word, out TimeSpan time)
+            ? time
+            : throw Wrong($"'{word}' is not a valid time; write {what} as a number with s, ms or us, such as 150ms");
     }
 
     /// <summary>An optional <c>for TIME</c>; without it, for ever.</summary>
@@ -77,14 +79,14 @@ internal sealed class Words
     {
         string word = Next(what);
         bool reads = long.TryParse(word, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number);
-        return reads && number >= min && number <= max ? number : throw Wrong($"'{word}' is no {what}; it is a whole number from {min} to {max}");
+        return reads && number >= min && number <= max ? number : throw Wrong($"invalid {what}: '{word}' is not a whole number from {min} to {max}");
     }
 
     public double Fraction(string what, double max)
     {
         string word = Next(what);
         bool reads = double.TryParse(word, NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent, CultureInfo.InvariantCulture, out double number);
-        return reads && number <= max ? number : throw Wrong($"'{word}' is no {what}; it is a number from 0 to {max}");
+        return reads && number <= max ? number : throw Wrong($"invalid {what}: '{word}' is not a number from 0 to {max}");
     }
 
     /// <summary>A node, such as n1, by position.</summary>
@@ -92,27 +94,27 @@ internal sealed class Words
 
     public int Node(RunPlan plan, string word) => Position(word, 'n') is { } position && position >= 1 && position <= plan.NodeCount
         ? position - 1
-        : throw Wrong($"'{word}' is no node; nodes are n1 to n{plan.NodeCount}");
+        : throw Wrong($"'{word}' is not a node; the nodes are n1 to n{plan.NodeCount}");
 
     /// <summary>A client, such as c0.</summary>
     public int Client(RunPlan plan, string word) => Position(word, 'c') is { } position && position < plan.Workload.ClientCount
         ? position
         : throw Wrong(plan.Workload.ClientCount == 0
-            ? $"'{word}' is no client; set 'clients' to 1 or more"
-            : $"'{word}' is no client; clients are c0 to c{plan.Workload.ClientCount - 1}");
+            ? $"'{word}' is not a client; set 'clients' to 1 or more"
+            : $"'{word}' is not a client; the clients are c0 to c{plan.Workload.ClientCount - 1}");
 
     /// <summary>The two ends of a link such as n1&gt;n2; clients have the positions after those of the nodes.</summary>
     public (int From, int To) Ends(RunPlan plan, string word)
     {
         string[] ends = word.Split('>');
-        if (ends.Length != 2) throw Wrong($"'{word}' is no link; a link is written n1>n2");
+        if (ends.Length != 2) throw Wrong($"'{word}' is not a link; write a link as n1>n2");
         return (EndOf(plan, ends[0]), EndOf(plan, ends[1]));
     }
 
     public Link Link(RunPlan plan, string word)
     {
         (int from, int to) = Ends(plan, word);
-        if (from == to || from >= plan.NodeCount || to >= plan.NodeCount) throw Wrong($"'{word}' is no link between two nodes");
+        if (from == to || from >= plan.NodeCount || to >= plan.NodeCount) throw Wrong($"'{word}' is not a link between two nodes");
         return new Link(from, to);
     }
 
@@ -135,17 +137,17 @@ internal sealed class Words
             }
         }
 
-        return links.Count > 0 ? links : throw Wrong($"a link such as n1>n2 belongs {(AtEnd ? "at the end of the line" : $"where '{Peek}' stands")}");
+        return links.Count > 0 ? links : throw Wrong($"expected a link such as n1>n2 {(AtEnd ? "at the end of the line" : $"instead of '{Peek}'")}");
     }
 
     /// <summary>How many times, such as x3.</summary>
     public int Times()
     {
-        string word = Next("how many times, such as x3,");
+        string word = Next("a count, such as x3,");
         bool reads = int.TryParse(word.AsSpan(1), NumberStyles.None, CultureInfo.InvariantCulture, out int number) && word[0] == 'x';
         return reads && number is > 0 and <= 100_000
             ? number
-            : throw Wrong($"'{word}' does not say how many times; it is written x3");
+            : throw Wrong($"'{word}' is not a valid count; write a count as x3");
     }
 
     public MessageKind Kind()
@@ -153,7 +155,7 @@ internal sealed class Words
         string word = Next("a kind of message, such as AppendRequest,");
         return Enum.TryParse(word, ignoreCase: true, out MessageKind kind) && Enum.IsDefined(kind)
             ? kind
-            : throw Wrong($"'{word}' is no kind of message; {string.Join(", ", Enum.GetNames<MessageKind>())} are");
+            : throw Wrong($"'{word}' is not a kind of message; expected one of {string.Join(", ", Enum.GetNames<MessageKind>())}");
     }
 
     public static bool IsClient(string word) => Position(word, 'c') is not null;

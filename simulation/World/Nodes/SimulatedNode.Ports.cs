@@ -332,7 +332,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         DurableShadow disk = Home.Checker.DiskOf(Position);
         RaftLog log = Running.Raft.Log;
         if (disk.FindDropped(batch, log) is { } dropped)
-            throw new ViolationException($"PRM {Id} begins its log anew behind {log.Base}, which it has, and drops what follows up to {dropped}");
+            throw new ViolationException($"PRM {Id} restarts its log after {log.Base}, which it has, and drops what follows up to {dropped}");
         if (batch.TruncateFrom <= log.Base.Index && batch.RestartsBehind == 0)
             throw new ViolationException($"DUR {Id} empties its log for the snapshot up to {log.Base}, and does not write down that it rests on one");
         disk.OnSubmitted(batch, log);

@@ -226,7 +226,7 @@ internal sealed partial class SimulatedNode
         long operations = Disk.OperationCount;
         NodeRecovery recovery = NodeRecovery.Read(log, files, machine, _plan.Node.Sessions);
         _world.Contents.Reach(Quantity.StartOperations, Disk.OperationCount - operations);
-        if (part is not null && !Disk.Exists(part)) throw new ViolationException($"SNAP {Id} throws {part} away, so its transfer has to begin anew");
+        if (part is not null && !Disk.Exists(part)) throw new ViolationException($"SNAP {Id} throws {part} away, so its transfer has to start over");
         DirectoryIdentity.OnLogOpened(Disk);
         OnOpened(log, files);
         Home.Recoveries.OnStarted(Position, Id, recovery, _mayLackUnsynced, judge?.MayClaimDamage(Durable.Settled) ?? false, _truth.Harm);
