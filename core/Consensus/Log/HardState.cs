@@ -3,15 +3,16 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Log;
 
 /// <summary>
-/// What a node must never forget (Raft figure 2, "persistent state"): its term and its vote in that term. One value, written as one record:
-/// a term without its vote, or the other way round, must not survive a crash (D4).
+/// The state that a node must persist (Raft figure 2, "persistent state"): its current term and its vote in that term. Write both atomically, because a crash
+/// must never leave a term without its vote, or a vote without its term.
 /// </summary>
-/// <param name="Term">Latest term seen; 0 before the first election.</param>
-/// <param name="VotedFor">The node that got this node's vote in <paramref name="Term"/>, or <see cref="NodeId.None"/>.</param>
+/// <param name="Term">The latest term that the node has seen, or 0 before the first election.</param>
+/// <param name="VotedFor">The node that this node voted for in <paramref name="Term"/>, or <see cref="NodeId.None"/>.</param>
 public readonly record struct HardState(long Term, NodeId VotedFor)
 {
-    /// <summary>Whether the other one was written after this one: a later term, or the vote of the same term.</summary>
+    /// <summary>Returns whether <paramref name="other"/> was written after this state: it has a later term, or it adds a vote in the same term.</summary>
     public bool IsOlderThan(HardState other) => Term < other.Term || (Term == other.Term && VotedFor.IsNone && !other.VotedFor.IsNone);
 
+    /// <inheritdoc/>
     public override string ToString() => $"term {Term}, voted for {VotedFor}";
 }

@@ -27,10 +27,10 @@ public sealed class LogAssembly(LogPosition snapshot, bool isIncomplete = false)
             {
                 if (isIncomplete) return;
                 throw new StorageDamagedException(
-                    $"Entries {snapshot.Index + 1} to {entry.Index - 1} are missing: the log begins with entry {entry.Index}, and the newest whole snapshot ends with entry "
-                    + $"{snapshot.Index}. A newer snapshot was here once. The log has not been changed; this node must not vote on what is left. "
-                    + "Keep a copy of the directory. Only if the other members have a leader: empty it ('dengine reset'), start the node, and say "
-                    + "'dengine replace N', N being its number. If not, see docs/operating/recovery.md.");
+                    $"Log entries {snapshot.Index + 1} to {entry.Index - 1} are missing: the log starts at entry {entry.Index}, but the newest complete "
+                    + $"snapshot ends at entry {snapshot.Index}. A newer snapshot has been lost. The log was not changed, and this node must not vote with "
+                    + "incomplete data. Keep a copy of the data directory. Only if the other members have a leader, empty the directory ('dengine reset'), "
+                    + "start the node, and run 'dengine replace N', where N is its node ID. Otherwise, see docs/operating/recovery.md.");
             }
 
             // What precedes a first entry that the snapshot has too is not known any more; the entry itself serves as the place to begin at.

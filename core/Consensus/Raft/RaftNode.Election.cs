@@ -136,12 +136,12 @@ public sealed partial class RaftNode
     private void Explain(NodeId candidate, long term, LogPosition last, bool isPreVote, bool granted, bool isProtecting)
     {
         string? refusal = granted ? null
-            : term < Term ? "that term is over"
-            : !Counts ? "this node does not count, or is recovering"
-            : isProtecting ? "this node leads, has lately heard a leader, or has just started"
+            : term < Term ? "the candidate's term is stale"
+            : !Counts ? "this node does not count toward a quorum, or is recovering"
+            : isProtecting ? "this node is the leader, has recently heard from a leader, or has just started"
             : !IsUpToDate(last) ? "the candidate's log is behind"
-            : term > Term && IsStoringVote ? "this node's disk is still storing its term or vote"
-            : "the vote is given already, or another data directory was asked for it";
+            : term > Term && IsStoringVote ? "this node is still writing its term or vote to disk"
+            : "this node has already voted, or the request was addressed to a different data directory";
         Effects.Events.Add(new VoteAnswered(candidate, term, isPreVote, refusal));
     }
 

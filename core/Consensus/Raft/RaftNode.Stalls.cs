@@ -35,7 +35,7 @@ public sealed partial class RaftNode
         if (!givesUp) return false;
 
         _abstainsUntil = _now + stall.Abstention;
-        StepDown(LeaderTrouble.NoCommit, "it commits nothing although heartbeats are answered");
+        StepDown(LeaderTrouble.NoCommit, "no entries are being committed, although followers respond to heartbeats");
         return true;
     }
 

@@ -79,7 +79,7 @@ public sealed partial class RaftNode
         if (_now - _progress.QuorumContact(Membership, _now) >= _options.ElectionTimeoutMax && !IsAlone)
         {
             // Check-quorum (thesis §6.2): this leader is cut off from a majority, and another node may be leader already.
-            Effects.Events.Add(new SteppedDown("no majority has answered for an election timeout"));
+            Effects.Events.Add(new SteppedDown("a majority has not responded within an election timeout"));
             BecomeFollower(Term, NodeId.None);
             return;
         }
@@ -120,7 +120,7 @@ public sealed partial class RaftNode
             return false;
         }
 
-        StepDown(trouble, "its disk hangs");
+        StepDown(trouble, "this node's disk is not responding");
         return true;
     }
 

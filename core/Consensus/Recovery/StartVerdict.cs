@@ -73,7 +73,7 @@ internal sealed record StartVerdict
     }
 
     private static string SnapshotDamageOf(StartFacts facts) => facts.IsSnapshotMissing && facts.SnapshotProblems.Count == 0
-        ? $"The snapshot of entries up to {facts.RestsOn}, on which the log rests, is missing"
+        ? $"The snapshot of entries up to {facts.RestsOn}, which the log depends on, is missing"
         : string.Join("; ", facts.SnapshotProblems);
 
     /// <summary>A snapshot's term may reach the disk before the node's record of that term. The node cannot have voted in a term that it never wrote down.</summary>

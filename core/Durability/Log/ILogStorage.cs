@@ -7,89 +7,106 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Persistence;
 
 /// <summary>
-/// The seam for anything that keeps a node's log and hard state: the write-ahead log, the memory log, a user's own. Judged by the public
-/// conformance suite (DEngine.Testing). Called by one thread at a time; in production that is the disk thread, so calls may block.
+/// Stores a node's Raft log and hard state. Implement this interface for custom log storage, and verify the implementation with the conformance suite in
+/// DEngine.Testing.
 /// </summary>
+/// <remarks>Only one thread calls the storage at a time. In production that is the disk thread, so calls may block.</remarks>
 public interface ILogStorage : IDisposable
 {
     /// <summary>
-    /// Reads everything back, once, before any other call. Calls <paramref name="onEntry"/> for each surviving entry in order of index.
+    /// Reads the stored log, and calls <paramref name="onEntry"/> for each surviving entry in index order. Called once, before any other member.
     /// </summary>
-    /// <param name="onEntry">Owns the entry and its payload from then on.</param>
+    /// <param name="onEntry">Receives each entry, and takes ownership of the entry and its payload.</param>
     /// <param name="snapshot">
-    /// Where the newest whole snapshot ends; the origin: there is none. Of a damaged log nothing is missing that the snapshot has.
+    /// The position at which the newest complete snapshot ends, or <see cref="LogPosition.Origin"/> if there is none. Corrupted entries that the snapshot
+    /// covers do not count as missing.
     /// </param>
-    /// <returns>The hard state as last made durable, and what recovery found on the way.</returns>
-    /// <exception cref="StorageDamagedException">Something that was once durable cannot be read. Nothing has been changed on disk.</exception>
+    /// <returns>The last durable hard state, and what recovery found in the log.</returns>
+    /// <exception cref="StorageDamagedException">Data that was once durable cannot be read. Nothing was changed on disk.</exception>
     LogRecovery Open(Action<Entry> onEntry, LogPosition snapshot = default);
 
     /// <summary>
-    /// Writes a batch: drop of a prefix, hard state, truncation, entries. Not durable before <see cref="Sync"/>. After a crash in between, what is found is
-    /// as if a prefix of the batch's parts (truncation and first entry count as one part; the hard state is one part; a prefix may be
-    /// there still although it was dropped) had been written.
+    /// Writes a batch in this order: the removal of a log prefix, the hard state, the truncation, and the entries. The batch is not durable until
+    /// <see cref="Sync"/> returns.
     /// </summary>
+    /// <remarks>
+    /// After a crash before <see cref="Sync"/>, the log must look as if only a prefix of the batch's parts had been written. The hard state is one part, and
+    /// the truncation and the first entry together are one part. A removed log prefix may still be present.
+    /// </remarks>
     /// <exception cref="DiskFullException">
-    /// No room. Nothing of this batch counts as written; earlier batches are not touched; may be tried again.
+    /// The disk is full. No part of this batch counts as written, and earlier batches are unaffected. The write can be retried.
     /// </exception>
     /// <exception cref="IOException">The device failed. The storage must not be used again.</exception>
     void Write(PersistBatch batch);
 
-    /// <summary>Makes everything written durable. A failure is final: after it, nothing may be assumed about what was written (D6, BUGS D12).</summary>
+    /// <summary>Makes all earlier writes durable (fsync). A failure is permanent: after it, nothing can be assumed about what was written.</summary>
     /// <exception cref="IOException">The device failed. The storage must not be used again.</exception>
     void Sync();
 
     /// <summary>
-    /// Ends its use in order: everything written is durable, and the next opening can tell that nothing has been lost. Call nothing but Dispose after it.
+    /// Shuts the storage down cleanly: makes all writes durable, so that the next <see cref="Open"/> can tell that nothing was lost. Only <c>Dispose</c> may be
+    /// called afterward.
     /// </summary>
-    /// <exception cref="DiskFullException">Everything is durable, and there is no room to say so: the next opening takes the worst for it.</exception>
+    /// <exception cref="DiskFullException">
+    /// All writes are durable, but there is no space to record the clean shutdown. The next <see cref="Open"/> treats it as a crash.
+    /// </exception>
     /// <exception cref="IOException">The device failed.</exception>
     void Finish() => Sync();
 
-    /// <summary>Bytes that the device has free, as far as can be told.</summary>
+    /// <summary>Gets an estimate of the free space on the device, in bytes. The default implementation returns <see cref="long.MaxValue"/>.</summary>
     long FreeBytes => long.MaxValue;
 
-    /// <summary>Gives back the room of what is kept for later use, or has been dropped and is still on the device: there is little left.</summary>
+    /// <summary>Releases disk space that is kept for reuse, or that removed entries still occupy. Called when the device is low on space.</summary>
     /// <exception cref="IOException">The device failed. The storage must not be used again.</exception>
     void GiveBack()
     {
     }
 
     /// <summary>
-    /// Reads the next piece of what is durable again and compares it with its checksums; puts right what can be, durably before it returns. Changes nothing
-    /// that a crash in between could show.
+    /// Rereads the next part of the durable data, verifies its checksums, and repairs what it can. Repairs are durable before the method returns, and a crash
+    /// during the call must not change the log's contents.
     /// </summary>
-    /// <param name="bytesMax">How much to read; 1 and up. One record is read whole however long it is.</param>
-    /// <exception cref="IOException">The device failed at putting something right. The storage must not be used again. A read that the system refuses is no
-    /// failure, and no damage either: the next pass tries it again.</exception>
+    /// <param name="bytesMax">The number of bytes to read, at least 1. A record is always read in full, even if it is longer.</param>
+    /// <exception cref="IOException">
+    /// The device failed during a repair. The storage must not be used again. A read that the operating system rejects counts as neither a failure nor
+    /// corruption: the next pass retries it.
+    /// </exception>
     ScrubStep Scrub(int bytesMax) => ScrubStep.Nothing;
 }
 
-/// <summary>What <see cref="ILogStorage.Open"/> found.</summary>
-/// <param name="HardState">Last durable term and vote; default for a new node.</param>
-/// <param name="LastPosition">Position of the last entry, or <see cref="LogPosition.Origin"/>.</param>
-/// <param name="IsNew">Nothing had ever been written here.</param>
-/// <param name="TornBytes">Bytes of a torn tail that were dropped; 0 after a clean stop.</param>
-/// <param name="Recovery">Why the log may lack what this node has acknowledged; written down until <see cref="PersistBatch.Recovery"/> says that it is
-/// over.</param>
-/// <param name="Repairs">Places in which a bit had turned over, or the like, put right from what the log itself knows.</param>
-/// <param name="Damage">What of the log cannot be read any more, for people; empty: nothing.</param>
+/// <summary>The result of <see cref="ILogStorage.Open"/>: the stored hard state, and the condition of the log.</summary>
+/// <param name="HardState">The last durable term and vote, or the default value for a new node.</param>
+/// <param name="LastPosition">The position of the last entry, or <see cref="LogPosition.Origin"/> if there is none.</param>
+/// <param name="IsNew">Whether the storage has never been written to.</param>
+/// <param name="TornBytes">The number of bytes discarded from an incomplete (torn) write at the end of the log; 0 after a clean shutdown.</param>
+/// <param name="Recovery">
+/// The reason why the log may be missing entries that this node acknowledged. The storage must keep reporting it until <see cref="PersistBatch.Recovery"/> ends
+/// the recovery.
+/// </param>
+/// <param name="Repairs">The number of errors, such as flipped bits, that were repaired from the log's own data.</param>
+/// <param name="Damage">A human-readable description of the parts of the log that can no longer be read, or an empty string if there are none.</param>
 /// <param name="Pieces">
-/// What else can be read of a damaged log, in pieces without gaps. They do not count for this node, and others may ask for them. Null: nothing.
+/// The remaining readable entries of a corrupted log, as contiguous runs, or null if there are none. They do not count as part of this node's log, but other
+/// nodes may request them.
 /// </param>
 /// <param name="MayBeFilled">
-/// Nothing is missing but what damage has taken, and the last piece is what the log ended with. With what was before it (<see cref="PersistBatch.Fills"/>)
-/// the log is what it was.
+/// Whether only the corrupted entries are missing, and the last of the <paramref name="Pieces"/> is the original end of the log. If so, writing the missing
+/// entries (<see cref="PersistBatch.Fills"/>) fully restores the log.
 /// </param>
-/// <param name="DroppedBefore">Entries before this index have been given up because a durable snapshot covers them: without one that does, part of the
-/// directory is gone, and the node must not count. 0 or 1: there are none. A log that is emptied for a snapshot has nothing else left that says so.</param>
-/// <param name="Committed">Every entry up to this index was known to be committed (<see cref="PersistBatch.Committed"/>), and is there or covered by a
-/// snapshot. May be less than the node had known. 0: not known.</param>
+/// <param name="DroppedBefore">
+/// The index before which entries were removed because a durable snapshot covered them; 0 or 1 if none were removed. If that snapshot is missing, part of the
+/// data directory is lost, and the node must not count toward a quorum. For a log that was emptied for a snapshot, this is the only evidence of that.
+/// </param>
+/// <param name="Committed">
+/// The index up to which all entries were known to be committed (<see cref="PersistBatch.Committed"/>), and are in the log or covered by a snapshot; 0 if
+/// unknown. It may be lower than the commit index that the node knew.
+/// </param>
 public readonly record struct LogRecovery(
     HardState HardState, LogPosition LastPosition, bool IsNew, long TornBytes, RecoveryReason Recovery = RecoveryReason.None,
     int Repairs = 0, string Damage = "", IReadOnlyList<IReadOnlyList<Entry>>? Pieces = null, bool MayBeFilled = false, long DroppedBefore = 0,
     long Committed = 0)
 {
-    /// <summary>What the log ended with, behind the last gap, where peers may fill what precedes it; null: they may not.</summary>
+    /// <summary>Gets the entries after the last gap in a corrupted log, if peers may supply the missing entries before them; otherwise, null.</summary>
     public IReadOnlyList<Entry>? Behind => MayBeFilled ? Pieces![^1] : null;
 
     /// <summary>
@@ -98,15 +115,19 @@ public readonly record struct LogRecovery(
     internal long WholeBeforeCut { get; init; }
 }
 
-/// <summary>Part of a log that was once durable can no longer be read. The message names file, offset and what to do.</summary>
+/// <summary>The exception that is thrown when stored data that was once durable is corrupted or can no longer be read.</summary>
+/// <param name="message">The error message, which names the file and the offset, and says what to do.</param>
 public sealed class StorageDamagedException(string message) : IOException(message)
 {
     /// <summary>The system has refused the read, so the bytes may be sound. The caller fails or tries again later, and changes nothing on disk.</summary>
     internal bool IsReadFailure { get; init; }
 }
 
-/// <summary>What was found belongs to another data directory. The log has not been changed. The message names both, and what to do.</summary>
+/// <summary>The exception that is thrown when the stored data belongs to a different data directory. The log was not changed.</summary>
+/// <param name="message">The error message, which names both directories, and says what to do.</param>
 public sealed class ForeignStorageException(string message) : IOException(message);
 
-/// <summary>The device has no room for what was to be written. Nothing already written was touched (D7).</summary>
+/// <summary>The exception that is thrown when the device has no space for a write. Data that was already written is unaffected.</summary>
+/// <param name="message">The error message.</param>
+/// <param name="inner">The exception that caused this one, or null.</param>
 public sealed class DiskFullException(string message, Exception? inner = null) : IOException(message, inner);

@@ -6,51 +6,63 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Persistence;
 
 /// <summary>
-/// What one pass of the node wants on disk, under one ticket: at most one hard state, at most one drop of a prefix, at most one truncation,
-/// then entries.
-/// Owned by the node until <see cref="IPersistence.Submit"/>, by the storage until the ticket has come back, then by the node again, which
-/// reuses it.
+/// The changes that a node writes to its log storage in one step: at most one hard state, one removal of a log prefix and one truncation, followed by entries.
 /// </summary>
+/// <remarks>The storage owns the batch from its submission until its <see cref="Ticket"/> is returned to the node. The node then reuses the batch.</remarks>
 public sealed class PersistBatch
 {
     private Entry[] _entries = new Entry[64];
 
-    /// <summary>Number of this write; counts up by one from 1. When ticket N is back, everything up to N is durable.</summary>
+    /// <summary>
+    /// Gets or sets the sequence number of this write, which starts at 1 and increases by one. When ticket N is returned to the node, all writes up to N are
+    /// durable.
+    /// </summary>
     public long Ticket { get; set; }
 
-    /// <summary>Set when term or vote have changed.</summary>
+    /// <summary>Gets or sets the new term and vote, or null if neither has changed.</summary>
     public HardState? HardState { get; set; }
 
-    /// <summary>Set when a suffix of the log is to be forgotten: every entry from this index on, before <see cref="Entries"/> are added.</summary>
+    /// <summary>
+    /// Gets or sets the index from which existing entries are removed before <see cref="Entries"/> are appended, or null if the log is not truncated.
+    /// </summary>
     public long? TruncateFrom { get; set; }
 
     /// <summary>
-    /// Of a batch that cuts the whole log because it begins anew behind a snapshot: the last index that the snapshot covers. 0: it does not.
+    /// Gets or sets the last index that a snapshot covers, if this batch discards the whole log so that the log restarts after that snapshot; otherwise, 0.
     /// </summary>
     public long RestartsBehind { get; set; }
 
-    /// <summary>Set when every entry before this index is covered by a durable snapshot, and need not be kept.</summary>
+    /// <summary>
+    /// Gets or sets the index before which all entries are covered by a durable snapshot and can be removed, or null if the batch removes no prefix.
+    /// </summary>
     public long? DropBefore { get; set; }
 
     /// <summary>
-    /// Set when a recovery begins or (<see cref="RecoveryReason.None"/>) ends: what it lost it holds again, and from here on its log is as good as any (Y2).
+    /// Gets or sets the reason for a recovery that begins with this batch, or null if the recovery state is unchanged. <see cref="RecoveryReason.None"/> ends a
+    /// recovery: the node has regained the entries that it lost, and its log can be trusted again.
     /// </summary>
     public RecoveryReason? Recovery { get; set; }
 
     /// <summary>
-    /// Entries that damage had taken from the log, in order of index, to be put back where they were; before anything else in this batch is done to the log.
-    /// Behind the last of them follows what the log still has (<see cref="LogRecovery.Behind"/>). Empty: none. A batch with them ends a recovery.
+    /// Gets the entries, in index order, that replace corrupted ones; usually empty. Restore them before applying any other part of this batch, directly before
+    /// the surviving entries (<see cref="LogRecovery.Behind"/>). A batch that has such entries ends a recovery.
     /// </summary>
     public List<Entry> Fills { get; } = [];
 
-    /// <summary>Of a batch with <see cref="Fills"/>: where the log ends with them, less what else is in the batch.</summary>
+    /// <summary>
+    /// Gets or sets the index at which the log ends once <see cref="Fills"/> are restored, before the rest of this batch is applied. Used only if the batch has
+    /// <see cref="Fills"/>.
+    /// </summary>
     public long FilledThrough { get; set; }
 
-    /// <summary>Bytes that its commands leave free on the device, for the next snapshot (D7). 0: none.</summary>
+    /// <summary>
+    /// Gets or sets the number of bytes that must remain free on the device for the next snapshot after this batch's commands are written, or 0 for no reserve.
+    /// </summary>
     public long LeavesFree { get; set; }
 
     /// <summary>
-    /// With fewer bytes free the log counts as full, and its node refuses new data. 0: a write has to fail first.
+    /// Gets or sets the free space, in bytes, below which the log counts as full and the node rejects new data. If 0, the log counts as full only after a write
+    /// fails.
     /// </summary>
     public long FullBelow { get; set; }
 
@@ -60,28 +72,34 @@ public sealed class PersistBatch
     /// <summary>Its commands add no data, by the word of the application's state machines, which the log cannot ask. They pass as deletions do.</summary>
     internal bool AddsNoData { get; set; }
 
-    /// <summary>A snapshot is being written meanwhile, and takes of what is left free.</summary>
+    /// <summary>Gets or sets whether a snapshot is being written concurrently, and is using some of the reserved free space.</summary>
     public bool IsBesideSnapshot { get; set; }
 
     /// <summary>
-    /// Up to where the node knows its log to be committed, when this batch and all before it have been written. Worth no write of its own; a log may remember
-    /// it with what it writes anyway, and not before all of that is durable (D11). A clean stop ends with a batch that has nothing else. 0: not known.
+    /// Gets or sets the index up to which the log is known to be committed once this batch and all earlier ones are written, or 0 if unknown.
     /// </summary>
+    /// <remarks>
+    /// This value does not need a write of its own. The storage may record it with other data, but not before the entries up to this index are durable. A clean
+    /// shutdown ends with a batch that contains only this value.
+    /// </remarks>
     public long Committed { get; set; }
 
+    /// <summary>Gets the number of entries in <see cref="Entries"/>.</summary>
     public int EntryCount { get; private set; }
 
-    /// <summary>One of the entries names the members.</summary>
+    /// <summary>Gets whether any of the entries is a membership entry.</summary>
     public bool HasMembership { get; private set; }
 
-    /// <summary>One of the entries is of a client; the others are what the cluster needs to get on by itself.</summary>
+    /// <summary>Gets whether any of the entries is a client command or a session registration, rather than an entry that the cluster itself needs.</summary>
     public bool HasCommands { get; private set; }
 
-    /// <summary>Entries to add, in order of index, without gaps.</summary>
+    /// <summary>Gets the entries to append, in index order and without gaps.</summary>
     public ReadOnlySpan<Entry> Entries => _entries.AsSpan(0, EntryCount);
 
+    /// <summary>Gets whether the batch has no hard state, truncation, prefix removal, recovery change, entries or fills to write.</summary>
     public bool IsEmpty => HardState is null && TruncateFrom is null && DropBefore is null && Recovery is null && EntryCount == 0 && Fills.Count == 0;
 
+    /// <summary>Adds an entry to the batch. Its index must directly follow that of the previous entry in the batch.</summary>
     public void Add(in Entry entry)
     {
         Invariant.Holds(EntryCount == 0 || _entries[EntryCount - 1].Index + 1 == entry.Index, "a persist batch has no gaps");
@@ -91,7 +109,8 @@ public sealed class PersistBatch
     }
 
     /// <summary>
-    /// Records that the log was cut. Entries of this same batch that fall behind the cut have never reached the disk and are simply dropped.
+    /// Records that the log is truncated from <paramref name="fromIndex"/> on. Entries of this batch at or after that index have not reached the disk yet, and
+    /// are removed from the batch.
     /// </summary>
     public void Truncate(long fromIndex)
     {
@@ -103,7 +122,7 @@ public sealed class PersistBatch
         foreach (ref readonly Entry entry in Entries) Note(entry.Kind);
     }
 
-    /// <summary>Makes the batch ready for its next use; lets go of the payloads.</summary>
+    /// <summary>Clears the batch for reuse, and releases its references to the payloads.</summary>
     public void Reset()
     {
         _entries.AsSpan(0, EntryCount).Clear();

@@ -37,7 +37,7 @@ public readonly record struct SnapshotDigest(ulong Applied, ulong State, ulong S
         if (piece.Length is not (Size or Size + EntryDate.Bytes)) return false;
         long milliseconds = BinaryPrimitives.ReadInt64LittleEndian(piece[(3 * sizeof(ulong))..]);
         if (milliseconds < 0 || milliseconds > EntryStamp.TimeMax.Ticks / TimeSpan.TicksPerMillisecond)
-            throw new InvalidDataException($"A snapshot gives its time as {milliseconds} ms, which no entry has: it is damaged. Use an older snapshot or a backup.");
+            throw new InvalidDataException($"The snapshot is corrupted: its time ({milliseconds} ms) is out of range. Use an older snapshot or a backup.");
         digest = new SnapshotDigest(
             BinaryPrimitives.ReadUInt64LittleEndian(piece), BinaryPrimitives.ReadUInt64LittleEndian(piece[sizeof(ulong)..]),
             BinaryPrimitives.ReadUInt64LittleEndian(piece[(2 * sizeof(ulong))..]),

@@ -46,7 +46,7 @@ public static class SnapshotFormat
         if (Crc32C.Compute(bytes[..32]) != checksum) return false;
         uint version = BinaryPrimitives.ReadUInt32LittleEndian(bytes[8..]);
         if (version != Version)
-            throw new InvalidDataException($"The snapshot is of format version {version}; this program reads version {Version}. Use the program that wrote it.");
+            throw new InvalidDataException($"Unsupported snapshot format version {version} (expected {Version}). Use the DEngine version that wrote it.");
         FeatureLevel level = LevelIn(bytes);
         if (level.IsNewer) throw new InvalidDataException(level.Refusal("The snapshot"));
         last = new LogPosition(BinaryPrimitives.ReadInt64LittleEndian(bytes[24..]), BinaryPrimitives.ReadInt64LittleEndian(bytes[16..]));

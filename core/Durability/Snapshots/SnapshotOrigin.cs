@@ -19,5 +19,5 @@ internal static class SnapshotOrigin
     /// <exception cref="InvalidDataException">Another version wrote it.</exception>
     public static HistoryId Read(ReadOnlySpan<byte> piece) => piece.Length == sizeof(ulong)
         ? new HistoryId(BinaryPrimitives.ReadUInt64LittleEndian(piece), 0, 0)
-        : throw new InvalidDataException("A snapshot's origin is not 8 bytes long: another version wrote it.");
+        : throw new InvalidDataException("The snapshot's origin section is not 8 bytes long: a different version of DEngine wrote it.");
 }

@@ -64,7 +64,7 @@ public sealed class SnapshotRestore : IDisposable
     /// <summary>What the snapshot says of itself; it has been compared with what was read.</summary>
     /// <exception cref="InvalidDataException">Nothing: the snapshot is not whole, or an earlier version wrote it.</exception>
     internal SnapshotDigest Digest =>
-        _digest ?? throw new InvalidDataException("A snapshot ends without a digest of what it holds: another version wrote it. Start with that version.");
+        _digest ?? throw new InvalidDataException("The snapshot has no digest: a different version of DEngine wrote it. Run that version.");
 
     /// <summary>The snapshot is a witness's: it has a position and members, and no state.</summary>
     public bool LacksData { get; private set; }
@@ -112,7 +112,8 @@ public sealed class SnapshotRestore : IDisposable
                 break;
             case SnapshotSection.Pages or SnapshotSection.Ages when Pages is null:
                 throw new InvalidDataException(
-                    "This is a node's checkpoint, which only names the pages beside it. Make a backup of the node's whole directory: 'dengine snapshot save FILE --data-dir DIRECTORY'.");
+                    "This file is a checkpoint, not a full snapshot: it only references the page files in its data directory. "
+                    + "Create a backup from the node's whole data directory: 'dengine snapshot save FILE --data-dir DIRECTORY'.");
             case SnapshotSection.Pages:
                 Pages!.Add(piece);
                 break;
@@ -127,7 +128,7 @@ public sealed class SnapshotRestore : IDisposable
                 break;
             case SnapshotSection.Omitted:
                 LacksData = true;
-                if (NeedsData) throw new InvalidDataException("The snapshot is for a witness, and this node is none.");
+                if (NeedsData) throw new InvalidDataException("The snapshot is for a witness, but this node is not a witness.");
                 break;
             case SnapshotSection.Digest:
                 ReadDigest(piece);
@@ -136,7 +137,7 @@ public sealed class SnapshotRestore : IDisposable
                 Membership = MembershipFormat.TryRead(piece)
                     ?? throw new InvalidDataException(MembershipFormat.LevelOf(piece) is { IsNewer: true } level
                         ? level.Refusal("The snapshot")
-                        : "A snapshot's list of members cannot be read: another version wrote it. Start with that version.");
+                        : "The snapshot's member list cannot be read: a different version of DEngine wrote it. Run that version.");
                 break;
             case SnapshotSection.ArchivedMembers:
                 ArchivedMembers = MembershipFormat.TryRead(piece);
@@ -145,24 +146,26 @@ public sealed class SnapshotRestore : IDisposable
                 Origin = SnapshotOrigin.Read(piece);
                 break;
             default:
-                throw new InvalidDataException($"A snapshot holds a section of kind {(byte)section}, which this version does not know.");
+                throw new InvalidDataException($"The snapshot contains a section of kind {(byte)section}, which this version of DEngine does not support.");
         }
     }
 
     private void ReadDigest(ReadOnlySpan<byte> piece)
     {
-        if (!SnapshotDigest.TryRead(piece, out SnapshotDigest digest)) throw new InvalidDataException("A snapshot's digest is not 32 or 40 bytes long: another version wrote it.");
+        if (!SnapshotDigest.TryRead(piece, out SnapshotDigest digest))
+            throw new InvalidDataException("The snapshot's digest is not 32 or 40 bytes long: a different version of DEngine wrote it.");
         if (digest.State != State.StateDigest && !LacksData)
         {
             throw new InvalidDataException(
-                $"A snapshot says that its state comes to {digest.State:x16}, and it comes to {State.StateDigest:x16}: the node that wrote it had damaged memory. "
-                + "Take that node out of service, and use an older snapshot or a backup.");
+                $"Snapshot state digest mismatch: the snapshot records {digest.State:x16}, but its state hashes to {State.StateDigest:x16}. "
+                + "The node that wrote it had corrupted memory. Take that node out of service, and use an older snapshot or a backup.");
         }
 
         if (digest.Sessions != _sessionsHash.Value())
         {
             throw new InvalidDataException(
-                $"A snapshot says that its sessions come to {digest.Sessions:x16}, and they come to {_sessionsHash.Value():x16}: it is damaged. Use an older snapshot or a backup.");
+                $"Snapshot session digest mismatch: the snapshot records {digest.Sessions:x16}, but its sessions hash to {_sessionsHash.Value():x16}. "
+                + "The snapshot is corrupted. Use an older snapshot or a backup.");
         }
 
         Access = AccessSection.Read(_access.WrittenMemory, Sessions);

@@ -9,32 +9,41 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine;
 
 /// <summary>
-/// What a state machine may know of a command's entry, and what it may do beside changing its state. It is the same on every node. Valid during
-/// <see cref="IStateMachine.Apply"/> only. The date, random numbers, timers and typed events need feature level 0.4, calls and dated timers 0.5.
-/// They throw below that.
+/// Describes the log entry that is being applied, and provides deterministic timers, events, external calls and random numbers. It is identical on every node,
+/// and is valid only during <see cref="IStateMachine.Apply"/>.
 /// </summary>
-/// <param name="Index">Of the entry; strictly increasing, with gaps.</param>
-/// <param name="Term">Of the leader that appended it.</param>
+/// <remarks>
+/// The date, random numbers, timers and typed events require feature level 0.4. External calls and timers for a date require feature level 0.5. Below the
+/// required level, these members throw an exception.
+/// </remarks>
+/// <param name="Index">The log index of the entry. The indexes that a state machine sees are strictly increasing, but may have gaps.</param>
+/// <param name="Term">The term of the leader that appended the entry.</param>
 /// <param name="Time">
-/// The time that had elapsed in the cluster when the leader appended it, in whole milliseconds. It never goes back or jumps, and may stand still while the
-/// cluster has no leader. Use it for durations, and <see cref="UtcNow"/> for the date. A state machine must read no other clock.
+/// The elapsed cluster time when the leader appended the entry, in whole milliseconds. It never decreases or jumps, and may pause while the cluster has no
+/// leader. Use it for durations, and <see cref="UtcNow"/> for the date. A state machine must not read any other clock.
 /// </param>
 public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan Time = default)
 {
-    /// <summary>The cluster's feature level when the entry was written.</summary>
+    /// <summary>Gets the cluster's feature level at the time the entry was written.</summary>
     public FeatureLevel Level { get; init; }
 
     /// <summary>
-    /// The version of this state machine under which the entry was written; 0: none was declared yet. Code that changes what a command does keeps the old way
-    /// for older versions. See docs/guides/releases.md.
+    /// Gets the version of this state machine under which the entry was written, or 0 if no version had been declared. Code that changes a command's behavior
+    /// must keep the old behavior for older versions. See docs/guides/releases.md.
     /// </summary>
     public int Version { get; init; }
 
-    /// <summary>The user who has sent the command. Null: logins are off, or the command is a timer's or the embedding application's.</summary>
+    /// <summary>
+    /// Gets the name of the user who sent the command. Returns null if authentication is disabled, or if the command comes from a timer or from the application
+    /// that embeds the node.
+    /// </summary>
     public string? Caller { get; init; }
 
 #pragma warning disable RS0030 // The date comes from the log, and no clock is read.
-    /// <summary>The date of the entry, on which the voters' clocks agreed. It steps when those are set, also backwards, so no timer depends on it.</summary>
+    /// <summary>
+    /// Gets the date and time of the entry, as agreed by the voters' clocks. It jumps when those clocks are adjusted, even backward, so the delays of
+    /// <see cref="Schedule"/> do not depend on it.
+    /// </summary>
     /// <exception cref="InvalidOperationException">The entry has no date.</exception>
     public DateTimeOffset UtcNow
     {
@@ -64,15 +73,19 @@ public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan T
     /// <summary>Null: the context was not made by the engine.</summary>
     internal CommandScope? Scope { get; init; }
 
-    /// <summary>Tells this node's watchers something, once the command's effect can be read. These events are not stored; typed ones are.</summary>
-    /// <param name="data">Copied.</param>
+    /// <summary>
+    /// Emits an event as bytes to the watchers on this node, who receive it once the command's effect is readable. Unlike a typed event, it is not stored.
+    /// </summary>
+    /// <param name="data">The event's bytes, which are copied.</param>
     public void Emit(ReadOnlySpan<byte> data) => Events?.Add(new StateMachineEvent(Index, data.ToArray()));
 
-    /// <summary>The same with a text, as UTF-8.</summary>
+    /// <summary>
+    /// Emits an event as UTF-8 text to the watchers on this node, who receive it once the command's effect is readable. Unlike a typed event, it is not stored.
+    /// </summary>
     public void Emit(string text) => Events?.Add(new StateMachineEvent(Index, Encoding.UTF8.GetBytes(text)));
 
-    /// <summary>Stores an event with the state, for readers in any process and for the host's handlers.</summary>
-    /// <param name="happened">At most 256 KiB as JSON.</param>
+    /// <summary>Emits a typed event, which is stored with the state. Readers in any process, and the host's event handlers, can receive it.</summary>
+    /// <param name="happened">The event. Its JSON must not exceed 256 KiB.</param>
     public void Emit<TEvent>(TEvent happened)
         where TEvent : IEvent
     {
@@ -80,10 +93,16 @@ public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan T
         ScopeFor(nameof(Emit)).Emit(this, happened);
     }
 
-    /// <summary>Sets a timer, which applies a command once after a delay of <see cref="Time"/>. It is never early, and outlives failovers, restarts and restores.</summary>
-    /// <param name="key">Replaces the timer that has this key. At most 1,024 bytes.</param>
-    /// <param name="delay">Zero or less: as soon as possible. <see cref="TimeSpan.MaxValue"/>: never. A caller's command is refused <see cref="Timeout.InfiniteTimeSpan"/>.</param>
-    /// <param name="command">One of this state machine's. At most 256 KiB as JSON.</param>
+    /// <summary>
+    /// Sets a timer that applies a command once, after a delay measured in <see cref="Time"/>. The timer never fires early, and survives failovers, restarts
+    /// and restores.
+    /// </summary>
+    /// <param name="key">The timer's key, 1 to 1,024 bytes long. An existing timer with this key is replaced.</param>
+    /// <param name="delay">
+    /// The delay. Zero or less means as soon as possible, and <see cref="TimeSpan.MaxValue"/> means never. In a command that a caller sent,
+    /// <see cref="Timeout.InfiniteTimeSpan"/> is rejected.
+    /// </param>
+    /// <param name="command">The command to apply, which must be one of this state machine's commands. Its JSON must not exceed 256 KiB.</param>
     public void Schedule(string key, TimeSpan delay, object command)
     {
         ArgumentNullException.ThrowIfNull(key);
@@ -92,10 +111,12 @@ public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan T
     }
 
 #pragma warning disable RS0030 // The date is an argument, and no clock is read.
-    /// <summary>Sets a timer, which applies a command once when <see cref="UtcNow"/> has reached a date, however long the cluster was away before.</summary>
-    /// <param name="key">Replaces the timer that has this key, dated or not. At most 1,024 bytes.</param>
-    /// <param name="date">In the past: as soon as possible. <see cref="DateTimeOffset.MaxValue"/>: never.</param>
-    /// <param name="command">One of this state machine's. At most 256 KiB as JSON.</param>
+    /// <summary>
+    /// Sets a timer that applies a command once, when <see cref="UtcNow"/> reaches the specified date, regardless of any cluster downtime before then.
+    /// </summary>
+    /// <param name="key">The timer's key, 1 to 1,024 bytes long. An existing timer with this key is replaced, whether it was set for a date or a delay.</param>
+    /// <param name="date">When the timer fires. A date in the past means as soon as possible, and <see cref="DateTimeOffset.MaxValue"/> means never.</param>
+    /// <param name="command">The command to apply, which must be one of this state machine's commands. Its JSON must not exceed 256 KiB.</param>
     public void ScheduleAt(string key, DateTimeOffset date, object command)
     {
         ArgumentNullException.ThrowIfNull(key);
@@ -107,15 +128,15 @@ public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan T
 #pragma warning restore RS0030
 
     /// <summary>
-    /// Asks the outside world. The host's handler makes the request until it has an outcome, and the service gets that once, through failovers and restarts. See
-    /// docs/guides/calls.md.
+    /// Starts an external call. The host's call handler retries the request until it has an outcome, and the service receives that outcome exactly once, even
+    /// across failovers and restarts. See docs/guides/calls.md.
     /// </summary>
     /// <param name="key">
-    /// The other system recognises a repeat by it. Take it from the caller's command, and never from a counter, <see cref="Index"/> or <see cref="NewGuid"/>, which
-    /// a restore changes. At most 1,024 bytes.
+    /// The idempotency key by which the external system recognizes a retry, 1 to 1,024 bytes long. Take it from the caller's command, never from a counter,
+    /// <see cref="Index"/> or <see cref="NewGuid"/>, because a restore changes those.
     /// </param>
-    /// <param name="request">Of a type that the service has added with <c>AddCall</c>. At most 256 KiB as JSON.</param>
-    /// <exception cref="InvalidOperationException">A call with this key is pending.</exception>
+    /// <param name="request">The request, of a type that the service registered with <c>AddCall</c>. Its JSON must not exceed 256 KiB.</param>
+    /// <exception cref="InvalidOperationException">A call with this key is already pending.</exception>
     public void Call<TAnswer>(string key, ICall<TAnswer> request)
     {
         ArgumentNullException.ThrowIfNull(key);
@@ -123,21 +144,22 @@ public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan T
         ScopeFor(nameof(Call), FeatureLevel.Fifth).Call(this, key, request);
     }
 
-    /// <summary>Whether a call with this key has been made, and the service has not taken its result yet.</summary>
+    /// <summary>Returns whether an external call with the specified key has been started, and the service has not yet processed its result.</summary>
     public bool IsCallPending(string key)
     {
         ArgumentNullException.ThrowIfNull(key);
         return ScopeFor(nameof(IsCallPending)).Data.HasCall(key);
     }
 
-    /// <summary>Cancels a timer, also one that has failed and is kept for a retry. False: none with this key is pending.</summary>
+    /// <summary>Cancels the timer with the specified key, including one that has failed and is kept for a retry.</summary>
+    /// <returns>True if a timer with this key was pending; otherwise, false.</returns>
     public bool CancelTimer(string key)
     {
         ArgumentNullException.ThrowIfNull(key);
         return ScopeFor(nameof(CancelTimer)).Cancel(this, key);
     }
 
-    /// <summary>A new id, the same on every node. It is unique, but no secret: whoever sees one id may be able to compute others.</summary>
+    /// <summary>Returns a new GUID that is the same on every node. It is unique but not secret: anyone who sees one may be able to compute others.</summary>
     public Guid NewGuid()
     {
         ref DeterministicRandom random = ref ScopeFor(nameof(NewGuid)).RandomOf(this);
@@ -151,14 +173,17 @@ public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan T
         return new Guid(bytes, bigEndian: true);
     }
 
-    /// <summary>A random number from 0 to below <paramref name="exclusiveMax"/>, the same on every node. It is not fit for secrets.</summary>
+    /// <summary>
+    /// Returns a random integer that is at least 0 and less than <paramref name="exclusiveMax"/>, and is the same on every node. It is not cryptographically
+    /// secure.
+    /// </summary>
     public int NextRandom(int exclusiveMax)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(exclusiveMax);
         return (int)ScopeFor(nameof(NextRandom)).RandomOf(this).Next(exclusiveMax);
     }
 
-    /// <summary>A random number from 0 to below 1, the same on every node. It is not fit for secrets.</summary>
+    /// <summary>Returns a random number that is at least 0 and less than 1, and is the same on every node. It is not cryptographically secure.</summary>
     public double NextRandom() => ScopeFor(nameof(NextRandom)).RandomOf(this).NextDouble();
 
     /// <summary>A context that a test has made by hand has no level.</summary>

@@ -1,4 +1,9 @@
 namespace DEngine.Core.StateMachine;
 
-/// <summary>A state is sound, but cannot be written as a snapshot. The node goes on; if it lasts, the state machine halts.</summary>
+/// <summary>
+/// The exception that is thrown when a state is valid, but cannot be written to a snapshot. The node keeps running; if the failure persists, the state machine
+/// halts.
+/// </summary>
+/// <param name="message">The error message.</param>
+/// <param name="inner">The exception that caused this one, or null.</param>
 public sealed class CaptureFailedException(string message, Exception? inner = null) : Exception(message, inner);

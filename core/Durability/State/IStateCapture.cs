@@ -3,16 +3,19 @@ using System.Buffers;
 namespace DEngine.Core.StateMachine;
 
 /// <summary>
-/// A state machine's state as of one moment, for a snapshot. Made on the loop; used, and disposed of, by one other thread while commands go on.
+/// A point-in-time view of a state machine's state, which is written to a snapshot. It is created on the event loop thread, and then used and disposed of by
+/// one other thread while commands continue to be applied.
 /// </summary>
 public interface IStateCapture : IDisposable
 {
     /// <summary>
-    /// Writes the next piece of the state: about 64 KiB at a time, so that others get their turn on the disk. The same state gives the same pieces on every
-    /// node. Returns false when there is no more. A piece of 64 MiB or more gives the snapshot up.
+    /// Writes the next piece of the state. Write about 64 KiB per call, so that other disk writes are not delayed; a piece of 64 MiB or more fails the
+    /// snapshot. The same state must produce the same pieces on every node.
     /// </summary>
+    /// <returns>True if a piece was written; false if there are no more pieces.</returns>
     /// <exception cref="CaptureFailedException">
-    /// This snapshot is given up; the third in a row halts the state machine, as any other exception does.
+    /// The snapshot is abandoned. The third consecutive failure halts the state machine; any other exception, unless it is an
+    /// <c>OutOfMemoryException</c>, halts it immediately.
     /// </exception>
     bool WriteNext(IBufferWriter<byte> output);
 }

@@ -3,61 +3,75 @@ using System.Buffers;
 namespace DEngine.Core.StateMachine;
 
 /// <summary>
-/// The user's seam: what the replicated log is applied to. Deterministic: the same entries in the same order give the same state and the same
-/// replies on every node; no clock and no randomness in <see cref="Apply"/>, and no I/O but on scratch files that each start begins anew.
-/// Called by the loop thread only. See docs/guides/own-state-machine.md.
+/// A custom state machine, to which the commands in the replicated log are applied. It must be deterministic: the same entries in the same order must produce
+/// the same state and the same replies on every node.
 /// </summary>
+/// <remarks>
+/// <see cref="Apply"/> must not use a clock or random numbers, and must not perform I/O except on scratch files that are recreated at every startup. All
+/// members except <see cref="BeginRestore"/> are called on the event loop thread. See docs/guides/own-state-machine.md.
+/// </remarks>
 public interface IStateMachine
 {
     /// <summary>
-    /// Applies one committed command. Writes the reply for the client into <paramref name="reply"/> (kept in the client's session, so keep it short).
-    /// A command that makes no sense is answered in the reply, never by an exception: that halts this state machine on every node.
+    /// Applies one committed command, and writes the reply for the client to <paramref name="reply"/>. Report an invalid command in the reply, never by
+    /// throwing: an exception halts this state machine on every node.
     /// </summary>
-    /// <param name="context">Index, term and time of the entry, and where events go.</param>
-    /// <param name="command">Valid during the call only.</param>
-    /// <param name="reply">Where the reply goes; owned by the caller.</param>
+    /// <param name="context">The index, term and time of the log entry, and the means to emit events.</param>
+    /// <param name="command">The command's bytes, which are valid only during the call.</param>
+    /// <param name="reply">Receives the reply, and is owned by the caller. Keep the reply short, because it is stored in the client's session.</param>
     void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply);
 
-    /// <summary>Asked by a leader before a command enters the log; false refuses it. It must not depend on the state.</summary>
+    /// <summary>
+    /// Returns whether a command is valid. The leader calls this method before it appends the command to the log, and rejects the command if the result is
+    /// false. The result must not depend on the state.
+    /// </summary>
     bool CanApply(ReadOnlySpan<byte> command) => true;
 
     /// <summary>
-    /// Whether a command makes the state no larger. Such a command is accepted when memory or disk is so short that others are refused. Any node may ask before
-    /// the command is committed, so the answer must not depend on the state.
+    /// Returns whether a command does not increase the size of the state. Such a command is accepted even when memory or disk space is so low that others are
+    /// rejected. Any node may call this method before the command is committed, so the result must not depend on the state.
     /// </summary>
     bool Shrinks(ReadOnlySpan<byte> command) => false;
 
     /// <summary>
-    /// Ends a run of <see cref="Apply"/> calls: from now on readers may see everything up to <paramref name="appliedIndex"/>. Also called for entries that
-    /// change nothing here (a leader's no-op), so that the index readers see keeps up with the log.
+    /// Makes everything applied up to <paramref name="appliedIndex"/> visible to readers, after a batch of <see cref="Apply"/> calls. Also called for entries
+    /// that do not affect this state machine, such as a leader's no-op, so that the visible index keeps up with the log.
     /// </summary>
     void Publish(long appliedIndex);
 
     /// <summary>
-    /// Holds the state still as it was last published, for a snapshot: what is applied afterwards is not in it. The loop waits for this, so it should cost next
-    /// to nothing (a root of a persistent structure, a copy-on-write view).
+    /// Captures the last published state for a snapshot. Commands that are applied later must not affect the capture. This method blocks the event loop, so it
+    /// should be very cheap: for example, return the root of an immutable structure, or a copy-on-write view.
     /// </summary>
     IStateCapture Capture();
 
-    /// <summary>Begins to build a state from a snapshot, aside from this one. Called by another thread while the loop applies, publishes and reads.</summary>
+    /// <summary>
+    /// Starts building a new state from a snapshot, separately from the current state. Called on another thread, while the event loop continues to apply
+    /// commands, publish and read.
+    /// </summary>
     IStateRestore BeginRestore();
 
-    /// <summary>Puts a state that was built by <see cref="BeginRestore"/> in the place of this one, and publishes it. The loop waits for this.</summary>
-    /// <param name="restore">Whole; this state machine's from here on.</param>
-    /// <param name="appliedIndex">Index of the last entry whose effect is in it.</param>
+    /// <summary>
+    /// Replaces the current state with one that was built through <see cref="BeginRestore"/>, and publishes it. This method blocks the event loop.
+    /// </summary>
+    /// <param name="restore">The completely read state. The state machine takes ownership of it.</param>
+    /// <param name="appliedIndex">The index of the last entry that the restored state includes.</param>
     void Restore(IStateRestore restore, long appliedIndex);
 
     /// <summary>
-    /// A digest of the state as applied so far that is kept up to date by every command, so that asking for it costs nothing: it is asked for after each.
-    /// Equal states have equal ones on every machine, a state that was restored from a snapshot included (<see cref="IStateRestore.StateDigest"/>). By it a
-    /// replica is found out on which a command has had another effect (S2). 0 from a state machine that keeps none: then entries and replies are compared
-    /// only. The loop thread only.
+    /// Gets an incrementally maintained digest of the applied state, which is used to detect a replica that has diverged. The default is 0, which means that
+    /// the state machine keeps no digest, so only entries and replies are compared.
     /// </summary>
+    /// <remarks>
+    /// It is read on the event loop thread after every command, so it must be cheap. Equal states must have equal digests on every machine, including a state
+    /// that was restored from a snapshot (<see cref="IStateRestore.StateDigest"/>).
+    /// </remarks>
     ulong StateDigest => 0;
 
     /// <summary>
-    /// A digest of the whole state as applied so far, published or not: equal states give equal digests on every machine. It may walk everything: for tests,
-    /// the simulator and the comparison of replicas. 0 from a state machine that offers none. The loop thread only.
+    /// Computes a digest of the whole applied state, published or not, with which tests, the simulator and tools compare states. Equal states must have equal
+    /// digests on every machine. The default implementation returns 0, which means that there is no digest.
     /// </summary>
+    /// <remarks>This method may scan the whole state. It is called only on the event loop thread.</remarks>
     ulong ComputeDigest() => 0;
 }

@@ -1,16 +1,19 @@
 namespace DEngine.Core.StateMachine;
 
 /// <summary>
-/// A state being built from a snapshot, aside from the one in use. One thread at a time, not the loop; handed to <see cref="IStateMachine.Restore"/> when it is
-/// whole, or disposed of when the transfer has failed.
+/// A state that is being built from a snapshot, separately from the state in use. It is passed to <see cref="IStateMachine.Restore"/> when it is complete, or
+/// disposed of if the transfer fails.
 /// </summary>
+/// <remarks>It is used by one thread at a time, outside the event loop.</remarks>
 public interface IStateRestore : IDisposable
 {
-    /// <summary>Takes in the next piece, exactly as <see cref="IStateCapture.WriteNext"/> wrote it.</summary>
-    /// <param name="piece">Valid during the call only. Its checksum was right.</param>
-    /// <exception cref="InvalidDataException">The piece makes no sense: another version wrote it.</exception>
+    /// <summary>Reads the next piece of the snapshot, exactly as <see cref="IStateCapture.WriteNext"/> wrote it.</summary>
+    /// <param name="piece">The piece's bytes, which are valid only during the call. Their checksum has already been verified.</param>
+    /// <exception cref="InvalidDataException">The piece cannot be parsed, because a different version wrote it.</exception>
     void Read(ReadOnlySpan<byte> piece);
 
-    /// <summary>Digest of what has been read, as <see cref="IStateMachine.StateDigest"/> gives it of the same state; computed from the pieces.</summary>
+    /// <summary>
+    /// Gets the digest of the state that has been read, computed from the pieces. It must equal <see cref="IStateMachine.StateDigest"/> for the same state.
+    /// </summary>
     ulong StateDigest => 0;
 }

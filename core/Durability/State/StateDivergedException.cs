@@ -3,8 +3,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine;
 
 /// <summary>
-/// What this node has applied is not what the cluster has. Its state is wrong, and the node stops before more of it is read (S2). The message says how that was
-/// found out and what to do.
+/// The exception that is thrown when this node's state has diverged from the cluster's. The node stops, so that it serves no more reads from the incorrect
+/// state. The message says how the divergence was detected, and what to do.
 /// </summary>
 public sealed class StateDivergedException : Exception
 {
@@ -15,13 +15,14 @@ public sealed class StateDivergedException : Exception
 
     /// <summary>A majority of the voters has another digest at the same entry.</summary>
     internal static StateDivergedException FromMajority(NodeId node, long index, ulong own, ulong majority) => new(
-        $"Applying the log up to entry {index} has led node {node.Value} to digest {own:x16}, and a majority of the voters to {majority:x16}: its state is wrong. "
-        + "If the application has state machines of its own, look at their code first: an Apply that uses a clock, random numbers or fields, or one that was "
-        + "changed (after `dengine upgrade` that halts only the state machine). Else check this machine's memory. Started again, the node replays its log from "
-        + "its newest snapshot, which may put it right; when it stops here again, remove its data directory and replace the node by a new one.");
+        $"The state of node {node.Value} has diverged from the majority: after entry {index} its digest is {own:x16}, but a majority of the voters has "
+        + $"{majority:x16}. If the application has custom state machines, check their code first: look for an Apply that uses a clock, random numbers or "
+        + "fields, or one that was changed (after `dengine upgrade`, such a bug halts only that state machine). Otherwise, check this machine's memory. "
+        + "On restart, the node replays its log from its newest snapshot, which may fix the state. If it stops with this error again, remove its data "
+        + "directory and replace it with a new node.");
 
     /// <summary>The state is not what its own digest says.</summary>
     internal static StateDivergedException InMemory(ulong digest, ulong found) => new(
-        $"The records in memory come to digest {found:x16}, and the commands that made them to {digest:x16}: something else has changed them. No snapshot was written. "
-        + "Check this machine's memory; started again, the node replays its log from its newest snapshot.");
+        $"The store is corrupted in memory: its records have digest {found:x16}, but the commands that wrote them produced {digest:x16}. Something other "
+        + "than a command changed them. No snapshot was written. Check this machine's memory. On restart, the node replays its log from its newest snapshot.");
 }

@@ -14,7 +14,8 @@ internal sealed class RequestLimits(TxnRules rules)
     /// <summary>Why a query that came over the network is not answered; null: it is.</summary>
     public RequestMistake? MistakeOf(StoreQuery query) => query switch
     {
-        StoreQuery.Ranges ranges when ranges.Queries.Count > rules.PartsMax => new(MistakeKind.TooManyOperations, $"A query has at most {rules.PartsMax} ranges."),
+        StoreQuery.Ranges ranges when ranges.Queries.Count > rules.PartsMax =>
+            new(MistakeKind.TooManyOperations, $"A query can have at most {rules.PartsMax} ranges."),
         StoreQuery.Ranges ranges => ranges.Queries.Select(range => rules.MistakeOf(range.Keys)).FirstOrDefault(static mistake => mistake is not null),
         StoreQuery.Evaluate evaluate => rules.MistakeOf(evaluate.Transaction),
         StoreQuery.Lease { KeysAfter: { IsEmpty: false } after } => rules.MistakeOfKey(after.Length),

@@ -13,12 +13,14 @@ internal sealed record LoneHalt(string Name, NodeId Runner, MachineFault? Fault,
 {
     /// <summary>What has happened, and what to do. Probes need no login, so it quotes neither the application's exceptions nor its data.</summary>
     public string Describe() => Fault is null
-        ? $"This node is still building or checking the state of \"{Name}\". That passes by itself."
-        : $"The state machine \"{Name}\" has halted on this node, and not on node {Runner.Value}: "
-            + (Fault.Kind == HaltKind.Outdated ? Fault.Cause : $"the node's log says what has happened at entry {Fault.Index}")
-            + ". Stop no other node until this one is ready. "
-            + (IsCovered ? "It has taken the state of a member, which mends no code. If this release is right, restart the node. If not," : "If it stays halted,")
-            + $" give it the release of the application that node {Runner.Value} runs.";
+        ? $"This node is still building or verifying the state of \"{Name}\". No action is needed."
+        : $"The state machine \"{Name}\" has halted on this node, but not on node {Runner.Value}: "
+            + (Fault.Kind == HaltKind.Outdated ? Fault.Cause : $"see this node's log output for what happened at entry {Fault.Index}")
+            + ". Do not stop any other node until this one is ready. "
+            + (IsCovered
+                ? "The node has copied another member's state, but that does not fix its code. If this release is correct, restart the node. Otherwise,"
+                : "If the state machine stays halted,")
+            + $" deploy the application release that node {Runner.Value} runs to this node.";
 }
 
 /// <summary>A state machine keeps this node from being ready; without a halt, none does any more.</summary>

@@ -100,7 +100,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
         {
             var member = new NodeId(node);
             if (member != raft.Id && replica.Record.Bytes - halt.SinceBytes > bytesMax && _room.IsHeard(member, now))
-                return Halted($"{halt.Fault.Describe(Name, member)} It keeps {bytesMax} bytes of commands, and no more are taken.", mayPass: false);
+                return Halted($"{halt.Fault.Describe(Name, member)} New commands are rejected: that node's backlog exceeds {bytesMax} bytes.", mayPass: false);
         }
 
         return null;

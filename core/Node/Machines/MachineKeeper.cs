@@ -201,13 +201,13 @@ internal sealed class MachineKeeper(StateMachineSet set, RaftNode raft, MessageS
     public string? RepairOf(Replica replica) => replica switch
     {
         { IsRunning: true } => null,
-        { Steps: var (taken, count) } => $"Now the node applies the commands that its new state lacks, and has applied {taken} of {count}.",
-        { IsRecovering: true } => "Now the node builds the state anew.",
+        { Steps: var (taken, count) } => $"The node is replaying the commands that its new state is missing, and has applied {taken} of {count}.",
+        { IsRecovering: true } => "The node is rebuilding the state.",
         _ => CareOf(replica).Transfer.Progress switch
         {
             null => null,
-            (var source, _, 0) => $"Now the node waits for node {source.Value} to prepare its state.",
-            var (source, received, count) => $"Now the node receives the state from node {source.Value}, and has {received} of {count} pieces.",
+            (var source, _, 0) => $"The node is waiting for node {source.Value} to prepare its state.",
+            var (source, received, count) => $"The node is receiving the state from node {source.Value}, and has {received} of {count} pieces.",
         },
     };
 

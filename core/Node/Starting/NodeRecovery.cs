@@ -20,8 +20,8 @@ public sealed record NodeRecovery
     /// <summary>The ways out for a data directory that no peer can repair, the one that loses least first. It continues a sentence.</summary>
     internal const string WaysOut =
         "keep the data directory, and restore into a new one. If the cluster has an archive (backup.to), 'dengine snapshot restore --from ARCHIVE' "
-        + "loses least: usually only the last seconds. Otherwise 'dengine snapshot restore FILE' goes back to a backup. As the last resort, "
-        + "'dengine snapshot save FILE --data-dir DIR --salvage' makes a backup of what can still be read, and lists what is lost.";
+        + "loses the least data: usually only the last few seconds. Otherwise, 'dengine snapshot restore FILE' restores a backup. As a last resort, "
+        + "'dengine snapshot save FILE --data-dir DIR --salvage' creates a backup of the data that is still readable, and lists what is lost.";
 
     private NodeRecovery()
     {
@@ -110,7 +110,7 @@ public sealed record NodeRecovery
         catch (StorageDamagedException failure) when (failure.IsReadFailure)
         {
             throw new IOException(
-                $"{failure.Message} Nothing has been given up. Check the disk and the file's permissions, and start again. If the disk stays faulty "
+                $"{failure.Message} No data was discarded. Check the disk and the file's permissions, and restart the node. If the disk keeps failing "
                 + $"and the other members have a leader, replace this member (docs/operating/recovery.md). If no other node has the data, {WaysOut}",
                 failure);
         }
@@ -140,8 +140,9 @@ public sealed record NodeRecovery
     {
         older?.Dispose();
         return new StorageDamagedException(
-            $"{damage}. This node is the only voter, and its log is of no use without that snapshot. No entry has been changed: put a sound copy of the file "
-            + "snapshot-*.snap back, or of the page that is named, and start again. If its cluster has grown since, list the other voters in cluster.initial_cluster instead: it gets the "
-            + $"data from them. If there is no copy, {WaysOut} See \"If a node refuses to start\" in docs/operating/recovery.md.");
+            $"{damage}. This node is the only voter, and its log cannot be used without that snapshot. No log entry was changed. Restore an intact copy of "
+            + "the snapshot-*.snap file, or of the page file named in this message, and restart the node. If the cluster has since gained other voters, "
+            + "list them in cluster.initial_cluster instead, and the node will get the data from them. "
+            + $"If there is no copy, {WaysOut} See \"If a node refuses to start\" in docs/operating/recovery.md.");
     }
 }

@@ -71,8 +71,8 @@ internal sealed record AccessCommand(AccessAction Action, string User = "", stri
     /// <summary>Why it can never succeed; null: it can.</summary>
     public string? Mistake =>
         (NamesUser ? AccessFields.MistakeOfName("user", User) : null) ?? (NamesRole ? AccessFields.MistakeOfName("role", Role) : null)
-        ?? (NamesKeys && (Keys.IsSingleKey ? Keys.Start.IsEmpty : !Keys.Contains(Keys.Start.Span)) ? "The permission's range holds no key." : null)
-        ?? (Action == AccessAction.GrantPermission && Access is < KeyAccess.Read or > KeyAccess.ReadWrite ? "A permission is read, write or both." : null)
+        ?? (NamesKeys && (Keys.IsSingleKey ? Keys.Start.IsEmpty : !Keys.Contains(Keys.Start.Span)) ? "The permission's key range is empty." : null)
+        ?? (Action == AccessAction.GrantPermission && Access is < KeyAccess.Read or > KeyAccess.ReadWrite ? "A permission must be read, write or both." : null)
         ?? (!NamesService ? null : Action == AccessAction.GrantServicePermission ? Service.Mistake : Service.MistakeOfNames);
 
     public static bool IsIn(ReadOnlySpan<byte> command) => command is [Kind, ..];

@@ -1,7 +1,12 @@
 namespace DEngine;
 
-/// <summary>The cluster requires a login, and the caller has none that is valid, or TLS refuses a certificate. Nothing has happened.</summary>
+/// <summary>
+/// The exception that is thrown when the cluster requires authentication and the caller has no valid credentials, or when a TLS certificate is rejected. The
+/// request had no effect.
+/// </summary>
+/// <param name="message">The error message.</param>
 public sealed class UnauthenticatedException(string message) : DEngineException(ErrorCodes.Unauthenticated, message);
 
-/// <summary>The caller's roles do not allow the request. Nothing has happened.</summary>
+/// <summary>The exception that is thrown when the caller's roles do not permit the request. The request had no effect.</summary>
+/// <param name="message">The error message.</param>
 public sealed class PermissionDeniedException(string message) : DEngineException(ErrorCodes.PermissionDenied, message);

@@ -22,7 +22,7 @@ internal static class AccessFields
         !string.IsNullOrEmpty(name) && Encoding.UTF8.GetByteCount(name) <= NameBytesMax && !name.Any(static sign => char.IsControl(sign) || sign == '\uFFFD')
             && Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(name)) == name
             ? null
-            : $"A {what}'s name is 1 to {NameBytesMax} bytes of text without control characters.";
+            : $"A {what} name must be 1 to {NameBytesMax} bytes of text without control characters.";
 
     public static FieldWriter Name(this FieldWriter fields, string name) => fields.Bytes(Encoding.UTF8.GetBytes(name));
 

@@ -2,41 +2,46 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace DEngine;
 
-/// <summary>What may be done with keys. In the log: never renumber.</summary>
+/// <summary>Specifies the operations that a permission allows on keys.</summary>
+/// <remarks>The numeric values are stored in the log, and must never change.</remarks>
 [Flags]
 public enum KeyAccess
 {
-    /// <summary>Nothing; it cannot be granted.</summary>
+    /// <summary>No access. This value cannot be granted.</summary>
     None = 0,
 
-    /// <summary>Get, scan, compare and watch.</summary>
+    /// <summary>Allows getting, scanning, comparing and watching keys.</summary>
     Read = 1,
 
-    /// <summary>Put and delete.</summary>
+    /// <summary>Allows putting and deleting keys.</summary>
     Write = 2,
 
-    /// <summary>Both.</summary>
+    /// <summary>Allows both reading and writing keys.</summary>
     ReadWrite = Read | Write,
 }
 
-/// <summary>What a role may do with a key or a range of keys.</summary>
+/// <summary>A role's permission on a key or a range of keys.</summary>
+/// <param name="Keys">The key or range that the permission covers.</param>
+/// <param name="Access">The operations that the permission allows.</param>
 [SuppressMessage("Naming", "CA1711", Justification = "It is the field's word.")]
 public sealed record KeyPermission(KeyRange Keys, KeyAccess Access);
 
-/// <summary>A role and its permissions, in ascending order of key. The role <c>root</c> may do everything, whatever it lists.</summary>
+/// <summary>A role and its permissions. The <c>root</c> role has full access, regardless of the permissions that it lists.</summary>
+/// <param name="Name">The name of the role.</param>
+/// <param name="Permissions">The role's permissions on keys, in ascending key order.</param>
 public sealed record StoreRole(string Name, IReadOnlyList<KeyPermission> Permissions)
 {
-    /// <summary>What it may do with services, in ascending order of service and message. A permission on keys grants nothing of a service.</summary>
+    /// <summary>Gets the role's permissions on services, sorted by service and then by message. A permission on keys grants no access to a service.</summary>
     public IReadOnlyList<ServicePermission> ServicePermissions { get; init; } = [];
 }
 
-/// <summary>A user and its roles, in ascending order.</summary>
-/// <param name="Name">Also the common name of the certificate that logs it in.</param>
-/// <param name="Roles">It may do what any of them may.</param>
-/// <param name="HasPassword">False: only a certificate logs it in.</param>
+/// <summary>A user and the roles that are granted to the user.</summary>
+/// <param name="Name">The user name. A client certificate with this common name (CN) authenticates as the user.</param>
+/// <param name="Roles">The names of the user's roles, in ascending order. The user has the permissions of all of them.</param>
+/// <param name="HasPassword">Whether the user has a password. If false, the user can authenticate only with a client certificate.</param>
 public sealed record StoreUser(string Name, IReadOnlyList<string> Roles, bool HasPassword);
 
-/// <summary>Whether callers have to log in.</summary>
-/// <param name="IsEnabled">False: every caller may do everything.</param>
-/// <param name="Revision">Log index of the last change of users, roles or this switch; 0 before the first.</param>
+/// <summary>The authentication status of a cluster.</summary>
+/// <param name="IsEnabled">Whether authentication is enabled. If false, every caller has full access.</param>
+/// <param name="Revision">The log index of the last change to users, roles or the authentication status, or 0 if there has been none.</param>
 public sealed record StoreAuthStatus(bool IsEnabled, long Revision);

@@ -5,33 +5,36 @@ using DEngine.Protocol.Services;
 
 namespace DEngine;
 
-/// <summary>What may be done with a service, as far as the service exposes it. In the log: never renumber.</summary>
+/// <summary>Specifies the operations that a permission allows on a service, to the extent that the service exposes them.</summary>
+/// <remarks>The numeric values are stored in the log, and must never change.</remarks>
 [Flags]
 public enum ServiceAccess
 {
-    /// <summary>Nothing; it cannot be granted.</summary>
+    /// <summary>No access. This value cannot be granted.</summary>
     None = 0,
 
-    /// <summary>Send commands.</summary>
+    /// <summary>Allows sending commands.</summary>
     Commands = 1,
 
-    /// <summary>Ask queries.</summary>
+    /// <summary>Allows running queries.</summary>
     Queries = 2,
 
-    /// <summary>Read events.</summary>
+    /// <summary>Allows reading events.</summary>
     Events = 4,
 
-    /// <summary>See the whole state, the timers and the recent commands, exposed or not. It cannot be limited to one message.</summary>
+    /// <summary>
+    /// Allows viewing the whole state, the timers and the recent commands, whether or not they are exposed. It cannot be limited to one message.
+    /// </summary>
     Inspect = 8,
 
-    /// <summary>All four.</summary>
+    /// <summary>Allows commands, queries, events and inspection.</summary>
     All = Commands | Queries | Events | Inspect,
 }
 
-/// <summary>What a role may do with a service, or with one of its messages.</summary>
-/// <param name="Service">The name under which the nodes register the service. Its case matters.</param>
-/// <param name="Access">The kinds of use that are allowed.</param>
-/// <param name="Message">The name of one command, query or event, whose case does not matter. Empty: all of them.</param>
+/// <summary>A role's permission on a service, or on one of the service's messages.</summary>
+/// <param name="Service">The name under which the service is registered on the nodes. It is case-sensitive.</param>
+/// <param name="Access">The operations that the permission allows.</param>
+/// <param name="Message">The case-insensitive name of one command, query or event, or an empty string for all of them.</param>
 [SuppressMessage("Naming", "CA1711", Justification = "It is the field's word.")]
 public sealed record ServicePermission(string Service, ServiceAccess Access, string Message = "")
 {
@@ -41,13 +44,16 @@ public sealed record ServicePermission(string Service, ServiceAccess Access, str
 
     /// <summary>Why no service or no message can have these names; null: they are valid.</summary>
     internal string? MistakeOfNames => NamePrefix.IsValid(Service) && (Message.Length == 0 || NamePrefix.IsValid(Message)) ? null
-        : $"The name of a service, and of a message, is 1 to {NamePrefix.NameLengthMax} letters, digits, '_', '-' and '.'.";
+        : $"A service or message name must be 1 to {NamePrefix.NameLengthMax} letters, digits, '_', '-' and '.'.";
 
     /// <summary>Why it cannot be granted; null: it can.</summary>
     internal string? Mistake => MistakeOfNames
-        ?? (Access is <= ServiceAccess.None or > ServiceAccess.All ? "A permission on a service is one or more of commands, queries, events and inspect." : null)
+        ?? (Access is <= ServiceAccess.None or > ServiceAccess.All
+            ? "A service permission must be one or more of commands, queries, events and inspect."
+            : null)
         ?? (Message.Length > 0 && Access.HasFlag(ServiceAccess.Inspect)
-            ? "To inspect a service shows all of it, so neither inspect nor all can be limited to one message. Grant commands, queries or events on the message."
+            ? "The inspect and all permissions cannot be limited to one message, because inspecting a service reveals its whole state. "
+                + "Grant commands, queries or events on the message instead."
             : null);
 
     /// <summary>What a remote call needs. Only the head of the call is read, so its JSON is not copied.</summary>

@@ -3,44 +3,52 @@ using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Protocol.Identity;
 
-/// <summary>A loss that an operator has accepted (Y3): committed entries behind what was kept may be held by a node that was away.</summary>
-/// <param name="Term">They are of this term or of earlier ones.</param>
+/// <summary>
+/// A data loss that an operator has accepted. A node that was unreachable at the time may still hold committed entries after the last one that was kept.
+/// </summary>
+/// <param name="Term">The latest term that the lost entries can belong to.</param>
 /// <param name="Kept">
-/// The last entry that the next leader had. If it is of a later term, nothing was given up: its leader was elected without the nodes that had lost something,
-/// and had all that was committed.
+/// The position of the last entry that the next leader had. If its term is later than <paramref name="Term"/>, nothing was lost: the leader of that term was
+/// elected without the nodes that had lost data, and had every committed entry.
 /// </param>
 public readonly record struct AcceptedLoss(long Term, LogPosition Kept);
 
 /// <summary>
-/// The losses that a log's cluster has accepted, the earliest first, at most <see cref="Max"/>: an earlier one is forgotten. A leader says them with every
-/// frame, so that a node which was away does not replace what may be the only copy of a committed entry (Y7).
+/// The data losses that a cluster has accepted, oldest first. Only the latest <see cref="Max"/> are kept. A leader sends them with every frame, so that a node
+/// that was unreachable does not overwrite what may be the only copy of a committed entry.
 /// </summary>
 public readonly struct AcceptedLosses : IEquatable<AcceptedLosses>
 {
-    /// <summary>As many are remembered.</summary>
+    /// <summary>The maximum number of accepted losses that are kept.</summary>
     public const int Max = 16;
 
     private readonly AcceptedLoss[]? _losses;
 
     private AcceptedLosses(ReadOnlySpan<AcceptedLoss> losses) => _losses = losses.IsEmpty ? null : losses.ToArray();
 
-    /// <summary>The earliest first.</summary>
+    /// <summary>Gets the accepted losses, oldest first.</summary>
     public ReadOnlySpan<AcceptedLoss> All => _losses;
 
+    /// <summary>Returns whether two lists contain the same losses in the same order.</summary>
     public static bool operator ==(AcceptedLosses left, AcceptedLosses right) => left.Equals(right);
 
+    /// <summary>Returns whether two lists of losses differ.</summary>
     public static bool operator !=(AcceptedLosses left, AcceptedLosses right) => !left.Equals(right);
 
-    /// <summary>These, and one more.</summary>
+    /// <summary>Returns a list with the specified loss appended, unless it is already present. If the list is full, the oldest loss is dropped.</summary>
     public AcceptedLosses With(AcceptedLoss loss) =>
         All.Contains(loss) ? this : new AcceptedLosses([.. All[Math.Max(0, All.Length + 1 - Max)..], loss]);
 
+    /// <inheritdoc/>
     public bool Equals(AcceptedLosses other) => ReferenceEquals(_losses, other._losses) || All.SequenceEqual(other.All);
 
+    /// <inheritdoc/>
     public override bool Equals(object? obj) => obj is AcceptedLosses other && Equals(other);
 
+    /// <inheritdoc/>
     public override int GetHashCode() => All.IsEmpty ? 0 : All[^1].Term.GetHashCode();
 
+    /// <inheritdoc/>
     public override string ToString() => string.Join(' ', _losses?.Select(loss => $"{loss.Kept} of {loss.Term}") ?? []);
 
     /// <summary>Bytes that <see cref="Write"/> takes.</summary>

@@ -2,18 +2,19 @@ using DEngine.Protocol.Access;
 
 namespace DEngine.Protocol.Identity;
 
-/// <summary>What a node says of the directory that it runs on, in every greeting and with every frame (Z4).</summary>
-/// <param name="Directory">Which directory.</param>
-/// <param name="Incarnation">In which of its lives.</param>
-/// <param name="History">The history that its log belongs to.</param>
-/// <param name="Past">The lives before.</param>
-/// <param name="Losses">What was given up in that history.</param>
+/// <summary>Describes the data directory that a node runs on. The node reports it in every handshake and with every frame.</summary>
+/// <param name="Directory">The identity of the data directory.</param>
+/// <param name="Incarnation">The directory's current incarnation, which changes at every startup.</param>
+/// <param name="History">The cluster history that the directory's log belongs to.</param>
+/// <param name="Past">The directory's earlier incarnations.</param>
+/// <param name="Losses">The data losses that were accepted in that history.</param>
 /// <param name="ProtectsMs">
-/// For so many milliseconds after it has heard from a leader the node votes for no other one, as long as this life lasts (R3); 0: not known.
+/// How long, in milliseconds, the node withholds its vote from other candidates after it hears from a leader, or 0 if unknown. The value holds for this
+/// incarnation.
 /// </param>
 /// <param name="Address">
-/// Where the node is reached, as <c>host:port</c>: what its log says of this directory, else what its file says. So a copy of a member's directory never draws
-/// the member's messages to itself (Z11). Null: not said.
+/// The node's address as <c>host:port</c>, or null if it is not reported. It is the address that the log records for this directory, or otherwise the
+/// configured one, so a copy of a member's directory never attracts that member's messages.
 /// </param>
 public readonly record struct DirectoryStamp(
     NodeIdentity Directory, Incarnation Incarnation, HistoryId History, PastLives Past = default, AcceptedLosses Losses = default, uint ProtectsMs = 0,
@@ -26,10 +27,10 @@ public readonly record struct DirectoryStamp(
     internal bool TakesEndorsements { get; init; }
 
     /// <summary>
-    /// Whether the directory is in the known life, or in a later one. If not, the directory is an older image of the known one, or the stamp was made before
-    /// the known life began.
+    /// Returns whether the directory is in the known incarnation, or in one that descends from it. If not, the directory is a stale copy, or this stamp was
+    /// created before the known incarnation began.
     /// </summary>
-    /// <param name="known">A life of the same directory; none if no life of it is known.</param>
+    /// <param name="known">An incarnation of the same directory, or <c>Incarnation.None</c> if none is known.</param>
     public bool Continues(Incarnation known)
     {
         if (known.IsNone || Incarnation == known) return true;

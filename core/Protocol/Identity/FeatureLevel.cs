@@ -3,59 +3,73 @@ using System.Globalization;
 namespace DEngine.Protocol.Identity;
 
 /// <summary>
-/// What log, snapshots and messages may hold, named by the first version of DEngine that can read it: 0.1, 0.2 and so on. A cluster writes nothing of a newer
-/// level until an operator has raised its own, and that takes every member's program to be new enough. So the nodes of a cluster are updated one by one.
+/// Determines what the log, snapshots and messages may contain. A level is named after the first DEngine version that can read it: 0.1, 0.2 and so on.
 /// </summary>
-/// <param name="Major">First number of the version.</param>
-/// <param name="Minor">Second number of the version.</param>
+/// <remarks>
+/// A cluster writes nothing of a newer level until an operator raises its level, which requires every member to run a version that supports it. This allows
+/// rolling upgrades.
+/// </remarks>
+/// <param name="Major">The major version number.</param>
+/// <param name="Minor">The minor version number.</param>
 public readonly record struct FeatureLevel(byte Major, byte Minor) : IComparable<FeatureLevel>
 {
-    /// <summary>Of this program: it reads everything up to this level. Only a version that adds to a format raises it.</summary>
+    /// <summary>Gets the highest feature level that this version of DEngine can read. It increases only in versions that extend a format.</summary>
     public static FeatureLevel Newest => Fifth;
 
-    /// <summary>The first that was published: every program knows it.</summary>
+    /// <summary>Gets feature level 0.1, the first released level, which every version supports.</summary>
     public static FeatureLevel First => new(0, 1);
 
-    /// <summary>Adds history, transactions and leases to the store, and versions and halts to state machines.</summary>
+    /// <summary>Gets feature level 0.2, which adds history, transactions and leases to the store, and versions and halts to state machines.</summary>
     public static FeatureLevel Second => new(0, 2);
 
-    /// <summary>An order names its caller, only a user opens a session while logins are required, and only granted leases count against their limit.</summary>
+    /// <summary>
+    /// Gets feature level 0.3. From this level on, a membership request identifies its caller, only an authenticated user can open a session while
+    /// authentication is enabled, and only explicitly granted leases count toward the lease limit.
+    /// </summary>
     public static FeatureLevel Third => new(0, 3);
 
-    /// <summary>Adds services with their timers, events and callers, and gives entries a date.</summary>
+    /// <summary>Gets feature level 0.4, which adds services with their timers, events and callers, and gives log entries a date.</summary>
     public static FeatureLevel Fourth => new(0, 4);
 
-    /// <summary>Messages have tagged extensions, and a refusal names its cause.</summary>
+    /// <summary>
+    /// Gets feature level 0.5, which adds external calls, timers for a date, quotas, tagged extensions in messages, and the cause of a rejected command.
+    /// </summary>
     public static FeatureLevel Fifth => new(0, 5);
 
-    /// <summary>Readable by every version, or not known.</summary>
+    /// <summary>Gets the value that means that every version can read the data, or that the level is unknown.</summary>
     public static FeatureLevel None => default;
 
-    /// <summary>As it is written: the major number in the upper byte.</summary>
+    /// <summary>Gets the serialized form of the level, with the major number in the high byte.</summary>
     public ushort Value => (ushort)((Major << 8) | Minor);
 
-    /// <summary>This program cannot read what is of this level.</summary>
+    /// <summary>Gets whether this level is newer than <see cref="Newest"/>, so that this version of DEngine cannot read its data.</summary>
     public bool IsNewer => this > Newest;
 
+    /// <summary>Returns whether the left feature level is lower than the right one.</summary>
     public static bool operator <(FeatureLevel left, FeatureLevel right) => left.CompareTo(right) < 0;
 
+    /// <summary>Returns whether the left feature level is higher than the right one.</summary>
     public static bool operator >(FeatureLevel left, FeatureLevel right) => left.CompareTo(right) > 0;
 
+    /// <summary>Returns whether the left feature level is lower than or equal to the right one.</summary>
     public static bool operator <=(FeatureLevel left, FeatureLevel right) => left.CompareTo(right) <= 0;
 
+    /// <summary>Returns whether the left feature level is higher than or equal to the right one.</summary>
     public static bool operator >=(FeatureLevel left, FeatureLevel right) => left.CompareTo(right) >= 0;
 
-    /// <summary>Reads <see cref="Value"/>.</summary>
+    /// <summary>Creates a feature level from its serialized <see cref="Value"/>.</summary>
     public static FeatureLevel From(ushort value) => new((byte)(value >> 8), (byte)value);
 
-    /// <summary>Says what is needed to read something of a newer level.</summary>
-    /// <param name="what">Example: <c>The log</c>.</param>
+    /// <summary>Returns an error message that says which version of DEngine is required to read data of this level.</summary>
+    /// <param name="what">The subject of the message, such as <c>The log</c>.</param>
     public string Refusal(string what) => Refusal(what, Newest);
 
     internal string Refusal(string what, FeatureLevel known) =>
-        $"{what} is of feature level {this}, and this program reads up to {known}. Nothing has been changed. Install DEngine {this} or later.";
+        $"{what} requires feature level {this}, but this version supports only up to {known}. Nothing was changed. Install DEngine {this} or later.";
 
+    /// <inheritdoc/>
     public int CompareTo(FeatureLevel other) => Value.CompareTo(other.Value);
 
+    /// <summary>Returns the level as a version number, such as <c>0.5</c>.</summary>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Major}.{Minor}");
 }

@@ -3,22 +3,25 @@ using DEngine.Protocol.Log;
 namespace DEngine.Protocol.Identity;
 
 /// <summary>
-/// The history that a log belongs to. Two nodes of different histories have nothing to say to each other, though their cluster's name and their numbers are the
-/// same: one of them was restored from a backup, or formed anew (Z6).
+/// Identifies the cluster history that a log belongs to. Nodes with different histories do not communicate, even if their cluster name and node IDs match,
+/// because one of them was restored from a backup or belongs to a newly formed cluster.
 /// </summary>
-/// <param name="Backup">Names the backup that the history began with; 0: it began empty.</param>
-/// <param name="Root">Drawn when the cluster was formed; 0: it has not been formed yet.</param>
-/// <param name="Branch">Drawn when it was formed, and anew by every accepted loss: entries of an older branch may have been given up.</param>
+/// <param name="Backup">Identifies the backup that the history started from, or 0 if it started empty.</param>
+/// <param name="Root">A random value that is chosen when the cluster is formed, or 0 if it has not been formed yet.</param>
+/// <param name="Branch">
+/// A random value that is chosen when the cluster is formed, and again at every accepted data loss. Entries of an older branch may have been discarded.
+/// </param>
 public readonly record struct HistoryId(ulong Backup, ulong Root, ulong Branch)
 {
-    /// <summary>A directory that belongs to no history yet.</summary>
+    /// <summary>Gets the value for a data directory that does not belong to a history yet.</summary>
     public static HistoryId None => default;
 
-    /// <summary>The directory is empty and may become part of any history.</summary>
+    /// <summary>Gets whether the data directory is empty, and can join any history.</summary>
     public bool IsNone => this == default;
 
     /// <summary>
-    /// Where a backup begins, until a cluster is formed with it: equal for every directory that is restored from it, by the position and the content of it.
+    /// Returns the history of a data directory that was restored from a backup, until a cluster is formed from it. The value depends on the backup's position
+    /// and contents, so it is the same for every directory that is restored from that backup.
     /// </summary>
     public static HistoryId OfBackup(SnapshotId backup)
     {
@@ -26,13 +29,16 @@ public readonly record struct HistoryId(ulong Backup, ulong Root, ulong Branch)
         return new HistoryId(System.Math.Max(name, 1), 0, 0);
     }
 
-    /// <summary>The first leader has entered the history into the log.</summary>
+    /// <summary>Gets whether the cluster has been formed, which means that its first leader has recorded the history in the log.</summary>
     public bool IsFormed => Root != 0;
 
-    /// <summary>Whether nodes of the two may speak to each other: the same history, whatever its branch, or one that has yet to become it.</summary>
+    /// <summary>
+    /// Returns whether nodes with the two histories may communicate: the histories are the same, on any branch, or one can still become the other.
+    /// </summary>
     public bool IsRelatedTo(HistoryId other) =>
         IsNone || other.IsNone || (IsFormed && other.IsFormed ? Root == other.Root : Backup != 0 && Backup == other.Backup);
 
+    /// <inheritdoc/>
     public override string ToString() => IsNone
         ? "none"
         : IsFormed ? System.FormattableString.Invariant($"{Root:x16}.{Branch:x16}") : System.FormattableString.Invariant($"backup {Backup:x16}");

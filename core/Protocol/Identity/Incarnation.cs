@@ -1,26 +1,31 @@
 namespace DEngine.Protocol.Identity;
 
 /// <summary>
-/// One life of a data directory, from one start of the node to the next. Made durable in the directory before the node says anything, so a node that
-/// remembers a later life recognises an older image of the directory (<see cref="DirectoryStamp.Continues"/>).
+/// One run of a node on a data directory, from one startup to the next. It is persisted before the node sends any message, so a peer that remembers a later
+/// incarnation can detect a stale copy of the directory (<see cref="DirectoryStamp.Continues"/>).
 /// </summary>
-/// <param name="Starts">How often the directory has been started, this time included; 0: not known.</param>
-/// <param name="Nonce">Drawn at random at the start: tells two lives of one count apart.</param>
-/// <param name="Level">The newest feature level that the program knows by which it is lived; none: not known.</param>
+/// <param name="Starts">The number of times a node has started on the directory, including this time, or 0 if unknown.</param>
+/// <param name="Nonce">A random value that is chosen at startup. It distinguishes two incarnations that have the same startup count.</param>
+/// <param name="Level">The highest feature level that the running version of DEngine supports, or <see cref="FeatureLevel.None"/> if unknown.</param>
 public readonly record struct Incarnation(uint Starts, uint Nonce, FeatureLevel Level = default)
 {
-    /// <summary>Not known, or not used (tests that don't care).</summary>
+    /// <summary>Gets the value for an incarnation that is unknown or, as in some tests, unused.</summary>
     public static Incarnation None => default;
 
-    /// <summary>It is not known yet in which life a node answers, or whether it does; no node is in this one.</summary>
+    /// <summary>
+    /// Gets a placeholder for a peer that has not been contacted yet, so that its incarnation and reachability are unknown. No node has this incarnation.
+    /// </summary>
     public static Incarnation NotAsked => new(uint.MaxValue, 0);
 
+    /// <summary>Gets whether the incarnation is unknown.</summary>
     public bool IsNone => Starts == 0;
 
-    /// <summary>Whether it is the same life, whatever is known of its program.</summary>
+    /// <summary>Returns whether both values identify the same incarnation. <see cref="Level"/> is ignored.</summary>
     public bool Equals(Incarnation other) => Starts == other.Starts && Nonce == other.Nonce;
 
+    /// <inheritdoc/>
     public override int GetHashCode() => unchecked((int)(Starts ^ Nonce));
 
+    /// <inheritdoc/>
     public override string ToString() => IsNone ? "unknown" : System.FormattableString.Invariant($"{Starts}/{Nonce:x8}");
 }

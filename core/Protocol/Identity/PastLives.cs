@@ -4,20 +4,21 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Protocol.Identity;
 
 /// <summary>
-/// The nonces of a directory's lives before the present one, the latest first, as many as <see cref="Max"/>. An image of the directory that has been started a
-/// few times has a count of starts that looks like progress, but another past (Z4).
+/// The nonces of up to <see cref="Max"/> earlier incarnations of a data directory, newest first. They expose a stale copy of the directory that has been
+/// restarted often enough for its startup count to look current.
 /// </summary>
 public readonly struct PastLives : IEquatable<PastLives>
 {
-    /// <summary>So many are remembered.</summary>
+    /// <summary>The maximum number of earlier incarnations that are kept.</summary>
     public const int Max = 32;
 
-    /// <summary>Bytes that <see cref="Write"/> takes.</summary>
+    /// <summary>The number of bytes that <see cref="Write"/> writes.</summary>
     public const int Bytes = Max * sizeof(uint);
 
     private readonly uint[]? _nonces;
 
-    /// <param name="nonces">The latest first, <see cref="Max"/> at most.</param>
+    /// <summary>Creates a list of earlier incarnations from their nonces.</summary>
+    /// <param name="nonces">At most <see cref="Max"/> nonces, newest first.</param>
     public PastLives(params ReadOnlySpan<uint> nonces)
     {
         Invariant.Holds(nonces.Length <= Max, "a past is as long as is remembered", nonces.Length, Max);
@@ -26,33 +27,39 @@ public readonly struct PastLives : IEquatable<PastLives>
 
     private ReadOnlySpan<uint> Nonces => _nonces;
 
+    /// <summary>Returns whether two lists contain the same nonces in the same order.</summary>
     public static bool operator ==(PastLives left, PastLives right) => left.Equals(right);
 
+    /// <summary>Returns whether two lists of nonces differ.</summary>
     public static bool operator !=(PastLives left, PastLives right) => !left.Equals(right);
 
-    /// <summary>The past of the life that follows one which has this past.</summary>
+    /// <summary>Returns the list for the next incarnation: the nonce of <paramref name="ended"/>, followed by these nonces.</summary>
     public PastLives After(Incarnation ended) => ended.IsNone ? this : new PastLives([ended.Nonce, .. Nonces[..Math.Min(Nonces.Length, Max - 1)]]);
 
-    /// <summary>The nonce of the life so many starts ago, 1 and up; 0: not known.</summary>
+    /// <summary>Returns the nonce of the incarnation that began the specified number of startups ago (1 or more), or 0 if it is unknown.</summary>
     public uint NonceBefore(uint starts) => starts - 1 < Nonces.Length ? Nonces[(int)starts - 1] : 0;
 
+    /// <inheritdoc/>
     public bool Equals(PastLives other) => ReferenceEquals(_nonces, other._nonces) || Nonces.SequenceEqual(other.Nonces);
 
+    /// <inheritdoc/>
     public override bool Equals(object? obj) => obj is PastLives other && Equals(other);
 
+    /// <inheritdoc/>
     public override int GetHashCode() => (int)NonceBefore(1);
 
+    /// <inheritdoc/>
     public override string ToString() => string.Join(' ', _nonces?.Select(nonce => nonce.ToString("x8", System.Globalization.CultureInfo.InvariantCulture)) ?? []);
 
-    /// <summary>Writes all of them, little-endian; what there is none of is 0.</summary>
-    /// <param name="target">At least <see cref="Bytes"/>.</param>
+    /// <summary>Writes the nonces in little-endian order, and fills the unused slots with zeros.</summary>
+    /// <param name="target">The destination, which must be at least <see cref="Bytes"/> bytes long.</param>
     public void Write(Span<byte> target)
     {
         target[..Bytes].Clear();
         for (int i = 0; i < Nonces.Length; i++) BinaryPrimitives.WriteUInt32LittleEndian(target[(i * sizeof(uint))..], Nonces[i]);
     }
 
-    /// <summary>Reads what <see cref="Write"/> wrote. None of it, where there are fewer than <see cref="Bytes"/>.</summary>
+    /// <summary>Reads the nonces that <see cref="Write"/> wrote. Returns an empty list if the source is shorter than <see cref="Bytes"/> bytes.</summary>
     public static PastLives Read(ReadOnlySpan<byte> source)
     {
         if (source.Length < Bytes) return default;

@@ -3,24 +3,26 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Protocol.Log;
 
 /// <summary>
-/// One entry of the replicated log. The payload is never changed after the entry has been made: the log, the disk writer and
-/// the applier share it without copying.
+/// An entry in the replicated log. Its payload must never be modified, because the log, the disk writer and the state machine share it without copying.
 /// </summary>
-/// <param name="Position">Term and index.</param>
-/// <param name="Kind">What <paramref name="Payload"/> means.</param>
-/// <param name="Payload">Immutable from here on; empty or a date for <see cref="EntryKind.Noop"/>.</param>
-/// <param name="Stamp">The leader's time, and the feature level that a reader has to know.</param>
+/// <param name="Position">The entry's term and index.</param>
+/// <param name="Kind">The kind of entry, which determines the meaning of <paramref name="Payload"/>.</param>
+/// <param name="Payload">The entry's immutable data. For <see cref="EntryKind.Noop"/>, it is empty or contains a date.</param>
+/// <param name="Stamp">The cluster time at which the leader appended the entry, and the feature level that is required to read it.</param>
 public readonly record struct Entry(LogPosition Position, EntryKind Kind, ReadOnlyMemory<byte> Payload, EntryStamp Stamp = default)
 {
+    /// <summary>Gets the term of the leader that appended the entry.</summary>
     public long Term => Position.Term;
 
+    /// <summary>Gets the entry's index in the log.</summary>
     public long Index => Position.Index;
 
-    /// <summary>What the entry counts for in byte limits: its payload and a fixed share for its header.</summary>
+    /// <summary>Gets the number of bytes that the entry counts toward size limits: the length of its payload plus <see cref="HeaderSize"/>.</summary>
     public int Size => Payload.Length + HeaderSize;
 
-    /// <summary>Bytes of header that an entry costs on the wire: term, index, length, kind, stamp.</summary>
+    /// <summary>The size of an entry's header on the wire, in bytes. The header contains the term, index, length, kind and stamp.</summary>
     public const int HeaderSize = 32;
 
+    /// <inheritdoc/>
     public override string ToString() => $"{Position} {Kind} ({Payload.Length} bytes)";
 }

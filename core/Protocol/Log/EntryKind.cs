@@ -2,24 +2,25 @@ using DEngine.Protocol.Client;
 
 namespace DEngine.Protocol.Log;
 
-/// <summary>What a log entry carries. The numbers are on disk and on the wire: never renumber.</summary>
+/// <summary>Specifies what a log entry contains.</summary>
+/// <remarks>The numeric values are stored on disk and sent on the wire, and must never change.</remarks>
 public enum EntryKind : byte
 {
     /// <summary>
-    /// What a leader appends first in its term so that it can commit by counting (Raft §5.4.2, §8). From feature level 0.4 on it holds the date, and a leader
-    /// also appends it to record the time.
+    /// The no-op entry that a leader appends at the start of its term, so that it can commit the entries of earlier terms (Raft §5.4.2, §8). From feature level
+    /// 0.4 on, it contains the date, and a leader also appends it to record the time.
     /// </summary>
     Noop = 1,
 
-    /// <summary>A client's command for the state machine, wrapped with its session (<see cref="SessionEnvelope"/>).</summary>
+    /// <summary>A client's command for the state machine, wrapped with its session information (<see cref="SessionEnvelope"/>).</summary>
     Command = 2,
 
-    /// <summary>Opens a client session; its identity is the index at which this entry is applied.</summary>
+    /// <summary>An entry that opens a client session. The session's ID is derived from the entry's position and the cluster's history.</summary>
     RegisterSession = 3,
 
-    /// <summary>The members from here on (<c>MembershipFormat</c>): in effect as soon as it is in a log.</summary>
+    /// <summary>The new cluster membership. It takes effect on a node as soon as it is appended to that node's log.</summary>
     Membership = 4,
 
-    /// <summary>Empty: what a witness keeps in place of any entry but <see cref="Membership"/>.</summary>
+    /// <summary>An empty placeholder that a witness stores instead of any entry other than <see cref="Membership"/>.</summary>
     Omitted = 5,
 }

@@ -1,15 +1,15 @@
 namespace DEngine;
 
-/// <summary>How a call to the outside world has ended.</summary>
-/// <remarks>The numbers are in the log.</remarks>
+/// <summary>Specifies how an external call ended.</summary>
+/// <remarks>The numeric values are stored in the log, and must never change.</remarks>
 public enum CallOutcome
 {
-    /// <summary>Its handler has returned an answer.</summary>
+    /// <summary>The call's handler returned a response.</summary>
     Answered = 0,
 
-    /// <summary>Its handler has said that it failed for good, by a <c>CallFailedException</c>.</summary>
+    /// <summary>The call's handler reported a permanent failure by throwing <c>CallFailedException</c>.</summary>
     Failed = 1,
 
-    /// <summary>It was given up, at its deadline or by an operator. It may have happened all the same.</summary>
+    /// <summary>The call was abandoned at its deadline or by an operator. It may still have taken effect in the external system.</summary>
     Unknown = 2,
 }

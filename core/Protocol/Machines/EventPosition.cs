@@ -6,22 +6,24 @@ using System.Text.Json.Serialization;
 namespace DEngine;
 
 /// <summary>
-/// The place of an event among all events of its state machine. Keep its text, such as <c>12-9f3a6c01d2e47b58</c>, to go on after it later. The default value
-/// is the place before the first event.
+/// The position of an event in its state machine's event stream. To resume reading after the event, save the position's string form, such as
+/// <c>12-9f3a6c01d2e47b58</c>. The default value is the position before the first event.
 /// </summary>
-/// <param name="Number">Counts the state machine's events from 1, without gaps.</param>
+/// <param name="Number">The event's sequence number in its state machine. Numbers start at 1 and have no gaps.</param>
 /// <param name="History">
-/// Names the cluster's history and term in which the event happened. After a restore the same number may belong to another event, and this shows it. 0: not checked.
+/// Identifies the cluster history and the term in which the event occurred. It detects that a restore has given the same number to a different event. 0
+/// disables that check.
 /// </param>
 [JsonConverter(typeof(EventPositionConverter))]
 public readonly record struct EventPosition(long Number, ulong History = 0)
 {
-    /// <summary>Reads what <see cref="ToString"/> has written, or a plain number.</summary>
-    /// <exception cref="FormatException">The text is neither.</exception>
+    /// <summary>Parses an event position from the output of <see cref="ToString"/>, or from a plain event number.</summary>
+    /// <exception cref="FormatException">The text is in neither format.</exception>
     public static EventPosition Parse(string text) => TryParse(text, out EventPosition position) ? position
         : throw new FormatException("The position of an event is a number, or a text such as 12-9f3a6c01d2e47b58 that an earlier event has given.");
 
-    /// <summary>Reads what <see cref="ToString"/> has written, or a plain number.</summary>
+    /// <summary>Tries to parse an event position from the output of <see cref="ToString"/>, or from a plain event number.</summary>
+    /// <returns>True if the text was parsed; otherwise, false.</returns>
     public static bool TryParse([NotNullWhen(true)] string? text, out EventPosition position)
     {
         position = default;
@@ -33,7 +35,7 @@ public readonly record struct EventPosition(long Number, ulong History = 0)
         return true;
     }
 
-    /// <inheritdoc/>
+    /// <summary>Returns the position as a string that <see cref="Parse"/> accepts, such as <c>12-9f3a6c01d2e47b58</c>.</summary>
     public override string ToString() => History == 0 ? Number.ToString(CultureInfo.InvariantCulture) : string.Create(CultureInfo.InvariantCulture, $"{Number}-{History:x16}");
 }
 

@@ -27,7 +27,7 @@ internal static class NamePrefix
     {
         ArgumentNullException.ThrowIfNull(name);
         return IsValid(name) ? [.. Mark, (byte)name.Length, .. Encoding.ASCII.GetBytes(name)]
-            : throw new ArgumentException($"The name of a state machine is {Rule}, not \"{name}\".", nameof(name));
+            : throw new ArgumentException($"A state machine name must be {Rule}, not \"{name}\".", nameof(name));
     }
 
     public static int LengthOf(string name) => Mark.Length + 1 + name.Length;

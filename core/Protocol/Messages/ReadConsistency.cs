@@ -1,14 +1,16 @@
 namespace DEngine.Protocol.Messages;
 
-/// <summary>How strong a read is asked for (CONTRACT: read_consistency).</summary>
+/// <summary>Specifies the consistency level of a read.</summary>
 public enum ReadConsistency : byte
 {
-    /// <summary>Sees every write that had been acknowledged when the read began; a quorum confirms the leader (Raft §8, thesis §6.4).</summary>
+    /// <summary>The read sees every write that was acknowledged before the read began. A quorum confirms the leader (Raft §8, thesis §6.4).</summary>
     Linearizable = 0,
 
-    /// <summary>As linearizable while clocks keep within the stated drift; served by the leader's lease without a quorum round.</summary>
+    /// <summary>
+    /// The read relies on the leader's lease, without a round trip to a quorum. It is linearizable as long as clock drift stays within the documented bound.
+    /// </summary>
     Lease = 1,
 
-    /// <summary>Whatever this node has applied.</summary>
+    /// <summary>The read sees whatever the serving node has applied, which may be stale.</summary>
     Eventual = 2,
 }

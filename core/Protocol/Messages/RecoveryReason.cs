@@ -1,20 +1,21 @@
 namespace DEngine.Protocol.Messages;
 
-/// <summary>Why a node may lack what it has once acknowledged. The numbers are on disk and on the wire: never renumber.</summary>
+/// <summary>Specifies why a node may be missing log entries that it has acknowledged.</summary>
+/// <remarks>The numeric values are stored on disk and sent on the wire, and must never change.</remarks>
 public enum RecoveryReason : byte
 {
-    /// <summary>It lacks nothing.</summary>
+    /// <summary>No entries are missing.</summary>
     None = 0,
 
-    /// <summary>Its machine went down while acknowledged entries were not synced yet (memory-first persistence).</summary>
+    /// <summary>The node's machine went down before acknowledged entries were flushed to disk (memory-first persistence).</summary>
     UnsyncedLost = 1,
 
-    /// <summary>Part of its log can no longer be read.</summary>
+    /// <summary>Part of the node's log is corrupted and can no longer be read.</summary>
     Damaged = 2,
 
     /// <summary>
-    /// Its directory is an older image: a later life of it has voted and acknowledged what this one does not remember. Nothing gives that back; the member is
-    /// to be replaced.
+    /// The node's data directory is a stale copy: a later incarnation of it cast votes and acknowledged entries that this copy does not contain. They cannot be
+    /// recovered, so the member must be replaced.
     /// </summary>
     Superseded = 3,
 }

@@ -3,13 +3,15 @@ using System.Runtime.CompilerServices;
 namespace DEngine.Protocol.Primitives;
 
 /// <summary>
-/// A seeded stream of numbers: xoshiro256** (Blackman and Vigna, 2018), its state filled by SplitMix64. The same seed gives the same
-/// stream on every machine and runtime version, which System.Random does not promise. A mutable struct: hold it in a field, pass it by ref.
+/// A seeded pseudorandom number generator. Unlike <c>System.Random</c>, it is guaranteed to produce the same sequence for a seed on every machine and runtime
+/// version. It is a mutable struct: store it in a field, and pass it by reference.
 /// </summary>
+/// <remarks>The algorithm is xoshiro256** (Blackman and Vigna, 2018), seeded by SplitMix64.</remarks>
 public struct DeterministicRandom
 {
     private ulong _s0, _s1, _s2, _s3;
 
+    /// <summary>Creates a generator with the specified seed.</summary>
     public DeterministicRandom(ulong seed)
     {
         _s0 = Mix(ref seed);
@@ -18,7 +20,10 @@ public struct DeterministicRandom
         _s3 = Mix(ref seed);
     }
 
-    /// <summary>A stream of its own for one concern, so that drawing more numbers for one does not shift another's.</summary>
+    /// <summary>
+    /// Creates an independent generator for one purpose, which <paramref name="concern"/> identifies. Drawing more numbers for one purpose does not change the
+    /// sequence of another.
+    /// </summary>
     public static DeterministicRandom For(ulong seed, ulong concern)
     {
         ulong mixed = seed;
@@ -27,6 +32,7 @@ public struct DeterministicRandom
         return new DeterministicRandom(first ^ Mix(ref mixed));
     }
 
+    /// <summary>Returns a random 64-bit unsigned integer.</summary>
     public ulong NextUInt64()
     {
         ulong result = ulong.RotateLeft(_s1 * 5, 7) * 9;
@@ -40,23 +46,26 @@ public struct DeterministicRandom
         return result;
     }
 
-    /// <summary>A number in [0, <paramref name="exclusiveMax"/>). The bias of the multiply-shift (under 2^-32 for small ranges) does not matter here.</summary>
+    /// <summary>
+    /// Returns a random integer that is at least 0 and less than <paramref name="exclusiveMax"/>, which must be positive. The bias is below 2^-32 for small
+    /// ranges.
+    /// </summary>
     public long Next(long exclusiveMax)
     {
         Invariant.Holds(exclusiveMax > 0, "random range must not be empty");
         return (long)Math.BigMul(NextUInt64(), (ulong)exclusiveMax, out _);
     }
 
-    /// <summary>A number in [<paramref name="inclusiveMin"/>, <paramref name="inclusiveMax"/>].</summary>
+    /// <summary>Returns a random integer from <paramref name="inclusiveMin"/> to <paramref name="inclusiveMax"/>, inclusive.</summary>
     public long Between(long inclusiveMin, long inclusiveMax) => inclusiveMin + Next(inclusiveMax - inclusiveMin + 1);
 
-    /// <inheritdoc cref="Between(long, long)"/>
+    /// <summary>Returns a random duration from <paramref name="inclusiveMin"/> to <paramref name="inclusiveMax"/>, inclusive.</summary>
     public TimeSpan Between(TimeSpan inclusiveMin, TimeSpan inclusiveMax) => new(Between(inclusiveMin.Ticks, inclusiveMax.Ticks));
 
-    /// <summary>True with the given probability, in [0, 1].</summary>
+    /// <summary>Returns true with the specified probability, from 0 to 1.</summary>
     public bool Chance(double probability) => NextDouble() < probability;
 
-    /// <summary>A number in [0, 1).</summary>
+    /// <summary>Returns a random number that is at least 0 and less than 1.</summary>
     public double NextDouble() => (NextUInt64() >> 11) * (1.0 / (1UL << 53));
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

@@ -33,11 +33,11 @@ internal sealed record Quota(QuotaKind Kind, string Name)
 
     /// <summary>Why there can be no such quota; null: there can.</summary>
     public string? Mistake => Kind == QuotaKind.User
-        ? AccessFields.MistakeOfName("user", Name) ?? ((Bytes ?? Keys) is not null ? "Bytes and keys are limited for a prefix, and not for a user." : null)
-            ?? (RequestsPerSecond < 1 ? "A rate is 1 or more requests a second." : null)
+        ? AccessFields.MistakeOfName("user", Name) ?? ((Bytes ?? Keys) is not null ? "Byte and key limits apply only to a prefix, not to a user." : null)
+            ?? (RequestsPerSecond < 1 ? "A rate limit must be at least 1 request per second." : null)
         : Name.Length > 0 && AccessFields.MistakeOfName("prefix", Name) is not null
-            ? $"The prefix of a quota is at most {AccessFields.NameBytesMax} bytes of text without control characters."
-        : (RequestsPerSecond ?? Leases) is not null ? "Requests and leases are limited for a user, and not for a prefix." : null;
+            ? $"The prefix of a quota must be at most {AccessFields.NameBytesMax} bytes of text without control characters."
+        : (RequestsPerSecond ?? Leases) is not null ? "Request and lease limits apply only to a user, not to a prefix." : null;
 
     /// <summary>Bytes that are no quota leave the reader invalid.</summary>
     public static Quota Read(FieldReader fields)

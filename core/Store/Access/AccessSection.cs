@@ -33,6 +33,7 @@ internal static class AccessSection
             session?.Owner = fields.Number(min: 1);
         }
 
-        return fields.IsValid ? state : throw new InvalidDataException("A snapshot's users and roles cannot be read: another version wrote it. Start with that version.");
+        return fields.IsValid ? state
+            : throw new InvalidDataException("The snapshot's users and roles cannot be read: a different version of DEngine wrote it. Run that version.");
     }
 }

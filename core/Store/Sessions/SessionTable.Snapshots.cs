@@ -36,7 +36,7 @@ internal sealed partial class SessionTable
     {
         if (!_hasReadBranch)
         {
-            if (piece.Length < BranchBytes) throw Malformed("does not say which branch of history its sessions are of");
+            if (piece.Length < BranchBytes) throw Malformed("does not specify the history branch that its sessions belong to");
             _branch = BinaryPrimitives.ReadUInt64LittleEndian(piece);
             piece = piece[BranchBytes..];
             _hasReadBranch = true;
@@ -44,7 +44,7 @@ internal sealed partial class SessionTable
 
         while (!piece.IsEmpty)
         {
-            if (piece.Length < SessionHeaderBytes) throw Malformed("ends within a session");
+            if (piece.Length < SessionHeaderBytes) throw Malformed("ends in the middle of a session");
             ulong id = BinaryPrimitives.ReadUInt64LittleEndian(piece);
             long lastUsed = BinaryPrimitives.ReadInt64LittleEndian(piece[8..]);
             ulong acknowledgedBelow = BinaryPrimitives.ReadUInt64LittleEndian(piece[16..]);
@@ -52,12 +52,12 @@ internal sealed partial class SessionTable
             piece = piece[SessionHeaderBytes..];
             bool follows = lastUsed > (_mostRecent?.LastUsedIndex ?? 0) && !_byId.ContainsKey(id);
             if (id == 0 || !follows) throw Malformed($"lists session {id} out of order");
-            if (_byId.Count == _options.SessionsMax) throw Malformed($"holds more than the {_options.SessionsMax} sessions that this node may have");
+            if (_byId.Count == _options.SessionsMax) throw Malformed($"exceeds this node's limit of {_options.SessionsMax} sessions");
             var session = new Session(id, _options.RememberedRepliesMax);
             session.Replies.Acknowledge(acknowledgedBelow);
             for (; replies > 0; replies--)
             {
-                if (!session.Replies.TryRead(ref piece)) throw Malformed($"holds a reply of session {id} that does not fit");
+                if (!session.Replies.TryRead(ref piece)) throw Malformed($"contains an invalid reply for session {id}");
             }
 
             _byId.Add(id, session);
@@ -66,5 +66,5 @@ internal sealed partial class SessionTable
     }
 
     private static InvalidDataException Malformed(string what) =>
-        new($"The sessions of a snapshot cannot be taken over: the snapshot {what}. All nodes of a cluster need the same session options and version.");
+        new($"Client sessions cannot be restored: the snapshot {what}. All nodes in a cluster must use the same session options and version.");
 }

@@ -29,7 +29,8 @@ internal sealed class Timeline(TimeMarks closed, TimeMark newest)
         var fields = new FieldReader(bytes);
         TimeMark before = default;
         var timeline = new Timeline(TimeMarks.Of(marksMax => fields.List(marksMax, ReadMark)), ReadMark(fields));
-        return fields.IsComplete ? timeline : throw new InvalidDataException("A snapshot's times of revisions cannot be read: another version wrote it.");
+        return fields.IsComplete ? timeline
+            : throw new InvalidDataException("The snapshot's revision timestamps cannot be read: a different version of DEngine wrote it.");
 
         TimeMark ReadMark(FieldReader fields)
         {

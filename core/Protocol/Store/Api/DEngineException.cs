@@ -2,13 +2,16 @@ using DEngine.Protocol.Client;
 
 namespace DEngine;
 
-/// <summary>A request was not carried out as asked. The subclass says whether anything may have happened and what to do next.</summary>
+/// <summary>
+/// The base class of the exceptions that are thrown when a DEngine request fails. The derived type indicates whether the request may have taken effect, and
+/// what to do next.
+/// </summary>
 public abstract class DEngineException : Exception
 {
     private protected DEngineException(string code, string message, Exception? inner = null)
         : base(message, inner) => Code = code;
 
-    /// <summary>One of <see cref="ErrorCodes"/>: for programs, and the same over HTTP.</summary>
+    /// <summary>Gets the machine-readable error code, which is one of the <see cref="ErrorCodes"/>. The HTTP API uses the same codes.</summary>
     public string Code { get; }
 
     /// <summary>The outcome of a command whose refusal has named no cause, as that of a release before 0.5; otherwise null.</summary>
@@ -21,7 +24,9 @@ public abstract class DEngineException : Exception
     internal bool IsOfOwnQuota { get; init; }
 }
 
-/// <summary>The request can never succeed as it is: mend it. Nothing has changed.</summary>
+/// <summary>The exception that is thrown when a request is invalid, and must be corrected before it is retried. The request had no effect.</summary>
+/// <param name="message">The error message.</param>
+/// <param name="code">The error code, which is one of the <see cref="ErrorCodes"/>.</param>
 public sealed class InvalidRequestException(string message, string code = ErrorCodes.InvalidRequest) : DEngineException(code, message)
 {
     /// <summary>The message names what the application has stored or set up, so it is not for the application's visitors.</summary>

@@ -1,78 +1,78 @@
 namespace DEngine;
 
-/// <summary>The <see cref="DEngineException.Code"/>s: stable, the same over HTTP.</summary>
+/// <summary>Defines the values of <see cref="DEngineException.Code"/>. The codes are stable across releases, and the HTTP API uses the same ones.</summary>
 public static class ErrorCodes
 {
-    /// <summary>The request can never succeed as it is.</summary>
+    /// <summary>The request is invalid, and cannot succeed unless it is changed.</summary>
     public const string InvalidRequest = "invalid_request";
 
-    /// <summary>A key or value is longer than the configured limit.</summary>
+    /// <summary>A key, a value, or the request or its result exceeds a size limit.</summary>
     public const string TooLarge = "too_large";
 
-    /// <summary>Too much is waiting already; nothing has happened.</summary>
+    /// <summary>The node is overloaded, for example because too many requests are pending. The request had no effect.</summary>
     public const string Overloaded = "overloaded";
 
-    /// <summary>No leader was found in time; nothing has happened.</summary>
+    /// <summary>No leader was found before the timeout. The request had no effect.</summary>
     public const string NoLeader = "no_leader";
 
-    /// <summary>This node cannot serve, as when it is starting or stopping; nothing has happened.</summary>
+    /// <summary>The node cannot serve requests, for example because it is starting or stopping. The request had no effect.</summary>
     public const string NotReady = "not_ready";
 
-    /// <summary>The write may or may not have happened, or may yet.</summary>
+    /// <summary>The outcome of the write is unknown: it may or may not have been applied, and may still be applied later.</summary>
     public const string UnknownOutcome = "unknown_outcome";
 
-    /// <summary>The leader's disk has no room, or the store has reached its quota; nothing has happened.</summary>
+    /// <summary>The leader's disk is full, or the store has reached its quota. The request had no effect.</summary>
     public const string StorageFull = "storage_full";
 
-    /// <summary>A state machine of the application has halted; nothing has happened.</summary>
+    /// <summary>One of the application's state machines has halted. The request had no effect.</summary>
     public const string Halted = "halted";
 
-    /// <summary>The node has no such service, or the service has no such message for this caller; nothing has happened.</summary>
+    /// <summary>The node has no such service, or the service has no such message for this caller. The request had no effect.</summary>
     public const string NotFound = "not_found";
 
-    /// <summary>The cluster has not reached the feature level that the request needs: see <c>dengine upgrade</c>.</summary>
+    /// <summary>The request requires a higher feature level than the cluster has. See <c>dengine upgrade</c>.</summary>
     public const string UpgradeRequired = "upgrade_required";
 
-    /// <summary>The lease has ended, or never existed; nothing has happened.</summary>
+    /// <summary>The lease has expired, was revoked, or never existed. The request had no effect.</summary>
     public const string LeaseNotFound = "lease_not_found";
 
-    /// <summary>A lease with that id exists; nothing has happened.</summary>
+    /// <summary>A lease with that ID already exists. The request had no effect.</summary>
     public const string LeaseExists = "lease_exists";
 
-    /// <summary>A lock, a leadership or a place in the queue for one has ended with its lease or its key.</summary>
+    /// <summary>A lock, a leadership, or a place in the queue for one was lost, because its lease ended or its key was deleted.</summary>
     public const string LockLost = "lock_lost";
 
-    /// <summary>A put was to keep the value or lease of a key that does not exist; nothing has happened.</summary>
+    /// <summary>A put tried to keep the value or lease of a key that does not exist. The request had no effect.</summary>
     public const string KeyNotFound = "key_not_found";
 
-    /// <summary>The store no longer keeps the revision.</summary>
+    /// <summary>The requested revision has been compacted, and is no longer available.</summary>
     public const string Compacted = "compacted";
 
-    /// <summary>The store has not reached the revision.</summary>
+    /// <summary>The requested revision is later than the store's current revision.</summary>
     public const string FutureRevision = "future_revision";
 
-    /// <summary>The cluster cannot tell exactly which revision it had at the time.</summary>
+    /// <summary>The cluster cannot determine exactly which revision was current at the requested time.</summary>
     public const string TimeUnavailable = "time_unavailable";
 
-    /// <summary>The cluster has accepted a loss or has been restored, so a revision that a watch has delivered may now stand for another change.</summary>
+    /// <summary>The cluster accepted a data loss or was restored, so a revision that a watch has delivered may now refer to a different change.</summary>
     public const string HistoryChanged = "history_changed";
 
-    /// <summary>The cluster requires a login, and the caller has none that is valid; nothing has happened.</summary>
+    /// <summary>The cluster requires authentication, and the caller has no valid credentials. The request had no effect.</summary>
     public const string Unauthenticated = "unauthenticated";
 
-    /// <summary>The caller's roles do not allow the request; nothing has happened.</summary>
+    /// <summary>The caller's roles do not permit the request. The request had no effect.</summary>
     public const string PermissionDenied = "permission_denied";
 
-    /// <summary>A user of that name exists.</summary>
+    /// <summary>A user with that name already exists.</summary>
     public const string UserExists = "user_exists";
 
-    /// <summary>No user has that name.</summary>
+    /// <summary>No user with that name exists.</summary>
     public const string UserNotFound = "user_not_found";
 
-    /// <summary>A role of that name exists.</summary>
+    /// <summary>A role with that name already exists.</summary>
     public const string RoleExists = "role_exists";
 
-    /// <summary>No role has that name.</summary>
+    /// <summary>No role with that name exists.</summary>
     public const string RoleNotFound = "role_not_found";
 
     /// <summary>The user does not have the role.</summary>
@@ -81,15 +81,15 @@ public static class ErrorCodes
     /// <summary>The role has no permission on exactly that key or range.</summary>
     public const string PermissionNotGranted = "permission_not_granted";
 
-    /// <summary>Authentication cannot be turned on without the user root.</summary>
+    /// <summary>Authentication cannot be enabled until the <c>root</c> user exists.</summary>
     public const string RootUserMissing = "root_user_missing";
 
-    /// <summary>Authentication cannot be turned on until the user root has the role root.</summary>
+    /// <summary>Authentication cannot be enabled until the <c>root</c> user has the <c>root</c> role.</summary>
     public const string RootRoleMissing = "root_role_missing";
 
-    /// <summary>The user root keeps the role root while authentication is on.</summary>
+    /// <summary>The <c>root</c> user must exist and keep the <c>root</c> role while authentication is enabled.</summary>
     public const string RootRequired = "root_required";
 
-    /// <summary>There is no login while authentication is off.</summary>
+    /// <summary>The caller tried to authenticate, but authentication is disabled.</summary>
     public const string AuthNotEnabled = "auth_not_enabled";
 }

@@ -1,34 +1,40 @@
 namespace DEngine;
 
-/// <summary>One key, or all keys between two bounds, in the order of their unsigned bytes. A string or bytes convert to that one key, never to a prefix.</summary>
+/// <summary>
+/// A single key, or all keys between two bounds. Keys are ordered by their unsigned bytes. A string or bytes convert implicitly to a single key, never to a
+/// prefix.
+/// </summary>
 public readonly struct KeyRange
 {
     private readonly bool _isInterval;
 
     private KeyRange(ReadOnlyMemory<byte> start, ReadOnlyMemory<byte> end, bool isInterval) => (Start, End, _isInterval) = (start, end, isInterval);
 
-    /// <summary>Every key.</summary>
+    /// <summary>Gets the range that contains every key.</summary>
     public static KeyRange All => new(default, default, isInterval: true);
 
-    /// <summary>The key, or the lower bound, which is included.</summary>
+    /// <summary>Gets the single key, or the inclusive lower bound of the range.</summary>
     public ReadOnlyMemory<byte> Start { get; }
 
-    /// <summary>The upper bound, which is left out. Empty for one key, and where there is no upper bound.</summary>
+    /// <summary>Gets the exclusive upper bound of the range. It is empty for a single key, and for a range without an upper bound.</summary>
     public ReadOnlyMemory<byte> End { get; }
 
-    /// <summary>Whether it is the one key <see cref="Start"/>.</summary>
+    /// <summary>Gets whether the range is the single key <see cref="Start"/>.</summary>
     public bool IsSingleKey => !_isInterval;
 
+    /// <summary>Converts a string to a range that contains only that key, encoded as UTF-8.</summary>
     public static implicit operator KeyRange(string key) => Key(key);
 
+    /// <summary>Converts a byte array to a range that contains only that key. The bytes are not copied.</summary>
     public static implicit operator KeyRange(byte[] key) => Key(key);
 
+    /// <summary>Converts bytes to a range that contains only that key. The bytes are not copied.</summary>
     public static implicit operator KeyRange(ReadOnlyMemory<byte> key) => Key(key);
 
-    /// <summary>One key.</summary>
+    /// <summary>Creates a range that contains only the specified key.</summary>
     public static KeyRange Key(StoreBytes key) => new(key.Memory, default, isInterval: false);
 
-    /// <summary>The keys that begin with a prefix; all for an empty one.</summary>
+    /// <summary>Creates a range of all keys that start with the specified prefix. An empty prefix matches every key.</summary>
     public static KeyRange Prefix(StoreBytes prefix)
     {
         byte[] end = prefix.Memory.Span.TrimEnd(byte.MaxValue).ToArray();
@@ -36,13 +42,16 @@ public readonly struct KeyRange
         return new KeyRange(prefix.Memory, end, isInterval: true);
     }
 
-    /// <summary>The keys from <paramref name="start"/> up to, and without, <paramref name="end"/>. An empty end is no bound.</summary>
+    /// <summary>
+    /// Creates a range from <paramref name="start"/> (inclusive) to <paramref name="end"/> (exclusive). If <paramref name="end"/> is empty, the range has no
+    /// upper bound.
+    /// </summary>
     public static KeyRange Between(StoreBytes start, StoreBytes end) => new(start.Memory, end.Memory, isInterval: true);
 
-    /// <summary>The keys from <paramref name="start"/> on.</summary>
+    /// <summary>Creates a range of all keys that are greater than or equal to <paramref name="start"/>.</summary>
     public static KeyRange From(StoreBytes start) => new(start.Memory, default, isInterval: true);
 
-    /// <summary>Whether a key is in the range.</summary>
+    /// <summary>Returns whether the range contains the specified key.</summary>
     public bool Contains(ReadOnlySpan<byte> key) => IsSingleKey
         ? key.SequenceEqual(Start.Span)
         : key.SequenceCompareTo(Start.Span) >= 0 && (End.IsEmpty || key.SequenceCompareTo(End.Span) < 0);

@@ -2,24 +2,24 @@ using System.Text;
 
 namespace DEngine;
 
-/// <summary>A key with its value.</summary>
+/// <summary>A key with its value and metadata.</summary>
 /// <param name="Key">The key's bytes.</param>
 /// <param name="Value">The value's bytes.</param>
-/// <param name="Revision">Index of the write that set it.</param>
+/// <param name="Revision">The revision at which the key was last modified, which is the log index of that write.</param>
 public readonly record struct KeyValueEntry(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value, long Revision)
 {
-    /// <summary>The revision that created the key; a key that is deleted and put again gets a new one.</summary>
+    /// <summary>Gets the revision at which the key was created. A key that is deleted and put again gets a new create revision.</summary>
     public long CreateRevision { get; init; }
 
-    /// <summary>1 when the key is created, and one more with every put.</summary>
+    /// <summary>Gets the key's version, which is 1 when the key is created and increases by one with every put.</summary>
     public long Version { get; init; }
 
-    /// <summary>The lease whose end deletes the key; 0: none.</summary>
+    /// <summary>Gets the ID of the lease that the key is attached to, or 0 if there is none. The key is deleted when the lease ends.</summary>
     public long Lease { get; init; }
 
-    /// <summary>The key as UTF-8; bytes that are none become U+FFFD.</summary>
+    /// <summary>Gets the key decoded as UTF-8. Invalid bytes are replaced with U+FFFD.</summary>
     public string KeyText => Encoding.UTF8.GetString(Key.Span);
 
-    /// <summary>The value as UTF-8; bytes that are none become U+FFFD.</summary>
+    /// <summary>Gets the value decoded as UTF-8. Invalid bytes are replaced with U+FFFD.</summary>
     public string ValueText => Encoding.UTF8.GetString(Value.Span);
 }

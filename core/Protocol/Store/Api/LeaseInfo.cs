@@ -1,15 +1,17 @@
 namespace DEngine;
 
-/// <summary>A lease: when it ends, its keys are deleted in one revision.</summary>
-/// <param name="Id">Never 0.</param>
-/// <param name="TimeToLive">How long it lives after each renewal. Time in which the cluster has no leader does not count.</param>
-/// <param name="Remaining">What was left of that when the cluster last looked, which is at most 2 s ago.</param>
+/// <summary>Describes a lease. When a lease expires or is revoked, all keys that are attached to it are deleted in one revision.</summary>
+/// <param name="Id">The lease ID, which is never 0.</param>
+/// <param name="TimeToLive">
+/// The time to live (TTL): how long the lease lasts after each renewal. Time during which the cluster has no leader does not count.
+/// </param>
+/// <param name="Remaining">The remaining TTL when the cluster last checked, which was at most 2 seconds ago.</param>
 public sealed record LeaseInfo(long Id, TimeSpan TimeToLive, TimeSpan Remaining)
 {
-    /// <summary>How many keys it has; null in the answer to a renewal.</summary>
+    /// <summary>Gets the number of keys that are attached to the lease. Returns null in the response to a renewal.</summary>
     public int? KeyCount { get; init; }
 
-    /// <summary>Its keys in ascending order, if they were asked for.</summary>
+    /// <summary>Gets the keys that are attached to the lease, in ascending order. The list is empty unless the keys were requested.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> Keys { get; init; } = [];
 
     /// <summary>The user who has granted it; empty: none. It is not on the native wire.</summary>

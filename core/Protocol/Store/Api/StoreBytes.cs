@@ -6,34 +6,45 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace DEngine;
 
-/// <summary>A key or a value as an argument: pass a string, which becomes UTF-8, or bytes. Bytes are not copied, and must not change while they are in use.</summary>
+/// <summary>
+/// A key or value argument, which converts implicitly from a string (encoded as UTF-8) or from bytes. Arrays and memory are not copied, and must not be
+/// modified while they are in use.
+/// </summary>
+/// <param name="memory">The bytes of the key or value. They are not copied.</param>
 public readonly struct StoreBytes(ReadOnlyMemory<byte> memory)
 {
     /// <summary>The default encoder writes U+FFFD for every lone surrogate, so that different strings would be one key.</summary>
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
+    /// <summary>Gets the bytes of the key or value.</summary>
     public ReadOnlyMemory<byte> Memory { get; } = memory;
 
-    /// <exception cref="InvalidRequestException">The string holds half of a surrogate pair.</exception>
+    /// <summary>Converts a string to a key or value by encoding it as UTF-8.</summary>
+    /// <exception cref="InvalidRequestException">The string contains an unpaired surrogate.</exception>
     public static implicit operator StoreBytes(string text) => new(Encode(text));
 
+    /// <summary>Wraps a byte array as a key or value, without copying it.</summary>
     public static implicit operator StoreBytes(byte[] bytes) => new(bytes ?? throw new ArgumentNullException(nameof(bytes)));
 
+    /// <summary>Wraps read-only memory as a key or value, without copying it.</summary>
     public static implicit operator StoreBytes(ReadOnlyMemory<byte> bytes) => new(bytes);
 
+    /// <summary>Wraps memory as a key or value, without copying it.</summary>
     public static implicit operator StoreBytes(Memory<byte> bytes) => new(bytes);
 
-    /// <summary>Copied, as for <c>"text"u8</c>.</summary>
+    /// <summary>Copies a span of bytes, such as <c>"text"u8</c>, to a key or value.</summary>
     public static implicit operator StoreBytes(ReadOnlySpan<byte> bytes) => new(bytes.ToArray());
 
-    /// <summary>A value as JSON, for any call that takes bytes.</summary>
+    /// <summary>Serializes a value to JSON with the specified type metadata, for use with any method that takes bytes.</summary>
     public static StoreBytes Json<T>(T value, JsonTypeInfo<T> type) => new(JsonSerializer.SerializeToUtf8Bytes(value, type));
 
-    /// <inheritdoc cref="Json{T}(T, JsonTypeInfo{T})"/>
+    /// <summary>
+    /// Serializes a value to JSON with the default serializer options, for use with any method that takes bytes. This overload uses reflection.
+    /// </summary>
     [RequiresUnreferencedCode(JsonTypes.NeedsReflection), RequiresDynamicCode(JsonTypes.NeedsReflection)]
     public static StoreBytes Json<T>(T value) => Json(value, JsonTypes.Of<T>());
 
-    /// <inheritdoc cref="Json{T}(T, JsonTypeInfo{T})"/>
+    /// <summary>Serializes a value to JSON with the specified serializer options, for use with any method that takes bytes.</summary>
     [RequiresUnreferencedCode(JsonTypes.NeedsReflection), RequiresDynamicCode(JsonTypes.NeedsReflection)]
     public static StoreBytes Json<T>(T value, JsonSerializerOptions json) => Json(value, JsonTypes.Of<T>(json));
 

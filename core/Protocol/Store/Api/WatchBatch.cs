@@ -2,28 +2,33 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine;
 
-/// <summary>What a watch delivers.</summary>
+/// <summary>Options that control which changes a watch delivers.</summary>
 public sealed record KeyWatchOptions
 {
     /// <summary>
-    /// The first revision to deliver; 0: the changes after the watch is established. That is when <c>OpenWatchAsync</c> completes, or the first batch of progress
-    /// arrives. A write that is sent earlier may be left out.
+    /// Gets the first revision to deliver. The default, 0, delivers the changes made after the watch is established, which is when <c>OpenWatchAsync</c>
+    /// completes or the first progress batch arrives. A write that is sent before then may be missed.
     /// </summary>
     public long FromRevision { get; init; }
 
-    /// <summary>Events have the entry that they replace.</summary>
+    /// <summary>Gets whether each event includes the key's previous entry.</summary>
     public bool WithPrevious { get; init; }
 
+    /// <summary>Gets whether put events are filtered out.</summary>
     public bool SkipPuts { get; init; }
 
+    /// <summary>Gets whether delete events are filtered out.</summary>
     public bool SkipDeletes { get; init; }
 
-    /// <summary>Deliver a batch without events when the watch is established, and now and then while nothing matches.</summary>
+    /// <summary>
+    /// Gets whether the watch delivers progress batches, which have no events: one when the watch is established, and others periodically while no change
+    /// matches.
+    /// </summary>
     public bool WithProgress { get; init; }
 
     /// <summary>
-    /// End with <c>NoLeaderException</c> or <c>NotReadyException</c> after some seconds in which the watch may have missed changes, because no node answers or
-    /// its node has lost touch with the leader. Without it, a watch waits through an outage in silence.
+    /// Gets whether the watch fails with <c>NoLeaderException</c> or <c>NotReadyException</c> after several seconds in which it may have missed changes,
+    /// because no node responds or its node has lost contact with the leader. By default, a watch waits silently through an outage.
     /// </summary>
     public bool EndWhenStale { get; init; }
 
@@ -40,12 +45,14 @@ public sealed record KeyWatchOptions
     internal bool EndsQuietly { get; init; }
 }
 
-/// <summary>The changes of one revision that a watch matches, in the order in which they were made.</summary>
-/// <param name="Revision">Everything up to this revision has been delivered, unless <see cref="More"/> is set. To resume, watch from the next one.</param>
-/// <param name="Events">Empty: the batch only tells progress.</param>
+/// <summary>The changes in one revision that match a watch, in the order in which they were made.</summary>
+/// <param name="Revision">
+/// The revision up to which all changes have been delivered, unless <see cref="More"/> is true. To resume, watch from the next revision.
+/// </param>
+/// <param name="Events">The changes. The list is empty if the batch only reports progress.</param>
 public sealed record WatchBatch(long Revision, IReadOnlyList<KeyEvent> Events)
 {
-    /// <summary>The revision has more than 10,000 events or 4 MiB, and the next batch continues it.</summary>
+    /// <summary>Gets whether the next batch continues this revision, because the revision has more than 10,000 events or 4 MiB of data.</summary>
     public bool More => Offset > 0;
 
     /// <summary>Changes of the revision, matching or not, that lie before the next batch; 0: the revision is complete.</summary>
@@ -55,15 +62,18 @@ public sealed record WatchBatch(long Revision, IReadOnlyList<KeyEvent> Events)
     internal UnreadEvents? Unread { get; init; }
 }
 
-/// <summary>What happened to a key.</summary>
+/// <summary>Specifies the kind of change that was made to a key.</summary>
 public enum KeyEventType
 {
+    /// <summary>The key was created or updated.</summary>
     Put,
+
+    /// <summary>The key was deleted, either explicitly or because its lease ended.</summary>
     Delete,
 }
 
-/// <summary>One change of one key.</summary>
-/// <param name="Type">The end of a lease is a delete like any other.</param>
-/// <param name="Entry">The key as it is now. Of a delete it has only key and revision.</param>
-/// <param name="Previous">What it replaces, if that was asked for and the key existed.</param>
+/// <summary>A change to one key, as delivered by a watch.</summary>
+/// <param name="Type">The kind of change. A key that is removed because its lease ended is reported as an ordinary delete.</param>
+/// <param name="Entry">The key's entry after the change. For a delete, only the key and the revision are set.</param>
+/// <param name="Previous">The key's entry before the change, if it was requested and the key existed; otherwise, null.</param>
 public readonly record struct KeyEvent(KeyEventType Type, KeyValueEntry Entry, KeyValueEntry? Previous = null);

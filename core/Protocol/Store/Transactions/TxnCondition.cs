@@ -2,7 +2,10 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine;
 
-/// <summary>A condition of a transaction. Over a range it holds if it holds for every key; an empty range counts as one key that does not exist.</summary>
+/// <summary>
+/// A condition in a transaction. A condition on a range is true if it is true for every key in the range. An empty range is treated as one key that does not
+/// exist.
+/// </summary>
 public sealed class TxnCondition
 {
     internal TxnCondition(KeyRange keys, CompareTarget target, CompareResult result, long number, ReadOnlyMemory<byte> value) =>
@@ -19,7 +22,8 @@ public sealed class TxnCondition
     internal ReadOnlyMemory<byte> Value { get; }
 }
 
-/// <summary>Something of a key that a condition compares. Values compare by their unsigned bytes.</summary>
+/// <summary>A field of a key, such as its value or version, that a transaction condition compares. Values are compared by their unsigned bytes.</summary>
+/// <typeparam name="T">The type of the field.</typeparam>
 public readonly struct TxnField<T>
     where T : struct
 {
@@ -28,12 +32,16 @@ public readonly struct TxnField<T>
 
     internal TxnField(KeyRange keys, CompareTarget target) => (_keys, _target) = (keys, target);
 
+    /// <summary>Creates a condition that is true if the field equals <paramref name="other"/>.</summary>
     public TxnCondition Is(T other) => Compare(CompareResult.Equal, other);
 
+    /// <summary>Creates a condition that is true if the field does not equal <paramref name="other"/>.</summary>
     public TxnCondition IsNot(T other) => Compare(CompareResult.NotEqual, other);
 
+    /// <summary>Creates a condition that is true if the field is less than <paramref name="other"/>.</summary>
     public TxnCondition IsLessThan(T other) => Compare(CompareResult.Less, other);
 
+    /// <summary>Creates a condition that is true if the field is greater than <paramref name="other"/>.</summary>
     public TxnCondition IsGreaterThan(T other) => Compare(CompareResult.Greater, other);
 
     private TxnCondition Compare(CompareResult result, T other) =>

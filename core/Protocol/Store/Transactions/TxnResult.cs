@@ -2,56 +2,69 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine;
 
-/// <summary>What came of a transaction.</summary>
-/// <param name="Succeeded">All conditions held, so the operations of <c>Then</c> ran; else those of <c>Else</c>.</param>
-/// <param name="Revision">The revision of all its changes. Where it changed nothing: the state that it saw.</param>
-/// <param name="Responses">One for each operation that ran, in their order.</param>
+/// <summary>The result of a transaction.</summary>
+/// <param name="Succeeded">True if all conditions were true, and the <c>Then</c> operations ran; false if the <c>Else</c> operations ran.</param>
+/// <param name="Revision">The revision of the transaction's changes. If it changed nothing, this is the revision that it read.</param>
+/// <param name="Responses">One response for each operation that ran, in the order of the operations.</param>
 public sealed record TxnResult(bool Succeeded, long Revision, IReadOnlyList<TxnResponse> Responses)
 {
-    /// <summary>The revision of the store's last change, this one included.</summary>
+    /// <summary>Gets the revision of the store's latest change, including this transaction.</summary>
     public long StoreRevision { get; init; }
 
     /// <summary>
-    /// The transaction is done, but the entries that it asked for could not be read afterwards: history was compacted, they exceed 64 MiB, or no node answered.
+    /// Gets whether the transaction completed, but the entries that it requested could not be read afterward. This happens if the history was compacted, the
+    /// entries exceed 64 MiB, or no node responded.
     /// </summary>
     public bool AreValuesUnavailable { get; init; }
 }
 
-/// <summary>Which kind of operation a <see cref="TxnResponse"/> answers.</summary>
+/// <summary>Specifies the kind of operation that a <see cref="TxnResponse"/> belongs to.</summary>
 public enum TxnResponseKind
 {
+    /// <summary>The response to a put.</summary>
     Put,
+
+    /// <summary>The response to a delete.</summary>
     Delete,
+
+    /// <summary>The response to a get.</summary>
     Get,
+
+    /// <summary>The response to a nested transaction.</summary>
     Txn,
 }
 
-/// <summary>What came of one operation of a transaction.</summary>
+/// <summary>The result of one operation in a transaction.</summary>
+/// <param name="kind">The kind of operation.</param>
+/// <param name="entries">The entries that the operation returned, or null if they are unavailable.</param>
 public sealed class TxnResponse(TxnResponseKind kind, IReadOnlyList<KeyValueEntry>? entries)
 {
+    /// <summary>Gets the kind of operation that this response belongs to.</summary>
     public TxnResponseKind Kind => kind;
 
-    /// <summary>What a get has read, or what a put or delete has replaced if it asked for that.</summary>
-    /// <exception cref="InvalidOperationException">See <see cref="TxnResult.AreValuesUnavailable"/>. An empty list would say that the keys do not exist.</exception>
+    /// <summary>Gets the entries that a get read, or the previous entries of a put or delete that requested them.</summary>
+    /// <exception cref="InvalidOperationException">
+    /// The entries could not be read (<see cref="TxnResult.AreValuesUnavailable"/>). An empty list would wrongly imply that the keys do not exist.
+    /// </exception>
     public IReadOnlyList<KeyValueEntry> Entries =>
         entries ?? throw new InvalidOperationException("The transaction is done, but its entries are unavailable (TxnResult.AreValuesUnavailable). Read the keys again.");
 
-    /// <summary>The first of <see cref="Entries"/>; null: there is none.</summary>
+    /// <summary>Gets the first of the <see cref="Entries"/>, or null if there are none.</summary>
     public KeyValueEntry? Entry => Entries.Count > 0 ? Entries[0] : null;
 
-    /// <summary>The page has left entries out.</summary>
+    /// <summary>Gets whether the operation had more entries than fit in <see cref="Entries"/>.</summary>
     public bool More { get; init; }
 
-    /// <summary>Of a get that asked for it: all keys of its range.</summary>
+    /// <summary>Gets the total number of keys in the range, for a get that requested the count; otherwise, null.</summary>
     public long? Count { get; init; }
 
-    /// <summary>Of a delete: how many keys it deleted.</summary>
+    /// <summary>Gets the number of keys that a delete removed.</summary>
     public long Deleted { get; init; }
 
-    /// <summary>Of a put with a time to live: the lease that was made for it.</summary>
+    /// <summary>Gets the ID of the lease that was created for a put with a time to live (TTL).</summary>
     public long Lease { get; init; }
 
-    /// <summary>Of a nested transaction: its result.</summary>
+    /// <summary>Gets the result of a nested transaction, or null for any other operation.</summary>
     public TxnResult? Nested { get; init; }
 
     /// <inheritdoc cref="RangeResult.Unread"/>

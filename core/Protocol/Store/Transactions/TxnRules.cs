@@ -42,14 +42,16 @@ internal sealed class TxnRules(int keyBytesMax, int valueBytesMax, int operation
     public static RequestMistake? MistakeOf(TimeSpan timeToLive) =>
         timeToLive >= TimeSpan.FromMilliseconds(StoreLimits.TimeToLiveMsMin) && timeToLive <= TimeSpan.FromMilliseconds(StoreLimits.TimeToLiveMsMax)
             ? null
-            : new(MistakeKind.TimeToLive, string.Create(CultureInfo.InvariantCulture, $"A time to live is 0.1 to 9000000000 seconds, not {timeToLive.TotalSeconds}."));
+            : new(MistakeKind.TimeToLive, string.Create(
+                CultureInfo.InvariantCulture, $"The TTL must be 0.1 to 9000000000 seconds, not {timeToLive.TotalSeconds}."));
 
     public static RequestMistake? MistakeOf(RangeOptions options) => options switch
     {
-        { Limit: < 1 or > StoreLimits.PageEntriesMax } => new(MistakeKind.Option, $"A range's limit is 1 to {StoreLimits.PageEntriesMax}, not {options.Limit}."),
+        { Limit: < 1 or > StoreLimits.PageEntriesMax } =>
+            new(MistakeKind.Option, $"The limit of a range must be 1 to {StoreLimits.PageEntriesMax}, not {options.Limit}."),
         { OrderBy: > RangeOrder.Value } => new(MistakeKind.Option, $"A range cannot be ordered by {options.OrderBy}."),
         _ when (options.Revision | options.MinRevision | options.MaxRevision | options.MinCreateRevision | options.MaxCreateRevision) < 0 =>
-            new(MistakeKind.Option, "A revision is not negative."),
+            new(MistakeKind.Option, "A revision must not be negative."),
         _ => null,
     };
 
@@ -57,7 +59,7 @@ internal sealed class TxnRules(int keyBytesMax, int valueBytesMax, int operation
     public static bool NeedsFifthLevel(StoreCommand? command) => command is StoreCommand.Transact transact && BelowFifthLevel.MistakeOfShape(transact.Transaction) is not null;
 
     public RequestMistake? MistakeOf(Txn transaction) => MistakeOfShape(transaction) ?? (!WriteConflicts.AreIn(transaction) ? null
-        : new(MistakeKind.DuplicateKey, "One branch of the transaction puts a key twice, or puts and deletes it. A key changes once in a revision."));
+        : new(MistakeKind.DuplicateKey, "A transaction branch puts the same key twice, or both puts and deletes it. A key can change only once per revision."));
 
     /// <summary>All but a key that is written twice, which a transaction that has been parsed does not have.</summary>
     public RequestMistake? MistakeOfShape(Txn transaction)
@@ -74,7 +76,7 @@ internal sealed class TxnRules(int keyBytesMax, int valueBytesMax, int operation
 
     public RequestMistake? MistakeOfKey(int bytes) =>
         IsKeyLength(bytes) ? null
-        : bytes == 0 ? new(MistakeKind.EmptyKey, "A key has at least one byte.")
+        : bytes == 0 ? new(MistakeKind.EmptyKey, "The key must not be empty.")
         : new(MistakeKind.TooLarge, $"The key has {bytes} bytes; at most {keyBytesMax} are allowed (raft.limits.max_key_bytes).");
 
     public RequestMistake? MistakeOfValue(int bytes) => bytes <= valueBytesMax ? null
@@ -84,12 +86,12 @@ internal sealed class TxnRules(int keyBytesMax, int valueBytesMax, int operation
     {
         int longest = Math.Max(transaction.Conditions.Length, Math.Max(transaction.Success.Length, transaction.Failure.Length));
         parts += transaction.Conditions.Length + transaction.Success.Length + transaction.Failure.Length;
-        if (depth > StoreLimits.DepthMax) return new(MistakeKind.TooManyOperations, $"Transactions may be nested {StoreLimits.DepthMax} deep.");
+        if (depth > StoreLimits.DepthMax) return new(MistakeKind.TooManyOperations, $"Transactions can be nested at most {StoreLimits.DepthMax} levels deep.");
         if (longest > operationsLeft || parts > PartsMax)
         {
             return new(MistakeKind.TooManyOperations,
-                $"The transaction is too long. It may have {operationsMax} conditions and as many operations in each branch; a nested one gets what its "
-                + $"parent leaves of that, and all together may have {PartsMax} (raft.limits.max_txn_ops).");
+                $"The transaction has too many operations. It can have at most {operationsMax} conditions, and as many operations in each branch. A nested "
+                + $"transaction can use only what its parent leaves of that limit, and the total must not exceed {PartsMax} (raft.limits.max_txn_ops).");
         }
 
         foreach (TxnCondition condition in transaction.Conditions)
@@ -120,9 +122,9 @@ internal sealed class TxnRules(int keyBytesMax, int valueBytesMax, int operation
 
     private RequestMistake? MistakeOf(PutOperation put) => MistakeOfKey(put.Key.Length) ?? MistakeOfValue(put.Value.Length) ?? put.Options switch
     {
-        { KeepValue: true } when !put.Value.IsEmpty => new(MistakeKind.Option, "A put that keeps the key's value takes an empty one."),
+        { KeepValue: true } when !put.Value.IsEmpty => new(MistakeKind.Option, "A put that keeps the key's current value must specify an empty value."),
         { Lease: not 0, TimeToLive: not null } or { KeepLease: true } and not { Lease: 0, TimeToLive: null } =>
-            new(MistakeKind.Option, "A put takes a lease, or a time to live, or keeps the key's lease: only one of these."),
+            new(MistakeKind.Option, "A put can specify only one of these options: a lease, a TTL, or keeping the key's current lease."),
         { TimeToLive: { } timeToLive } => MistakeOf(timeToLive),
         _ => null,
     };
