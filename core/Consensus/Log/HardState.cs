@@ -2,6 +2,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Log;
 
+// Term and vote are one record (D4).
 /// <summary>
 /// The state that a node must persist (Raft figure 2, "persistent state"): its current term and its vote in that term. Write both atomically, because a crash
 /// must never leave a term without its vote, or a vote without its term.

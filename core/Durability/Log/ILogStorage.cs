@@ -6,6 +6,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Persistence;
 
+// A failed sync is final (D6).
 /// <summary>
 /// Stores a node's Raft log and hard state. Implement this interface for custom log storage, and verify the implementation with the conformance suite in
 /// DEngine.Testing.

@@ -5,6 +5,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Persistence;
 
+// A batch records where a recovery begins and ends (Y2).
 /// <summary>
 /// The changes that a node writes to its log storage in one step: at most one hard state, one removal of a log prefix and one truncation, followed by entries.
 /// </summary>

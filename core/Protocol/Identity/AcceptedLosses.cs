@@ -13,6 +13,7 @@ namespace DEngine.Protocol.Identity;
 /// </param>
 public readonly record struct AcceptedLoss(long Term, LogPosition Kept);
 
+// These protect the only copy of a committed entry (Y7).
 /// <summary>
 /// The data losses that a cluster has accepted, oldest first. Only the latest <see cref="Max"/> are kept. A leader sends them with every frame, so that a node
 /// that was unreachable does not overwrite what may be the only copy of a committed entry.

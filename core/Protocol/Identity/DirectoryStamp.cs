@@ -2,6 +2,7 @@ using DEngine.Protocol.Access;
 
 namespace DEngine.Protocol.Identity;
 
+// The stamp exposes a stale directory (Z4), and keeps a copy from taking a member's address (Z11).
 /// <summary>Describes the data directory that a node runs on. The node reports it in every handshake and with every frame.</summary>
 /// <param name="Directory">The identity of the data directory.</param>
 /// <param name="Incarnation">The directory's current incarnation, which changes at every startup.</param>

@@ -2,6 +2,7 @@ using DEngine.Protocol.Log;
 
 namespace DEngine.Protocol.Identity;
 
+// Nodes of different histories never communicate (Z6).
 /// <summary>
 /// Identifies the cluster history that a log belongs to. Nodes with different histories do not communicate, even if their cluster name and node IDs match,
 /// because one of them was restored from a backup or belongs to a newly formed cluster.

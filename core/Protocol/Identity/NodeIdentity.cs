@@ -1,5 +1,6 @@
 namespace DEngine.Protocol.Identity;
 
+// An emptied directory is not the voter that it was (Z4).
 /// <summary>
 /// Identifies a data directory. The identity is chosen at random when the directory is first used, and never changes. A node that restarts with an empty
 /// directory gets a new identity and no longer counts as the same voter, because it has lost its votes.

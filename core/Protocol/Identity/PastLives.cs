@@ -3,6 +3,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Protocol.Identity;
 
+// The nonces expose a stale copy of a directory (Z4).
 /// <summary>
 /// The nonces of up to <see cref="Max"/> earlier incarnations of a data directory, newest first. They expose a stale copy of the directory that has been
 /// restarted often enough for its startup count to look current.
