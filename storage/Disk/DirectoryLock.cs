@@ -66,14 +66,14 @@ internal sealed class DirectoryLock : IDisposable
     {
         if (OperatingSystem.IsWindows()) return null;
         using SafeFileHandle found = UnixLock.OpenToRead(_path, out bool isMissing);
-        if (isMissing) return IsDirectoryThere() ? null : "is gone";
+        if (isMissing) return IsDirectoryThere() ? null : "no longer exists";
         if (found.IsInvalid) return null;
 
         // A lock that can be had is not the one that this process holds.
-        if (UnixLock.TryTake(found, isShared: true) == LockAnswer.Taken) return "has been replaced by another one";
+        if (UnixLock.TryTake(found, isShared: true) == LockAnswer.Taken) return "has been replaced by another directory";
         Span<byte> token = stackalloc byte[TokenBytesMax];
         int length = RandomAccess.Read(found, token, 0);
-        return _token.Length > 0 && !token[..length].SequenceEqual(_token) ? "has been replaced by one that another process uses" : null;
+        return _token.Length > 0 && !token[..length].SequenceEqual(_token) ? "has been replaced by a directory that another process is using" : null;
     }
 
     public void Dispose()
@@ -115,7 +115,7 @@ internal sealed class DirectoryLock : IDisposable
         }
         catch (IOException error)
         {
-            throw new IOException($"The data directory {directory} cannot be used: {path} cannot be opened to lock it: {error.Message}", error);
+            throw new IOException($"The data directory {directory} cannot be used: the lock file {path} cannot be opened: {error.Message}", error);
         }
     }
 
@@ -129,8 +129,8 @@ internal sealed class DirectoryLock : IDisposable
                 throw InUse(directory, _path, cause: null);
             default:
                 throw new IOException(
-                    $"The data directory {directory} cannot be used: its file system refuses to lock {_path} ({UnixLock.LastError()}), so nothing would keep a second process "
-                    + "from writing there. Put cluster.db_root_dir on a file system with locks, such as a local disk.");
+                    $"The data directory {directory} cannot be used: its file system cannot lock {_path} ({UnixLock.LastError()}), so nothing would prevent a "
+                    + "second process from writing to it. Put cluster.db_root_dir on a file system that supports file locks, such as a local disk.");
         }
     }
 
@@ -152,7 +152,7 @@ internal sealed class DirectoryLock : IDisposable
     }
 
     private static IOException InUse(string directory, string path, Exception? cause) =>
-        new($"The data directory {directory} is in use: another process holds {path}. One directory serves one node.", cause);
+        new($"The data directory {directory} is in use: another process holds {path}. Each node needs its own data directory.", cause);
 
     private sealed class ReadLock(SafeFileHandle? directory, SafeFileHandle? file) : IDisposable
     {

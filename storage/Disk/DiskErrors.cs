@@ -57,5 +57,5 @@ internal static class DiskErrors
     };
 
     public static DiskFullException Full(string path, IOException cause) =>
-        new($"No room left for {path}: writes are refused until there is. Nothing already written was touched.", cause);
+        new($"No space left on the disk for {path}. Writes are rejected until space is available. Existing data is not affected.", cause);
 }

@@ -19,7 +19,7 @@ internal static class FinalSync
         }
         catch (DiskFullException error)
         {
-            throw new IOException($"{what} could not be synced: its device is full.", error);
+            throw new IOException($"{what} could not be flushed to disk (fsync): the disk is full.", error);
         }
     }
 }

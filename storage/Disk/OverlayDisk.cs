@@ -17,7 +17,7 @@ internal sealed class OverlayDisk(IDisk original, IEnumerable<string> names, IDi
     /// <summary>The name of the original file that has this file's bytes; null: the file is new, or has been written to.</summary>
     public string? OriginalOf(string name) => _loans.GetValueOrDefault(name) is { Length: null } loan ? loan.Original : null;
 
-    public IDiskFile Create(string name) => _loans.ContainsKey(name) ? throw new IOException($"The file {name} exists already.") : own.Create(name);
+    public IDiskFile Create(string name) => _loans.ContainsKey(name) ? throw new IOException($"The file {name} already exists.") : own.Create(name);
 
     public IDiskFile Open(string name) => _loans.TryGetValue(name, out Loan? loan) ? new BorrowedFile(loan, original.Open(loan.Original)) : own.Open(name);
 

@@ -9,5 +9,5 @@ internal static class ReadFailure
     public static bool Is(Exception error) => error is UnauthorizedAccessException or (IOException and not (FileNotFoundException or StorageDamagedException));
 
     public static StorageDamagedException Of(string file, Exception error) =>
-        new($"{file} cannot be read now: {error.Message.TrimEnd('.')}.") { IsReadFailure = true };
+        new($"{file} could not be read: {error.Message.TrimEnd('.')}.") { IsReadFailure = true };
 }

@@ -3,11 +3,12 @@ using Microsoft.Win32.SafeHandles;
 namespace DEngine.Storage.Disk;
 
 /// <summary>
-/// A directory of the operating system. Holds an exclusive lock on it until disposed of, or until the process is gone, however it goes.
+/// An <see cref="IDisk"/> that stores its files in a directory in the file system. It holds an exclusive lock on the directory until it is disposed of, or
+/// until the process exits or crashes.
 /// </summary>
 public sealed class RealDisk : IDisk
 {
-    /// <summary>Name of the file whose lock says that a process has this directory.</summary>
+    /// <summary>The name of the lock file, which prevents two processes from using the same directory.</summary>
     public const string LockName = "LOCK";
 
     private readonly string _directory;
@@ -16,9 +17,9 @@ public sealed class RealDisk : IDisk
     private volatile Action<IOException, Func<bool>>? _wait;
 
     /// <summary>
-    /// Takes the directory, which is made when it is not there, with its parents, durably. Only the user of the process may look into what is made.
+    /// Opens and locks a directory. If the directory or its parents do not exist, they are created durably, and on Unix only the current user can access them.
     /// </summary>
-    /// <exception cref="IOException">Another process has it, it cannot be made or locked, or the device failed.</exception>
+    /// <exception cref="IOException">Another process has locked the directory, it cannot be created or locked, or the device failed.</exception>
     public RealDisk(string directory)
     {
         _directory = Path.GetFullPath(directory);
@@ -28,26 +29,35 @@ public sealed class RealDisk : IDisk
         Owner?.Take(PathOf(LockName));
     }
 
-    /// <summary>Makes a directory and its parents as a disk does, and takes no lock.</summary>
-    /// <exception cref="IOException">A directory cannot be made, or the device failed.</exception>
+    /// <summary>
+    /// Durably creates a directory and any missing parents, without locking it. On Unix, only the current user can access the new directories.
+    /// </summary>
+    /// <exception cref="IOException">A directory cannot be created, or the device failed.</exception>
     public static void MakeDirectory(string directory) => PrivateFiles.MakeDirectory(Path.GetFullPath(directory));
 
-    /// <summary>Full path of the directory.</summary>
+    /// <summary>Gets the full path of the directory.</summary>
     public string DirectoryPath => _directory;
 
     /// <summary>Gets the files that root makes here; null: they stay with the user of the process.</summary>
     internal FileOwner? Owner { get; }
 
-    /// <summary>From now on a call that gets no descriptor (EMFILE, ENFILE) does not fail, but takes longer.</summary>
-    /// <param name="wait">Gets the error and another attempt, on the thread of the call. Returns when an attempt has succeeded.</param>
+    /// <summary>Makes subsequent calls wait instead of failing when no file descriptor is available (EMFILE or ENFILE).</summary>
+    /// <param name="wait">
+    /// A callback that runs on the calling thread, and receives the error and a function that retries the operation. It must return only after that function
+    /// has returned true.
+    /// </param>
     public void WaitForDescriptors(Action<IOException, Func<bool>> wait) => _wait = wait;
 
+    /// <inheritdoc/>
     public IDiskFile Create(string name) => Open(name, FileMode.CreateNew);
 
+    /// <inheritdoc/>
     public IDiskFile Open(string name) => Open(name, FileMode.Open);
 
+    /// <inheritdoc/>
     public bool Exists(string name) => File.Exists(PathOf(name));
 
+    /// <inheritdoc/>
     public void Rename(string oldName, string newName)
     {
         try
@@ -63,12 +73,16 @@ public sealed class RealDisk : IDisk
         }
     }
 
+    /// <inheritdoc/>
     public void Delete(string name)
     {
         _open.Remove(name);
         File.Delete(PathOf(name));
     }
 
+    /// <summary>
+    /// Returns the names of the files, in ordinal order, as a new list that the caller owns. The lock file and names that start with a period are omitted.
+    /// </summary>
     public IReadOnlyList<string> List()
     {
         var names = new List<string>();
@@ -83,28 +97,35 @@ public sealed class RealDisk : IDisk
         return names;
     }
 
+    /// <inheritdoc/>
     public void SyncDirectory() => WithDescriptor(() => UnixSync.Directory(_directory));
 
-    /// <summary>Makes creations, renames and deletions in any directory durable, those of other processes too.</summary>
-    /// <exception cref="IOException">The device failed: which names there are is unknown.</exception>
+    /// <summary>Makes the file creations, renames and deletions in the specified directory durable, including those of other processes.</summary>
+    /// <exception cref="IOException">The device failed, so it is unknown which of the changes are durable.</exception>
     public static void SyncNames(string directory) => UnixSync.Directory(directory);
 
-    /// <summary>Whether an error says that there is no room, which may pass; every other one is final.</summary>
+    /// <summary>
+    /// Determines whether an I/O error means that the disk is full or a disk quota is exceeded. Unlike a device failure, this may be temporary.
+    /// </summary>
     public static bool IsFull(IOException error) => DiskErrors.IsFull(error);
 
     /// <summary>
-    /// What has become of the directory under a process that uses it, "is gone" for example; null: it is where it was. Any thread. What is written from then on
-    /// reaches files that no later start will find.
+    /// Checks whether the directory has been deleted or replaced since it was locked, in which case further writes would be lost after a restart. This method
+    /// is thread-safe.
     /// </summary>
+    /// <returns>A phrase that describes the problem, such as "no longer exists", or null if none was found. Always null on Windows.</returns>
     public string? FindFault() => _lock.FindFault();
 
-    /// <summary>The name of an open file that another program has deleted, renamed or replaced; null: there is none. Linux only. Any thread.</summary>
-    /// <param name="matters">Which names are looked at.</param>
+    /// <summary>Finds an open file that another program has deleted, renamed or replaced. This method is thread-safe, and works only on Linux.</summary>
+    /// <param name="matters">A predicate that selects the file names to check.</param>
+    /// <returns>The name of the file, or null if there is none.</returns>
     public string? FindLostFile(Func<string, bool> matters) => _open.FindLost(matters);
 
+    /// <inheritdoc/>
     public long FreeBytes => OperatingSystem.IsWindows() ? WindowsVolume.FreeBytes(_directory)
         : LinuxVolume.FreeBytes(_directory) ?? new DriveInfo(_directory).AvailableFreeSpace;
 
+    /// <summary>Releases the lock on the directory.</summary>
     public void Dispose() => _lock.Dispose();
 
     private RealDiskFile Open(string name, FileMode mode)

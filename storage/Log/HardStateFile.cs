@@ -264,7 +264,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
         }
         catch (DiskFullException error)
         {
-            throw new IOException("Term and vote could not be synced: their device is full.", error);
+            throw new IOException("The term and vote could not be flushed to disk (fsync): the disk is full.", error);
         }
     }
 

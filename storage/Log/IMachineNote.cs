@@ -1,17 +1,17 @@
 namespace DEngine.Storage.Wal;
 
 /// <summary>
-/// A note for the next start that outlives the process and not the run of the machine, such as a file in its memory. It belongs to one data directory. A log
-/// writes it when its disk accepts nothing any more.
+/// Represents a marker for one data directory that survives a process restart but not a reboot, such as a file in a memory-backed file system. The log sets it
+/// when its disk has failed, to tell the next startup that acknowledged entries may be lost.
 /// </summary>
 public interface IMachineNote
 {
-    /// <summary>It has been written in this run of the machine, and not removed.</summary>
+    /// <summary>Gets a value that indicates whether the marker has been set since the machine booted, and has not been removed.</summary>
     bool IsThere { get; }
 
-    /// <summary>Throws nothing: the process is about to end.</summary>
+    /// <summary>Sets the marker. This method must not throw, because the process is about to exit.</summary>
     void Write();
 
-    /// <summary>Throws nothing; if it stays, the next start recovers once more.</summary>
+    /// <summary>Removes the marker. This method must not throw. If the marker remains, the next startup performs recovery again.</summary>
     void Remove();
 }

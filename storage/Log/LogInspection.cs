@@ -60,19 +60,19 @@ public sealed record LogInspection
         if (WriteAheadLog.IsIn(disk) && DirectoryMigration.IsDue(disk, hasLog: true))
         {
             throw new IOException(
-                "This directory is of release 0.1.0-preview, and its migration is not done. Start the node, which migrates it, and inspect it then. "
-                + "To inspect it as it is, use 'dengine wal inspect' of that release.");
+                "This data directory was written by release 0.1.0-preview, and has not been fully migrated. Start the node to migrate it, and then inspect it. "
+                + "To inspect it without migrating it, use 'dengine wal inspect' from that release.");
         }
 
         if (disk.List().FirstOrDefault(name => SegmentName.TryParseAgain(name, out _)) is { } renamed)
         {
             throw new IOException(
-                $"A start is under way, or was interrupted, and has left a segment named {renamed}. That is no damage: the next start renames it. "
-                + "To inspect the log before that, copy the directory and change .again to .log there.");
+                $"The node is starting, or its startup was interrupted, and a log segment has the temporary name {renamed}. This is not corruption: the next "
+                + "startup renames the segment. To inspect the log before then, copy the directory and change the extension .again to .log in the copy.");
         }
 
         List<long> sequences = new SegmentFiles(disk, new WriteAheadLogOptions()).List();
-        if (sequences.Count == 0) throw new FileNotFoundException("There is no segment of a log (wal-*.log) in this directory.");
+        if (sequences.Count == 0) throw new FileNotFoundException("The directory contains no log segments (wal-*.log).");
         using var copy = new HardStateFile(disk);
 
         // Before the log: the node may be running, and a log only grows. A read that meets a write is no damage.

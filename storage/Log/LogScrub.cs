@@ -61,7 +61,7 @@ internal sealed class LogScrub(IDisk disk, WriteAheadLogOptions options)
         }
         catch (FileNotFoundException)
         {
-            return Lose("its beginning: the file is gone");
+            return Lose("its beginning: the file is missing");
         }
         catch (StorageDamagedException failure) when (failure.IsReadFailure)
         {
@@ -73,7 +73,7 @@ internal sealed class LogScrub(IDisk disk, WriteAheadLogOptions options)
             ByteRepair? wrong;
             try
             {
-                if (!TryRead(segment, from + bytesMax, out wrong)) return Lose($"offset {_at.Offset}: what was durable there is not what was written");
+                if (!TryRead(segment, from + bytesMax, out wrong)) return Lose($"offset {_at.Offset}: the data on disk differs from what was written");
             }
             catch (FileNotFoundException error)
             {
@@ -89,7 +89,7 @@ internal sealed class LogScrub(IDisk disk, WriteAheadLogOptions options)
             repaired += $"{(repaired.Length == 0 ? "" : "; ")}{name} at offset {repair.Offset}";
         }
 
-        ScrubStep Lose(string where) => Leave() with { Damage = $"{name} is damaged at {where}" };
+        ScrubStep Lose(string where) => Leave() with { Damage = $"{name} is corrupted at {where}" };
 
         ScrubStep Leave()
         {
@@ -142,7 +142,7 @@ internal sealed class LogScrub(IDisk disk, WriteAheadLogOptions options)
         header.Write(expected);
         if (IsAsWritten(name, expected, dropsCache)) return "";
         PutRight(name, 0, expected);
-        return $"{name}, its header";
+        return $"the header of {name}";
     }
 
     private bool IsAsWritten(string name, ReadOnlySpan<byte> expected, bool dropsCache)

@@ -57,11 +57,11 @@ public readonly ref struct LoggedRecord
     public string Describe() => Header.Kind switch
     {
         RecordKind.HardState => new HardState(Header.Term, new NodeId((uint)Header.Index)).ToString(),
-        RecordKind.Truncate => $"entries from {Header.Index} on are forgotten",
-        RecordKind.Drop => $"entries before {Header.Index} are not needed, nor are segments before {SegmentName.Of(Header.Term)}",
-        RecordKind.Restart => "the log begins anew here",
-        RecordKind.Fill => "a peer has given it back",
-        RecordKind.Lost => $"{Header.PayloadLength} bytes that could not be read any more",
+        RecordKind.Truncate => $"entries from {Header.Index} onward are truncated",
+        RecordKind.Drop => $"entries before {Header.Index} and segments before {SegmentName.Of(Header.Term)} are no longer needed",
+        RecordKind.Restart => "the log restarts at this entry",
+        RecordKind.Fill => "recovered from a peer",
+        RecordKind.Lost => $"{Header.PayloadLength} unreadable bytes, marked as lost",
         RecordKind.Life => new LogLife(Header.Index, (RecoveryReason)Header.Term).ToString(),
         _ => "",
     };

@@ -8,9 +8,8 @@ using DEngine.Storage.Wal;
 namespace DEngine.Storage;
 
 /// <summary>
-/// A log in memory: for tests, and for nodes that are given a cluster's data anew at every start. Keeps everything as long as the object
-/// lives;
-/// <see cref="Open"/> may be called again and gives it back. Nothing survives the process.
+/// Stores the Raft log in memory, for tests and for nodes that receive the cluster's data from scratch at every startup. The contents last as long as this
+/// object, and calling <see cref="Open"/> again returns them. Nothing survives a process restart.
 /// </summary>
 public sealed class MemoryLog : ILogStorage
 {
@@ -30,7 +29,7 @@ public sealed class MemoryLog : ILogStorage
     }
 
     /// <inheritdoc/>
-    /// <exception cref="InvariantViolationException">The entries do not follow what the log holds.</exception>
+    /// <exception cref="InvariantViolationException">The entries are not contiguous with the existing log.</exception>
     public void Write(PersistBatch batch)
     {
         if (batch.IsEmpty) return;
@@ -61,12 +60,12 @@ public sealed class MemoryLog : ILogStorage
         }
     }
 
-    /// <inheritdoc/>
+    /// <summary>Does nothing, because the log exists only in memory.</summary>
     public void Sync()
     {
     }
 
-    /// <summary>Forgets entries before <paramref name="index"/>, which a snapshot covers.</summary>
+    /// <summary>Discards the entries before <paramref name="index"/>, which a snapshot must cover.</summary>
     public void DropBefore(long index)
     {
         _dropped.Drop(index);
@@ -75,7 +74,7 @@ public sealed class MemoryLog : ILogStorage
         if (_entries.Count > 0) _entries.RemoveRange(0, (int)Math.Clamp(index - _entries[0].Index, 0, _entries.Count));
     }
 
-    /// <summary>Does nothing: the object is the storage.</summary>
+    /// <summary>Does nothing. The contents remain available, and the log can be opened again.</summary>
     public void Dispose()
     {
     }

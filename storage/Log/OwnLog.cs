@@ -35,15 +35,17 @@ internal sealed class OwnLog(ILogStorage log, IDisk disk) : ILogStorage
         if (_hasContent && !IsIn(disk))
         {
             throw new ForeignStorageException(
-                "The log storage holds a log, but the data directory is new: the directory was lost, or this is another node's log. Put the directory back, or "
-                + "give the node its own log. If the directory is lost and the other members have a leader, empty the log storage too, start the node, and replace the member.");
+                "The custom log storage contains a log, but the data directory is new. Either the directory was lost, or the log belongs to another node. "
+                + "Restore the directory, or give the node its own log. If the directory is lost and the other members have a leader, empty the log storage "
+                + "too, start the node, and replace the member.");
         }
 
         if (!_hasContent && found.Recovery == RecoveryReason.None && disk.Exists(UsedName))
         {
             throw new StorageDamagedException(
-                "The log storage is empty, but the data directory says that it has held a log: the node would forget its votes. Put the log back. If it is lost "
-                + "and the other members have a leader, empty the data directory too, start the node, and replace the member.");
+                "The custom log storage is empty, but the data directory shows that it used to contain a log. The node cannot start, because it would forget "
+                + "its votes. Restore the log. If it is lost and the other members have a leader, empty the data directory too, start the node, and replace "
+                + "the member.");
         }
 
         Mark(BegunName);

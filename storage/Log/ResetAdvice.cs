@@ -4,9 +4,9 @@ namespace DEngine.Storage;
 internal static class ResetAdvice
 {
     public const string Text =
-        "Keep a copy of the directory. If the other members have a leader, they have the data too: empty the directory ('dengine reset', with the node's "
-        + "configuration), see that its cluster.initial_cluster lists the other voters, start it, and say 'dengine replace N', N being its number. "
-        + "If they have none, or there is no other member, empty nothing: "
-        + "save the data with 'dengine snapshot save FILE --data-dir DIRECTORY'. If that is refused, add --salvage, which leaves out what is lost. See "
-        + "\"If a node refuses to start\" in docs/operating/recovery.md.";
+        "Keep a copy of the directory. If the other members have a leader, they also have the data: empty the directory ('dengine reset', with this node's "
+        + "configuration), make sure that cluster.initial_cluster lists the other voters, start the node, and run 'dengine replace N', where N is the node ID. "
+        + "If they have no leader, or there are no other members, do not empty the directory: save the data with "
+        + "'dengine snapshot save FILE --data-dir DIRECTORY'. If that fails, add --salvage, which omits the lost data. See \"If a node refuses to start\" in "
+        + "docs/operating/recovery.md.";
 }

@@ -100,7 +100,7 @@ internal sealed class SegmentFiles(IDisk disk, WriteAheadLogOptions options)
         }
         catch (DiskFullException error)
         {
-            throw new IOException("The data directory could not be synced: its device is full.", error);
+            throw new IOException("The data directory could not be flushed to disk (fsync): the disk is full.", error);
         }
     }
 

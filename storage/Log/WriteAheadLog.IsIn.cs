@@ -6,14 +6,15 @@ namespace DEngine.Storage.Wal;
 
 public sealed partial class WriteAheadLog
 {
-    /// <summary>Whether a disk has any file of such a log: a segment, or the copy of term and vote, be it between two names.</summary>
+    /// <summary>Determines whether a disk contains any write-ahead log file: a segment or the copy of the term and vote, even under a temporary name.</summary>
     public static bool IsIn(IDisk disk)
     {
         ArgumentNullException.ThrowIfNull(disk);
         return disk.List().Any(name => SegmentName.TryParse(name, out _) || SegmentName.TryParseAgain(name, out _) || HardStateFile.IsNameOf(name));
     }
 
-    /// <summary>Which data directory the log on a disk belongs to, by the word of its files; none: there is no log, or it does not say.</summary>
+    /// <summary>Reads the identity of the data directory that the log on a disk belongs to.</summary>
+    /// <returns>The identity, or the default value if there is no log or its files do not record an identity.</returns>
     public static NodeIdentity OwnerOf(IDisk disk)
     {
         ArgumentNullException.ThrowIfNull(disk);

@@ -15,9 +15,9 @@ public sealed partial class WriteAheadLog
     private const int CutStepBytes = 64 << 10;
 
     /// <inheritdoc/>
-    /// <exception cref="DiskFullException">No room for the first segment.</exception>
-    /// <exception cref="ForeignStorageException">The log is another directory's.</exception>
-    /// <exception cref="IOException">The device failed, or the log is of a newer format.</exception>
+    /// <exception cref="DiskFullException">The disk has no space for the first segment.</exception>
+    /// <exception cref="ForeignStorageException">The log belongs to another data directory.</exception>
+    /// <exception cref="IOException">The device failed, or the log has a newer format.</exception>
     public LogRecovery Open(Action<Entry> onEntry, LogPosition snapshot = default)
     {
         Invariant.Holds(!_isOpened, "a log is opened once");
@@ -234,7 +234,7 @@ public sealed partial class WriteAheadLog
         }
         catch (DiskFullException error)
         {
-            throw new IOException("What the log holds could not be synced: its device is full.", error);
+            throw new IOException("The existing log could not be flushed to disk (fsync): the disk is full.", error);
         }
     }
 

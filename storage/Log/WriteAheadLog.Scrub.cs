@@ -53,7 +53,7 @@ public sealed partial class WriteAheadLog
     {
         _scrub.Begin();
         bool isMended = _hardStates.Mend();
-        return new ScrubStep(2 * HardStateFile.SlotBytes, EndsPass: true, isMended ? $"{HardStateFile.Name}, the copy of term and vote" : "");
+        return new ScrubStep(2 * HardStateFile.SlotBytes, EndsPass: true, isMended ? $"{HardStateFile.Name}, the copy of the term and vote" : "");
     }
 
     private long TryIsolate(bool isNews)

@@ -9,12 +9,17 @@ using DEngine.Storage.Wal.Recovery;
 
 namespace DEngine.Storage.Wal;
 
-/// <summary>
-/// The log as segment files on an <see cref="IDisk"/> (docs/internals/wal-format.md). <see cref="Write"/> hands one batch to the operating system by
-/// one write, so that it outlives the process at once; <see cref="Sync"/> makes everything so far durable: group commit is several writes
-/// before a sync. Neither allocates in the steady state. One thread at a time, which may hand a sync to another; any I/O error
-/// but "full" ends its usefulness (D6).
-/// </summary>
+/// <summary>The default write-ahead log (WAL), which stores the Raft log in segment files on an <see cref="IDisk"/>.</summary>
+/// <remarks>
+/// <para>
+/// <see cref="Write"/> passes a batch to the operating system in a single write, so the batch immediately survives a process crash. <see cref="Sync"/> makes
+/// all previous writes durable, so several writes can share one fsync (group commit). Neither method allocates in the steady state.
+/// </para>
+/// <para>
+/// Use the log from one thread at a time; that thread may delegate an fsync to another. After any I/O error other than a full disk, the log is unusable.
+/// For the file format, see docs/internals/wal-format.md.
+/// </para>
+/// </remarks>
 public sealed partial class WriteAheadLog : ILogStorage
 {
     /// <summary>So much of a log is durable at most before the word of it is, in the copy of term and vote: one sync more for each such piece.</summary>
@@ -41,8 +46,10 @@ public sealed partial class WriteAheadLog : ILogStorage
     private bool _isReachWithheld;
     private bool _isDropOwed;
 
-    /// <param name="disk">Holds the log's files, and may hold others. Stays the caller's.</param>
-    /// <param name="options">Null: the defaults.</param>
+    /// <summary>Initializes a write-ahead log on the specified disk. Call <see cref="Open"/> before you use it.</summary>
+    /// <param name="disk">The disk that stores the log's files. It may contain other files too. The caller keeps ownership of it.</param>
+    /// <param name="options">The options, or null to use the defaults.</param>
+    /// <exception cref="ArgumentOutOfRangeException">An option is out of range.</exception>
     public WriteAheadLog(IDisk disk, WriteAheadLogOptions? options = null)
     {
         _options = options ?? new WriteAheadLogOptions();
@@ -55,7 +62,7 @@ public sealed partial class WriteAheadLog : ILogStorage
         _scrub = new LogScrub(disk, _options);
     }
 
-    /// <summary>Segments in use, the one that is written to included; 0 before <see cref="Open"/>.</summary>
+    /// <summary>Gets the number of segments in use, including the active segment. The value is 0 before <see cref="Open"/> is called.</summary>
     public int SegmentCount => _segment is null ? 0 : _closed.Count + 1;
 
     /// <summary>Bytes of the last write, and of the memory that is kept after it.</summary>
@@ -83,7 +90,7 @@ public sealed partial class WriteAheadLog : ILogStorage
     }
 
     /// <inheritdoc/>
-    /// <exception cref="InvariantViolationException">The entries do not follow what the log holds.</exception>
+    /// <exception cref="InvariantViolationException">The entries are not contiguous with the existing log.</exception>
     public void Write(PersistBatch batch)
     {
         try
@@ -171,11 +178,14 @@ public sealed partial class WriteAheadLog : ILogStorage
     }
 
     /// <summary>
-    /// Gives back the room of entries before <paramref name="index"/>, which a snapshot covers: whole segments only, so some of them may
-    /// stay on disk, but none is reported by <see cref="Open"/> any more. Durable on return, with everything written before. Costs a sync
-    /// or two.
+    /// Discards the entries before <paramref name="index"/>, which a snapshot must cover. When the method returns, this change and all previous writes are
+    /// durable.
     /// </summary>
-    /// <exception cref="DiskFullException">Not even room for the note that they are not needed; nothing has happened.</exception>
+    /// <remarks>
+    /// Space is freed in whole segments, so some discarded entries may remain on disk, but <see cref="Open"/> no longer returns them. The call costs one or two
+    /// fsyncs.
+    /// </remarks>
+    /// <exception cref="DiskFullException">The disk is too full to record the change. Nothing has been discarded.</exception>
     public void DropBefore(long index)
     {
         OpenSegment segment = Usable();
@@ -283,7 +293,7 @@ public sealed partial class WriteAheadLog : ILogStorage
         TellReach(mustSync: true);
     }
 
-    /// <summary>Closes the files. Syncs nothing.</summary>
+    /// <summary>Closes the log's files without flushing them to disk.</summary>
     public void Dispose()
     {
         _segment?.Dispose();
@@ -308,7 +318,7 @@ public sealed partial class WriteAheadLog : ILogStorage
     {
         Invariant.Holds(_isOpened, "a log is opened before it is used");
         if (_isUsable && _segment is not null) return _segment;
-        throw new IOException("This log has failed or is closed: what it wrote since its last sync may be gone. Open the directory anew.");
+        throw new IOException("The log has failed or is closed, and writes since its last fsync may be lost. Reopen the data directory.");
     }
 
     /// <summary>
@@ -360,7 +370,7 @@ public sealed partial class WriteAheadLog : ILogStorage
         catch (DiskFullException error)
         {
             // How far the log goes can be said with a later sync. A vote leaves after this one.
-            if (isVoteNews) throw new IOException("The copy of term and vote could not be written: its device is full.", error);
+            if (isVoteNews) throw new IOException("The copy of the term and vote could not be written: the disk is full.", error);
             return;
         }
 

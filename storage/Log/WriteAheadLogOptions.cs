@@ -5,70 +5,80 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Storage.Wal;
 
-/// <summary>How a <see cref="WriteAheadLog"/> lays out its files. May differ from one start to the next.</summary>
+/// <summary>Options for a <see cref="WriteAheadLog"/>. They can be changed between restarts.</summary>
 public sealed record WriteAheadLogOptions
 {
-    /// <summary>Smallest <see cref="SegmentBytes"/>; so small a segment serves simulation only.</summary>
+    /// <summary>The minimum value of <see cref="SegmentBytes"/>, 4 KiB. Segments this small are intended only for simulation.</summary>
     public const int SegmentBytesMin = 4 << 10;
 
-    /// <summary>Largest <see cref="SegmentBytes"/>.</summary>
+    /// <summary>The maximum value of <see cref="SegmentBytes"/>, 1 GiB.</summary>
     public const int SegmentBytesMax = 1 << 30;
 
-    /// <summary>Largest <see cref="MendBytesMax"/>, and what it is: docs/internals/repair.md has the arithmetic.</summary>
+    /// <summary>The default and maximum value of <see cref="MendBytesMax"/>, 4 KiB. For the rationale, see docs/internals/repair.md.</summary>
     public const int MendBytesMaxDefault = 4 << 10;
 
     /// <summary>
-    /// Size at which a segment is closed, in bytes: 4 KiB to 1 GiB, 64 KiB at least in production. A batch is never split, so a batch
-    /// larger than a segment makes a larger segment.
+    /// Gets the size at which a segment is closed, in bytes: from 4 KiB to 1 GiB, and at least 64 KiB in production. The default is 64 MiB. A batch is never
+    /// split, so a batch that exceeds this size produces a larger segment.
     /// </summary>
     public int SegmentBytes { get; init; } = 64 << 20;
 
     /// <summary>
-    /// How far ahead of use a fresh segment is filled with zeros, in bytes: 4 KiB to 1 GiB. No more than a segment is filled.
+    /// Gets how far ahead of the write position a new segment is filled with zeros, in bytes: from 4 KiB to 1 GiB. The default is 1 MiB. No more than one
+    /// segment is filled.
     /// </summary>
     public int ZeroAheadBytes { get; init; } = 1 << 20;
 
-    /// <summary>How many dropped segments wait to be used again; further ones are deleted. 0 to 64.</summary>
+    /// <summary>Gets the maximum number of discarded segments that are kept for reuse, from 0 to 64. Any others are deleted. The default is 2.</summary>
     public int RecycledSegmentsMax { get; init; } = 2;
 
     /// <summary>
-    /// Entries are acknowledged before they are synced (memory-first): should the machine go down meanwhile, the next opening says so
-    /// (<see cref="LogRecovery.Recovery"/>). Needs a <see cref="BootId"/>.
+    /// Gets a value that indicates whether entries are acknowledged before they are flushed to disk (memory-first mode), which requires a <see cref="BootId"/>.
+    /// If the machine goes down before the flush, the log reports this in <see cref="LogRecovery.Recovery"/> when it is next opened. The default is false.
     /// </summary>
     public bool AcknowledgesUnsynced { get; init; }
 
     /// <summary>
-    /// Names the present run of the machine: whatever is written and not synced is lost when it ends, and not before. Not 0; one that no two runs share.
+    /// Gets a nonzero ID that is unique to the current boot of the machine. The log uses it to detect a reboot, which loses any writes that were not flushed to
+    /// disk.
     /// </summary>
     public long BootId { get; init; }
 
     /// <summary>
-    /// Where it is noted that acknowledged entries may be lost although the machine runs on, if the disk does not take that note either. Null: nowhere.
+    /// Gets the marker that records a possible loss of acknowledged entries without a reboot, in case the failed disk cannot record it. The default is null,
+    /// which means that no marker is used.
     /// </summary>
     public IMachineNote? MachineNote { get; init; }
 
     /// <summary>
-    /// The directory's identity: written into every file of the log, and a log of another one is refused. None: not known, and nothing is compared.
+    /// Gets the identity of the data directory. It is written to every log file, and a log that belongs to another directory is rejected. The default value
+    /// disables this check.
     /// </summary>
     public NodeIdentity Owner { get; init; }
 
-    /// <summary>The number of the directory's life that begins, written down beside the log; 0: not known, and nothing is compared.</summary>
+    /// <summary>
+    /// Gets the number of the data directory's current incarnation (its startup count), which is stored with the log. The default is 0, which means that it is
+    /// unknown and is not checked.
+    /// </summary>
     public uint Life { get; init; }
 
     /// <summary>
-    /// The newest life that the log must know of. One that does not is an older image of the directory's log, without its newest votes and entries: the opening
-    /// says so (<see cref="RecoveryReason.Superseded"/>), and it refuses to begin a new log. 0: not known.
+    /// Gets the number of the latest incarnation of the data directory that the log must have recorded, or 0 (the default) if it is unknown. A log that has
+    /// recorded only earlier ones is an outdated copy that lacks the latest votes and entries, and opening it reports <see cref="RecoveryReason.Superseded"/>.
     /// </summary>
+    /// <remarks>If the value is not 0 and the log is missing, a <see cref="WriteAheadLog"/> fails to open instead of creating a new log.</remarks>
     public uint LifeKnown { get; init; }
 
     /// <summary>
-    /// The longest record, in bytes, in which one flipped bit is put right from the checksum; a longer one is lost, and comes back from a peer. What is wrong
-    /// in another way looks like one flipped bit once in 2^32 / (8 * length) cases. 0: none is put right; <see cref="MendBytesMaxDefault"/> at most.
+    /// Gets the maximum size, in bytes, of a record in which a single flipped bit is repaired from the checksum. A larger corrupted record is treated as lost,
+    /// and is recovered from a peer. The range is from 0, which disables the repair, to <see cref="MendBytesMaxDefault"/> (4 KiB), which is the default.
     /// </summary>
+    /// <remarks>Other corruption is mistaken for a single flipped bit once in 2^32 / (8 * length) cases.</remarks>
     public int MendBytesMax { get; init; } = MendBytesMaxDefault;
 
     /// <summary>
-    /// No node runs on the log, its entries are only to be read: then it does not matter that its last vote is not known, and the log is not refused for that.
+    /// Gets a value that indicates whether the log is opened only to read its entries, and not to run a node. If true, the log opens even if its last vote is
+    /// unknown. The default is false.
     /// </summary>
     public bool IsForReading { get; init; }
 

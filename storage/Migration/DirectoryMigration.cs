@@ -45,7 +45,7 @@ internal static class DirectoryMigration
     {
         using var staged = new StagedFiles(disk);
         if (staged.ReadCommitted() is null) Stage(disk, staged, owner, log);
-        staged.Install(staged.ReadCommitted() ?? throw new IOException("The list of migrated files does not read back as it was written."), IsOfOldRelease);
+        staged.Install(staged.ReadCommitted() ?? throw new IOException("The list of migrated files differs from what was written."), IsOfOldRelease);
     }
 
     private static void Stage(IDisk disk, StagedFiles staged, DirectoryOwner owner, IOldLog? log)
@@ -61,15 +61,16 @@ internal static class DirectoryMigration
         {
             staged.Clear();
             throw new StorageDamagedException(
-                $"This directory of release 0.1.0-preview cannot be migrated: {damage.Message}. Its files are unchanged. Run the cluster with that release, which repairs "
-                + $"damage, until this node has saved a new snapshot; then update again. Or: {ResetAdvice.Text}");
+                $"This data directory from release 0.1.0-preview cannot be migrated: {damage.Message}. Its files are unchanged. Run the cluster with that "
+                + "release, which repairs corruption, until this node has saved a new snapshot, and then upgrade again. Alternatively, do the following. "
+                + $"{ResetAdvice.Text}");
         }
         catch (IOException full) when (full is DiskFullException || full.InnerException is DiskFullException)
         {
             staged.Clear();
             throw new DiskFullException(
-                "This directory of release 0.1.0-preview cannot be migrated: the disk is full. Its files are unchanged. Free as much room as the newest snapshot and the "
-                + "log take, and some to spare; then start again.", full);
+                "This data directory from release 0.1.0-preview cannot be migrated: the disk is full. Its files are unchanged. Free somewhat more space than "
+                + "the newest snapshot and the log occupy, and then restart the node.", full);
         }
         catch (WrongDirectoryException)
         {
@@ -91,7 +92,7 @@ internal static class DirectoryMigration
         }
 
         // A backup names no members. A node's own snapshot does, and the log that belongs to it may still be put back.
-        if (log is null && content.Members is not null) throw new InvalidDataException("it has a node's snapshot, and the files of its log are missing");
+        if (log is null && content.Members is not null) throw new InvalidDataException("it contains a node's snapshot, but the log files are missing");
         if (log is not null)
         {
             var entries = new SurvivingEntries(log);
@@ -138,7 +139,7 @@ internal static class DirectoryMigration
         {
             if (member.Identity != identity || member.Id == owner.Node) continue;
             DirectoryOwner found = owner with { Node = member.Id };
-            throw new WrongDirectoryException($"The directory belongs to {found}, and {owner} was to use it. Nothing has been changed.", found, owner);
+            throw new WrongDirectoryException($"The data directory belongs to {found}, so {owner} cannot use it. Nothing has been changed.", found, owner);
         }
     }
 

@@ -54,7 +54,9 @@ internal sealed class OldContent
             case SnapshotSection.State:
                 _sessionsDigest ??= WriteNoSessions(write);
                 for (ReadOnlySpan<byte> rest = piece; !rest.IsEmpty;)
-                    _stateDigest += RecordCodec.TryRead(ref rest, out KeyValueRecord? record) ? record.Digest() : throw new InvalidDataException("the snapshot's state is not that of the key-value store");
+                    _stateDigest += RecordCodec.TryRead(ref rest, out KeyValueRecord? record)
+                        ? record.Digest()
+                        : throw new InvalidDataException("the snapshot does not contain a key-value store");
                 write(section, piece);
                 break;
             case SnapshotSection.Digest:
@@ -65,7 +67,7 @@ internal sealed class OldContent
                 HasDigest = true;
                 break;
             default:
-                throw new InvalidDataException($"the snapshot has a section of the unknown kind {(byte)section}");
+                throw new InvalidDataException($"the snapshot has a section of unknown type {(byte)section}");
         }
     }
 
@@ -87,7 +89,7 @@ internal sealed class OldContent
             case EntryKind.Command or EntryKind.Noop:
                 break;
             default:
-                throw new InvalidDataException($"entry {entry.Index} is of the unknown kind {(byte)entry.Kind}");
+                throw new InvalidDataException($"entry {entry.Index} has the unknown type {(byte)entry.Kind}");
         }
 
         return new Entry(entry.Position, EntryKind.Noop, default);

@@ -38,7 +38,7 @@ internal sealed class OldSegment : IDisposable
         if (!isSound)
         {
             _file.Dispose();
-            throw new InvalidDataException($"{Name} does not begin with a sound header of format 1");
+            throw new InvalidDataException($"{Name} does not start with a valid format 1 header");
         }
 
         HardState = new HardState(Int64(header, 32), new NodeId(UInt32(header, 40)));
@@ -87,7 +87,7 @@ internal sealed class OldSegment : IDisposable
             isDamaged = !later.IsEmpty && difference == 0 && Int64(later, 32) > AddressOf(Offset);
         }
 
-        if (isDamaged) throw new InvalidDataException($"{Name} is damaged at offset {Offset}");
+        if (isDamaged) throw new InvalidDataException($"{Name} is corrupted at offset {Offset}");
     }
 
     public void Dispose() => _file.Dispose();

@@ -29,16 +29,17 @@ internal static class OldSnapshot
     {
         byte[] buffer = new byte[64 << 10];
         int count = source(0, buffer);
-        if (!TryReadHeader(buffer.AsSpan(0, count), out LogPosition last, out _)) throw new InvalidDataException($"{name} does not begin with a sound header of format 1");
+        if (!TryReadHeader(buffer.AsSpan(0, count), out LogPosition last, out _))
+            throw new InvalidDataException($"{name} does not start with a valid format 1 header");
         target.BeginWrite(last, FeatureLevel.First);
         var verifier = new SnapshotVerifier((in SnapshotChunkFound chunk, ReadOnlySpan<byte> piece) =>
         {
-            if (!chunk.IsSound) throw new InvalidDataException($"{name} is damaged at offset {chunk.Offset}");
+            if (!chunk.IsSound) throw new InvalidDataException($"{name} is corrupted at offset {chunk.Offset}");
             if (chunk.Section != SnapshotSection.End) content.Translate(chunk.Section, piece, target.Write);
         });
         for (long offset = count; count > 0; offset += count = source(offset, buffer)) verifier.Add(buffer.AsSpan(0, count));
         verifier.Complete();
-        if (!verifier.IsWhole || !content.HasDigest) throw new InvalidDataException($"{name} cannot be read from offset {verifier.Bytes} on");
+        if (!verifier.IsWhole || !content.HasDigest) throw new InvalidDataException($"{name} cannot be read beyond offset {verifier.Bytes}");
         return target.FinishWrite();
     }
 }

@@ -25,7 +25,8 @@ internal sealed class OldWriteAheadLog(IDisk disk, WriteAheadLogOptions options)
     {
         HardState copy = ReadHardStateCopy();
         List<long> sequences = ListSegments();
-        if (sequences.Count == 0) return copy.Term == 0 ? default : throw new InvalidDataException($"{HardStateFile.Name} has a vote, and all segments of the log are missing");
+        if (sequences.Count == 0)
+            return copy.Term == 0 ? default : throw new InvalidDataException($"{HardStateFile.Name} contains a vote, but all log segments are missing");
         var replay = new Replay(onChange);
         for (int i = 0; i < sequences.Count; i++)
         {
@@ -91,7 +92,7 @@ internal sealed class OldWriteAheadLog(IDisk disk, WriteAheadLogOptions options)
         public void Begin(OldSegment segment, bool isFirst)
         {
             if (!isFirst && (segment.PreviousEnd, segment.Chain) != (_previous.End, _previous.Chain))
-                throw new InvalidDataException($"{_previous.Name} cannot be read from offset {_previous.End} on, or {segment.Name} does not continue it");
+                throw new InvalidDataException($"{_previous.Name} cannot be read beyond offset {_previous.End}, or {segment.Name} does not continue it");
             if (HardState.IsOlderThan(segment.HardState)) HardState = segment.HardState;
             if (isFirst) Life = segment.Life;
         }
@@ -129,7 +130,7 @@ internal sealed class OldWriteAheadLog(IDisk disk, WriteAheadLogOptions options)
                     // The gap stays, and the migration refuses the log unless a snapshot covers it.
                     break;
                 default:
-                    throw new InvalidDataException($"the log has a record of the unknown kind {record.Kind}");
+                    throw new InvalidDataException($"the log has a record of unknown type {record.Kind}");
             }
         }
 

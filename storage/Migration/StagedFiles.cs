@@ -53,7 +53,9 @@ internal sealed class StagedFiles(IDisk disk, string prefix = StagedFiles.Prefix
     public void Install(string[] names, Func<string, bool> isOld)
     {
         if (names.FirstOrDefault(name => !Exists(name) && (name == DirectoryIdentity.FileName || !disk.Exists(name))) is { } missing)
-            throw new StorageDamagedException($"A migration is half done, and its file {Prefix}{missing} is missing. Put it back, if you can. {ResetAdvice.Text}");
+            throw new StorageDamagedException(
+                $"An interrupted migration cannot be completed, because its file {Prefix}{missing} is missing. Restore the file if you can. "
+                + $"{ResetAdvice.Text}");
 
         // The process that committed may have ended before the list was durable.
         disk.SyncDirectory();

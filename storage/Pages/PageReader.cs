@@ -43,7 +43,7 @@ internal static class PageReader
     public static (Page Page, IEnumerable<Row> Alive) Open(IPageReads reads, ListedPage listed, long firstAddress)
     {
         byte[] summary = ReadSummary(reads, listed.Head, out bool isFlawed) ?? throw new StorageDamagedException(
-            $"{PageName.Of(listed.Head.Number)} is missing, or damaged behind offset {listed.Head.SummaryOffset}");
+            $"{PageName.Of(listed.Head.Number)} is missing, or is corrupted after offset {listed.Head.SummaryOffset}");
         var page = new Page(listed.Head.Number, listed.Slots) { Head = listed.Head, IsFlawed = isFlawed };
         IEnumerable<Row> rows = Rows(summary, page.Number, page.Slots, slot => firstAddress + slot);
         foreach (Row row in rows) page.Add(row, listed.IsAlive((int)(row.Address - firstAddress)));
@@ -60,7 +60,8 @@ internal static class PageReader
             yield return row;
         }
 
-        if (slot < slots || start < summary.Length) throw new InvalidDataException($"The summary of {PageName.Of(page)} cannot be read: another version wrote it.");
+        if (slot < slots || start < summary.Length) throw new InvalidDataException(
+            $"The summary of {PageName.Of(page)} cannot be read: it was written by another version of DEngine.");
     }
 
     private static bool TryRead(IPageReads reads, long page, long offset, Span<byte> bytes)

@@ -46,7 +46,7 @@ internal sealed class PageScrub(PageFiles files, PagedStore store)
         while (_versions is not null && bytes < bytesMax);
         if (reads.Failure is not null) _versions = null;
         if (page.IsFlawed && !hasLost && !volume.HasLostIn(page)) volume.WantsSave = true;
-        string repaired = page.IsFlawed && !wasFlawed && !hasLost ? $"{PageName.Of(page.Number)} is damaged, and is written again" : "";
+        string repaired = page.IsFlawed && !wasFlawed && !hasLost ? $"{PageName.Of(page.Number)} is corrupted, and will be rewritten" : "";
 
         // The node learns of a lost value from the store, as when a reader has met it.
         return new ScrubStep(bytes, EndsPass: false, repaired) { ReadFailure = reads.Failure };

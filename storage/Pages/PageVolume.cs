@@ -116,7 +116,7 @@ internal sealed class PageVolume : IValueStore
     {
         if (FindInMemory(record) is not { } value)
         {
-            _ = Lose(record, page, $"{error} The error stays at {PlaceOf(record, page)}");
+            _ = Lose(record, page, $"{error} The error persists at {PlaceOf(record, page)}");
             return;
         }
 
@@ -200,7 +200,7 @@ internal sealed class PageVolume : IValueStore
 #pragma warning restore RS0030
 
     private static string PlaceOf(in Row record, Page page) =>
-        $"offset {page.OffsetOf(page.SlotOf(record.Address))}, where a value of revision {record.ModifyRevision} lies";
+        $"offset {page.OffsetOf(page.SlotOf(record.Address))}, which contains a value of revision {record.ModifyRevision}";
 
     private void Append(Page page)
     {
@@ -241,7 +241,7 @@ internal sealed class PageVolume : IValueStore
         }
     }
 
-    private string Lose(in Row record, Page page) => Lose(record, page, $"{PageName.Of(page.Number)} is missing, or damaged at {PlaceOf(record, page)}");
+    private string Lose(in Row record, Page page) => Lose(record, page, $"{PageName.Of(page.Number)} is missing, or is corrupted at {PlaceOf(record, page)}");
 
     private string Lose(in Row record, Page page, string damage)
     {

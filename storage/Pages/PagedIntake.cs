@@ -208,7 +208,8 @@ internal sealed class PagedIntake : IDisposable
                 _arrived.FreeBefore(reader.Sound);
                 _isStorePiece = false;
                 _restore.Read(section, piece);
-                if (_isStorePiece && !piece.StartsWith(StoreCapture.Mark)) throw new InvalidDataException("A snapshot has a store of an older feature level than its own.");
+                if (_isStorePiece && !piece.StartsWith(StoreCapture.Mark)) throw new InvalidDataException(
+                    "The store in a snapshot has an older feature level than the snapshot itself.");
                 if (_isStorePiece)
                 {
                     _othersBeforeStore = _otherCount;

@@ -149,7 +149,8 @@ internal sealed class PagedOffer(PageFiles files, SnapshotCapture capture, Store
         return written;
     }
 
-    private byte[] ReadBack(Part part) => ScratchFile.TryRead(files.Disk, name, part.Offset, part.Length, part.Checksum) ?? throw new StorageDamagedException($"{name} is damaged");
+    private byte[] ReadBack(Part part) => ScratchFile.TryRead(files.Disk, name, part.Offset, part.Length, part.Checksum)
+        ?? throw new StorageDamagedException($"{name} is corrupted");
 
     private readonly record struct Part(SnapshotSection Section, long Offset, int Length, uint Checksum);
 

@@ -192,7 +192,8 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
         if (!PrefersPages && !PagedIntake.IsNeeded(bytes, free, files.Options)) return null;
         bool mayTake = PagedIntake.MayTake(snapshots.Part);
         long needed = mayTake ? Math.Max(PagedIntake.FreeBytesMin(bytes, files.Options), _lacked.Snapshot == _receiving ? _lacked.FreeBytes : 0) : bytes;
-        if (free < needed) throw new DiskFullException($"No room for the pages of a snapshot of {bytes} bytes: they need {needed} more, and {free} are free.");
+        if (free < needed) throw new DiskFullException(
+            $"Not enough disk space for the pages of a snapshot of {bytes} bytes: they need {needed} more bytes, and {free} are free.");
         return mayTake ? new PagedIntake(files, paged, snapshots, _receiving, restore) : null;
     }
 

@@ -21,12 +21,41 @@ using DEngine.Storage.Wal;
 namespace DEngine;
 
 /// <summary>
-/// One node without threads, sockets or a clock: the host carries its messages, gives it a disk and tells it the time (docs/guides/own-io.md). Hand in any number of
-/// messages and requests, then call <see cref="Step"/>. One thread at a time. Every <c>now</c> is read from one monotonic clock, after the input has arrived.
+/// A Raft node that has no threads, sockets or clock of its own. The host delivers its messages, provides its disk and passes in the time. Submit any number of
+/// messages and requests, and then call <see cref="Step"/>.
 /// </summary>
+/// <remarks>
+/// Use the node from one thread at a time. Read every <c>now</c> argument from the same monotonic clock, after the input has arrived. See
+/// docs/guides/own-io.md.
+/// </remarks>
+/// <example>
+/// <code>
+/// using System.Diagnostics;
+/// using DEngine;
+/// using DEngine.Core.StateMachine;
+/// using DEngine.Storage.Disk;
+///
+/// var clock = Stopwatch.StartNew();
+/// var counter = new Counter();
+/// using var disk = new MemoryDisk();
+/// using var node = new RawNode(new RawNodeOptions { NodeId = 1, Voters = [1] }, disk, counter, (ulong)Random.Shared.NextInt64(), clock.Elapsed);
+/// RawRequest request = node.Propose(counter.Encode(5), clock.Elapsed);
+/// while (request.Outcome == RawOutcome.Pending)
+/// {
+///     if (node.NextStepAt > clock.Elapsed) Thread.Sleep(1);
+///     else node.Step(clock.Elapsed); // With several nodes, pass each returned message to Receive on the node that it is addressed to.
+/// }
+/// Console.WriteLine($"{request.Outcome}: the total is {counter.State}");
+///
+/// sealed class Counter() : JsonStateMachine&lt;long, long, long&gt;(initial: 0)
+/// {
+///     protected override (long, long) Apply(long total, long amount, ApplyContext context) => (total + amount, total + amount);
+/// }
+/// </code>
+/// </example>
 public sealed class RawNode : IDisposable
 {
-    /// <summary>The longest command, in bytes.</summary>
+    /// <summary>The maximum size of a command, in bytes (2 MiB).</summary>
     public const int CommandBytesMax = 1 << 21;
 
     private readonly RawNodeOptions _options;
@@ -41,13 +70,16 @@ public sealed class RawNode : IDisposable
     private bool _hasFailed;
     private bool _isDisposed;
 
-    /// <summary>Starts a node from what its disk holds: nothing, or a snapshot and a log. Blocks on the disk.</summary>
-    /// <param name="options">The node and its cluster.</param>
-    /// <param name="disk">This node's alone. It stays the caller's, to be disposed of after the node.</param>
-    /// <param name="stateMachine">New and empty at every start. It stays the caller's.</param>
-    /// <param name="seed">Random, and new at every start: the identity of a new disk is drawn from it. Only a simulation may repeat it.</param>
-    /// <param name="now">The instant of the start.</param>
-    /// <exception cref="IOException">The disk is another node's, is damaged, or has failed.</exception>
+    /// <summary>Starts a node from the snapshot and log on its disk, or as a new node if the disk is empty. Blocks on disk I/O.</summary>
+    /// <param name="options">The options for the node and its cluster.</param>
+    /// <param name="disk">The disk, which no other node may use. The caller owns it, and must dispose of it after the node.</param>
+    /// <param name="stateMachine">The state machine, which must be a new, empty instance at every startup. The caller keeps ownership of it.</param>
+    /// <param name="seed">
+    /// A random seed, from which the identity of a new disk is generated. Use a new seed at every startup. Only a simulation may reuse one.
+    /// </param>
+    /// <param name="now">The current time on the host's monotonic clock.</param>
+    /// <exception cref="ArgumentException">The options are invalid.</exception>
+    /// <exception cref="IOException">The disk belongs to another node, is corrupted, or has failed.</exception>
     public RawNode(RawNodeOptions options, IDisk disk, IStateMachine stateMachine, ulong seed, TimeSpan now)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -59,7 +91,8 @@ public sealed class RawNode : IDisposable
         bool isOnlyVoter = options.Voters.Count == 1 && !options.IsJoining;
         bool hasOwnLog = options.LogStorage is not null;
         if (hasOwnLog ? WriteAheadLog.IsIn(disk) : OwnLog.IsIn(disk))
-            throw new IOException($"This disk was used {(hasOwnLog ? "without" : "with")} RawNodeOptions.LogStorage. Nothing has been changed. Start the node as before.");
+            throw new IOException($"This disk was previously used {(hasOwnLog ? "without" : "with")} RawNodeOptions.LogStorage, and that choice cannot be "
+                + "changed. Nothing has been changed on the disk. Start the node with its previous log storage.");
 
         ulong identity = random.NextUInt64();
         DirectoryLife life = DirectoryIdentity.Begin(
@@ -90,32 +123,36 @@ public sealed class RawNode : IDisposable
         }
     }
 
-    /// <summary>The leader as this node knows it, or null.</summary>
+    /// <summary>Gets the ID of the leader as known to this node, or null if it knows of no leader.</summary>
     public uint? LeaderId => _node.Raft.Leader.IsNone ? null : _node.Raft.Leader.Value;
 
     /// <summary>
-    /// The members as of the last entry that this node has applied, in order of id; empty until it has applied one. They are current after a <see cref="Read"/>.
+    /// Gets the cluster's members as of the last entry that this node has applied, ordered by ID. The list is empty until the node has applied an entry. To
+    /// make sure that it is up to date, complete a <see cref="Read"/> first.
     /// </summary>
     public IReadOnlyList<RawMember> Members => _node.Raft.MembershipAt(AppliedIndex) is { IsInitial: false } members
         ? Array.ConvertAll(members.Members.ToArray(), static member => new RawMember(member.Id.Value, member.Role != MembershipRole.Learner))
         : [];
 
-    /// <summary>Where the options contradict what the disk held at the start, as text for a log. <see cref="RawNodeOptions.OnEvent"/> is told each too.</summary>
+    /// <summary>
+    /// Gets log messages that describe any conflicts between the options and the data found on disk at startup. Each message is also passed to
+    /// <see cref="RawNodeOptions.OnEvent"/>.
+    /// </summary>
     public IReadOnlyList<string> Warnings { get; }
 
-    /// <summary>The last entry that the state machine has applied.</summary>
+    /// <summary>Gets the index of the last log entry that the state machine has applied.</summary>
     public long AppliedIndex => _node.AppliedIndex;
 
-    /// <summary>The last entry in the newest snapshot; 0 without one.</summary>
+    /// <summary>Gets the index of the last log entry in the newest snapshot, or 0 if there is no snapshot.</summary>
     public long SnapshotIndex => _node.Raft.Snapshot.Last.Index;
 
-    /// <summary>When <see cref="Step"/> is due. If that is not in the future, step again without waiting.</summary>
+    /// <summary>Gets the time at which <see cref="Step"/> must next be called. If that time is not in the future, call it immediately.</summary>
     public TimeSpan NextStepAt => _hasInput || _snapshotWork.HasWork
         ? TimeSpan.Zero
         : TimeSpan.FromTicks(Math.Max(0, Math.Min(_node.NextDeadline.Ticks, _logWork.NextAt?.Ticks ?? long.MaxValue)));
 
-    /// <summary>Hands in the bytes of one <see cref="RawMessage"/>, which need to be valid during the call only.</summary>
-    /// <returns>False: the message is damaged, or is for another node or cluster, and was dropped.</returns>
+    /// <summary>Delivers the bytes of one <see cref="RawMessage"/> to this node. The bytes need to remain valid only during the call.</summary>
+    /// <returns>True if the message was accepted. False if it was dropped because it is corrupted, or is addressed to another node or cluster.</returns>
     public bool Receive(ReadOnlySpan<byte> message, TimeSpan now)
     {
         ThrowIfEnded();
@@ -128,9 +165,11 @@ public sealed class RawNode : IDisposable
         return true;
     }
 
-    /// <summary>Proposes a command, at any node. It is retried across changes of leader and applied at most once.</summary>
-    /// <param name="command">For <see cref="IStateMachine.Apply"/>; copied. At most <see cref="CommandBytesMax"/> bytes.</param>
-    /// <param name="now">The present instant.</param>
+    /// <summary>Proposes a command. You can call this method on any node. The command is retried across leader changes, and is applied at most once.</summary>
+    /// <param name="command">
+    /// The command to pass to <see cref="IStateMachine.Apply"/>, of at most <see cref="CommandBytesMax"/> bytes. The bytes are copied.
+    /// </param>
+    /// <param name="now">The current time on the host's monotonic clock.</param>
     public RawRequest Propose(ReadOnlySpan<byte> command, TimeSpan now)
     {
         ThrowIfEnded();
@@ -141,7 +180,10 @@ public sealed class RawNode : IDisposable
         return request;
     }
 
-    /// <summary>Begins a linearizable read. When it is done, this node's state machine has every command that was done anywhere before this call.</summary>
+    /// <summary>
+    /// Starts a linearizable read. When the request's outcome is <see cref="RawOutcome.Done"/>, this node's state machine reflects every command that completed
+    /// on any node before this call.
+    /// </summary>
     public RawRequest Read()
     {
         ThrowIfEnded();
@@ -152,28 +194,32 @@ public sealed class RawNode : IDisposable
     }
 
     /// <summary>
-    /// Adds a running node that <see cref="RawNodeOptions.IsJoining"/> as a learner. Any member takes this order and the next three, and carries it to the
-    /// leader. An order names a state and not a step, so it may be given again.
+    /// Adds a running node that was started with <see cref="RawNodeOptions.IsJoining"/> to the cluster as a learner. You can call this method on any member,
+    /// which forwards the request to the leader. The request is idempotent, so it can be retried.
     /// </summary>
-    /// <param name="nodeId">1 and up.</param>
-    /// <param name="now">The present instant.</param>
+    /// <param name="nodeId">The ID of the target node, which must be at least 1.</param>
+    /// <param name="now">The current time on the host's monotonic clock.</param>
     public RawRequest AddLearner(uint nodeId, TimeSpan now) => Order(MemberOrder.Join(Checked(nodeId), address: null), now);
 
-    /// <summary>Makes a learner a voter, as soon as it has caught up.</summary>
+    /// <summary>Promotes a learner to a voter as soon as it has caught up. You can call this method on any member, and can safely retry it.</summary>
     /// <inheritdoc cref="AddLearner" path="/param"/>
     public RawRequest Promote(uint nodeId, TimeSpan now) => Order(MemberOrder.Change([Checked(nodeId)], []), now);
 
-    /// <summary>Removes a member, if a majority of the remaining voters answers. A leader hands over first. Stop the removed node afterwards.</summary>
+    /// <summary>
+    /// Removes a member, provided that a majority of the remaining voters responds; if the member is the leader, it first transfers leadership. You can call
+    /// this method on any member, and can safely retry it. Stop the removed node afterward.
+    /// </summary>
     /// <inheritdoc cref="AddLearner" path="/param"/>
     public RawRequest Remove(uint nodeId, TimeSpan now) => Order(MemberOrder.Change([], [Checked(nodeId)]), now);
 
-    /// <summary>Has a voter lead.</summary>
+    /// <summary>Transfers leadership to the specified voter. You can call this method on any member, and can safely retry it.</summary>
     /// <inheritdoc cref="AddLearner" path="/param"/>
     public RawRequest TransferLeadership(uint nodeId, TimeSpan now) => Order(MemberOrder.Transfer(Checked(nodeId)), now);
 
     /// <summary>
-    /// Lets a voter that has lost its disk vote again. Start it on an empty disk with <see cref="RawNodeOptions.IsJoining"/>, and give this order to the leader:
-    /// the old member leaves, and the node joins, catches up and is promoted. After <see cref="RawOutcome.Unknown"/> ask again, and it goes on where it was.
+    /// Replaces a voter that has lost its disk: removes the old member, adds the node as a learner, and promotes it when it has caught up. Start the node on an
+    /// empty disk with <see cref="RawNodeOptions.IsJoining"/>, and call this method on the leader. If the outcome is <see cref="RawOutcome.Unknown"/>, call it
+    /// again to resume.
     /// </summary>
     /// <inheritdoc cref="AddLearner" path="/param"/>
     public RawRequest Replace(uint nodeId, TimeSpan now)
@@ -184,10 +230,12 @@ public sealed class RawNode : IDisposable
     }
 
     /// <summary>
-    /// Writes and syncs what the last step left for the disk, lets time pass, applies what is committed and answers requests. Blocks on the disk. After any
-    /// exception the node must be disposed of, and may be started again from its disk.
+    /// Advances the node: writes and fsyncs the data from the previous step, processes timeouts, applies committed entries and completes requests. Blocks on
+    /// disk I/O. After any exception, you must dispose of the node, and can then restart it from its disk.
     /// </summary>
-    /// <returns>The messages to send. They may leave at once: a message that promises something is held back until that is on the disk.</returns>
+    /// <returns>
+    /// The messages to send. You can send them immediately, because the node holds back a message until the state that it depends on is durable.
+    /// </returns>
     /// <exception cref="IOException">The disk has failed.</exception>
     public IReadOnlyList<RawMessage> Step(TimeSpan now)
     {
@@ -215,7 +263,10 @@ public sealed class RawNode : IDisposable
         return _ports.TakeMessages();
     }
 
-    /// <summary>Closes the log, and writes nothing more: what was acknowledged is on the disk already. Pending requests become unknown.</summary>
+    /// <summary>
+    /// Closes the log without further writes, because all acknowledged data is already durable. The outcome of pending requests becomes
+    /// <see cref="RawOutcome.Unknown"/>.
+    /// </summary>
     public void Dispose()
     {
         if (_isDisposed) return;
@@ -227,11 +278,13 @@ public sealed class RawNode : IDisposable
 
     private static NodeOptions ToSettings(RawNodeOptions options)
     {
-        Check(options.IsJoining || options.Voters.Contains(options.NodeId), "Voters must contain NodeId, unless the node IsJoining");
-        Check(!options.IsJoining || (options.NodeId != 0 && options.Voters.Any(voter => voter != options.NodeId)), "A joining node needs a NodeId from 1 on, and another node in Voters");
-        Check(!options.Voters.Contains(0u) && options.Voters.Distinct().Count() == options.Voters.Count, "Voters must be different numbers from 1 on");
-        Check(Handshake.IsClusterId(options.ClusterId), "ClusterId must have 1 to 255 bytes of UTF-8");
-        Check(options.ElectionTimeout > TimeSpan.Zero && options.RequestTimeout > TimeSpan.Zero, "ElectionTimeout and RequestTimeout must be above 0");
+        Check(options.IsJoining || options.Voters.Contains(options.NodeId), "Voters must contain NodeId, unless IsJoining is true");
+        Check(
+            !options.IsJoining || (options.NodeId != 0 && options.Voters.Any(voter => voter != options.NodeId)),
+            "If IsJoining is true, NodeId must be at least 1, and Voters must contain another node");
+        Check(!options.Voters.Contains(0u) && options.Voters.Distinct().Count() == options.Voters.Count, "Voters must contain distinct node IDs of at least 1");
+        Check(Handshake.IsClusterId(options.ClusterId), "ClusterId must be 1 to 255 bytes of UTF-8");
+        Check(options.ElectionTimeout > TimeSpan.Zero && options.RequestTimeout > TimeSpan.Zero, "ElectionTimeout and RequestTimeout must be positive");
         Check(options.EntriesPerSnapshot > 0, "EntriesPerSnapshot must be 1 or more");
         TimeSpan election = options.ElectionTimeout;
         return new NodeOptions
@@ -264,11 +317,13 @@ public sealed class RawNode : IDisposable
         bool agrees = options.IsJoining ? options.Voters.All(voter => voter == options.NodeId || voters.Contains(voter)) : options.Voters.Order().SequenceEqual(voters.Order());
         if (!agrees)
         {
-            yield return $"RawNodeOptions.Voters is [{string.Join(", ", options.Voters)}], and the disk of node {options.NodeId} has the voters [{string.Join(", ", voters)}]. "
-                + "The disk counts. To change the members, call AddLearner, Promote or Remove.";
+            yield return $"RawNodeOptions.Voters is [{string.Join(", ", options.Voters)}], but the voters stored on the disk of node {options.NodeId} are "
+                + $"[{string.Join(", ", voters)}]. The stored membership takes precedence. To change the membership, call AddLearner, Promote or Remove.";
         }
 
-        if (stored.WasRemoved(new NodeId(options.NodeId))) yield return $"Node {options.NodeId} has been removed from its cluster. Start it on an empty disk with IsJoining, and call AddLearner.";
+        if (stored.WasRemoved(new NodeId(options.NodeId)))
+            yield return $"Node {options.NodeId} has been removed from its cluster. To add it again, start it on an empty disk with IsJoining = true, "
+                + "and call AddLearner.";
     }
 
     private static NodeId Checked(uint nodeId)
@@ -292,7 +347,9 @@ public sealed class RawNode : IDisposable
     private void ThrowIfEnded()
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
-        if (_hasFailed) throw new InvalidOperationException($"Node {_options.NodeId} has failed, or is inside another call. Dispose of it, and start a new one from its disk.");
+        if (_hasFailed) throw new InvalidOperationException(
+            $"Node {_options.NodeId} has failed, or was called while another call was in progress. Dispose of it, and create a new RawNode with the same "
+            + "disk.");
     }
 
     private void CloseStorage()

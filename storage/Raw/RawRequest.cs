@@ -1,34 +1,46 @@
 namespace DEngine;
 
-/// <summary>A proposal, a read or an order about the members at a <see cref="RawNode"/>. Look at it after each step.</summary>
+/// <summary>
+/// Tracks a proposal, a read, a membership change or a leadership transfer on a <see cref="RawNode"/>. Check <see cref="Outcome"/> after each call to
+/// <see cref="RawNode.Step"/>.
+/// </summary>
 public sealed class RawRequest
 {
     internal RawRequest()
     {
     }
 
-    /// <summary>What has become of it. It changes once.</summary>
+    /// <summary>Gets the outcome of the request. It is initially <see cref="RawOutcome.Pending"/>, and changes only once.</summary>
     public RawOutcome Outcome { get; internal set; }
 
-    /// <summary>The state machine's reply to a proposal that is <see cref="RawOutcome.Done"/>.</summary>
+    /// <summary>Gets the state machine's reply to a proposal whose outcome is <see cref="RawOutcome.Done"/>.</summary>
     public ReadOnlyMemory<byte> Reply { get; internal set; }
 
-    /// <summary>Why it was <see cref="RawOutcome.Refused"/>, such as "NoLeader", "Overloaded" or "Malformed"; or what an order was last waiting for; otherwise null.</summary>
+    /// <summary>
+    /// Gets the reason for an outcome of <see cref="RawOutcome.Refused"/>, such as "NoLeader", "Overloaded" or "Malformed". For a membership change or
+    /// leadership transfer with an unknown outcome, gets what it was last waiting for. Otherwise, the value is null.
+    /// </summary>
     public string? Reason { get; internal set; }
 }
 
-/// <summary>What has become of a <see cref="RawRequest"/>.</summary>
+/// <summary>Specifies the outcome of a <see cref="RawRequest"/>.</summary>
 public enum RawOutcome
 {
-    /// <summary>It has no answer yet.</summary>
+    /// <summary>The request has not completed yet.</summary>
     Pending,
 
-    /// <summary>The command was applied, exactly once; the state machine may be read now; or the members are as ordered.</summary>
+    /// <summary>
+    /// The request succeeded: the command was applied exactly once, the state machine can now be read, or the membership change or leadership transfer is
+    /// complete.
+    /// </summary>
     Done,
 
-    /// <summary>Nothing has happened, and nothing will.</summary>
+    /// <summary>The request was rejected. It has had no effect, and will have none.</summary>
     Refused,
 
-    /// <summary>The command may have been applied, or may still be, at most once. An order may be given again.</summary>
+    /// <summary>
+    /// The outcome is unknown. A command may have been applied, or may still be applied, at most once. A membership change or leadership transfer can safely be
+    /// retried.
+    /// </summary>
     Unknown,
 }

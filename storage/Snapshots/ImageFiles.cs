@@ -43,7 +43,8 @@ internal sealed class ImageFiles(IDisk disk, long reserveBytes, long portionByte
     private void ThrowUnlessRoom(string name, long bytes)
     {
         long free = disk.FreeBytes;
-        if (free - reserveBytes < bytes) throw new DiskFullException($"No room for {name}: it needs {bytes} bytes, and {free} are free, of which {reserveBytes} are the log's.");
+        if (free - reserveBytes < bytes) throw new DiskFullException(
+            $"Not enough disk space for {name}: it needs {bytes} bytes, and {free} are free, of which {reserveBytes} are reserved for the log.");
     }
 
     private sealed class SnapshotPieces(IDisk disk, string name) : ISnapshotPieces
@@ -67,14 +68,14 @@ internal sealed class ImageFiles(IDisk disk, long reserveBytes, long portionByte
                 throw new ImageLostException(failure.Message, failure);
             }
 
-            return _reader.IsWhole ? false : throw new ImageLostException($"{name} is damaged at offset {_reader.Sound}.");
+            return _reader.IsWhole ? false : throw new ImageLostException($"{name} is corrupted at offset {_reader.Sound}.");
         }
 
         private static SnapshotReader ReadHeader(IDisk disk, string name)
         {
             using IDiskFile file = disk.Open(name);
             SnapshotReader reader = SnapshotReader.Open(file, mayRepair: true);
-            return reader.Sound > 0 ? reader : throw new InvalidDataException($"The header of {name} is damaged.");
+            return reader.Sound > 0 ? reader : throw new InvalidDataException($"The header of {name} is corrupted.");
         }
     }
 
@@ -104,6 +105,6 @@ internal sealed class ImageFiles(IDisk disk, long reserveBytes, long portionByte
 
         private IDiskFile Open() => disk.Exists(name) ? disk.Open(name) : throw Lost();
 
-        private ImageLostException Lost() => new($"The scratch file {name} is damaged or gone.");
+        private ImageLostException Lost() => new($"The scratch file {name} is corrupted or missing.");
     }
 }

@@ -321,7 +321,7 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
         catch (DiskFullException error)
         {
             // A failure leaves unknown which names there are, so it is final.
-            throw new IOException("The data directory could not be synced: its device is full.", error);
+            throw new IOException("The data directory could not be flushed to disk (fsync): the disk is full.", error);
         }
     }
 
@@ -341,7 +341,8 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
     {
         long free = _disk.FreeBytes;
         if (free - reserve < bytes)
-            throw new DiskFullException($"No room for {name}: it needs {bytes} bytes, and {free} are free, of which {reserve} are the log's.");
+            throw new DiskFullException($"Not enough disk space for {name}: it needs {bytes} bytes, and {free} are free, of which {reserve} are reserved for "
+                + "the log.");
     }
 
     internal static void Sync(IDiskFile file)
@@ -352,7 +353,7 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
         }
         catch (DiskFullException error)
         {
-            throw new IOException("A snapshot could not be synced: its device is full.", error);
+            throw new IOException("A snapshot could not be flushed to disk (fsync): the disk is full.", error);
         }
     }
 }

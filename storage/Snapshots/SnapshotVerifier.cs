@@ -65,7 +65,7 @@ public sealed class SnapshotVerifier(SnapshotChunkReader? onChunk = null)
             bytes[..taken].CopyTo(_pending.AsSpan(_count));
             _count += taken;
             bytes = bytes[taken..];
-            if (HasBadLength()) Lose($"The chunk at offset {Bytes} speaks of {SnapshotFormat.LengthOf(_pending)} bytes, which none has: what follows cannot be read");
+            if (HasBadLength()) Lose($"The chunk at offset {Bytes} has an invalid length ({SnapshotFormat.LengthOf(_pending)} bytes), so the rest is unreadable");
             else if (_count == Wanted()) Take();
         }
     }
@@ -74,8 +74,8 @@ public sealed class SnapshotVerifier(SnapshotChunkReader? onChunk = null)
     public void Complete()
     {
         if (_isLost) return;
-        if (Last == LogPosition.Origin) Lose("This is no snapshot: it does not begin with a header of one (ENGSNAP1)");
-        else if (!HasEnded) Lose($"It ends in the middle, {_count} bytes behind offset {Bytes}");
+        if (Last == LogPosition.Origin) Lose("The file is not a DEngine snapshot: it does not start with a snapshot header (ENGSNAP1)");
+        else if (!HasEnded) Lose($"The snapshot is truncated: it ends {_count} bytes after offset {Bytes}");
         else if (_count > 0 && !EtcdTrailer.Is(_pending.AsSpan(0, _count), Bytes)) LoseAtEnd();
         IsWhole = _damage.Count == 0;
     }
@@ -102,7 +102,7 @@ public sealed class SnapshotVerifier(SnapshotChunkReader? onChunk = null)
         IsOld = OldSnapshot.TryReadHeader(header, out LogPosition last, out _checksum);
         if (!(IsOld || SnapshotFormat.TryReadHeader(header, out last, out _checksum)) || last == LogPosition.Origin)
         {
-            Lose("This is no snapshot: it does not begin with a header of one (ENGSNAP1)");
+            Lose("The file is not a DEngine snapshot: it does not start with a snapshot header (ENGSNAP1)");
             return;
         }
 
@@ -118,13 +118,14 @@ public sealed class SnapshotVerifier(SnapshotChunkReader? onChunk = null)
         SnapshotSection section = SnapshotFormat.SectionOf(chunk);
         uint stored = SnapshotFormat.ChecksumIn(chunk);
         var found = new SnapshotChunkFound(Bytes, section, payload.Length, stored, SnapshotFormat.ChecksumOf(chunk, _checksum) == stored);
-        if (!found.IsSound) _damage.Add($"The chunk at offset {Bytes} ({section.ToString().ToLowerInvariant()}, {payload.Length} bytes) is not what was written");
+        if (!found.IsSound)
+            _damage.Add($"The chunk at offset {Bytes} ({section.ToString().ToLowerInvariant()}, {payload.Length} bytes) has a checksum mismatch");
         onChunk?.Invoke(found, payload);
         if (section == SnapshotSection.End && found.IsSound)
         {
             HasEnded = true;
             long announced = payload.Length == sizeof(long) ? BinaryPrimitives.ReadInt64LittleEndian(payload) : -1;
-            if (announced != Chunks) _damage.Add($"Its end speaks of {announced} chunks; there are {Chunks}");
+            if (announced != Chunks) _damage.Add($"The snapshot's end marker specifies {announced} chunks, but there are {Chunks}");
         }
 
         // The next chunk's checksum runs on from the one that is stored here, whatever this chunk's payload has become.
@@ -146,7 +147,7 @@ public sealed class SnapshotVerifier(SnapshotChunkReader? onChunk = null)
         _count += bytes.Length;
     }
 
-    private void LoseAtEnd() => Lose($"Something follows its end, at offset {Bytes}");
+    private void LoseAtEnd() => Lose($"Unexpected data follows the end of the snapshot, at offset {Bytes}");
 
     private void Lose(string why)
     {

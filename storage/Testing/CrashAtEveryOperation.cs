@@ -5,12 +5,33 @@ using DEngine.Testing.Disk;
 namespace DEngine.Testing;
 
 /// <summary>
-/// Crashes a scenario at each of its disk operations in turn (before, in the middle of, after), then ends process or machine in several ways, and lets it
-/// recover from each. For anything above <see cref="IDisk"/>, and any test framework.
+/// Tests the crash consistency of any component that uses an <see cref="IDisk"/>, with any test framework. It crashes a scenario before, during and after each
+/// operation that modifies the disk, simulates a process crash and several kinds of power loss, and checks the recovery from each.
 /// </summary>
 /// <example>
 /// <code>
-/// CrashReport report = CrashAtEveryOperation.Run(() => new MyScenario());
+/// using DEngine.Storage.Disk;
+/// using DEngine.Testing;
+/// using DEngine.Testing.Disk;
+///
+/// Console.WriteLine(CrashAtEveryOperation.Run(() => new OrderedFilesScenario()));
+///
+/// sealed class OrderedFilesScenario : CrashScenario
+/// {
+///     public override void Play(IDisk disk)
+///     {
+///         disk.Create("first").Dispose();
+///         disk.SyncDirectory();
+///         disk.Create("second").Dispose();
+///     }
+///
+///     public override string Recover(SimulatedDisk disk)
+///     {
+///         if (disk.Exists("second") &amp;&amp; !disk.Exists("first")) throw new InvalidDataException("The first file was lost.");
+///         disk.SyncDirectory();
+///         return string.Join(", ", disk.List());
+///     }
+/// }
 /// </code>
 /// </example>
 public static class CrashAtEveryOperation
@@ -18,11 +39,17 @@ public static class CrashAtEveryOperation
     private const ulong AftermathConcern = 77;
     private const ulong RecoveryConcern = 78;
 
-    /// <summary>Tries everything. Takes time in proportion to operations times what one recovery takes.</summary>
-    /// <param name="makeScenario">Makes a new object for each crash; on several threads with <see cref="CrashOptions.Threads"/>.</param>
-    /// <param name="options">Null: the defaults.</param>
+    /// <summary>
+    /// Runs the scenario with a crash at every crash point. The running time is proportional to the number of disk operations multiplied by the duration of one
+    /// recovery.
+    /// </summary>
+    /// <param name="makeScenario">
+    /// Creates a new scenario for each crash. It is called concurrently if <see cref="CrashOptions.Threads"/> is greater than 1.
+    /// </param>
+    /// <param name="options">The options, or null to use the defaults.</param>
+    /// <returns>The numbers of operations, crashes and recoveries that were tested.</returns>
     /// <exception cref="ConformanceException">
-    /// A recovery failed. The message says after which crash; the inner exception is the scenario's own.
+    /// A recovery failed. The message identifies the crash, and the inner exception is the one that the scenario threw.
     /// </exception>
     public static CrashReport Run(Func<CrashScenario> makeScenario, CrashOptions? options = null)
     {
@@ -32,7 +59,7 @@ public static class CrashAtEveryOperation
         var recorder = new OperationRecorder();
         makeScenario().Play(new SimulatedDisk(recorder));
         CrashPoint[] points = [.. recorder.CrashPoints()];
-        if (points.Length == 0) throw new ConformanceException("The scenario asks its disk for nothing that changes anything: there is nothing to crash at.");
+        if (points.Length == 0) throw new ConformanceException("The scenario never modifies its disk, so there is no operation at which to crash it.");
         var counters = new Counters();
         try
         {
@@ -54,19 +81,19 @@ public static class CrashAtEveryOperation
         if (!Crashes(() => scenario.Play(disk)))
         {
             throw new ConformanceException(
-                $"{point}: the scenario did not get there, or caught {nameof(SimulatedCrashException)}. It has to ask for the same operations every time, "
-                + "and to let the crash through.");
+                $"{point}: the scenario did not reach this operation, or it caught {nameof(SimulatedCrashException)}. A scenario must perform the same "
+                + "operations on every run, and must let that exception propagate.");
         }
 
         disk.Faults = null;
         var random = DeterministicRandom.For((ulong)point.Operation.Ordinal, AftermathConcern + (ulong)point.Fault.Kind);
         SimulatedDisk process = disk.Copy();
         process.ProcessCrash();
-        Check(scenario, process, $"{point}, the process alone", options, counters);
-        Check(scenario, Lose(disk, ref random, PowerLossPolicy.LoseEverything), $"{point}, everything not synced lost", options, counters);
-        Check(scenario, Lose(disk, ref random, PowerLossPolicy.KeepEverything), $"{point}, everything kept", options, counters);
+        Check(scenario, process, $"{point}, process crash without power loss", options, counters);
+        Check(scenario, Lose(disk, ref random, PowerLossPolicy.LoseEverything), $"{point}, power loss that discards all unsynced data", options, counters);
+        Check(scenario, Lose(disk, ref random, PowerLossPolicy.KeepEverything), $"{point}, power loss that keeps all unsynced data", options, counters);
         for (int i = 1; i <= options.Shuffles; i++)
-            Check(scenario, Lose(disk, ref random, PowerLossPolicy.Shuffle), $"{point}, power loss {i} that keeps some", options, counters);
+            Check(scenario, Lose(disk, ref random, PowerLossPolicy.Shuffle), $"{point}, power loss {i} that keeps some unsynced data", options, counters);
     }
 
     private static void Check(CrashScenario scenario, SimulatedDisk disk, string when, CrashOptions options, Counters counters)
@@ -83,8 +110,8 @@ public static class CrashAtEveryOperation
         if (options.FoundIsDurable)
         {
             disk.PowerLoss(ref random, PowerLossPolicy.LoseEverything);
-            string again = Recover(scenario, disk, $"{when}, recovery, everything not synced lost");
-            if (again != found) throw new ConformanceException($"{when}: recovered as \"{found}\", but after another power loss as \"{again}\".");
+            string again = Recover(scenario, disk, $"{when}, then recovery and a power loss that discards all unsynced data");
+            if (again != found) throw new ConformanceException($"{when}: recovery returned \"{found}\", but returned \"{again}\" after another power loss.");
         }
 
         if (!options.CrashesDuringRecovery) return;
@@ -94,7 +121,7 @@ public static class CrashAtEveryOperation
             SimulatedDisk copy = before.Copy();
             copy.Faults = new FaultAt(point.Operation.Ordinal, point.Fault);
             if (!Crashes(() => scenario.Recover(copy)))
-                throw new ConformanceException($"{when}, then {point}: the recovery did not get there again, or caught {nameof(SimulatedCrashException)}.");
+                throw new ConformanceException($"{when}, then {point}: the recovery did not reach this point, or caught {nameof(SimulatedCrashException)}.");
             copy.Faults = null;
             copy.PowerLoss(ref random, PowerLossPolicy.Shuffle);
             Recover(scenario, copy, $"{when}, then {point} of the recovery");
@@ -122,7 +149,7 @@ public static class CrashAtEveryOperation
         }
         catch (Exception error)
         {
-            throw new ConformanceException($"{when}, recovery, going on: {error.Message}", error);
+            throw new ConformanceException($"{when}, in GoOn after recovery: {error.Message}", error);
         }
     }
 

@@ -4,53 +4,60 @@ using DEngine.Testing.Disk;
 namespace DEngine.Testing;
 
 /// <summary>
-/// Something that keeps its state on an <see cref="IDisk"/>, for <see cref="CrashAtEveryOperation"/>. One object lives through one crash: it plays until the
-/// disk ends it, and remembers what it may rely on. Deterministic: every object of a scenario asks its disk for the same operations in the same order.
+/// Defines a workload on an <see cref="IDisk"/>, and its recovery, for <see cref="CrashAtEveryOperation"/>. Each instance runs until one crash, and records
+/// what must survive that crash. A scenario must be deterministic: every instance must perform the same disk operations in the same order.
 /// </summary>
 public abstract class CrashScenario
 {
     /// <summary>
-    /// Uses an empty disk, noting beside what has been made durable and what has been asked for. Ends early by a <see cref="SimulatedCrashException"/>, which
-    /// is to be let through: at that operation the process is gone.
+    /// Runs the workload on an empty disk, and records in this instance which writes were attempted and which became durable. A
+    /// <see cref="SimulatedCrashException"/> ends the workload at the operation where the process crashes, and must not be caught.
     /// </summary>
     public abstract void Play(IDisk disk);
 
     /// <summary>
-    /// Recovers from what a crash has left and throws (anything) unless it is one of the states that <see cref="Play"/> allows: at least what was durable,
-    /// at most what was asked for. Called many times, with other disks; it may ask for copies of the disk and put them to further tests.
+    /// Recovers from a crash, and verifies that the state includes everything that <see cref="Play"/> made durable and nothing that it did not attempt. Throw
+    /// any exception if it does not. This method is called many times with different disks, and may copy a disk to run further checks.
     /// </summary>
     /// <returns>
-    /// What was found, in a few words or as a digest: with <see cref="CrashOptions.FoundIsDurable"/> another power loss must not change it.
+    /// A short description or digest of the recovered state. If <see cref="CrashOptions.FoundIsDurable"/> is true, it must be the same after another power
+    /// loss.
     /// </returns>
     public abstract string Recover(SimulatedDisk disk);
 
     /// <summary>
-    /// What the next life does with a disk that was recovered: writes, crashes, recovers further; throws (anything) when it goes wrong. Called once for each
-    /// recovery, with a copy of its disk. Does nothing unless overridden.
+    /// Runs further checks on a recovered disk, such as more writes, crashes and recoveries, and throws any exception to report a failure. This method is
+    /// called once after each recovery, with a copy of the disk. The default implementation does nothing.
     /// </summary>
     public virtual void GoOn(SimulatedDisk disk)
     {
     }
 }
 
-/// <summary>How hard <see cref="CrashAtEveryOperation"/> looks.</summary>
+/// <summary>Options that control how thoroughly <see cref="CrashAtEveryOperation"/> tests a scenario.</summary>
 public sealed record CrashOptions
 {
     /// <summary>
-    /// Power losses for every crash that keep some of what was not synced, torn and reordered, each another part; 0 and up. Beside them, always: the process
-    /// alone ends; everything not synced is lost; everything is kept.
+    /// Gets the number of power losses per crash point that keep a random part of the unsynced data, with torn and reordered writes. The minimum is 0, and the
+    /// default is 4.
     /// </summary>
+    /// <remarks>
+    /// Three other cases are always tested: a process crash without a power loss, a power loss that discards all unsynced data, and one that keeps all of it.
+    /// </remarks>
     public int Shuffles { get; init; } = 4;
 
-    /// <summary>Whether the recovery is made to crash too, at each of its own operations in turn, and recovers again.</summary>
+    /// <summary>
+    /// Gets a value that indicates whether the recovery is also crashed at each of its disk operations, and then run again. The default is true.
+    /// </summary>
     public bool CrashesDuringRecovery { get; init; } = true;
 
     /// <summary>
-    /// Whether what a recovery has reported must survive a power loss right after it. True for whatever vouches for what it has found, such as a log.
+    /// Gets a value that indicates whether the recovered state must survive a power loss immediately after the recovery. Use true for a component that treats
+    /// recovered data as durable, such as a log. The default is true.
     /// </summary>
     public bool FoundIsDurable { get; init; } = true;
 
-    /// <summary>Crash points that are tried at the same time, each with a scenario of its own; 1 and up.</summary>
+    /// <summary>Gets the number of crash points that are tested concurrently, each with its own scenario instance. The minimum and the default are 1.</summary>
     public int Threads { get; init; } = 1;
 
     internal void Check()
@@ -60,11 +67,11 @@ public sealed record CrashOptions
     }
 }
 
-/// <summary>What <see cref="CrashAtEveryOperation"/> has tried, all of it with success.</summary>
-/// <param name="Operations">Disk operations of one whole play.</param>
-/// <param name="CrashPoints">Crashes of a play: before, after and in the middle of each operation that changes something.</param>
-/// <param name="Recoveries">Recoveries from what these have left.</param>
-/// <param name="CrashesDuringRecovery">Recoveries that were made to crash, and recovered from.</param>
+/// <summary>Summarizes a successful run of <see cref="CrashAtEveryOperation"/>.</summary>
+/// <param name="Operations">The number of disk operations in one complete run of the scenario.</param>
+/// <param name="CrashPoints">The number of crash points: before and after each operation that modifies the disk, and in the middle of each write.</param>
+/// <param name="Recoveries">The number of recoveries from those crashes.</param>
+/// <param name="CrashesDuringRecovery">The number of times that a recovery was itself crashed and run again.</param>
 public sealed record CrashReport(int Operations, int CrashPoints, int Recoveries, int CrashesDuringRecovery)
 {
     /// <inheritdoc/>

@@ -19,7 +19,7 @@ internal static class Expect
         {
             return;
         }
-        throw new ConformanceException($"{because} Expected {typeof(T).Name}; nothing was thrown.");
+        throw new ConformanceException($"{because} Expected {typeof(T).Name}, but no exception was thrown.");
     }
 
     /// <summary>Runs every promise and throws one exception that lists those that were broken.</summary>
@@ -42,6 +42,6 @@ internal static class Expect
         }
         if (broken.Count == 0) return kept;
         string list = string.Join("\n", broken.Select(one => $"- {one.Name}: {one.Error.Message}"));
-        throw new ConformanceException($"{broken.Count} of {kept + broken.Count} promises are broken:\n{list}", broken[0].Error);
+        throw new ConformanceException($"{broken.Count} of {kept + broken.Count} conformance cases failed:\n{list}", broken[0].Error);
     }
 }

@@ -5,7 +5,7 @@ using DEngine.Storage.Identity;
 
 namespace DEngine.Testing;
 
-/// <summary>What an opening has to say beside the entries: by it a node notices that part of its directory is gone, another one's, or older.</summary>
+/// <content>What an opening has to say beside the entries: by it a node notices that part of its directory is gone, another one's, or older.</content>
 public static partial class LogStorageConformance
 {
     private static void SaysWhatWasDropped(StorageUnderTest log)
@@ -72,7 +72,7 @@ public static partial class LogStorageConformance
         if (!log.TryOpenIn(Life(1, starts: 1))) return;
         for (uint starts = 2; starts < 5; starts++)
         {
-            Expect.Throws<ForeignStorageException>(() => log.TryOpenIn(Life(2, starts)), "A log of another data directory has other votes and entries.");
+            Expect.Throws<ForeignStorageException>(() => log.TryOpenIn(Life(2, starts)), "Open must reject a log that belongs to another data directory.");
             log.TryOpenIn(Life(1, starts));
             log.Append(term: 1, count: 3);
             log.Sync();
@@ -89,7 +89,8 @@ public static partial class LogStorageConformance
         {
             log.TryOpenIn(Life(1, starts, known));
             RecoveryReason found = log.Recovery.Recovery;
-            Expect.That(found == expected, $"In life {starts}, of a log that must know of life {known}, the storage says {found} instead of {expected}.");
+            Expect.That(found == expected, $"LogRecovery.Recovery is {found} instead of {expected} in incarnation {starts}, where the log must have recorded "
+                + $"incarnation {known} (DirectoryLife.InLog).");
         }
     }
 
@@ -100,7 +101,8 @@ public static partial class LogStorageConformance
         long found = log.Recovery.DroppedBefore;
         Expect.That(
             found == before || (before == 0 && found == 1),
-            $"Entries before index {before} have been given up for a snapshot, and the storage says {found}: a node without that snapshot would miss nothing.");
+            $"LogRecovery.DroppedBefore is {found} instead of {before}. It must report the index before which entries were discarded for a snapshot, so that a "
+            + "node can detect that the snapshot is missing.");
     }
 
     private static DirectoryLife Life(ulong directory, uint starts, uint known = 0) =>

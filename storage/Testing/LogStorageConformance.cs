@@ -7,21 +7,33 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Testing;
 
 /// <summary>
-/// The promises of <see cref="ILogStorage"/>, one case each, for any storage and any test framework: run every case against a fresh
-/// <see cref="LogStorageFixture"/> and report what it throws.
+/// A conformance test suite for implementations of <see cref="ILogStorage"/>, for use with any test framework. Call <see cref="RunAll"/>, or run each of the
+/// <see cref="Cases"/> against a new <see cref="LogStorageFixture"/>.
 /// </summary>
 /// <example>
 /// <code>
-/// foreach (LogStorageCase promise in LogStorageConformance.Cases)
+/// using DEngine.Core.Persistence;
+/// using DEngine.Storage.Wal;
+/// using DEngine.Testing;
+/// using DEngine.Testing.Disk;
+///
+/// foreach (LogStorageCase testCase in LogStorageConformance.Cases)
 /// {
-///     using var fixture = new MyFixture();
-///     if (fixture.CanCrash || !promise.NeedsCrash) promise.Run(fixture);
+///     using var fixture = new MyLogFixture();
+///     if (fixture.CanCrash || !testCase.NeedsCrash) testCase.Run(fixture);
+/// }
+///
+/// sealed class MyLogFixture : LogStorageFixture
+/// {
+///     private readonly SimulatedDisk _disk = new();
+///
+///     public override ILogStorage Create() => new WriteAheadLog(_disk);
 /// }
 /// </code>
 /// </example>
 public static partial class LogStorageConformance
 {
-    /// <summary>Every promise.</summary>
+    /// <summary>Gets all test cases of the suite, one for each requirement.</summary>
     public static IReadOnlyList<LogStorageCase> Cases { get; } =
     [
         Case("A new storage is empty and says that it is new", NewIsEmpty),
@@ -60,10 +72,12 @@ public static partial class LogStorageConformance
         Case("What was found after a crash is still there after another crash", FoundStaysFound, needsCrash: true),
     ];
 
-    /// <summary>Runs every case, each on a fixture of its own; those that need a crash where the fixture can crash.</summary>
-    /// <param name="makeFixture">Called once for each case; the suite disposes of what it makes.</param>
-    /// <returns>How many cases ran.</returns>
-    /// <exception cref="ConformanceException">Promises are broken; the message lists all of them.</exception>
+    /// <summary>Runs all test cases, each with a new fixture. Cases that need a crash are skipped if the fixture cannot simulate one.</summary>
+    /// <param name="makeFixture">
+    /// Creates a fixture. It is called once for each case, and once to read <see cref="LogStorageFixture.CanCrash"/>. The suite disposes of the fixtures.
+    /// </param>
+    /// <returns>The number of cases that ran.</returns>
+    /// <exception cref="ConformanceException">One or more cases failed. The message lists all of them.</exception>
     public static int RunAll(Func<LogStorageFixture> makeFixture)
     {
         ArgumentNullException.ThrowIfNull(makeFixture);
@@ -90,8 +104,8 @@ public static partial class LogStorageConformance
     private static void NewIsEmpty(StorageUnderTest log)
     {
         log.Open();
-        Expect.That(log.Recovery.IsNew, "A storage that nothing was ever written to must say that it is new.");
-        Expect.That(log.Recovery.TornBytes == 0, "A new storage has no torn tail.");
+        Expect.That(log.Recovery.IsNew, "LogRecovery.IsNew must be true for a storage that has never been written to.");
+        Expect.That(log.Recovery.TornBytes == 0, "LogRecovery.TornBytes must be 0 for a new storage.");
     }
 
     private static void FindsWhatWasWritten(StorageUnderTest log)
@@ -102,7 +116,7 @@ public static partial class LogStorageConformance
         log.Append(term: 4, count: 5);
         log.Sync();
         log.Reopen();
-        Expect.That(log.Recovery.TornBytes == 0, "After a sync and a clean stop there is no torn tail.");
+        Expect.That(log.Recovery.TornBytes == 0, "LogRecovery.TornBytes must be 0 after a sync and a clean shutdown.");
     }
 
     private static void UsedIsNotNew(StorageUnderTest log)
@@ -112,7 +126,7 @@ public static partial class LogStorageConformance
         log.Write();
         log.Sync();
         log.Reopen();
-        Expect.That(!log.Recovery.IsNew, "A storage that a hard state was written to is not new.");
+        Expect.That(!log.Recovery.IsNew, "LogRecovery.IsNew must be false after a hard state has been written.");
     }
 
     private static void KeepsKindsAndLengths(StorageUnderTest log)
@@ -151,16 +165,16 @@ public static partial class LogStorageConformance
         log.Write();
         log.Sync();
         log.Reopen();
-        Expect.That(log.Recovery.Recovery == RecoveryReason.Damaged, $"The storage says {log.Recovery.Recovery} where a recovery has begun.");
+        Expect.That(log.Recovery.Recovery == RecoveryReason.Damaged, $"LogRecovery.Recovery is {log.Recovery.Recovery} after a batch set it to Damaged.");
         log.Append(term: 1, count: 3);
         log.Sync();
         log.Reopen();
-        Expect.That(log.Recovery.Recovery == RecoveryReason.Damaged, $"The storage says {log.Recovery.Recovery} where a recovery has not ended.");
+        Expect.That(log.Recovery.Recovery == RecoveryReason.Damaged, $"LogRecovery.Recovery is {log.Recovery.Recovery}, but must remain Damaged.");
         log.Batch.Recovery = RecoveryReason.None;
         log.Append(term: 1, count: 1);
         log.Sync();
         log.Reopen();
-        Expect.That(log.Recovery.Recovery == RecoveryReason.None, $"The storage says {log.Recovery.Recovery} where a recovery has ended.");
+        Expect.That(log.Recovery.Recovery == RecoveryReason.None, $"LogRecovery.Recovery is {log.Recovery.Recovery} after a batch set it to None.");
     }
 
     private static void KeepsTheLatestHardState(StorageUnderTest log)
@@ -342,10 +356,10 @@ public static partial class LogStorageConformance
         log.Append(term: 1, count: 3);
         var gap = new PersistBatch { Ticket = 100 };
         gap.Add(StorageUnderTest.MakeEntry(1, 5));
-        Expect.Throws<InvariantViolationException>(() => log.Storage.Write(gap), "An entry at index 5 does not follow one at index 3.");
+        Expect.Throws<InvariantViolationException>(() => log.Storage.Write(gap), "Write must reject an entry at index 5 if the log ends at index 3.");
         gap.Reset();
         gap.Add(StorageUnderTest.MakeEntry(1, 3));
-        Expect.Throws<InvariantViolationException>(() => log.Storage.Write(gap), "An entry that takes another's place needs a truncation.");
+        Expect.Throws<InvariantViolationException>(() => log.Storage.Write(gap), "Write must reject an entry that replaces another without a truncation.");
         log.Append(term: 1, count: 1);
         log.Sync();
         log.Reopen();
@@ -405,7 +419,7 @@ public static partial class LogStorageConformance
         log.Append(term: 1, count: 5);
         log.Append(term: 1, count: 5);
         log.CrashAndOpen();
-        Expect.That(log.Found.Count is >= 5 and <= 15, $"5 entries were synced and 15 written; found {log.Found.Count}.");
+        Expect.That(log.Found.Count is >= 5 and <= 15, $"Expected 5 to 15 entries (5 were synced and 15 written); found {log.Found.Count}.");
         log.Expect(default, Entries(1, 1, log.Found.Count));
     }
 

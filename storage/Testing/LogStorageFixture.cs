@@ -4,45 +4,48 @@ using DEngine.Storage.Identity;
 namespace DEngine.Testing;
 
 /// <summary>
-/// What the conformance suite needs to know about a log storage: how to make one, and what ends it. One fixture serves one case, one
-/// storage at a time.
+/// Tells <see cref="LogStorageConformance"/> how to create and crash a log storage implementation. Each fixture is used for one test case, with one storage
+/// instance at a time.
 /// </summary>
 public abstract class LogStorageFixture : IDisposable
 {
     /// <summary>
-    /// Makes the storage over whatever this fixture's medium holds: nothing at first. Not opened. The suite disposes of it.
+    /// Creates a storage instance, without opening it, on this fixture's storage medium, which is initially empty. The suite disposes of the instance.
     /// </summary>
     public abstract ILogStorage Create();
 
     /// <summary>
-    /// The same for a log that is told which data directory it belongs to, and in which of its lives that is. Null, as it is by default: this storage cannot
-    /// be told, and the promises about it are not asked of it. A node then notices neither a log of another directory nor an older one.
+    /// Creates a storage instance, without opening it, that is given the identity and incarnation of its data directory. The default implementation returns
+    /// null, which skips the checks that need this. With a storage that ignores the identity, a node cannot detect an outdated log or a log from another
+    /// directory.
     /// </summary>
-    /// <param name="life">What a node passes on to its log at a start.</param>
+    /// <param name="life">The identity and incarnation that a node passes to its log at startup.</param>
     public virtual ILogStorage? CreateIn(DirectoryLife life) => null;
 
     /// <summary>
-    /// Whether <see cref="Crash"/> works. Cases that need it are skipped where it does not.
+    /// Gets a value that indicates whether <see cref="Crash"/> is supported. If it is false, which is the default, the test cases that need a crash are
+    /// skipped.
     /// </summary>
     public virtual bool CanCrash => false;
 
     /// <summary>
-    /// Ends the process or the machine as unkindly as the medium allows: everything not synced may be lost. The storage in use is not
-    /// disposed of before, and not used after.
+    /// Simulates the worst process crash or power loss that the storage medium allows, in which any unsynced data may be lost. The current storage instance is
+    /// not disposed of before this call, and is not used after it, except to dispose of it.
     /// </summary>
-    public virtual void Crash() => throw new NotSupportedException("This fixture cannot crash.");
+    public virtual void Crash() => throw new NotSupportedException("This fixture cannot simulate a crash. Override CanCrash and Crash to support it.");
 
-    /// <summary>Removes the medium.</summary>
+    /// <summary>Releases the fixture's storage medium. Override this method to delete any files.</summary>
     public virtual void Dispose() => GC.SuppressFinalize(this);
 }
 
-/// <summary>One promise of <see cref="ILogStorage"/>.</summary>
-/// <param name="Name">The promise, as a sentence.</param>
-/// <param name="NeedsCrash">Skip it where <see cref="LogStorageFixture.CanCrash"/> is false.</param>
-/// <param name="Run">Throws <see cref="ConformanceException"/> when the promise is broken. Disposes of every storage it makes, not of the
-/// fixture.</param>
+/// <summary>Represents a conformance test case for one requirement of <see cref="ILogStorage"/>.</summary>
+/// <param name="Name">The name of the case, which states the requirement.</param>
+/// <param name="NeedsCrash">Whether the case simulates a crash. Skip such a case if <see cref="LogStorageFixture.CanCrash"/> is false.</param>
+/// <param name="Run">
+/// Runs the case, and throws <see cref="ConformanceException"/> if it fails. It disposes of every storage instance that it creates, but not of the fixture.
+/// </param>
 public sealed record LogStorageCase(string Name, bool NeedsCrash, Action<LogStorageFixture> Run)
 {
-    /// <inheritdoc/>
+    /// <summary>Returns the name of the test case.</summary>
     public override string ToString() => Name;
 }

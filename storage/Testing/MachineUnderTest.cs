@@ -68,7 +68,7 @@ internal sealed class MachineUnderTest(StateMachineFixture fixture, ulong seed =
         Machine.Apply(context, lent, reply);
         Array.Fill(lent, (byte)0xEE);
         ReadOnlySpan<byte> written = reply.WrittenSpan;
-        Expect.That(written[0] == Untouched, $"The reply to entry {Index} overwrote what was in the writer before it.");
+        Expect.That(written[0] == Untouched, $"The reply to entry {Index} overwrote existing data in the buffer writer.");
         Replies.Add(written[1..].ToArray());
         return Replies[^1];
     }
@@ -102,9 +102,10 @@ internal sealed class MachineUnderTest(StateMachineFixture fixture, ulong seed =
     {
         output.ResetWrittenCount();
         bool wrote = capture.WriteNext(output);
-        if (!wrote) Expect.That(output.WrittenCount == 0, $"WriteNext returned false, but wrote {output.WrittenCount} bytes. Return true with every piece, and false in one more call.");
+        if (!wrote) Expect.That(output.WrittenCount == 0, $"WriteNext returned false, but wrote {output.WrittenCount} bytes. Return true from every call that "
+            + "writes a piece, and then false from a final call that writes nothing.");
         if (wrote) pieces.Add(output.WrittenSpan.ToArray());
-        Expect.That(pieces.Count <= PiecesMax, $"A capture does not end: it has given more than {PiecesMax} pieces.");
+        Expect.That(pieces.Count <= PiecesMax, $"A capture never finishes: WriteNext has written more than {PiecesMax} pieces.");
         return wrote;
     }
 
@@ -126,7 +127,8 @@ internal sealed class MachineUnderTest(StateMachineFixture fixture, ulong seed =
         IStateRestore restore = Build(pieces);
         (ulong saved, ulong read) = (other.Machine.StateDigest, restore.StateDigest);
         Machine.Restore(restore, other.Index);
-        Expect.That(read == saved, $"A state with the StateDigest {saved:x16} gives its restore the StateDigest {read:x16}. A node would refuse its own snapshot.");
+        Expect.That(read == saved, $"The StateDigest of the captured state is {saved:x16}, but the StateDigest of its restore is {read:x16}. A node would "
+            + "reject its own snapshot.");
         Index = other.Index;
         _random = other._random;
     }

@@ -7,12 +7,30 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Testing;
 
 /// <summary>
-/// The promises of <see cref="IStateMachine"/>, <see cref="IStateCapture"/> and <see cref="IStateRestore"/>, one case each, for any state machine and any
-/// test framework.
+/// A conformance test suite for implementations of <see cref="IStateMachine"/>, <see cref="IStateCapture"/> and <see cref="IStateRestore"/>, for use with any
+/// test framework. Call <see cref="RunAll"/>, or run each of the <see cref="Cases"/> against a new <see cref="StateMachineFixture"/>.
 /// </summary>
 /// <example>
 /// <code>
-/// StateMachineConformance.RunAll(() => new MyFixture());
+/// using DEngine.Core.StateMachine;
+/// using DEngine.Protocol.Primitives;
+/// using DEngine.Testing;
+///
+/// Console.WriteLine($"{StateMachineConformance.RunAll(() => new CounterFixture())} cases passed");
+///
+/// sealed class CounterFixture : StateMachineFixture
+/// {
+///     private readonly Counter _encoder = new();
+///
+///     public override IStateMachine Create() => new Counter();
+///
+///     public override byte[] MakeCommand(ref DeterministicRandom random) => _encoder.Encode(random.Next(1000));
+/// }
+///
+/// sealed class Counter() : JsonStateMachine&lt;long, long, long&gt;(initial: 0)
+/// {
+///     protected override (long, long) Apply(long total, long amount, ApplyContext context) => (total + amount, total + amount);
+/// }
 /// </code>
 /// </example>
 public static class StateMachineConformance
@@ -24,7 +42,7 @@ public static class StateMachineConformance
 
     private const int GrowingCommandsMax = 4_000_000;
 
-    /// <summary>Every promise.</summary>
+    /// <summary>Gets all test cases of the suite, one for each requirement.</summary>
     public static IReadOnlyList<StateMachineCase> Cases { get; } =
     [
         new("The same commands give the same replies and the same state", IsDeterministic),
@@ -50,10 +68,10 @@ public static class StateMachineConformance
         new("A new instance begins with the initial state, whatever the one before has left", StartsAnew),
     ];
 
-    /// <summary>Runs every case, each on a fixture of its own.</summary>
-    /// <param name="makeFixture">Called once for each case; the suite disposes of what it makes.</param>
-    /// <returns>How many cases ran.</returns>
-    /// <exception cref="ConformanceException">Promises are broken; the message lists all of them.</exception>
+    /// <summary>Runs all test cases, each with a new fixture.</summary>
+    /// <param name="makeFixture">Creates a fixture. It is called once for each case. The suite disposes of the fixtures.</param>
+    /// <returns>The number of cases that ran.</returns>
+    /// <exception cref="ConformanceException">One or more cases failed. The message lists all of them.</exception>
     public static int RunAll(Func<StateMachineFixture> makeFixture)
     {
         ArgumentNullException.ThrowIfNull(makeFixture);
@@ -77,7 +95,7 @@ public static class StateMachineConformance
     {
         using MachineUnderTest one = New(fixture).Run(Many, runLength: 1);
         using MachineUnderTest other = New(fixture).Run(Many, runLength: Many);
-        MustBeAlike(one, other, "published after every command, and once");
+        MustBeAlike(one, other, "after one published after every command, and the other only at the end");
     }
 
     private static void PublishesNothing(StateMachineFixture fixture)
@@ -99,9 +117,10 @@ public static class StateMachineConformance
         // The bytes of commands and pieces are overwritten after each call: a machine that keeps a reference to them ends in a wrong state.
         using MachineUnderTest one = New(fixture, seed: 1).Run(Many);
         using MachineUnderTest other = New(fixture, seed: 2).Run(Many);
-        Expect.That(!AreSame(one.Snapshot(), other.Snapshot()), "Other commands gave the same snapshot: is the state in it, or are commands kept by reference?");
+        Expect.That(!AreSame(one.Snapshot(), other.Snapshot()), "Different commands produced the same snapshot. Check that the snapshot contains the state, "
+            + "and that Apply does not keep a reference to the command's buffer.");
         if (one.Machine.ComputeDigest() != 0)
-            Expect.That(one.Machine.ComputeDigest() != other.Machine.ComputeDigest(), "Other commands gave another snapshot, but the same digest.");
+            Expect.That(one.Machine.ComputeDigest() != other.Machine.ComputeDigest(), "Different commands produced different snapshots, but the same digest.");
     }
 
     private static void RefusesMalformed(StateMachineFixture fixture)
@@ -113,7 +132,8 @@ public static class StateMachineConformance
         foreach (byte[] command in fixture.MalformedCommands)
         {
             byte[] reply = machine.Apply(command);
-            Expect.That(reply.AsSpan().SequenceEqual(other.Apply(command)), $"Two replicas answered the malformed command {Hex(command)} in different ways.");
+            Expect.That(reply.AsSpan().SequenceEqual(other.Apply(command)), "Two replicas returned different replies to the malformed command "
+                + $"{Hex(command)}.");
             machine.Publish();
             Expect.That(machine.Machine.ComputeDigest() == digest, $"The malformed command {Hex(command)} changed the digest.");
             MustBeSame(before, machine.Snapshot(), $"before and after the malformed command {Hex(command)}");
@@ -140,12 +160,13 @@ public static class StateMachineConformance
             }
             catch (Exception error) when (error is not ConformanceException)
             {
-                throw new ConformanceException($"The command {Hex(command)} ended in {error.GetType().Name}: as an entry, it would stop every replica.", error);
+                throw new ConformanceException(
+                    $"The command {Hex(command)} caused {error.GetType().Name} to be thrown. As a log entry, it would halt every replica.", error);
             }
         }
         one.Publish();
         other.Publish();
-        MustBeAlike(one, other, "after mutilated commands");
+        MustBeAlike(one, other, "after truncated and corrupted commands");
     }
 
     private static void ReadersSeeWhatIsPublished(StateMachineFixture fixture)
@@ -154,10 +175,10 @@ public static class StateMachineConformance
         string? before = machine.Seen;
         if (before is null) return;
         machine.ApplyOnly(50);
-        Expect.That(machine.Seen == before, "Readers see commands that were applied, but not published.");
+        Expect.That(machine.Seen == before, "Readers can see the effects of commands that were applied but not yet published.");
         machine.Publish();
         using MachineUnderTest other = New(fixture).Run(50).Run(50);
-        Expect.That(machine.Seen == other.Seen, "After the same commands readers of two machines see different things.");
+        Expect.That(machine.Seen == other.Seen, "Readers of two state machines see different states after the same commands.");
     }
 
     private static void SnapshotsAreEqual(StateMachineFixture fixture)
@@ -165,10 +186,10 @@ public static class StateMachineConformance
         using MachineUnderTest one = New(fixture).Run(Many, runLength: 3);
         using MachineUnderTest other = New(fixture).Run(Many, runLength: 50);
         List<byte[]> snapshot = one.Snapshot();
-        Expect.That(snapshot.Count > 0, "A state with something in it gave no pieces.");
-        Expect.That(snapshot.All(piece => piece.Length > 0), "WriteNext returned true and wrote nothing.");
-        MustBeSame(snapshot, other.Snapshot(), "of two machines with the same state");
-        MustBeSame(snapshot, one.Snapshot(), "taken twice of one machine");
+        Expect.That(snapshot.Count > 0, "The capture of a non-empty state wrote no snapshot pieces.");
+        Expect.That(snapshot.All(piece => piece.Length > 0), "WriteNext returned true, but wrote nothing.");
+        MustBeSame(snapshot, other.Snapshot(), "two state machines with the same state");
+        MustBeSame(snapshot, one.Snapshot(), "two captures of the same state machine");
     }
 
     private static void CapturesThePublished(StateMachineFixture fixture)
@@ -188,7 +209,7 @@ public static class StateMachineConformance
         var pieces = new List<byte[]>();
         machine.Run(100);
         while (MachineUnderTest.WriteNext(capture, output, pieces)) machine.Run(30);
-        MustBeSame(expected, pieces, "as captured, and as written out while commands went on");
+        MustBeSame(expected, pieces, "a capture written immediately, and one written while more commands were applied");
     }
 
     private static void CapturesAreIndependent(StateMachineFixture fixture)
@@ -203,7 +224,7 @@ public static class StateMachineConformance
         machine.Run(60);
         // The newest first: an older one does not rest on it.
         for (int i = captures.Count - 1; i >= 0; i--)
-            MustBeSame(captures[i].Expected, MachineUnderTest.WriteAll(captures[i].Capture), $"of capture {i + 1}, taken at once and later");
+            MustBeSame(captures[i].Expected, MachineUnderTest.WriteAll(captures[i].Capture), $"capture {i + 1}, written immediately and written later");
     }
 
     private static void CaptureOnAnotherThread(StateMachineFixture fixture)
@@ -213,7 +234,7 @@ public static class StateMachineConformance
         IStateCapture capture = machine.Capture();
         List<byte[]> found = [];
         Beside(() => found = MachineUnderTest.WriteAll(capture), () => machine.Run(10));
-        MustBeSame(expected, found, "as captured, and as written out by another thread");
+        MustBeSame(expected, found, "a capture written immediately, and one written by another thread");
     }
 
     private static void CaptureMayBeAbandoned(StateMachineFixture fixture)
@@ -223,7 +244,7 @@ public static class StateMachineConformance
         machine.Machine.Capture().Dispose();
         machine.Run(Many);
         using MachineUnderTest other = New(fixture).Run(Many).Run(Many);
-        MustBeAlike(machine, other, "one of which had given up captures");
+        MustBeAlike(machine, other, "after one of them abandoned captures");
     }
 
     private static void RestoresTheState(StateMachineFixture fixture)
@@ -232,10 +253,10 @@ public static class StateMachineConformance
         using MachineUnderTest other = New(fixture);
         other.RestoreFrom(one, one.Snapshot());
         one.Replies.Clear();
-        MustBeAlike(one, other, "one of which was restored from the other's snapshot");
+        MustBeAlike(one, other, "after one was restored from the other's snapshot");
         one.Run(Many);
         other.Run(Many);
-        MustBeAlike(one, other, "one of which was restored, after more commands");
+        MustBeAlike(one, other, "after one was restored and both applied more commands");
     }
 
     private static void RestoresTheEmptyState(StateMachineFixture fixture)
@@ -247,10 +268,10 @@ public static class StateMachineConformance
         while (one.Index < other.Index + 1) one.PublishNothing();
         other.Replies.Clear();
         other.RestoreFrom(one, pieces);
-        MustBeAlike(one, other, "one of which was restored from the other's empty snapshot");
+        MustBeAlike(one, other, "after one was restored from the other's empty snapshot");
         one.Run(20);
         other.Run(20);
-        MustBeAlike(one, other, "one of which was restored empty, after commands");
+        MustBeAlike(one, other, "after one was restored from an empty snapshot and both applied commands");
     }
 
     private static void RestoreReplaces(StateMachineFixture fixture)
@@ -262,7 +283,7 @@ public static class StateMachineConformance
         one.Replies.Clear();
         one.Run(50);
         other.Run(50);
-        MustBeAlike(one, other, "one of which had another state before it was restored");
+        MustBeAlike(one, other, "after a restore replaced the existing state of one of them");
     }
 
     private static void RestoreOnAnotherThread(StateMachineFixture fixture)
@@ -274,11 +295,11 @@ public static class StateMachineConformance
         IStateRestore? built = null;
         Beside(() => built = machine.Build(pieces), () => machine.Run(10));
         while (undisturbed.Index < machine.Index) undisturbed.Run(10);
-        MustBeAlike(machine, undisturbed, "one of which had a state built aside");
+        MustBeAlike(machine, undisturbed, "after one of them read a snapshot on another thread without installing it");
 
         while (source.Index < machine.Index + 1) source.PublishNothing();
         machine.Machine.Restore(built!, source.Index);
-        MustBeSame(pieces, machine.Snapshot(), "as restored from, and as captured then");
+        MustBeSame(pieces, machine.Snapshot(), "the snapshot that was restored, and a capture taken after the restore");
     }
 
     private static void CaptureOutlivesRestore(StateMachineFixture fixture)
@@ -289,7 +310,7 @@ public static class StateMachineConformance
         IStateCapture capture = machine.Capture();
         machine.RestoreFrom(source, source.Snapshot());
         machine.Run(50);
-        MustBeSame(expected, MachineUnderTest.WriteAll(capture), "as captured, and as written out after a restore");
+        MustBeSame(expected, MachineUnderTest.WriteAll(capture), "a capture written immediately, and one written after a restore");
     }
 
     private static void RestoreMayBeAbandoned(StateMachineFixture fixture)
@@ -303,7 +324,7 @@ public static class StateMachineConformance
         machine.Machine.BeginRestore().Dispose();
         machine.Run(100);
         undisturbed.Run(100);
-        MustBeAlike(machine, undisturbed, "one of which had given up restores");
+        MustBeAlike(machine, undisturbed, "after one of them abandoned restores");
     }
 
     /// <summary>Doubles the number of commands for as long as the longest piece grows with it.</summary>
@@ -314,7 +335,8 @@ public static class StateMachineConformance
         {
             Expect.That(
                 longest < PieceBytesMax && machine.Index < GrowingCommandsMax,
-                $"A piece grows with the state, and has {longest} bytes after {machine.Index} commands. Write about 64 KiB in each call of WriteNext, and return true.");
+                $"A snapshot piece grows with the state, and is {longest} bytes after {machine.Index} commands. Write about 64 KiB in each call to WriteNext, "
+                + "and return true.");
             machine.Run((int)machine.Index, runLength: Many).Replies.Clear();
         }
     }
@@ -332,7 +354,8 @@ public static class StateMachineConformance
         using var next = new MachineUnderTest(fixture, machine: fixture.Restart(stopped));
         Expect.That(
             AreSame(initial, next.Snapshot()),
-            "A new instance has what the one before had applied. A start applies those commands again, so begin with the initial state, and delete your files.");
+            "A new instance contains state that the previous instance applied. A node applies those commands again at startup, so a new instance must start "
+            + "from the initial state and delete any old files.");
     }
 
     private static MachineUnderTest New(StateMachineFixture fixture, ulong seed = 1) => new(fixture, seed);
@@ -365,23 +388,25 @@ public static class StateMachineConformance
         for (int i = 1; i <= replies; i++)
         {
             byte[] left = one.Replies[^i], right = other.Replies[^i];
-            Expect.That(left.AsSpan().SequenceEqual(right), $"Two machines {which}: entry {one.Index + 1 - i} was answered {Hex(left)} and {Hex(right)}.");
+            Expect.That(left.AsSpan().SequenceEqual(right), $"Two state machines differ {which}: the replies to entry {one.Index + 1 - i} are {Hex(left)} and "
+                + $"{Hex(right)}.");
         }
         ulong digest = one.Machine.ComputeDigest(), otherDigest = other.Machine.ComputeDigest();
-        Expect.That(digest == otherDigest, $"Two machines {which}: the digests are {digest:x16} and {otherDigest:x16}.");
-        MustBeSame(one.Snapshot(), other.Snapshot(), $"of two machines {which}");
-        Expect.That(one.Seen == other.Seen, $"Two machines {which}: readers see different things.");
+        Expect.That(digest == otherDigest, $"Two state machines differ {which}: the digests are {digest:x16} and {otherDigest:x16}.");
+        MustBeSame(one.Snapshot(), other.Snapshot(), $"two state machines, {which}");
+        Expect.That(one.Seen == other.Seen, $"Two state machines differ {which}: their readers see different states.");
     }
 
     private static void MustBeSame(List<byte[]> expected, List<byte[]> found, string which)
     {
-        Expect.That(expected.Count == found.Count, $"Snapshots {which}: {expected.Count} pieces and {found.Count}.");
+        Expect.That(expected.Count == found.Count, $"Two snapshots differ ({which}): they have {expected.Count} and {found.Count} pieces.");
         for (int i = 0; i < expected.Count; i++)
         {
             int at = expected[i].AsSpan().CommonPrefixLength(found[i]);
             Expect.That(
                 expected[i].AsSpan().SequenceEqual(found[i]),
-                $"Snapshots {which}: piece {i + 1} of {expected.Count} differs at byte {at} ({expected[i].Length} bytes and {found[i].Length}).");
+                $"Two snapshots differ ({which}): piece {i + 1} of {expected.Count} differs at byte {at}, and has {expected[i].Length} and {found[i].Length} "
+                + "bytes.");
         }
     }
 

@@ -3,46 +3,55 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Testing;
 
-/// <summary>What the conformance suite needs to know about a state machine. One fixture serves one case, with several machines at once.</summary>
+/// <summary>
+/// Tells <see cref="StateMachineConformance"/> how to create a state machine and generate its commands. Each fixture is used for one test case, which may use
+/// several state machine instances at the same time.
+/// </summary>
 public abstract class StateMachineFixture : IDisposable
 {
     /// <summary>
-    /// Makes an empty state machine, independent of every other. The suite disposes of it where it is <see cref="IDisposable"/>.
+    /// Creates an empty state machine that is independent of all other instances. The suite disposes of it if it implements <see cref="IDisposable"/>.
     /// </summary>
     public abstract IStateMachine Create();
 
-    /// <summary>Makes the instance of the next start. If the state machine has files, override this to give it the directory of the stopped one.</summary>
-    /// <param name="stopped">Has been disposed of.</param>
+    /// <summary>
+    /// Creates the state machine instance that a node would use after a restart. If the state machine uses files, override this method to give the new instance
+    /// the directory of the stopped one.
+    /// </summary>
+    /// <param name="stopped">The previous instance, which has been disposed of.</param>
     public virtual IStateMachine Restart(IStateMachine stopped) => Create();
 
     /// <summary>
-    /// Makes the next command, as a client would send it: mostly ones that change something, some that fail (a condition that does not hold, a thing that is
-    /// not there). The same stream of numbers gives the same commands. A few hundred of them should touch the same things again and again.
+    /// Generates the next command, as a client would send it. Most commands should change the state, some should fail (for example, on an unmet condition or a
+    /// missing item), and a few hundred of them should affect the same items repeatedly. The same random sequence must produce the same commands.
     /// </summary>
-    /// <param name="random">The only source of chance. Pass it on by reference.</param>
+    /// <param name="random">The only source of randomness that the method may use. Pass it by reference to any helper methods.</param>
     public abstract byte[] MakeCommand(ref DeterministicRandom random);
 
-    /// <summary>
-    /// Commands that make no sense to this state machine: it must answer each, and change nothing. The suite adds none of its own, because it cannot know; cut
-    /// and mutilated commands are tried in any case, and must be answered in the same way by every replica. Default: none.
-    /// </summary>
+    /// <summary>Gets invalid commands that the state machine must reply to without changing its state. The default is an empty list.</summary>
+    /// <remarks>
+    /// The suite cannot know which commands are invalid, so it adds none to this list. It always tests truncated and corrupted commands, for which every
+    /// replica must return the same reply.
+    /// </remarks>
     public virtual IReadOnlyList<byte[]> MalformedCommands => [];
 
     /// <summary>
-    /// Everything that readers can see of a machine right now, in any form that is equal when what they see is equal; null when the machine is read only by
-    /// commands. Default: null.
+    /// Returns a representation of everything that readers can currently see in the state machine. Equal visible states must produce equal strings. The default
+    /// implementation returns null, which means that the state machine is read only through commands.
     /// </summary>
     public virtual string? ReadPublished(IStateMachine machine) => null;
 
-    /// <summary>Removes whatever the machines have left.</summary>
+    /// <summary>Releases any resources that the state machines have left behind, such as files.</summary>
     public virtual void Dispose() => GC.SuppressFinalize(this);
 }
 
-/// <summary>One promise of <see cref="IStateMachine"/>.</summary>
-/// <param name="Name">The promise, as a sentence.</param>
-/// <param name="Run">Throws <see cref="ConformanceException"/> when the promise is broken. Disposes of every machine it makes, not of the fixture.</param>
+/// <summary>Represents a conformance test case for one requirement of <see cref="IStateMachine"/>.</summary>
+/// <param name="Name">The name of the case, which states the requirement.</param>
+/// <param name="Run">
+/// Runs the case, and throws <see cref="ConformanceException"/> if it fails. It disposes of every state machine that it creates, but not of the fixture.
+/// </param>
 public sealed record StateMachineCase(string Name, Action<StateMachineFixture> Run)
 {
-    /// <inheritdoc/>
+    /// <summary>Returns the name of the test case.</summary>
     public override string ToString() => Name;
 }

@@ -39,10 +39,10 @@ internal sealed class DirectoryChange : IDisposable
     /// <summary>Says what has happened to a directory with an unfinished change, and what to type.</summary>
     public static string Describe(ChangeKind unfinished, string directory) => unfinished switch
     {
-        ChangeKind.Restore => $"A restore into {directory} has not finished, so the directory holds no whole backup. Run 'dengine snapshot restore' again. "
-            + $"To give the restore up, run 'dengine reset --data-dir {directory} --yes'.",
-        ChangeKind.Recover => $"'dengine recover' was interrupted while it exchanged the files in {directory}. Nothing is lost: run it again.",
-        ChangeKind.Reset => $"'dengine reset' was interrupted while it emptied {directory}. Run 'dengine reset --data-dir {directory} --yes' again.",
+        ChangeKind.Restore => $"A restore into {directory} did not finish, so the directory does not contain a complete backup. Run 'dengine snapshot restore' "
+            + $"again. To abandon the restore, run 'dengine reset --data-dir {directory} --yes'.",
+        ChangeKind.Recover => $"'dengine recover' was interrupted while it was replacing the files in {directory}. No data is lost. Run the command again.",
+        ChangeKind.Reset => $"'dengine reset' was interrupted while it was emptying {directory}. Run 'dengine reset --data-dir {directory} --yes' again.",
         _ => throw new ArgumentOutOfRangeException(nameof(unfinished)),
     };
 
@@ -57,8 +57,9 @@ internal sealed class DirectoryChange : IDisposable
         if (unfinished is null && FilesOfNode(disk) is { Length: > 0 } files)
         {
             throw new IOException($"{directory} is not empty, and nothing was restored: " + (files is [var only] && NodeFiles.IsWholeSnapshot(only)
-                ? $"an earlier restore has finished there, and left {only}. Start the node, or empty the directory with 'dengine reset' to restore another backup."
-                : "a backup begins a new cluster, in new data directories. Name another directory, or move this one away."));
+                ? $"an earlier restore completed in this directory, and created {only}. Start the node, or empty the directory with 'dengine reset' to restore "
+                    + "another backup."
+                : "restoring a backup creates a new cluster, which needs new data directories. Specify another directory, or move this one elsewhere."));
         }
 
         var change = new DirectoryChange(disk, wasUnfinished: unfinished is not null);

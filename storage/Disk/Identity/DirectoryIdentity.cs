@@ -164,17 +164,19 @@ public static class DirectoryIdentity
     }
 
     private static WrongDirectoryException Wrong(DirectoryOwner found, DirectoryOwner owner) =>
-        new($"The directory belongs to {found}, and {owner} was to use it. Nothing has been changed.", found, owner);
+        new($"The data directory belongs to {found}, so {owner} cannot use it. Nothing has been changed.", found, owner);
 
     private static StorageDamagedException LogGone() => new(
-        $"The file {FileName} says that it has had a log, and none is there. Nothing has been changed. Put back the files. If they are gone, keep a copy "
-        + "of the directory, and try 'dengine snapshot save FILE --data-dir DIR': it saves the newest snapshot, if there is one. Only then empty the directory "
-        + "('dengine reset --data-dir DIR --yes'), and start anew or from a backup ('dengine snapshot restore'). If its cluster has grown since, list the "
-        + "other voters in cluster.initial_cluster before that start, and say 'dengine replace N', N being the node's number.");
+        $"The log is missing, although the file '{FileName}' shows that this directory had one. Nothing has been changed. Restore the missing files. If they "
+        + "are lost, keep a copy of the directory, and try 'dengine snapshot save FILE --data-dir DIR', which saves the newest snapshot if there is one. Only "
+        + "then empty the directory ('dengine reset --data-dir DIR --yes'), and start from scratch or from a backup ('dengine snapshot restore'). If voters "
+        + "have since been added to the cluster, list the other voters in cluster.initial_cluster before you start the node, and then run 'dengine replace N', "
+        + "where N is the node ID.");
 
     private static StorageDamagedException Damaged(bool isThere) => new(
-        $"The directory holds a log, and the file {FileName}, which says whose it is and which directory, {(isThere ? "cannot be read" : "is missing")}: the directory is "
-        + $"damaged, or a part of another one. Nothing has been changed. Put back the file or the whole directory, if you can. {ResetAdvice.Text}");
+        $"The file '{FileName}', which identifies the data directory and its node, {(isThere ? "cannot be read" : "is missing")}, but the directory contains a "
+        + "log. The directory is corrupted, or is a partial copy of another one. Nothing has been changed. Restore the file or the whole directory if you can. "
+        + $"{ResetAdvice.Text}");
 
     /// <param name="Record">Null: neither copy can be believed.</param>
     /// <param name="Copy">The copy that it comes from.</param>

@@ -3,19 +3,25 @@ using DEngine.Protocol.Identity;
 
 namespace DEngine.Storage.Identity;
 
-/// <summary>A data directory in the life that begins.</summary>
-/// <param name="Directory">Which directory; a new one where there was no log (Z4).</param>
-/// <param name="Incarnation">In which of its lives, counted from 1.</param>
-/// <param name="Past">The lives before.</param>
-/// <param name="InLog">The newest life that the log has to know of, by its number: if it knows of none so late, it is an older image; 0: not known.</param>
-/// <param name="IsRepaired">One of the two copies of its identity was damaged, and both have been written anew.</param>
+/// <summary>Identifies a data directory and its current incarnation. An incarnation lasts from one startup of the node to the next.</summary>
+/// <param name="Directory">The identity of the data directory. A directory that contained no log gets a new identity.</param>
+/// <param name="Incarnation">The current incarnation. Startups are counted from 1.</param>
+/// <param name="Past">The previous incarnations.</param>
+/// <param name="InLog">
+/// The number of the latest incarnation that the log must have recorded, or 0 if it is unknown. A log that has recorded only earlier incarnations is an
+/// outdated copy.
+/// </param>
+/// <param name="IsRepaired">Whether one of the two copies of the directory's identity was corrupted. Both copies have then been rewritten.</param>
 /// <param name="ProtectedMs">
-/// For so many milliseconds after it had heard from a leader the node voted for no other one in the lives before (R3); 0: not known.
+/// How long the node, in previous incarnations, withheld its vote from other candidates after hearing from a leader, in milliseconds, or 0 if it is unknown.
 /// </param>
 public readonly record struct DirectoryLife(
     NodeIdentity Directory, Incarnation Incarnation, PastLives Past = default, uint InLog = 0, bool IsRepaired = false, uint ProtectedMs = 0)
 {
-    /// <summary>What a node is started with: the directory belongs to no history yet, and has promised what it promised in the life before.</summary>
+    /// <summary>
+    /// Gets the directory stamp that the node starts with. It is not yet associated with a cluster history, and carries over <see cref="ProtectedMs"/> from the
+    /// previous incarnation.
+    /// </summary>
     public DirectoryStamp Stamp => new(Directory, Incarnation with { Level = FeatureLevel.Newest }, HistoryId.None, Past, ProtectsMs: ProtectedMs) { Logins = Logins };
 
     /// <summary>What the lives before have known of logins.</summary>

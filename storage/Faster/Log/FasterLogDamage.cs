@@ -6,18 +6,19 @@ namespace DEngine.Storage.Faster.Log;
 internal static class FasterLogDamage
 {
     private const string Advice =
-        $"This was durable once, so this node must not vote or acknowledge on what is left. Its log has not been changed. {ResetAdvice.Text}";
+        $"Durable data may be lost, so this node must not vote or acknowledge writes with what remains. Its log has not been changed. {ResetAdvice.Text}";
 
     public static StorageDamagedException Commit(string file) =>
-        new($"{file} cannot be read where the newest commit may have been, so it is not known up to where the log was durable, nor which node this one has "
-            + $"voted for. {Advice}");
+        new($"{file} is corrupted where the latest commit may be stored, so this node cannot determine how much of the log was durable, or which node it voted "
+            + $"for. {Advice}");
 
     public static StorageDamagedException NoCommit(string file, string segment) =>
-        new($"{file} is missing, though there are files of a log ({segment}): it is not known up to where they were durable. {Advice}");
+        new($"{file} is missing, although log files exist ({segment}), so this node cannot determine how much of the log was durable. {Advice}");
 
     public static StorageDamagedException Missing(string file, long bytes, long length) =>
-        new($"{file} is {(length < 0 ? "missing" : $"cut to {length} bytes")}: its first {bytes} bytes were durable. {Advice}");
+        new($"{file} is {(length < 0 ? "missing" : $"truncated to {length} bytes")}, although its first {bytes} bytes were durable. {Advice}");
 
     public static StorageDamagedException Record(long address, long nextIndex, long lastIndex) =>
-        new($"The FASTER log is damaged at address {address}: what follows index {nextIndex - 1} cannot be read, though entries up to {lastIndex} were durable. {Advice}");
+        new($"The FASTER log is corrupted at address {address}: the data after index {nextIndex - 1} cannot be read, although entries up to {lastIndex} were "
+            + $"durable. {Advice}");
 }

@@ -4,24 +4,32 @@ using DEngine.Storage.Wal;
 
 namespace DEngine.Storage.Faster.Log;
 
-/// <summary>How a <see cref="FasterLogStorage"/> uses memory and files. Page and segment sizes must be the same at every start on a directory.</summary>
+/// <summary>Options for a <see cref="FasterLogStorage"/>. An existing log keeps the page and segment sizes that it was created with.</summary>
 public sealed record FasterLogOptions
 {
-    /// <summary>Smallest <see cref="PageBytes"/>; so small a page serves tests only.</summary>
+    /// <summary>The minimum value of <see cref="PageBytes"/>, 4 KiB. Pages this small are intended only for tests.</summary>
     public const int PageBytesMin = 4 << 10;
 
     /// <summary>
-    /// What FASTER allocates and writes at a time, in bytes: a power of two, 4 KiB to 64 MiB. Larger entries are kept in several records. Default 1 MiB.
+    /// Gets the size of the pages that FASTER allocates and writes, in bytes: a power of two from 4 KiB to 64 MiB. The default is 1 MiB. Larger entries are
+    /// split into several records.
     /// </summary>
     public int PageBytes { get; init; } = 1 << 20;
 
-    /// <summary>Pages kept in memory, written or not: a power of two, 4 to 1024. Default 8.</summary>
+    /// <summary>
+    /// Gets the number of pages that are kept in memory, whether or not they have been written: a power of two from 4 to 1024. The default is 8.
+    /// </summary>
     public int PagesInMemory { get; init; } = 8;
 
-    /// <summary>Size of a file, in bytes: a power of two, one page to 1 GiB. Room is given back by whole files. Default 64 MiB.</summary>
+    /// <summary>
+    /// Gets the size of each log file, in bytes: a power of two from one page to 1 GiB. The default is 64 MiB. Disk space is freed in whole files.
+    /// </summary>
     public int SegmentBytes { get; init; } = 64 << 20;
 
-    /// <summary>The directory's identity: written with every commit, and a log of another one is refused. None: not known, and nothing is compared.</summary>
+    /// <summary>
+    /// Gets the identity of the data directory. It is written with every commit, and a log that belongs to another directory is rejected. The default value
+    /// disables this check.
+    /// </summary>
     public NodeIdentity Owner { get; init; }
 
     /// <inheritdoc cref="WriteAheadLogOptions.Life"/>
@@ -45,6 +53,6 @@ public sealed record FasterLogOptions
         ArgumentOutOfRangeException.ThrowIfLessThan(SegmentBytes, PageBytes);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(SegmentBytes, 1 << 30);
         if (!int.IsPow2(PageBytes) || !int.IsPow2(PagesInMemory) || !int.IsPow2(SegmentBytes))
-            throw new ArgumentException("Page size, number of pages and segment size are powers of two.");
+            throw new ArgumentException("PageBytes, PagesInMemory and SegmentBytes must be powers of two.");
     }
 }

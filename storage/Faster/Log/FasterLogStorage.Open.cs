@@ -13,9 +13,9 @@ namespace DEngine.Storage.Faster.Log;
 public sealed partial class FasterLogStorage
 {
     /// <inheritdoc/>
-    /// <exception cref="DiskFullException">No room for the first commit.</exception>
-    /// <exception cref="ForeignStorageException">The log is another directory's.</exception>
-    /// <exception cref="IOException">The device failed, or the disk holds a log of another kind.</exception>
+    /// <exception cref="DiskFullException">The disk has no space for the first commit.</exception>
+    /// <exception cref="ForeignStorageException">The log belongs to another data directory.</exception>
+    /// <exception cref="IOException">The device failed, or the disk contains a different kind of log.</exception>
     public LogRecovery Open(Action<Entry> onEntry, LogPosition snapshot = default)
     {
         ArgumentNullException.ThrowIfNull(onEntry);
@@ -24,8 +24,8 @@ public sealed partial class FasterLogStorage
         if (WriteAheadLog.IsIn(_disk))
         {
             throw new IOException(
-                "This directory holds a write-ahead log, and a FASTER log would begin beside it as if there were nothing. Nothing has been changed. Open it as what it "
-                + "is, or take an empty directory.");
+                "Cannot open a FASTER log in a directory that contains a write-ahead log, because the existing entries would be ignored. Nothing has been "
+                + "changed. Open the directory as a write-ahead log, or use an empty directory.");
         }
 
         bool isMade = CommitFile.IsIn(_disk);

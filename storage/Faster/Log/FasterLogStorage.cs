@@ -11,12 +11,14 @@ using FASTER.core;
 
 namespace DEngine.Storage.Faster.Log;
 
-/// <summary>
-/// A log on FasterLog, over an <see cref="IDisk"/> (docs/operating/storage.md). FasterLog cannot cut a suffix, so nothing is ever cut: a record that says otherwise
-/// supersedes what came before it. <see cref="Write"/> puts records into FasterLog's memory, where they end with the process; when <see cref="Sync"/> has
-/// returned, the records are on the device, and so is the commit that says up to where. One thread at a time; any I/O error but "full" ends its
-/// usefulness (D6).
-/// </summary>
+/// <summary>Stores the Raft log in Microsoft FASTER's FasterLog, on an <see cref="IDisk"/>.</summary>
+/// <remarks>
+/// <para>
+/// <see cref="Write"/> adds records to FasterLog's memory, where they do not survive a process crash. When <see cref="Sync"/> returns, the records and the
+/// commit that covers them are durable. FasterLog cannot truncate a suffix, so a later record supersedes the earlier ones instead.
+/// </para>
+/// <para>Use the log from one thread at a time. After any I/O error other than a full disk, the log is unusable. See docs/operating/storage.md.</para>
+/// </remarks>
 public sealed partial class FasterLogStorage : ILogStorage
 {
     private const string Prefix = "faster-log.";
@@ -46,9 +48,12 @@ public sealed partial class FasterLogStorage : ILogStorage
     private bool _isOpened;
     private bool _isUsable;
 
-    /// <param name="disk">Holds the log's files, and may hold others, but not those of a <see cref="WriteAheadLog"/>. Stays the caller's.</param>
-    /// <param name="options">Null: the defaults. The sizes of a log that is there already stay as they were when it was made.</param>
-    /// <exception cref="ArgumentException">An option is out of its range.</exception>
+    /// <summary>Initializes a FASTER log on the specified disk. Call <see cref="Open"/> before you use it.</summary>
+    /// <param name="disk">
+    /// The disk that stores the log's files. It may contain other files, but not those of a <see cref="WriteAheadLog"/>. The caller keeps ownership of it.
+    /// </param>
+    /// <param name="options">The options, or null to use the defaults. An existing log keeps the page and segment sizes that it was created with.</param>
+    /// <exception cref="ArgumentException">An option is out of range.</exception>
     public FasterLogStorage(IDisk disk, FasterLogOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(disk);
@@ -60,15 +65,16 @@ public sealed partial class FasterLogStorage : ILogStorage
     /// <inheritdoc/>
     public long FreeBytes => _disk.FreeBytes;
 
-    /// <summary>Whether a disk has the files of such a log.</summary>
+    /// <summary>Determines whether a disk contains the files of a FASTER log.</summary>
     public static bool IsIn(IDisk disk)
     {
         ArgumentNullException.ThrowIfNull(disk);
         return CommitFile.IsIn(disk) || DeviceFile.List(disk, Prefix).Count > 0;
     }
 
-    /// <summary>Which data directory the log on a disk belongs to; none: there is no such log, or it does not say. Changes nothing.</summary>
-    /// <exception cref="StorageDamagedException">Its commit cannot be read.</exception>
+    /// <summary>Reads the identity of the data directory that the FASTER log on a disk belongs to, without modifying the disk.</summary>
+    /// <returns>The identity, or the default value if there is no FASTER log or it does not record an identity.</returns>
+    /// <exception cref="StorageDamagedException">The log's commit file cannot be read.</exception>
     public static NodeIdentity OwnerOf(IDisk disk)
     {
         ArgumentNullException.ThrowIfNull(disk);
@@ -78,7 +84,7 @@ public sealed partial class FasterLogStorage : ILogStorage
     }
 
     /// <inheritdoc/>
-    /// <exception cref="InvariantViolationException">The entries do not follow what the log holds.</exception>
+    /// <exception cref="InvariantViolationException">The entries are not contiguous with the existing log.</exception>
     public void Write(PersistBatch batch)
     {
         ArgumentNullException.ThrowIfNull(batch);
@@ -99,7 +105,7 @@ public sealed partial class FasterLogStorage : ILogStorage
         _isDirty = false;
     }
 
-    /// <summary>Closes the files. Syncs nothing: what was written since the last sync is gone.</summary>
+    /// <summary>Closes the log's files without flushing them to disk. Writes since the last <see cref="Sync"/> are lost.</summary>
     public void Dispose()
     {
         _isUsable = false;
@@ -114,7 +120,7 @@ public sealed partial class FasterLogStorage : ILogStorage
     {
         Invariant.Holds(_isOpened, "a log is opened before it is used");
         if (_isUsable && _log is not null) return _log;
-        throw new IOException("This log has failed or is closed: what was written to it since its last sync is gone. Open the directory anew.");
+        throw new IOException("The log has failed or is closed, and writes since its last fsync are lost. Reopen the data directory.");
     }
 
     /// <summary>Nothing may be believed of a log that was left half way, whatever the reason.</summary>
@@ -128,11 +134,11 @@ public sealed partial class FasterLogStorage : ILogStorage
         catch (DiskFullException error)
         {
             // Room that was there when the batch was taken is denied later: like any failed write it leaves unknown what there is.
-            throw new IOException("The log could not be written: its device is full.", error);
+            throw new IOException("The log could not be written: the disk is full.", error);
         }
         catch (FasterException error)
         {
-            throw new IOException($"FASTER cannot go on with the log: {error.Message}", error);
+            throw new IOException($"The FASTER log has failed: {error.Message}", error);
         }
         _isUsable = true;
     }
@@ -147,7 +153,8 @@ public sealed partial class FasterLogStorage : ILogStorage
         {
             long reserve = _options.MemoryBytes;
             long free = _disk.FreeBytes - reserve;
-            if (free < bytes) throw new DiskFullException($"{bytes} bytes of entries do not fit: {Math.Max(0, free)} are free beside a reserve of {reserve}.");
+            if (free < bytes) throw new DiskFullException(
+                $"Not enough disk space for {bytes} bytes of log entries: {Math.Max(0, free)} bytes are free, excluding a reserve of {reserve} bytes.");
             _room = Math.Min(free, Math.Max(bytes, reserve / 2));
         }
         _room -= bytes;

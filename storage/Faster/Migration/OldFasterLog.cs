@@ -59,6 +59,6 @@ internal sealed class OldFasterLog(IDisk disk, FasterLogOptions options) : IOldL
             if (missing == 0) onChange(change);
         }
 
-        if (missing > 0 || chain != commit.Chain) throw new InvalidDataException($"the FASTER log is damaged at address {pages.Address}");
+        if (missing > 0 || chain != commit.Chain) throw new InvalidDataException($"the FASTER log is corrupted at address {pages.Address}");
     }
 }

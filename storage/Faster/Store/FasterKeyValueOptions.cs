@@ -38,6 +38,6 @@ public sealed record FasterKeyValueOptions
         ArgumentOutOfRangeException.ThrowIfGreaterThan(IndexBytes, 64L << 30);
         ArgumentOutOfRangeException.ThrowIfLessThan(GarbageBytes, 1);
         if (!long.IsPow2(MemoryBytes) || !int.IsPow2(PageBytes) || !int.IsPow2(SegmentBytes) || !long.IsPow2(IndexBytes))
-            throw new ArgumentException("Memory, pages, segments and index have sizes that are powers of two.");
+            throw new ArgumentException("MemoryBytes, PageBytes, SegmentBytes and IndexBytes must be powers of two.");
     }
 }

@@ -35,7 +35,7 @@ internal sealed class Housekeeper : IDisposable
 
     public void ThrowIfFailed()
     {
-        if (_failure is { } failure) throw new IOException($"FASTER could not tidy the state's files: {failure.Message}", failure);
+        if (_failure is { } failure) throw new IOException($"FASTER could not compact the store's files: {failure.Message}", failure);
     }
 
     /// <summary>Waits for the jobs that have been posted.</summary>

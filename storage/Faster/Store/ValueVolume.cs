@@ -244,8 +244,8 @@ internal sealed class ValueVolume : IValueStore, IDisposable
     }
 
     private StorageDamagedException Unreadable(ValueKey key) => new(
-        $"Part {key.Part} of value {key.Number} cannot be read back from the state's files ({_prefix}*): they hold something else than was "
-        + "written. The state is rebuilt from snapshot and log at the next start; look after the device first.");
+        $"The store's files ({_prefix}*) are corrupted: part {key.Part} of value {key.Number} differs from what was written. The store is rebuilt from the "
+        + "snapshot and the log at the next startup. Check the disk before you restart the node.");
 
     private static uint Checksum(ValueKey key, ReadOnlySpan<byte> bytes) =>
         Crc32C.Compute(bytes[sizeof(uint)..], (uint)key.Number ^ (uint)(key.Part << 20));

@@ -29,7 +29,7 @@ internal readonly record struct LogLife(long BootId, RecoveryReason Recovery)
 
     public override string ToString()
     {
-        string how = AcknowledgesUnsynced ? $"entries are acknowledged before they are synced, in run {BootId:x16} of the machine" : "everything acknowledged is synced";
+        string how = AcknowledgesUnsynced ? $"entries are acknowledged before fsync, with boot ID {BootId:x16}" : "all acknowledged entries are fsynced";
         return Recovery == RecoveryReason.None ? how : $"{how}; recovering: {Recovery}";
     }
 }

@@ -64,7 +64,8 @@ internal readonly record struct SegmentHeader(
         if (BinaryPrimitives.ReadUInt32LittleEndian(bytes[8..]) != ChecksumOf(bytes)) return false;
         uint version = BinaryPrimitives.ReadUInt32LittleEndian(bytes[12..]);
         if (version != Version)
-            throw new IOException($"The log is of format version {version}; this program reads version {Version}. Use the program that wrote it.");
+            throw new IOException($"The log has format version {version}, but this release reads only version {Version}. Use the DEngine release that wrote "
+                + "the log.");
         var votedFor = new NodeId(BinaryPrimitives.ReadUInt32LittleEndian(bytes[40..]));
         header = new SegmentHeader(
             BinaryPrimitives.ReadInt64LittleEndian(bytes[16..]),

@@ -100,7 +100,7 @@ internal sealed partial class LogReplay
                 return follows;
             }
 
-            ReportLost(sequence, 0, "its header cannot be read");
+            ReportLost(sequence, 0, "the segment header is unreadable");
 
             // The chain shows that no record is missing here, and a header only repeats the last vote before it.
             IsHardStateCertain = isVoteCertain;
@@ -119,7 +119,7 @@ internal sealed partial class LogReplay
         {
             // What was said before it was made anew does not stand for it.
             _damagedAt = Math.Max(_damagedAt, begins.GuessedAt);
-            ReportLost(sequence, 0, "its header had to be made anew");
+            ReportLost(sequence, 0, "the segment header had to be rebuilt");
             return begins;
         }
 
@@ -190,7 +190,7 @@ internal sealed partial class LogReplay
         RecordHeader.TryRead(_repaired, address.Sequence, out RecordHeader record);
         bool isEntry = record.Kind is RecordKind.Entry or RecordKind.Restart or RecordKind.Fill;
         if (isEntry) _behind = _behind with { HighestIndex = Math.Max(_behind.HighestIndex, record.Index) };
-        ReportLost(address.Sequence, address.Offset, "but for one bit the record is whole");
+        ReportLost(address.Sequence, address.Offset, "the record is intact except for one bit");
         _damagedAt = long.MaxValue;
         _lost.Add(new LostPlace(address, (int)record.Total, Chain, record.Checksum));
         Chain = record.Checksum;
@@ -219,8 +219,8 @@ internal sealed partial class LogReplay
         }
 
         ReportLost(bad.Sequence, bad.Offset, _behind.IsDamage
-            ? $"a record at offset {_behind.WitnessOffset} was written when this place had been synced"
-            : end.IsLast ? WitnessOfCopy : "another segment follows it");
+            ? $"the record at offset {_behind.WitnessOffset} shows that this data had been fsynced"
+            : end.IsLast ? WitnessOfCopy : "a later segment shows that this data had been fsynced");
         _damagedAt = long.MaxValue;
         if (!isFound) address = LogAddress.At(bad.Sequence, Math.Max(end.Limit, bad.Offset + RecordHeader.Bytes));
         uint next = isFound ? record.PreviousChecksum : end.Checksum;
@@ -230,8 +230,8 @@ internal sealed partial class LogReplay
     }
 
     private string WitnessOfCopy => reach == HardStateFile.LostReach
-        ? $"there may have been more: an earlier start missed the end of the log, or found {HardStateFile.Name} damaged"
-        : $"{HardStateFile.Name} says that the log was durable up to offset {reach.Offset} of {SegmentName.Of(reach.Sequence)}";
+        ? $"the log may have been longer: an earlier startup found its end missing, or found {HardStateFile.Name} corrupted"
+        : $"{HardStateFile.Name} shows that the log was durable up to offset {reach.Offset} of {SegmentName.Of(reach.Sequence)}";
 
     /// <summary>
     /// What was durable behind an address is gone: cut off, overwritten, or in segments that are missing. Nothing in the log tells it from a log that never

@@ -213,7 +213,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
                 // What was said before it was marked does not stand for it.
                 _damagedAt = Math.Max(_damagedAt, record.Index);
                 _marked.Add((new LostPlace(address, (int)record.Total, record.PreviousChecksum, (uint)record.Term), LogAddress.Unpack(record.Index)));
-                ReportLost(address.Sequence, address.Offset, "what could not be read was marked as lost");
+                ReportLost(address.Sequence, address.Offset, "this data was previously marked as lost");
                 break;
             case RecordKind.Fill:
                 Gaps.Fill(address.Sequence);

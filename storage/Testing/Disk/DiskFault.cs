@@ -1,56 +1,58 @@
 namespace DEngine.Testing.Disk;
 
-/// <summary>How an operation on a <see cref="SimulatedDisk"/> goes wrong.</summary>
+/// <summary>Specifies the kind of fault to inject into an operation on a <see cref="SimulatedDisk"/>.</summary>
 public enum DiskFaultKind : byte
 {
-    /// <summary>Nothing goes wrong.</summary>
+    /// <summary>No fault is injected.</summary>
     None,
 
-    /// <summary>The process ends before the operation.</summary>
+    /// <summary>The process crashes before the operation.</summary>
     CrashBefore,
 
-    /// <summary>
-    /// The process ends in the middle: of a write, the first <see cref="DiskFault.KeptBytes"/> have reached the operating system.
-    /// </summary>
+    /// <summary>The process crashes during the operation. For a write, the first <see cref="DiskFault.KeptBytes"/> bytes reach the operating system.</summary>
     CrashDuring,
 
-    /// <summary>The process ends when the operation is done, before the caller knows.</summary>
+    /// <summary>The process crashes after the operation completes, but before it returns to the caller.</summary>
     CrashAfter,
 
     /// <summary>
-    /// The device fails. A failed sync leaves pages that look written and never will be: a later sync succeeds without them (as on Linux).
+    /// The device fails with an I/O error. As on Linux, a failed sync leaves pages that appear to be written but never reach the disk, and a later sync
+    /// succeeds without them.
     /// </summary>
     IoError,
 
-    /// <summary>No room; of a write, <see cref="DiskFault.KeptBytes"/> were still written.</summary>
+    /// <summary>The operation fails because the disk is full. For a write, the first <see cref="DiskFault.KeptBytes"/> bytes are still written.</summary>
     Full,
 
-    /// <summary>A write lands at <see cref="DiskFault.Offset"/> of the same file; nothing is reported.</summary>
+    /// <summary>A write goes to <see cref="DiskFault.Offset"/> in the same file instead of the requested offset, and no error is reported.</summary>
     Misdirected,
 }
 
-/// <summary>What an <see cref="IDiskFaults"/> answers for one operation; default: it goes well.</summary>
-/// <param name="Kind">What goes wrong.</param>
-/// <param name="KeptBytes">See <see cref="DiskFaultKind.CrashDuring"/> and <see cref="DiskFaultKind.Full"/>; more than the write has means
-/// all of it.</param>
-/// <param name="Offset">See <see cref="DiskFaultKind.Misdirected"/>.</param>
+/// <summary>Describes the fault that an <see cref="IDiskFaults"/> injects into one operation. The default value injects no fault.</summary>
+/// <param name="Kind">The kind of fault.</param>
+/// <param name="KeptBytes">
+/// For <see cref="DiskFaultKind.CrashDuring"/> and <see cref="DiskFaultKind.Full"/>, the number of bytes that are written before the fault. If it exceeds the
+/// length of the write, all bytes are written.
+/// </param>
+/// <param name="Offset">For <see cref="DiskFaultKind.Misdirected"/>, the file offset that the write goes to.</param>
 public readonly record struct DiskFault(DiskFaultKind Kind, int KeptBytes = 0, long Offset = 0)
 {
-    /// <summary>The operation goes well.</summary>
+    /// <summary>Gets a value that injects no fault.</summary>
     public static DiskFault None => default;
 }
 
 /// <summary>
-/// Decides what goes wrong on a <see cref="SimulatedDisk"/>. Asked before every operation, on the thread that asks for it.
+/// Chooses the faults to inject into a <see cref="SimulatedDisk"/>. It is called before every operation, on the thread that performs the operation.
 /// </summary>
 public interface IDiskFaults
 {
-    /// <summary>What becomes of an operation that is about to be carried out.</summary>
+    /// <summary>Returns the fault to inject into an operation that is about to run, or <see cref="DiskFault.None"/>.</summary>
     DiskFault Before(in DiskOperation operation);
 }
 
 /// <summary>
-/// The simulated process has ended. Not an <see cref="IOException"/>, so that no handler of I/O errors runs after death; from here to
-/// <see cref="SimulatedDisk.ProcessCrash"/> or <see cref="SimulatedDisk.PowerLoss"/> every operation throws it.
+/// The exception that is thrown when the simulated process crashes. Every later operation also throws it, until <see cref="SimulatedDisk.ProcessCrash"/> or
+/// <see cref="SimulatedDisk.PowerLoss"/> is called. It does not derive from <see cref="IOException"/>, so I/O error handlers do not run after the crash.
 /// </summary>
+/// <param name="message">The message that describes the crash.</param>
 public sealed class SimulatedCrashException(string message) : Exception(message);

@@ -5,11 +5,14 @@ using DEngine.Storage.Disk;
 namespace DEngine.Testing.Disk;
 
 /// <summary>
-/// A disk in memory with a volatile cache, for tests and the simulator: what was not synced may be lost in any combination, torn and
-/// reordered. Outlives the simulated processes that use it. Deterministic; single-threaded. Harsher than real disks where that costs
-/// nothing: a file's own sync does not make its name durable, and of two writes to one sector the later may survive alone.
+/// An in-memory <see cref="IDisk"/> with a volatile cache, for tests and simulation. In a simulated power loss, unsynced writes can be lost, torn or reordered
+/// in any combination. The disk is deterministic, is not thread-safe, and outlives the simulated processes that use it.
 /// </summary>
-/// <param name="faults">Asked before every operation; null: nothing goes wrong.</param>
+/// <remarks>
+/// It is stricter than most real disks: syncing a file does not make its name durable, and of two writes to the same sector, the later one can survive without
+/// the earlier one.
+/// </remarks>
+/// <param name="faults">The fault injector to call before every operation, or null to inject no faults.</param>
 public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
 {
     /// <summary>One item for each handle of this life that has not been closed.</summary>
@@ -20,16 +23,19 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
     private SimulatedDirectory _directory = new();
     private bool _dead;
 
-    /// <summary>Asked before every operation; null: nothing goes wrong.</summary>
+    /// <summary>Gets or sets the fault injector that is called before every operation. If it is null, no faults are injected.</summary>
     public IDiskFaults? Faults { get; set; } = faults;
 
-    /// <summary>Bytes that fit, counted by the lengths of files; writes that extend a file beyond are refused whole.</summary>
+    /// <summary>
+    /// Gets or sets the capacity in bytes, which limits the total length of all files. A write that would exceed it fails without writing anything. The default
+    /// is <see cref="long.MaxValue"/>.
+    /// </summary>
     public long CapacityBytes { get; set; } = long.MaxValue;
 
-    /// <summary>Operations asked for since the disk was made, over all crashes.</summary>
+    /// <summary>Gets the number of operations that have been requested since the disk was created, across all crashes.</summary>
     public long OperationCount { get; private set; }
 
-    /// <summary>Counts the simulated processes that this disk has outlived.</summary>
+    /// <summary>Gets the number of simulated processes that have ended on this disk.</summary>
     public long Life { get; private set; }
 
     /// <summary>Handles of this life that have not been closed.</summary>
@@ -38,7 +44,9 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
     /// <summary>A file that this life has deleted or replaced, and keeps open; null: there is none.</summary>
     internal string? DeletedAndOpen => _unlinked.Count > 0 ? _unlinked[0].Name : null;
 
-    /// <summary>Something would be lost by a power loss right now.</summary>
+    /// <summary>
+    /// Gets a value that indicates whether any file has unsynced changes that a power loss could discard. Unsynced directory operations are not counted.
+    /// </summary>
     public bool HasUnsynced
     {
         get
@@ -61,7 +69,7 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
         }
     }
 
-    /// <summary>Bytes that are taken, counted by the lengths of files. A deleted file counts for as long as it is open.</summary>
+    /// <summary>Gets the total length of all files, in bytes. A deleted file is counted until it is closed.</summary>
     public long UsedBytes
     {
         get
@@ -78,7 +86,7 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
     {
         DiskName.Check(name);
         DiskFault fault = Begin(DiskOperationKind.Create, name);
-        if (_directory.Shown.ContainsKey(name)) throw new IOException($"{name} is there already.");
+        if (_directory.Shown.ContainsKey(name)) throw new IOException($"The file {name} already exists.");
         var inode = new SimulatedInode(name);
         _directory.Create(name, inode);
         End(fault, DiskOperationKind.Create, name);
@@ -142,7 +150,9 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
         End(fault, DiskOperationKind.SyncDirectory, "");
     }
 
-    /// <summary>The process ends, the machine does not: everything handed over stays, synced or not. Open handles are void.</summary>
+    /// <summary>
+    /// Simulates a process crash without a power loss. All written data remains, whether or not it was synced, and open files become invalid.
+    /// </summary>
     public void ProcessCrash()
     {
         Life++;
@@ -152,8 +162,7 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
     }
 
     /// <summary>
-    /// The system needs its memory for something else: what a failed sync did not write is gone, although the machine runs on. Names stay, for the system keeps
-    /// them.
+    /// Simulates the operating system evicting its page cache, without a reboot: data that a failed sync did not write is lost. File names are not affected.
     /// </summary>
     public void DropUnwritten()
     {
@@ -161,7 +170,8 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
     }
 
     /// <summary>
-    /// The machine ends: of what was not synced, what <paramref name="policy"/> and <paramref name="random"/> leave. Open handles are void.
+    /// Simulates a power loss, in which <paramref name="policy"/> and <paramref name="random"/> determine which unsynced changes survive. Open files become
+    /// invalid.
     /// </summary>
     public void PowerLoss(ref DeterministicRandom random, PowerLossPolicy policy)
     {
@@ -171,10 +181,10 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
         ProcessCrash();
     }
 
-    /// <summary>Bit rot: one bit turns over, on the platter and in the cache.</summary>
-    /// <param name="file">Name of the file.</param>
-    /// <param name="offset">Byte, within the file's length.</param>
-    /// <param name="bit">0 to 7.</param>
+    /// <summary>Simulates bit rot by flipping one bit of a file, both on the disk and in the cache.</summary>
+    /// <param name="file">The file name.</param>
+    /// <param name="offset">The offset of the byte, which must be within the file.</param>
+    /// <param name="bit">The bit to flip, from 0 to 7.</param>
     public void FlipBit(string file, long offset, int bit)
     {
         SimulatedInode inode = Find(file);
@@ -183,7 +193,7 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
         inode.FlipBit(offset, bit);
     }
 
-    /// <summary>Bytes of a file as the operating system shows them, without counting as an operation.</summary>
+    /// <summary>Returns the contents of a file, including unsynced writes. The call does not count as a disk operation.</summary>
     public byte[] Peek(string file)
     {
         SimulatedInode inode = Find(file);
@@ -204,10 +214,13 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
     /// <inheritdoc cref="SimulatedDirectory.Survivors"/>
     internal List<SurvivingFile> Survivors() => _directory.Survivors();
 
-    /// <summary>Names of all files, in ordinal order, without counting as an operation.</summary>
+    /// <summary>Returns the names of all files, in ordinal order. The call does not count as a disk operation.</summary>
     public IReadOnlyList<string> Shown() => [.. _directory.Shown.Keys];
 
-    /// <summary>Puts bytes on the platter and in the cache, with no process writing them: a lost, stale or misdirected write.</summary>
+    /// <summary>
+    /// Overwrites bytes of a file directly, both on the disk and in the cache, to simulate a lost, stale or misdirected write. The file must have no unsynced
+    /// writes.
+    /// </summary>
     public void Poke(string file, long offset, ReadOnlySpan<byte> bytes)
     {
         SimulatedInode inode = Find(file);
@@ -238,7 +251,7 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
         inode.Sync();
     }
 
-    /// <summary>A disk with the same content, synced and not, and no faults.</summary>
+    /// <summary>Creates a copy of the disk with the same synced and unsynced contents, and without a fault injector.</summary>
     public SimulatedDisk Copy() =>
         new()
         {
@@ -249,7 +262,7 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
             Life = Life,
         };
 
-    /// <summary>Another disk is there, an empty one. Open handles are void.</summary>
+    /// <summary>Simulates replacing the disk with an empty one. Open files become invalid.</summary>
     public void Erase()
     {
         ProcessCrash();
@@ -264,7 +277,7 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
         PowerLoss(ref random, PowerLossPolicy.KeepEverything);
     }
 
-    /// <summary>Does nothing: the disk outlives the process.</summary>
+    /// <summary>Does nothing, because the disk outlives the simulated process.</summary>
     public void Dispose()
     {
     }
@@ -365,17 +378,17 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
     private SimulatedCrashException Crash(DiskOperationKind kind, string file)
     {
         _dead = true;
-        return new SimulatedCrashException($"The process ended at operation {OperationCount - 1}: {kind} of '{file}'.");
+        return new SimulatedCrashException($"The simulated process crashed at operation {OperationCount - 1}: {kind} of '{file}'.");
     }
 
     private void CheckAlive()
     {
-        if (_dead) throw new SimulatedCrashException("The process has ended.");
+        if (_dead) throw new SimulatedCrashException("The simulated process has crashed.");
     }
 
     private SimulatedInode Find(string name) => _directory.Shown.TryGetValue(name, out SimulatedInode? inode)
         ? inode
-        : throw new FileNotFoundException($"There is no file {name}.", name);
+        : throw new FileNotFoundException($"The file {name} does not exist.", name);
 
-    private static DiskFullException Full(string file) => new($"No room left for '{file}'.");
+    private static DiskFullException Full(string file) => new($"No space left on the disk for '{file}'.");
 }

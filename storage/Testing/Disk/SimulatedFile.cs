@@ -49,6 +49,6 @@ internal sealed class SimulatedFile(SimulatedDisk disk, SimulatedInode inode, lo
     private void Check()
     {
         ObjectDisposedException.ThrowIf(_closed, this);
-        if (disk.Life != life) throw new SimulatedCrashException($"{inode.Name} was opened by a process that has ended.");
+        if (disk.Life != life) throw new SimulatedCrashException($"{inode.Name} was opened by a simulated process that has since crashed.");
     }
 }
