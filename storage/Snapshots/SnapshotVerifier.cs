@@ -65,7 +65,8 @@ public sealed class SnapshotVerifier(SnapshotChunkReader? onChunk = null)
             bytes[..taken].CopyTo(_pending.AsSpan(_count));
             _count += taken;
             bytes = bytes[taken..];
-            if (HasBadLength()) Lose($"The chunk at offset {Bytes} has an invalid length ({SnapshotFormat.LengthOf(_pending)} bytes), so the rest is unreadable");
+            if (HasBadLength())
+                Lose($"The chunk at offset {Bytes} has an invalid length ({SnapshotFormat.LengthOf(_pending)} bytes), so the rest is unreadable");
             else if (_count == Wanted()) Take();
         }
     }
