@@ -18,7 +18,7 @@ internal static class ConfigurationReference
         - Environment variables override the file: `DENGINE__CLUSTER__NODE_ID=2` sets `cluster.node_id`. Strings need no quotes.
         - Command-line arguments override both: `dengine start --config n1.toml cluster.node_id=2`.
         - A node with an invalid configuration does not start. It prints the file, line, field and allowed values for each error, and exits with code 2.
-          If there are several syntax errors, it prints only the first. [`dengine check`](command-line.md#check-a-configuration) runs the same
+          If there are several syntax errors, it prints only the first. [`dengine check`](command-line.md#validate-a-configuration) runs the same
           validation without starting the node.
         - If the default is "automatic", the node chooses the value unless you set one. Omit such a field unless you need a fixed value.
         - Named values such as `"LeaseRead"` are case-insensitive, and can be written with or without `_`.

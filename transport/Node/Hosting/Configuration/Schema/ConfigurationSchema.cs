@@ -206,7 +206,7 @@ internal static class ConfigurationSchema
         new ConfigurationField<DEngineOptions, long>("store.keep_bytes", new IntegerType<long>(0, 1L << 40, "bytes"),
             o => o.Store.KeepBytes, (o, v) => o.Store.KeepBytes = v,
             "The maximum size of the history. The automatic value is 2 GiB, or "
-            + "[less in some clusters](../guides/store.md#how-much-history-is-kept).") { IsAutomatic = true },
+            + "[less in some clusters](../guides/store.md#history-retention-and-automatic-compaction).") { IsAutomatic = true },
         new ConfigurationField<DEngineOptions, long>("store.keep_revisions", new IntegerType<long>(0, 1_000_000_000, "revisions"),
             o => o.Store.KeepRevisions, (o, v) => o.Store.KeepRevisions = v, "The maximum number of revisions in the history."),
         new ConfigurationField<DEngineOptions, long>("store.max_bytes", new IntegerType<long>(0, 1L << 50, "bytes"),
@@ -214,7 +214,7 @@ internal static class ConfigurationSchema
             "The storage quota for current keys and values. Above the quota, only deletions are accepted."),
         new ConfigurationField<DEngineOptions, long>(FieldPaths.MemoryMaxBytes, new IntegerType<long>(0, 1L << 50, "bytes"),
             o => o.Memory.MaxBytes, (o, v) => o.Memory.MaxBytes = v,
-            "The node's [memory budget](limits.md#the-memory-budget), which must be at least 16 MiB. 0 derives the budget from the heap limit."),
+            "The node's [memory budget](limits.md#memory-budget), which must be at least 16 MiB. 0 derives the budget from the heap limit."),
     ];
 
     private static IEnumerable<ConfigurationField<DEngineOptions>> Surroundings() =>
@@ -248,7 +248,7 @@ internal static class ConfigurationSchema
             "Enables [continuous backup](../operating/archive.md), and sets the location of the archive: a directory that all nodes can access, "
             + "or `s3://BUCKET/PREFIX`."),
         Path(FieldPaths.BackupKey, isRequired: false, o => o.Backup.EncryptionKeyPath, (o, v) => o.Backup.EncryptionKeyPath = v,
-            "The key file for [archive encryption](../operating/archive.md#encrypt-it). New archive files are encrypted with the last key in this file."),
+            "The key file for [archive encryption](../operating/archive.md#encrypt-the-archive). New archive files are encrypted with the last key in this file."),
         Integer("backup.interval_secs", 1, 3600, "s", o => o.Backup.IntervalSecs, (o, v) => o.Backup.IntervalSecs = v,
             "The maximum time before a write is sent to the archive."),
         Integer("backup.full_interval_hours", 1, 8760, "hours", o => o.Backup.FullIntervalHours, (o, v) => o.Backup.FullIntervalHours = v,
@@ -256,17 +256,17 @@ internal static class ConfigurationSchema
         Integer("backup.keep_days", 0, 36_500, "days", o => o.Backup.KeepDays, (o, v) => o.Backup.KeepDays = v,
             "The retention period for point-in-time recovery. Any point in this period can be restored, and older files are deleted. 0 keeps all files."),
         Integer("backup.keep_monthly", 0, 1200, "months", o => o.Backup.KeepMonthly, (o, v) => o.Backup.KeepMonthly = v,
-            "The number of months for which [each month's first full backup is kept](../operating/archive.md#keep-a-backup-of-each-month), "
+            "The number of months for which [each month's first full backup is kept](../operating/archive.md#keep-monthly-backups), "
             + "without the log that follows it."),
         Boolean("backup.merge", o => o.Backup.Merge, (o, v) => o.Backup.Merge = v,
-            "Whether the leader [merges](../operating/archive.md#merged-files) small archive files into larger, compressed ones."),
+            "Whether the leader [merges](../operating/archive.md#file-merging) small archive files into larger, compressed ones."),
         new ConfigurationField<DEngineOptions, string?>(FieldPaths.BackupLeaveBehind, new IdentifierType(),
             o => o.Backup.LeaveBehind, (o, v) => o.Backup.LeaveBehind = v,
             "Set this to the ID of the archive's latest lineage to confirm that a new cluster should "
             + "[start from an earlier state](../operating/runbook.md#if-a-new-cluster-has-less-than-its-archive) than the archive holds."),
         Boolean(FieldPaths.HoldHandlers, o => o.Handlers.Hold, (o, v) => o.Handlers.Hold = v,
             "Pauses timers, event handlers, external calls and leader services, for example during "
-            + "[a restore drill](../operating/archive.md#rehearse-a-restore). Their work stays pending."),
+            + "[a restore drill](../operating/archive.md#test-a-restore). Their work stays pending."),
         Boolean("monitoring.prometheus_enabled", o => o.Monitoring.PrometheusEnabled, (o, v) => o.Monitoring.PrometheusEnabled = v,
             "Whether metrics and health checks are also served on a separate port."),
         Integer(FieldPaths.PrometheusPort, 1, 65_535, "", o => o.Monitoring.PrometheusPort, (o, v) => o.Monitoring.PrometheusPort = v,
