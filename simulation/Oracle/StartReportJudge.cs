@@ -47,7 +47,7 @@ internal sealed class StartReportJudge(NodeId node, DiskTruth before, PastHarm h
     /// <summary>An operator is sent to no place that is sound.</summary>
     private void JudgePlaces(string damage)
     {
-        foreach (Match named in Regex.Matches(damage, @"([\w.-]+) is damaged at offset (\d+)"))
+        foreach (Match named in Regex.Matches(damage, @"([\w.-]+) is corrupted at offset (\d+)"))
         {
             (string file, int offset) = (named.Groups[1].Value, int.Parse(named.Groups[2].Value, CultureInfo.InvariantCulture));
             DiskPlace? place = before.Places.FirstOrDefault(place => place.File == file && place.Offset <= offset && offset < place.Offset + place.Length);

@@ -37,8 +37,8 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
 
     /// <summary>What is wrong with code whose replicas differ, the most likely first.</summary>
     public const string WhereToLook =
-        "Look at the application's code: an Apply that uses a clock, random numbers or fields, or an Apply or initial state that was changed without a new "
-        + "version. Suspect a machine's memory last.";
+        "Check the application's code for an Apply that uses a clock, random numbers or fields, and for an Apply or initial state that was changed without a new "
+        + "version. Faulty RAM is the least likely cause.";
 
     /// <summary>Why a default must stay, and what to write instead.</summary>
     public const string KeepDefaults =
@@ -65,20 +65,22 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
     }
 
     /// <summary>What has happened, and what to do.</summary>
+    /// <remarks>The first sentence and the advice for a changed default can become a reply that replicas compare, so they must never be reworded.</remarks>
     public string Describe(string name, NodeId node) => $"The state machine \"{name}\" has halted on node {node.Value}: {Cause}. " + Kind switch
     {
         HaltKind.Command =>
-            $"Mend the application's code and restart it, or leave the command out on all nodes: `dengine machine skip {name} {Index}` (SkipCommandAsync).",
+            $"Fix the application's code and restart it, or skip the command on all nodes: `dengine machine skip {name} {Index}` (SkipCommandAsync).",
         HaltKind.Differs when Cause.StartsWith(OfRestore, StringComparison.Ordinal) =>
-            "Nothing is lost: restore a point behind the next full backup, or, unless the cause is a raise or an adoption, start the first release that had that version. "
-            + $"To go on with what this code makes of all restored commands, and check that yourself: `dengine machine adopt {name} {node.Value}` (AdoptStateAsync).",
-        HaltKind.Differs => $"{WhereToLook} The node takes the state from a member that runs. If it halts again, roll its code back before you stop "
-            + $"another node. Only if no member runs, and this code is right, give its state to all: `dengine machine adopt {name} {node.Value}` (AdoptStateAsync).",
-        HaltKind.Save => "Its commands are kept. Mend the application's code and restart it.",
-        HaltKind.Restore => "Nothing is lost: run a version of the application that can read it. A new member of a JSON state needs a default value.",
-        HaltKind.Outdated => "Nothing is lost: run a version of the application that has it.",
-        HaltKind.Overruled => "The node takes the state from a member that runs. If none does, start the members that are down. Only if they are lost, "
-            + $"give this node's state to all: `dengine machine adopt {name} {node.Value}` (AdoptStateAsync).",
+            "No data is lost. Restore to a point after the next full backup. Or, unless the cause is a version upgrade or an adoption, run the first release of the "
+            + "application that had that version. To continue with the state that this code computes from the restored commands, and verify it yourself: "
+            + $"`dengine machine adopt {name} {node.Value}` (AdoptStateAsync).",
+        HaltKind.Differs => $"{WhereToLook} The node copies the state from a healthy replica. If it halts again, roll its code back before you stop another node. "
+            + $"Only if no replica is healthy and this code is correct, copy its state to all nodes: `dengine machine adopt {name} {node.Value}` (AdoptStateAsync).",
+        HaltKind.Save => "Its commands are kept. Fix the application's code and restart it.",
+        HaltKind.Restore => "No data is lost. Run a version of the application that can read the state. A new member of a JSON state needs a default value.",
+        HaltKind.Outdated => "No data is lost. Run a version of the application that has it.",
+        HaltKind.Overruled => "The node copies the state from a healthy replica. If there is none, start the members that are down. Only if they are lost, "
+            + $"copy this node's state to all nodes: `dengine machine adopt {name} {node.Value}` (AdoptStateAsync).",
         HaltKind.ChangedDefault => $"Nothing is lost. {KeepDefaults}",
         _ => throw new InvariantViolationException($"unknown fault {Kind}"),
     };

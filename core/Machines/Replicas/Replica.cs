@@ -66,7 +66,7 @@ internal sealed partial class Replica(string name, NamedStateMachine? code, Stat
     public string? Outage => !IsRunning ? Fault?.Describe(name, set.Node) ?? $"The state machine \"{name}\" is catching up on node {set.Node.Value}."
         : Record.Comparison.DisputedIndex == 0 ? null
         : $"The state machine \"{name}\" has halted: its replicas differ at entry {Record.Comparison.DisputedIndex}, and no majority agrees. {MachineFault.WhereToLook} "
-            + $"Start the voters that are down, roll back what was updated, or choose the node whose state is right: `dengine machine adopt {name} NODE` (AdoptStateAsync).";
+            + $"Start the voters that are down, roll back what was updated, or choose the node whose state is correct: `dengine machine adopt {name} NODE` (AdoptStateAsync).";
 
     /// <summary>Takes the next step, or keeps it for later.</summary>
     /// <param name="step">Its bytes stay as they are.</param>

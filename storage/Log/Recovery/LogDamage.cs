@@ -13,7 +13,7 @@ internal static class LogDamage
 
     /// <summary>What cannot be read, in one line.</summary>
     public static string Describe(string file, long offset, long firstIndex, long lastIndex, string witness) =>
-        $"{file} is damaged at offset {offset}: {Range(firstIndex, lastIndex)} cannot be read ({witness})";
+        $"{file} is corrupted at offset {offset}: {Range(firstIndex, lastIndex)} cannot be read ({witness})";
 
     /// <summary>All that a replay could not read, in one line; empty: nothing.</summary>
     public static string Of(LogReplay replay) => string.Join("; ", replay.IsReachInDoubt
@@ -67,7 +67,7 @@ internal static class LogDamage
 
     /// <summary>An older one takes its place, or the node recovers: there is nothing to do about it.</summary>
     public static StorageDamagedException Snapshot(string file, long offset, long lastIndex) =>
-        new($"{file} is damaged at offset {offset}: the snapshot up to entry {lastIndex} is corrupted");
+        new($"{file} is corrupted at offset {offset}: the snapshot up to entry {lastIndex} cannot be read");
 
     /// <summary>Found while the node runs: a newer one is about to be written.</summary>
     public static StorageDamagedException NewestSnapshot(string file, long offset, long lastIndex) =>

@@ -154,7 +154,7 @@ public sealed class RecoveryTests
         EmbeddedEngine back = await cluster.StartNodeAsync(follower);
         Assert.True(back.Metrics.WasDamaged);
         await Waiting.UntilAsync(() => !back.Metrics.IsRecovering && back.Metrics.AppliedIndex >= Keys);
-        Assert.Contains(cluster.Loggers.LinesOf("DEngine.Engine"), line => line.Contains("is damaged at offset", StringComparison.Ordinal));
+        Assert.Contains(cluster.Loggers.LinesOf("DEngine.Engine"), line => line.Contains("is corrupted at offset", StringComparison.Ordinal));
         Assert.Equal(Keys, (await back.Client.ScanAsync("", limit: Keys + 1)).Entries.Count);
 
         await cluster.StopNodeAsync(follower);

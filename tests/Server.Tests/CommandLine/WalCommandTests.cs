@@ -82,7 +82,7 @@ public sealed class WalCommandTests : IDisposable
         Session session = await Session.Run("wal", "inspect", _directory.FullName);
         Assert.Equal(1, session.ExitCode);
         Assert.Contains("read up to", session.Out, StringComparison.Ordinal);
-        Assert.Contains("is damaged at offset", session.Error, StringComparison.Ordinal);
+        Assert.Contains("is corrupted at offset", session.Error, StringComparison.Ordinal);
         Assert.Equal(bytes, await File.ReadAllBytesAsync(file));
     }
 

@@ -75,7 +75,7 @@ public sealed class LogInspectionTests
         disk.Poke(SegmentName.Of(1), offset + RecordHeader.Bytes, [1, 2, 3]);
         LogInspection found = LogInspection.Read(disk);
         Assert.Equal((1, 3), (found.FirstIndex, found.LastIndex));
-        Assert.Contains($"damaged at offset {offset}: entries 4 to 10", found.Damage, StringComparison.Ordinal);
+        Assert.Contains($"corrupted at offset {offset}: entries 4 to 10", found.Damage, StringComparison.Ordinal);
     }
 
     [Fact]

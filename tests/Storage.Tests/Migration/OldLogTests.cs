@@ -78,7 +78,7 @@ public sealed class OldLogTests
     public void A_torn_tail_is_dropped_and_damage_to_what_was_synced_is_refused()
     {
         Assert.Equal("1:1 1:2", Positions(Migrate(Damaged(old => old)).Entries));
-        AssertRefused(Damaged(old => old.Sync()), "is damaged at offset 592");
+        AssertRefused(Damaged(old => old.Sync()), "is corrupted at offset 592");
         AssertRefused(Damaged(old => old.NextSegment()), "cannot be read from offset 592 on");
 
         static OldLogWriter Damaged(Func<OldLogWriter, OldLogWriter> afterThird)

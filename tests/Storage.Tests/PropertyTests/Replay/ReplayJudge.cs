@@ -79,7 +79,7 @@ internal sealed class ReplayJudge(ExpectedReplay expected, LogReplay replay)
         Same(reports.Count, expected.Damages.Count);
         foreach ((string report, (long address, string words)) in reports.Zip(expected.Damages))
         {
-            string place = $"{SegmentName.Of(address >> 32)} is damaged at offset {(uint)address}:";
+            string place = $"{SegmentName.Of(address >> 32)} is corrupted at offset {(uint)address}:";
             if (!report.StartsWith(place, StringComparison.Ordinal) || !report.Contains(words, StringComparison.Ordinal)) Same(report, $"{place} {words}");
         }
 

@@ -40,7 +40,7 @@ public sealed class SnapshotLoadingTests : SnapshotDirectory
     {
         Put(Name(10), Encode(index, 3, out _)[..length]);
         var damage = Assert.Throws<StorageDamagedException>(() => Files.Load(Files.Open(), Restore()));
-        Assert.StartsWith($"{Name(10)} is damaged at offset {offset}:", damage.Message, StringComparison.Ordinal);
+        Assert.StartsWith($"{Name(10)} is corrupted at offset {offset}:", damage.Message, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -31,7 +31,7 @@ public sealed class SnapshotPassTests : SnapshotDirectory
         Put(Name(10), kind switch { "longer" => [.. bytes, 0], "shorter" => bytes[..^1], _ => bytes });
         if (kind == "bit") Disk.FlipBit(Name(10), 200, 0);
         ScrubStep step = Assert.Single(Pass());
-        Assert.StartsWith($"{Name(10)} is damaged at offset {offset}: the newest", step.Damage, StringComparison.Ordinal);
+        Assert.StartsWith($"{Name(10)} is corrupted at offset {offset}: the newest", step.Damage, StringComparison.Ordinal);
         Assert.Equal((offset, Files.Open()), (step.Bytes, step.DamagedSnapshot));
         Assert.Empty(Pass());
     }

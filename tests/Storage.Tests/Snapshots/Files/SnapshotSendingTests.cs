@@ -125,7 +125,7 @@ public sealed class SnapshotSendingTests : SnapshotDirectory
     private void AssertDamaged(long offset, Action read)
     {
         var damage = Assert.Throws<StorageDamagedException>(read);
-        Assert.StartsWith($"{Name(20)} is damaged at offset {offset}: the newest", damage.Message, StringComparison.Ordinal);
+        Assert.StartsWith($"{Name(20)} is corrupted at offset {offset}: the newest", damage.Message, StringComparison.Ordinal);
         Assert.Equal((0, 0), (Read(_newer, 0, 10), Disk.OpenFiles));
     }
 }
