@@ -144,7 +144,7 @@ public sealed class LogDamageTests(ITestOutputHelper output)
         disk.FlipBit(segment, 100, 1);
         byte[][] before = [.. disk.List().Select(disk.Peek)];
         string message = Assert.Throws<StorageDamagedException>(() => FasterLogHarness.Recover(disk)).Message;
-        Assert.Contains("Nothing", message, StringComparison.OrdinalIgnoreCase);
+        Assert.Contains("Its log has not been changed", message, StringComparison.Ordinal);
         Assert.Equal(before, disk.List().Select(disk.Peek));
     }
 

@@ -22,11 +22,11 @@ public sealed class SlipConformanceTests
     public void A_state_machine_without_a_slip_passes() => Assert.Equal(StateMachineConformance.Cases.Count, StateMachineConformance.RunAll(() => new Fixture(Slip.None)));
 
     [Theory]
-    [InlineData(Slip.LastPieceWithFalse, "Return true with every piece")]
-    [InlineData(Slip.OnePiece, "A piece grows with the state")]
+    [InlineData(Slip.LastPieceWithFalse, "Return true from every call that writes a piece")]
+    [InlineData(Slip.OnePiece, "A snapshot piece grows with the state")]
     [InlineData(Slip.RestoreMerges, "A restore replaces everything that was there")]
-    [InlineData(Slip.KeepsItsFile, "delete your files")]
-    [InlineData(Slip.RestoreLacksDigest, "would refuse its own snapshot")]
+    [InlineData(Slip.KeepsItsFile, "delete any old files")]
+    [InlineData(Slip.RestoreLacksDigest, "would reject its own snapshot")]
     public void A_slip_is_found_and_its_rule_is_named(Slip slip, string rule) =>
         Assert.Contains(rule, Assert.Throws<ConformanceException>(() => StateMachineConformance.RunAll(() => new Fixture(slip))).Message, StringComparison.Ordinal);
 

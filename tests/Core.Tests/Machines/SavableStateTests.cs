@@ -144,7 +144,7 @@ public sealed class SavableStateTests
     {
         string warning = Assert.Single(new ChangingService<ImmutableList<Basket>>([]).Warnings);
         Assert.Contains("Basket.Dearest is computed for each snapshot, and must never throw: mark it [JsonIgnore]", warning, StringComparison.Ordinal);
-        Assert.Contains("Basket.Code has a JsonConverter of its own", warning, StringComparison.Ordinal);
+        Assert.Contains("Basket.Code has a custom JsonConverter", warning, StringComparison.Ordinal);
         Assert.Contains("Basket.Weight has a JsonNumberHandling", warning, StringComparison.Ordinal);
         Assert.Contains("Seat is sorted by its CompareTo", Assert.Single(new ChangingService<ImmutableSortedSet<Seat>>([]).Warnings), StringComparison.Ordinal);
         Assert.Empty(new ChangingService<ImmutableSortedSet<(int, Guid)>>([]).Warnings);

@@ -49,7 +49,7 @@ public sealed class DigestComparisonTests
         cluster.Run(LongEnough);
         (NodeId node, StateDivergedException reason) = Assert.Single(cluster.Stopped);
         Assert.Equal(wrong.Node.Id, node);
-        Assert.Contains("its state is wrong", reason.Message, StringComparison.Ordinal);
+        Assert.Contains("has diverged from the majority", reason.Message, StringComparison.Ordinal);
         cluster.Put("k", "3");
         Assert.Equal(CommandStatus.Applied, cluster.Leader.Commands[^1]);
         Assert.Equal(0, cluster.Leader.Node.DoubtIndex);

@@ -136,7 +136,7 @@ public sealed class DigestTests
         {
             if (section == SnapshotSection.State) piece[^1] ^= 1;
             if (section != SnapshotSection.Digest) restore.Read(section, piece);
-            else Assert.Contains("damaged memory", Assert.Throws<InvalidDataException>(() => restore.Read(section, piece)).Message, StringComparison.Ordinal);
+            else Assert.Contains("corrupted memory", Assert.Throws<InvalidDataException>(() => restore.Read(section, piece)).Message, StringComparison.Ordinal);
         }
     }
 

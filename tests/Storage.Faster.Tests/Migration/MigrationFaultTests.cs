@@ -32,7 +32,7 @@ public sealed class MigrationFaultTests
         int refusals = 0;
         for (disk.CapacityBytes = disk.UsedBytes; Record.Exception(() => GoldenDirectory.Migrate(disk)) is { } refusal; disk.CapacityBytes += 1024)
         {
-            Assert.Contains("Free as much room", Assert.IsType<DiskFullException>(refusal).Message, StringComparison.Ordinal);
+            Assert.Contains("Free somewhat more space", Assert.IsType<DiskFullException>(refusal).Message, StringComparison.Ordinal);
             Assert.True(golden.IsUntouched(disk));
             Assert.Equal(golden.Files.Keys, disk.Shown());
             refusals++;

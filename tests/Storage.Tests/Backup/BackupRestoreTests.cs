@@ -41,12 +41,12 @@ public sealed class BackupRestoreTests : SnapshotDirectory
         byte[] bytes = Encode(10, 3, out SnapshotId id);
         Array.Resize(ref bytes, length);
         bytes[50] ^= flipped;
-        AssertRefused(bytes, id, "The backup has changed");
+        AssertRefused(bytes, id, "The backup changed");
     }
 
     [Theory]
     [InlineData(SnapshotSection.Omitted, BackupRestore.OfWitness)]
-    [InlineData((SnapshotSection)77, "A snapshot holds a section of kind 77")]
+    [InlineData((SnapshotSection)77, "The snapshot contains a section of kind 77")]
     public void A_sound_backup_of_no_use_is_refused_with_its_reason_and_leaves_nothing(SnapshotSection section, string words) =>
         AssertRefused(Encode(At(10), [(section, [])], out SnapshotId id), id, words);
 

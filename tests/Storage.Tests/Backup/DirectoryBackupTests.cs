@@ -65,7 +65,8 @@ public sealed class DirectoryBackupTests : SnapshotDirectory
     {
         PersistBatch omitted = LogHarness.Batch(new Entry(At(1), EntryKind.Omitted, default));
         Assert.Equal(BackupRestore.OfWitness, Assert.Throws<IOException>(() => BackUp(omitted)).Message);
-        Assert.StartsWith("There is no entry", Assert.Throws<IOException>(() => BackUp(LogHarness.Batch())).Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "The data directory has no log entries", Assert.Throws<IOException>(() => BackUp(LogHarness.Batch())).Message, StringComparison.Ordinal);
         Assert.Empty(_backup);
     }
 

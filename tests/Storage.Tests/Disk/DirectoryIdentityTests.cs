@@ -94,7 +94,7 @@ public sealed class DirectoryIdentityTests
         var disk = new SimulatedDisk();
         var refused = Assert.Throws<StorageDamagedException>(() => Begin(disk, 7));
         Assert.Contains("is missing", refused.Message, StringComparison.Ordinal);
-        Assert.Matches("If the other members have a leader.*dengine reset.*there is no other member, empty nothing", refused.Message);
+        Assert.Matches("If the other members have a leader.*dengine reset.*there are no other members, do not empty the directory", refused.Message);
         Assert.Empty(disk.List());
     }
 

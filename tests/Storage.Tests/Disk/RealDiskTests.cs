@@ -62,7 +62,7 @@ public sealed class RealDiskTests
         File.CreateSymbolicLink(Path.Combine(directory.Path, RealDisk.LockName), RealDisk.LockName);
         var error = Assert.Throws<IOException>(() => new RealDisk(directory.Path));
         Assert.DoesNotContain("in use", error.Message, StringComparison.Ordinal);
-        Assert.Contains("cannot be opened to lock it", error.Message, StringComparison.Ordinal);
+        Assert.Matches("the lock file .+ cannot be opened", error.Message);
     }
 
     [Fact]
@@ -74,11 +74,11 @@ public sealed class RealDiskTests
         using var disk = new RealDisk(data);
         Assert.Null(disk.FindFault());
         Directory.Move(data, aside);
-        Assert.Equal("is gone", disk.FindFault());
+        Assert.Equal("no longer exists", disk.FindFault());
         Directory.CreateDirectory(data);
-        Assert.Equal("is gone", disk.FindFault());
+        Assert.Equal("no longer exists", disk.FindFault());
         File.WriteAllText(Path.Combine(data, RealDisk.LockName), $"{Environment.ProcessId} {Environment.MachineName}\n");
-        Assert.Equal("has been replaced by another one", disk.FindFault());
+        Assert.Equal("has been replaced by another directory", disk.FindFault());
         Directory.Delete(data, recursive: true);
         Directory.Move(aside, data);
         Assert.Null(disk.FindFault());
@@ -128,7 +128,7 @@ public sealed class RealDiskTests
         using var disk = new RealDisk(directory.Path);
         using IDiskFile file = disk.Open("full");
         var error = Assert.Throws<DiskFullException>(() => file.Write(0, new byte[100]));
-        Assert.Contains("No room left", error.Message, StringComparison.Ordinal);
+        Assert.Contains("No space left on the disk", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -182,7 +182,8 @@ public sealed class DamageTests(ITestOutputHelper output)
         }
 
         disk.Delete(SegmentName.Of(1));
-        Assert.Contains("says that there was one", Assert.Throws<StorageDamagedException>(() => LogHarness.Recover(disk)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "shows that this node had a log", Assert.Throws<StorageDamagedException>(() => LogHarness.Recover(disk)).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -302,7 +303,7 @@ public sealed class DamageTests(ITestOutputHelper output)
         SimulatedDisk swapped = SeveralSegments();
         swapped.Poke(SegmentName.Of(3), 0, swapped.Peek(SegmentName.Of(2)));
         var error = Assert.Throws<StorageDamagedException>(() => LogHarness.Recover(swapped));
-        Assert.Contains("not the file it should be", error.Message, StringComparison.Ordinal);
+        Assert.Contains("does not match its header", error.Message, StringComparison.Ordinal);
     }
 
     /// <summary>Nothing behind its first record could bear witness, so its header has to.</summary>

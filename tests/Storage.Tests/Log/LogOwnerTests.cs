@@ -74,7 +74,7 @@ public sealed class LogOwnerTests
         foreach (string segment in disk.List().Where(file => SegmentName.TryParse(file, out _))) disk.Delete(segment);
         if (name != HardStateFile.Name) disk.Rename(HardStateFile.Name, name);
         string first = Assert.Throws<StorageDamagedException>(() => Start(disk, drawn: 2)).Message;
-        Assert.Contains("says that there was one: term 5, voted for n3", first, StringComparison.Ordinal);
+        Assert.Contains("shows that this node had a log (term 5, voted for n3", first, StringComparison.Ordinal);
         Assert.Equal(first, Assert.Throws<StorageDamagedException>(() => Start(disk, drawn: 3)).Message);
     }
 

@@ -150,7 +150,8 @@ public sealed class LostPartsTests
         using TemporaryDirectory directory = Filled(1);
         foreach (string segment in Segments(directory)) File.Delete(segment);
         string[] before = Directory.GetFiles(directory.Path);
-        Assert.Contains("says that there was one", Assert.Throws<StorageDamagedException>(() => Open(directory, out _)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "shows that this node had a log", Assert.Throws<StorageDamagedException>(() => Open(directory, out _)).Message, StringComparison.Ordinal);
         Assert.Equal(before.Order(), Directory.GetFiles(directory.Path).Order());
     }
 

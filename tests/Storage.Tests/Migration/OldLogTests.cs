@@ -79,7 +79,7 @@ public sealed class OldLogTests
     {
         Assert.Equal("1:1 1:2", Positions(Migrate(Damaged(old => old)).Entries));
         AssertRefused(Damaged(old => old.Sync()), "is corrupted at offset 592");
-        AssertRefused(Damaged(old => old.NextSegment()), "cannot be read from offset 592 on");
+        AssertRefused(Damaged(old => old.NextSegment()), "cannot be read beyond offset 592");
 
         static OldLogWriter Damaged(Func<OldLogWriter, OldLogWriter> afterThird)
         {
@@ -95,7 +95,7 @@ public sealed class OldLogTests
     {
         OldLogWriter old = new OldLogWriter().Entries(1, 1, 2);
         old.Disk.FlipBit(old.Segment, old.End - 20, 3);
-        AssertRefused(old, "is damaged");
+        AssertRefused(old, "is corrupted");
     }
 
     [Fact]

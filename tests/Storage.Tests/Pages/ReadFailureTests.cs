@@ -105,7 +105,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
         IOException failure = Assert.ThrowsAny<IOException>(() => node.Store.TryGet([1], out _));
         _fails = static _ => false;
 
-        Assert.Contains(".page cannot be read now", failure.Message, StringComparison.Ordinal);
+        Assert.Contains(".page could not be read", failure.Message, StringComparison.Ordinal);
         Assert.Equal((null, false), (node.Store.Damage, node.Store.WantsSave(snapshotBytes: 0)));
         Assert.True(node.Store.TryGet([1], out _));
     }

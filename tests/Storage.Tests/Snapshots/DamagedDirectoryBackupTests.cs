@@ -29,7 +29,7 @@ public sealed class DamagedDirectoryBackupTests
         using SimulatedDisk disk = SnapshotAtTenOfThirty();
         Harm.Garble(disk, 25);
         Harm.LosePlaceOfCopy(disk, 0);
-        Assert.StartsWith($"{SegmentName.Of(1)} is damaged", BackUp(disk, out long last), StringComparison.Ordinal);
+        Assert.StartsWith($"{SegmentName.Of(1)} is corrupted", BackUp(disk, out long last), StringComparison.Ordinal);
         Assert.Equal(24, last);
     }
 

@@ -57,7 +57,7 @@ public sealed class SnapshotVerifierTests
         var sound = new List<bool>();
         SnapshotVerifier verifier = Check(bytes, 64, (in SnapshotChunkFound chunk, ReadOnlySpan<byte> _) => sound.Add(chunk.IsSound));
         Assert.Equal([false, true, true, true], sound);
-        Assert.Equal("The chunk at offset 36 (sessions, 3 bytes) is not what was written", Assert.Single(verifier.Damage));
+        Assert.Equal("The chunk at offset 36 (sessions, 3 bytes) has a checksum mismatch", Assert.Single(verifier.Damage));
     }
 
     [Fact]
@@ -66,13 +66,14 @@ public sealed class SnapshotVerifierTests
         byte[] bytes = Encode(out _);
         for (int length = 0; length < bytes.Length; length++) Assert.False(Check(bytes[..length], 64).IsWhole, $"{length} bytes");
         Assert.False(Check([.. bytes, 0], 64).IsWhole);
-        Assert.Contains("Something follows its end", Check([.. bytes, 0], 64).Damage[0], StringComparison.Ordinal);
-        Assert.Contains("no snapshot", Check("this is a text of more than 36 bytes, and no snapshot"u8.ToArray(), 64).Damage[0], StringComparison.Ordinal);
+        Assert.Contains("Unexpected data follows the end", Check([.. bytes, 0], 64).Damage[0], StringComparison.Ordinal);
+        Assert.Contains(
+            "not a DEngine snapshot", Check("this is a text of more than 36 bytes, and no snapshot"u8.ToArray(), 64).Damage[0], StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData(0, "This is no snapshot")]
-    [InlineData(36 + 3, "The chunk at offset 36 speaks of")]
+    [InlineData(0, "The file is not a DEngine snapshot")]
+    [InlineData(36 + 3, "The chunk at offset 36 has an invalid length")]
     public void Nothing_more_is_said_of_what_follows_a_place_that_cannot_be_passed(int at, string words)
     {
         byte[] bytes = Encode(out _);
@@ -94,7 +95,7 @@ public sealed class SnapshotVerifierTests
         encoder.Write(output, SnapshotSection.State, [1, 2, 3]);
         encoder.Write(output, SnapshotSection.End, [count, .. new byte[length - 1]]);
         SnapshotVerifier verifier = Check(output.WrittenSpan.ToArray(), 64);
-        Assert.Equal($"Its end speaks of {told} chunks; there are 1", Assert.Single(verifier.Damage));
+        Assert.Equal($"The snapshot's end marker specifies {told} chunks, but there are 1", Assert.Single(verifier.Damage));
         Assert.False(verifier.IsWhole);
     }
 

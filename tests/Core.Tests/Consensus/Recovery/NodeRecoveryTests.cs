@@ -75,7 +75,7 @@ public sealed class NodeRecoveryTests
     [InlineData("1:2", 0, "torn", "torn")]
     [InlineData("!1:2", 3, "", "garbage in 1:2")]
     [InlineData("!1:1 !1:2", 0, "torn", "garbage in 1:2; garbage in 1:1; torn")]
-    [InlineData("1:2", 6, "", "The snapshot of entries up to 5, on which the log rests, is missing")]
+    [InlineData("1:2", 6, "", "The snapshot of entries up to 5, which the log depends on, is missing")]
     public void All_damage_and_all_repairs_are_told(string snapshots, long droppedBefore, string ofLog, string expected)
     {
         LogRecovery told = Read(snapshots, [], Sound with { DroppedBefore = droppedBefore, Damage = ofLog, Repairs = 2 }).Storage;

@@ -33,7 +33,7 @@ public sealed class StateShapeTests
     [InlineData(typeof(Box<Unnamed>), "state.Value is abstract")]
     [InlineData(typeof(Open), "state.Items may change in place")]
     [InlineData(typeof(List<int>), "its type is List<Int32>")]
-    [InlineData(typeof(Box<ImmutableHashSet<string>>), "state.Value has no fixed order: ImmutableHashSet<String> follows hash codes")]
+    [InlineData(typeof(Box<ImmutableHashSet<string>>), "state.Value has no fixed order: ImmutableHashSet<String> is ordered by hash codes")]
     [InlineData(typeof(Box<Ignored>), "Box<Ignored> cannot be replicated: state.Value.Value would be missing after a restore. Make Ignored.Value")]
     [InlineData(typeof(Ignored), "state.Value would be missing")]
     public void Any_other_type_is_refused_by_its_path(Type state, string words) =>

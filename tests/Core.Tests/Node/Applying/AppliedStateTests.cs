@@ -166,8 +166,8 @@ public sealed class AppliedStateTests : IDisposable
         using SnapshotRestore restore = Applier.BeginRestore();
         Member[] voter = [new(new NodeId(1), MembershipRole.Voter)];
         Refused(SnapshotSection.Digest, new byte[31], "not 32 or 40 bytes long");
-        Refused(SnapshotSection.Digest, Parts.Bytes(0L, 999L, 0L, 0L), "its state comes to");
-        Refused(SnapshotSection.Membership, [1], "list of members cannot be read");
+        Refused(SnapshotSection.Digest, Parts.Bytes(0L, 999L, 0L, 0L), "state digest mismatch");
+        Refused(SnapshotSection.Membership, [1], "member list cannot be read");
         Refused(SnapshotSection.Membership, MembershipFormat.Write(new Membership(voter, level: new FeatureLevel(7, 3))), "Install DEngine 7.3");
         restore.NeedsData = true;
         Refused(SnapshotSection.Omitted, [], "for a witness");

@@ -81,7 +81,7 @@ internal static class RaftLogProperty
         }
         catch (StorageDamagedException refusal)
         {
-            Holds(!isIncomplete && refusal.Message.StartsWith($"Entries {snapshot.Index + 1} to {first.Index - 1} are missing", StringComparison.Ordinal));
+            Holds(!isIncomplete && refusal.Message.StartsWith($"Log entries {snapshot.Index + 1} to {first.Index - 1} are missing", StringComparison.Ordinal));
             return;
         }
 

@@ -180,7 +180,7 @@ public sealed class OpeningTests : IDisposable
         _bench.Open();
         _bench.Commit(new PersistBatch { HardState = new HardState(5, new NodeId(1)) });
         _bench.ChangeCopy(new HardState(5, new NodeId(2)));
-        Assert.Contains("votes once", Assert.Throws<StorageDamagedException>(() => _bench.Open()).Message, StringComparison.Ordinal);
+        Assert.Contains("votes only once", Assert.Throws<StorageDamagedException>(() => _bench.Open()).Message, StringComparison.Ordinal);
     }
 
     /// <summary>The segment has no room for the notes of the opening, so another one begins before the log says the vote (E1).</summary>

@@ -181,9 +181,9 @@ public sealed class WritingTests : IDisposable
         Assert.Equal(
             [
                 (512, 88, Convert.ToHexString(StorageUnderTest.MakeEntry(1, 1, 40).Payload.Span), null, ""),
-                (600, 48, "", null, $"entries before 2 are not needed, nor are segments before {SegmentName.Of(1)}"),
-                (648, 48, "", null, "entries from 2 on are forgotten"),
-                (696, 48, "", RecoveryReason.Damaged, "everything acknowledged is synced; recovering: Damaged"),
+                (600, 48, "", null, $"entries before 2 and segments before {SegmentName.Of(1)} are no longer needed"),
+                (648, 48, "", null, "entries from 2 onward are truncated"),
+                (696, 48, "", RecoveryReason.Damaged, "all acknowledged entries are fsynced; recovering: Damaged"),
             ],
             told);
     }

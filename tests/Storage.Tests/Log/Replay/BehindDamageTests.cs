@@ -98,7 +98,7 @@ public sealed class BehindDamageTests
         forged.Write(bytes);
         disk.Poke(SegmentName.Of(2), 0, bytes);
         StorageDamagedException error = Assert.Throws<StorageDamagedException>(() => LogHarness.Recover(disk));
-        Assert.Contains("does not continue the segment before it", error.Message, StringComparison.Ordinal);
+        Assert.Contains("does not continue the previous segment", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -148,11 +148,11 @@ public sealed class BehindDamageTests
     }
 
     [Theory]
-    [InlineData(4, "what follows index 4")]
-    [InlineData(5, "what follows index 4")]
+    [InlineData(4, "the data after index 4")]
+    [InlineData(5, "the data after index 4")]
     [InlineData(6, "entries 5 to 6")]
     public void Damage_is_told_as_a_range_only_where_several_entries_are_known_to_be_in_it(long last, string words) =>
-        Assert.Equal($"file is corrupted at offset 9: {words} cannot be read, though it was", LogDamage.Describe("file", 9, 5, last, "it was"));
+        Assert.Equal($"file is corrupted at offset 9: {words} cannot be read (it was)", LogDamage.Describe("file", 9, 5, last, "it was"));
 
     [Fact]
     public void A_damaged_log_is_read_as_often_as_a_whole_one()

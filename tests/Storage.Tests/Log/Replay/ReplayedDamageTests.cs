@@ -96,7 +96,7 @@ public sealed class ReplayedDamageTests
     {
         using var log = new ScriptedSegments("1:1 1:2 |? 1:3");
         log.CutFile(log.Places[1].Address);
-        Assert.Contains("nor made anew", Assert.Throws<StorageDamagedException>(() => log.Replay()).Message, StringComparison.Ordinal);
+        Assert.Contains("or rebuilt from the previous segment", Assert.Throws<StorageDamagedException>(() => log.Replay()).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -119,7 +119,7 @@ public sealed class ReplayedDamageTests
         using var log = new ScriptedSegments("1:1 term=2 |! 1:2 @");
         LogReplay replay = log.Replay();
         Assert.Equal((2L, false), (replay.HardState.Term, replay.IsHardStateCertain));
-        Assert.EndsWith("its header had to be made anew", Assert.Single(replay.Damages), StringComparison.Ordinal);
+        Assert.EndsWith("(the segment header had to be rebuilt)", Assert.Single(replay.Damages), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -181,11 +181,11 @@ public sealed class ReplayedDamageTests
     }
 
     [Theory]
-    [InlineData("1:11", "what follows index 10")]
-    [InlineData("1:11 ~well", "what follows index 10")]
+    [InlineData("1:11", "the data after index 10")]
+    [InlineData("1:11 ~well", "the data after index 10")]
     [InlineData("^1:20", "entries 11 to 20")]
     [InlineData("+1:20", "entries 11 to 20")]
-    [InlineData("cut=20", "what follows index 10")]
+    [InlineData("cut=20", "the data after index 10")]
     public void A_last_record_over_two_sectors_of_a_recycled_file_that_is_whole_but_for_a_bit_counts_as_lost(string last, string range)
     {
         using var log = new ScriptedSegments($"{UpToBorder} {last}");
@@ -194,6 +194,6 @@ public sealed class ReplayedDamageTests
         LogReplay replay = log.Replay();
         Assert.Equal(log.Places[10], Assert.Single(replay.Lost));
         Assert.Equal((UpToBorder, log.End, log.Chain, 0), (EntryText.Of(replay.Entries), replay.End, replay.Chain, replay.Repairs.Count));
-        Assert.EndsWith($"{range} cannot be read, though but for one bit the record is whole", Assert.Single(replay.Damages), StringComparison.Ordinal);
+        Assert.EndsWith($"{range} cannot be read (the record is intact except for one bit)", Assert.Single(replay.Damages), StringComparison.Ordinal);
     }
 }

@@ -9,11 +9,11 @@ namespace DEngine.Storage.Tests.Wal.Replay;
 public sealed class ReplayedRecordsTests
 {
     [Theory]
-    [InlineData("1:1 1:3", "holds entry 3 at offset 560, where entry 2 should be")]
-    [InlineData("1:1 1:0", "holds entry 0 at offset 560, where entry 2 should be")]
-    [InlineData("1:1 1:2? 1:3 1:5", "holds entry 5 at offset 656, where entry 4 should be")]
-    [InlineData("1:1 1:2! 1:3 @ well 1:3", "holds entry 3 at offset 704, where entry 2 should be")]
-    [InlineData("1:1 1:2! @ damaged 1:3", "holds entry 3 at offset 656, where entry 2 should be")]
+    [InlineData("1:1 1:3", "contains entry 3 at offset 560, where entry 2 was expected")]
+    [InlineData("1:1 1:0", "contains entry 0 at offset 560, where entry 2 was expected")]
+    [InlineData("1:1 1:2? 1:3 1:5", "contains entry 5 at offset 656, where entry 4 was expected")]
+    [InlineData("1:1 1:2! 1:3 @ well 1:3", "contains entry 3 at offset 704, where entry 2 was expected")]
+    [InlineData("1:1 1:2! @ damaged 1:3", "contains entry 3 at offset 656, where entry 2 was expected")]
     public void An_entry_that_follows_nothing_is_refused_unless_damage_explains_it(string script, string message)
     {
         using var log = new ScriptedSegments(script);

@@ -49,7 +49,7 @@ internal static class SegmentFilesProperty
         List<ScrubStep> steps = [];
         while (steps is not [.., { EndsPass: true }] && steps.Count < 100) steps.Add(log.Scrub(dice.OneOf(512, 1 << 20)));
         bool isTold = steps.FindAll(step => step.Damage.Length > 0) is [var told]
-            && told.Damage == $"{gone} is damaged at its beginning: the file is gone" && told.DropThrough == highest;
+            && told.Damage == $"{gone} is corrupted at its beginning: the file is missing" && told.DropThrough == highest;
         if (!isTold || !steps[^1].EndsPass || disk.Exists(gone))
             throw new XunitException($"{gone} with entries up to {highest} is gone, and a pass says {string.Join("; ", steps)}");
     }
@@ -85,7 +85,7 @@ internal static class SegmentFilesProperty
 
         long lastTold = 0;
         LogInspection found = LogInspection.Read(disk, (in LoggedRecord record) => lastTold = record.IsEntry ? record.Position.Index : lastTold);
-        bool isRefused = found.Damage.Contains($"holds entry {index} at offset {forged.Offset}", StringComparison.Ordinal);
+        bool isRefused = found.Damage.Contains($"contains entry {index} at offset {forged.Offset}", StringComparison.Ordinal);
         bool isRight = forged == entries[^1] ? isRefused && lastTold == index : !isRefused && lastTold == covered + 3 && found.Segments.SequenceEqual(needed);
         if (!isRight) throw new XunitException($"a log needs {string.Join(", ", needed)}, {forged} is forged, and an inspection shows {found}");
     }

@@ -100,7 +100,7 @@ internal sealed class ExpectedReplay
     public void LoseTail()
     {
         IsTailLost = true;
-        Report(End, "says that the log was durable");
+        Report(End, "shows that the log was durable");
     }
 
     /// <summary>The first segment that stays when those before one are not needed: a gap leaves only together with what has closed it.</summary>
@@ -131,7 +131,7 @@ internal sealed class ExpectedReplay
             }
 
             Guessed.Add((header.Sequence, Chain));
-            Report(header.Address, "its header cannot be read");
+            Report(header.Address, "the segment header is unreadable");
             IsVoteCertain = keepsVote;
             return;
         }
@@ -141,7 +141,7 @@ internal sealed class ExpectedReplay
         if (header.GuessedAt != 0)
         {
             OldGuesses.Add(header);
-            Report(header.Address, "its header had to be made anew", header.GuessedAt);
+            Report(header.Address, "the segment header had to be rebuilt", header.GuessedAt);
             return;
         }
 
@@ -180,8 +180,8 @@ internal sealed class ExpectedReplay
                 return;
             }
 
-            string witness = witnesses.Count > 0 ? $"a record at offset {witnesses[0].Offset} was" : isLast ? "hard-state says" : "another segment follows";
-            Report(End, $"{Range(witnesses)} cannot be read, though {witness}");
+            string witness = witnesses.Count > 0 ? $"the record at offset {witnesses[0].Offset} shows" : isLast ? "hard-state shows" : "a later segment shows";
+            Report(End, $"{Range(witnesses)} cannot be read ({witness}");
             long segmentEnd = isEndNamed ? segment[^1].Address + segment[^1].Length : header.Address + _files[header.Sequence].Length;
             PassOver(sound.Count > 0 ? sound[0].Address : segmentEnd, (sound.Count > 0 ? sound[0] : next[0]).Previous);
         }
@@ -194,7 +194,7 @@ internal sealed class ExpectedReplay
         mayBeTorn &= (record.Offset % LogBytes.SectorBytes) + record.Length > LogBytes.SectorBytes;
         if (mayBeTorn && isRecycled)
         {
-            Report(End, $"{Range([record])} cannot be read, though but for one bit");
+            Report(End, $"{Range([record])} cannot be read (the record is intact except for one bit)");
             PassOver(End + record.Length, record.Chain);
             return true;
         }
@@ -224,7 +224,7 @@ internal sealed class ExpectedReplay
     private string Range(List<LogPart> behind)
     {
         long highest = behind.Where(part => part.HoldsEntry).Select(part => part.Index).DefaultIfEmpty().Max();
-        return HasMetDamage ? "" : highest > State.Next ? $"entries {State.Next} to {highest}" : $"what follows index {State.Next - 1}";
+        return HasMetDamage ? "" : highest > State.Next ? $"entries {State.Next} to {highest}" : $"the data after index {State.Next - 1}";
     }
 
     private void PassOver(long to, uint chain)
@@ -253,7 +253,7 @@ internal sealed class ExpectedReplay
         if (record.Kind is RecordKind.Entry or RecordKind.Restart) IsBehindDamage = false;
         if (record.Kind == RecordKind.HardState) (Vote, IsVoteCertain) = (new HardState(record.Term, new NodeId((uint)record.Index)), true);
         if (record.Kind == RecordKind.Life) TakeLife(State.Life, record.Address);
-        if (record.Kind == RecordKind.Lost) Report(record.Address, "was marked as lost", record.Index);
+        if (record.Kind == RecordKind.Lost) Report(record.Address, "was previously marked as lost", record.Index);
         if (record.Kind == RecordKind.Fill && _openGap > 0) _together.Add((_openGap, record.Sequence));
         if (record.Kind != RecordKind.Drop) return;
         FirstNeeded = record.Term;

@@ -46,13 +46,13 @@ internal static class ForgedLogProperty
         {
             Array.Clear(bytes);
             log.Parts.FindLast(part => part.IsHeader && part.Address < header.Address)!.IsFull = true;
-            return "nor made anew";
+            return "or rebuilt from the previous segment";
         }
 
         int field = dice.OneOf(12, 16, 24, 32, 40, 44, 60, 64);
         bytes[field] ^= (byte)dice.Between(1, 3);
         LogBytes.Seal(bytes, header.Address);
-        return field switch { 12 => "format version", 16 => "is not the file it should be", _ => "does not continue" };
+        return field switch { 12 => "format version", 16 => "does not match its header", _ => "does not continue" };
     }
 
     /// <returns>Words of the refusal; null: the bytes are no record.</returns>
@@ -65,7 +65,7 @@ internal static class ForgedLogProperty
             case 0 or 1 when record.Kind == RecordKind.Entry:
                 long index = dice.OneOf(0, -1, before.After.Next + 1, before.After.Next + dice.Between(2, 9));
                 LogBytes.Put(bytes, 16, 8, index);
-                refusal = $"holds entry {index} at offset {record.Offset}, where entry {before.After.Next} should be";
+                refusal = $"contains entry {index} at offset {record.Offset}, where entry {before.After.Next} was expected";
                 break;
             case 2:
                 LogBytes.Put(bytes, 46, 2, dice.Between(0x7F00, 0xFFFF));

@@ -159,12 +159,14 @@ public sealed class SnapshotLoadingTests : SnapshotDirectory
     public void The_verifier_says_how_a_snapshot_fails_to_begin_or_to_end()
     {
         byte[] bytes = Encode(10, 1, out _);
-        Assert.StartsWith("This is no snapshot", Assert.Single(Damage(bytes[..35])), StringComparison.Ordinal);
-        Assert.StartsWith("This is no snapshot", Assert.Single(Damage(Encode(LogPosition.Origin, [], out _)[..36], bytes)), StringComparison.Ordinal);
-        Assert.Equal(["It ends in the middle, 0 bytes behind offset 136"], Damage(bytes[..136]));
-        Assert.Equal(["It ends in the middle, 4 bytes behind offset 136"], Damage(bytes[..140]));
+        Assert.StartsWith("The file is not a DEngine snapshot", Assert.Single(Damage(bytes[..35])), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "The file is not a DEngine snapshot", Assert.Single(Damage(Encode(LogPosition.Origin, [], out _)[..36], bytes)), StringComparison.Ordinal);
+        Assert.Equal(["The snapshot is truncated: it ends 0 bytes after offset 136"], Damage(bytes[..136]));
+        Assert.Equal(["The snapshot is truncated: it ends 4 bytes after offset 136"], Damage(bytes[..140]));
         bytes[^1] ^= 1;
-        Assert.Equal(["The chunk at offset 136 (end, 8 bytes) is not what was written", "It ends in the middle, 0 bytes behind offset 156"], Damage(bytes));
+        Assert.Equal(
+            ["The chunk at offset 136 (end, 8 bytes) has a checksum mismatch", "The snapshot is truncated: it ends 0 bytes after offset 156"], Damage(bytes));
     }
 
     private static IReadOnlyList<string> Damage(params byte[][] pieces)

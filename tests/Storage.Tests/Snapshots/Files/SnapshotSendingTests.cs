@@ -66,7 +66,7 @@ public sealed class SnapshotSendingTests : SnapshotDirectory
     public void What_the_device_cannot_read_now_is_sent_later(long asked, long unreadable)
     {
         Fault = operation => operation.Kind == DiskOperationKind.Read && operation.Offset == unreadable ? DiskFaultKind.IoError : DiskFaultKind.None;
-        Assert.Contains("cannot be read now", Assert.ThrowsAny<IOException>(() => Read(_newer, asked, 10)).Message, StringComparison.Ordinal);
+        Assert.Contains("could not be read", Assert.ThrowsAny<IOException>(() => Read(_newer, asked, 10)).Message, StringComparison.Ordinal);
         Fault = _ => DiskFaultKind.None;
         Assert.Equal(10, Read(_newer, 500, 10));
     }

@@ -74,7 +74,7 @@ public sealed class TimerTests
         Assert.Equal(node.Now + Ms(100), node.Raft.NextDeadline);
         Assert.True(node.Wait(1999).Tick().Raft.IsLeader);
         Assert.Equal(node.Now + Ms(1), node.Raft.NextDeadline);
-        Assert.Equal(SteppingDown("no majority has answered for an election timeout"), node.TimeOut().Events);
+        Assert.Equal(SteppingDown("a majority has not responded within an election timeout"), node.TimeOut().Events);
         Assert.InRange(node.Raft.NextDeadline - node.Now, Ms(1000), Ms(2000));
         Assert.Empty(node.Sent);
     }
@@ -108,7 +108,7 @@ public sealed class TimerTests
         ScriptedRaft node = Leading().Propose().TickInTouch(3999);
         Assert.Single(node.SentTo<Heartbeat>(2));
         Assert.Equal(node.Now + Ms(1), node.Raft.NextDeadline);
-        Assert.Equal(SteppingDown("its disk hangs"), node.TickInTouch(1).Events.Where(told => told is not LeaderGivesWay));
+        Assert.Equal(SteppingDown("this node's disk is not responding"), node.TickInTouch(1).Events.Where(told => told is not LeaderGivesWay));
     }
 
     [Fact]

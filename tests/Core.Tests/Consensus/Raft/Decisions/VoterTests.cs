@@ -13,11 +13,11 @@ namespace DEngine.Core.Tests.Raft.Decisions;
 /// <summary>How a node answers candidates (paper §5.2, §5.4.1, thesis §9.6).</summary>
 public sealed class VoterTests
 {
-    private const string TermOver = "that term is over";
-    private const string NotCounting = "this node does not count, or is recovering";
-    private const string Protecting = "this node leads, has lately heard a leader, or has just started";
+    private const string TermOver = "the candidate's term is stale";
+    private const string NotCounting = "this node does not count toward a quorum, or is recovering";
+    private const string Protecting = "this node is the leader, has recently heard from a leader, or has just started";
     private const string Behind = "the candidate's log is behind";
-    private const string Given = "the vote is given already, or another data directory was asked for it";
+    private const string Given = "this node has already voted, or the request was addressed to a different data directory";
 
     [Theory]
     [InlineData(6, 3, 0, null)]

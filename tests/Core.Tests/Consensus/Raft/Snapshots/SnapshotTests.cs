@@ -212,7 +212,7 @@ public sealed class SnapshotTests
     {
         var assembly = new LogAssembly(new LogPosition(1, 4));
         var damage = Assert.Throws<StorageDamagedException>(() => assembly.Add(Cluster.Entry(2, 8)));
-        Assert.Contains("Entries 5 to 7 are missing", damage.Message, StringComparison.Ordinal);
+        Assert.Contains("Log entries 5 to 7 are missing", damage.Message, StringComparison.Ordinal);
     }
 
     [Fact]
