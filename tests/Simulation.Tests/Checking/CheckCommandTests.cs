@@ -73,7 +73,7 @@ public sealed class CheckCommandTests
     [InlineData("nonsense", "standard input:1: not valid JSON at byte")]
     [InlineData(Fine + "\n{}", "standard input:3: field \"process\" is missing")]
     [InlineData("""{"process":1,"type":"invoke","f":"delete","key":"x","time":1}""", "standard input: delete by process 1")]
-    [InlineData("", "standard input: there is no operation in it")]
+    [InlineData("", "standard input: the history contains no operations")]
     public void A_file_that_cannot_be_judged_ends_with_2_and_names_the_line(string history, string message)
     {
         (int code, string output, string error) = Run(history, "check", "--history", "-", "--model", "cas");

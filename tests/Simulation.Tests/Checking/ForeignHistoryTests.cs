@@ -57,10 +57,10 @@ public sealed class ForeignHistoryTests
         Assert.StartsWith("standard input:2: not UTF-8", Check([.. "\uFEFF\n"u8, .. Encoding.Latin1.GetBytes(Stale)]), StringComparison.Ordinal);
 
     [Theory]
-    [InlineData("""{"process":1,"type":"invoke","f":"read","Key":"x","time":1}""", "unknown field \"Key\", and no \"key\"")]
+    [InlineData("""{"process":1,"type":"invoke","f":"read","Key":"x","time":1}""", "unknown field \"Key\"; did you mean \"key\"?")]
     [InlineData(Stale + "\n" + """{"process":1,"type":"invoke","f":"read","time":9}""", ":5: field \"key\" is missing here")]
     [InlineData("{:type :invoke, :f :read, :process 0}", "EDN")]
-    [InlineData("[\n{}\n]", "one object a line")]
+    [InlineData("[\n{}\n]", "one object per line")]
     public void What_cannot_be_judged_is_named(string history, string message) =>
         Assert.Contains(message, Check(Encoding.UTF8.GetBytes(history)), StringComparison.Ordinal);
 

@@ -21,7 +21,7 @@ public sealed class ViolationTests
         Assert.Equal(["write(1)", "write(3)"], violation.Placed.Select(o => o.ToString().Split(' ')[0]));
         Assert.Equal([4L], violation.Concurrent.Select(o => o.Process));
         Assert.StartsWith(
-            "not linearizable: key \"x\": after write(3) by process 2 [3ms..4ms], read → 1 by process 5 [6ms..7ms] gave a value",
+            "not linearizable: key \"x\": after write(3) by process 2 [3ms..4ms], read → 1 by process 5 [6ms..7ms] returned a value",
             violation.Explanation,
             StringComparison.Ordinal);
     }

@@ -49,6 +49,6 @@ public sealed class AccessCheckerTests
         checker.Look(_stage[2], isPass: true);
         _stage.Node(2).Access.State = AccessState.Blank;
         _stage.Node(2).Access.Publish();
-        Red("AUTH", "lets anyone in now", () => checker.Look(_stage[2], isPass: true));
+        Red("AUTH", "now lets anyone in", () => checker.Look(_stage[2], isPass: true));
     }
 }

@@ -68,7 +68,7 @@ public sealed class MachineSimulationTests
         int instances = 0;
         var simulation = MachineSimulation.Of(() => new ChattyCloakroom(++instances, differInNumber), Cloakroom.Workload);
         simulation.ShrinkEffort = 0;
-        Assert.Matches(@"^OWN n\d emits ", Assert.Throws<SimulationFailedException>(() => simulation.Sweep(seeds: 1)).Run.Reason);
+        Assert.Matches(@"^OWN replicas diverged: n\d emitted ", Assert.Throws<SimulationFailedException>(() => simulation.Sweep(seeds: 1)).Run.Reason);
     }
 
     [Fact]
@@ -121,7 +121,7 @@ public sealed class MachineSimulationTests
         var ofWorkload = MachineSimulation.Of(() => new Divider(), (_, client) => client.State < 2 ? 5 : throw thrown);
         SimulationFailedException failure = Assert.Throws<SimulationFailedException>(() => ofWorkload.Sweep(seeds: 1));
         Assert.Same(thrown, failure.InnerException);
-        Assert.Contains("the workload has thrown", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("the workload threw", failure.Message, StringComparison.Ordinal);
     }
 
     /// <summary>Its events show which instance it is, by their text or by their number.</summary>

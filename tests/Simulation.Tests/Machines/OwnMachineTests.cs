@@ -36,9 +36,9 @@ public sealed class OwnMachineTests
         _books.OnApplied(N1, StepOf(_context), kept);
         _books.OnPublished(N1, 1, ledger);
         Red("OWN", "elsewhere it was", () => _books.OnApplied(N2, StepOf(_context with { Time = TimeSpan.FromDays(1) }), kept));
-        Red("OWN", "the reply to entry 1 is longer than", () => _books.OnApplied(N2, StepOf(_context), default));
-        Red("OWN", "n2 answers entry 1 with", () => _books.OnApplied(N2, StepOf(_context), kept.AsMemory(..^1)));
-        Red("OWN", "the state of n2 at entry 1 differs", () => _books.OnPublished(N2, 1, new Ledger()));
+        Red("OWN", "the reply to log entry 1 is longer than", () => _books.OnApplied(N2, StepOf(_context), default));
+        Red("OWN replicas diverged: n2 replied ", " to log entry 1, but", () => _books.OnApplied(N2, StepOf(_context), kept.AsMemory(..^1)));
+        Red("OWN", "the state of n2 at log entry 1 differs", () => _books.OnPublished(N2, 1, new Ledger()));
     }
 
     [Fact]
@@ -56,7 +56,7 @@ public sealed class OwnMachineTests
     public void What_the_model_throws_is_a_violation()
     {
         var books = new MachineBooks(Ledger.Own with { CreateModel = () => _ => throw new InvalidOperationException("not so") }, _stage.World.Branches);
-        Red("MODEL entry 1, a,", "not so", () => books.OnApplying(StepOf(_context)));
+        Red("MODEL check failed at log entry 1 (command a,", "not so", () => books.OnApplying(StepOf(_context)));
     }
 
     [Fact]
@@ -77,9 +77,9 @@ public sealed class OwnMachineTests
     {
         var checker = new EventChecker(N1);
         checker.Expect([new StateMachineEvent(1, Command)]);
-        Red("OWN", "emits no event, where", checker.OnPublished);
+        Red("OWN", "emitted no event, but", checker.OnPublished);
         checker.OnTold(new StateMachineEvent(1, "b"u8.ToArray()));
-        Red("OWN", "emits the event b at entry 1, where", checker.OnPublished);
+        Red("OWN", "emitted the event b at log entry 1, but", checker.OnPublished);
     }
 
     [Fact]

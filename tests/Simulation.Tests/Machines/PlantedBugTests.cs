@@ -87,7 +87,7 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     {
         // The OutsideWorld lets only a CallFailedException pass as an outcome.
         MachineSimulation simulation = Of(Flaw.None).Answer<Charge, Receipt>((_, _) => throw new FormatException("no card"));
-        Assert.IsType<FormatException>(Find(simulation, "the answer to Charge has thrown").InnerException);
+        Assert.IsType<FormatException>(Find(simulation, "the Answer function for Charge threw").InnerException);
     }
 
     private static MachineSimulation Of(Flaw flaw, int version = 1) =>

@@ -143,7 +143,7 @@ public sealed class ServiceCheckerTests
         var step = new MachineStep(StepKind.Service, Context, NamePrefix.After(command.AsSpan(1)).ToArray());
         books.OnApplying(step);
         Assert.Equal(1, books.OnCallAnswered(client: 0, command, [0x20, 0, (byte)'0']).Index);
-        Red("OWN", "no entry with its call has that reply", () => books.OnCallAnswered(client: 0, command, [0x20, 0, (byte)'1']));
+        Red("OWN", "no log entry with its command produced that reply", () => books.OnCallAnswered(client: 0, command, [0x20, 0, (byte)'1']));
         Red("XO", "a second time", () => books.OnApplying(step with { Context = Context with { Index = 2 } }));
     }
 

@@ -90,7 +90,7 @@ public sealed class ServiceSimulationTests(ITestOutputHelper output)
     {
         var simulation = MachineSimulation.OfService(() => new Library(), (_, _) => new Recall(1));
         string message = Assert.Throws<SimulationFailedException>(() => simulation.Sweep(seeds: 1)).Message;
-        Assert.Contains("Recall is no command of the service", message, StringComparison.Ordinal);
+        Assert.Contains("Recall is not a command or query of the service", message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -32,7 +32,7 @@ public sealed class TypedArgumentsTests : IDisposable
         // The filter leaves the seed out, which saves its run.
         int seed = Enumerable.Range(10, 100).First(seed => RunPlan.Draw((ulong)seed).Witnesses == 0);
         string error = Run("sweep", "--seeds", $"{seed}", "--witnesses").Error;
-        Assert.Contains($"runs the one seed {seed}. For {seed} seeds, write --seeds 1-{seed}", error, StringComparison.Ordinal);
+        Assert.Contains($"runs only seed {seed}. To run {seed} seeds, use --seeds 1-{seed}", error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -53,7 +53,7 @@ public sealed class TypedArgumentsTests : IDisposable
         Assert.Equal(ExitCodes.No, Run("report", "--scenario", scenario, "--out", page).Code);
         File.WriteAllText(scenario, "nonsense");
         Assert.Equal(ExitCodes.WrongUse, Run("report", "--scenario", scenario, "--out", page).Code);
-        Assert.Contains(": Does not hold</title>", File.ReadAllText(page), StringComparison.Ordinal);
+        Assert.Contains(": Failed</title>", File.ReadAllText(page), StringComparison.Ordinal);
     }
 
     private static (int Code, string Error) Run(params string[] arguments)

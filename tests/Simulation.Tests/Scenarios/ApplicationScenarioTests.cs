@@ -34,7 +34,7 @@ public sealed class ApplicationScenarioTests
 
     [Theory]
     [InlineData("own-machine yes\nrecorded\nat 0s c0 add count0 proposing {\"Door\":1}%01%02%03%04 via n1\nat 1s finish", "old:3: this scenario needs")]
-    [InlineData("own-machine yes\nc0 add count0 proposing 5%off", "old:2: '5%off' is no command")]
+    [InlineData("own-machine yes\nc0 add count0 proposing 5%off", "old:2: '5%off' is not a valid command")]
     public void A_scenario_that_cannot_be_run_is_refused_with_its_line(string scenario, string message) =>
         Assert.StartsWith(message, Assert.Throws<FormatException>(() => ScenarioRunner.Run("old", scenario)).Message, StringComparison.Ordinal);
 

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using DEngine.Simulation.CommandLine;
 using DEngine.Simulation.Scenarios;
 
@@ -11,13 +12,13 @@ public sealed class UnmetLinesTests
     [InlineData("elect n1\nexpect n1 log 1 1 and n1 commit 0", 2, "expected n1 log 1 1 and n1 commit 0; not n1 log 1 1: it is 1")]
     [InlineData("elect n1\nexpect all term >= 2", 2, "expected all term >= 2; not n1 term >= 2: it is 1")]
     [InlineData("elect n1\nexpect n2 leads or new leaders 0", 2, "expected n2 leads or new leaders 0; n2 leads: n1 leads term 1; new leaders 0: it is 1")]
-    [InlineData("never somebody leads\nelect n1\nfinish", 1, "somebody leads must never be, and it was at 6.32ms")]
-    [InlineData("crash n1\ncrash n2\nuntil n3 leads within 1s", 3, "1s have passed without n3 leads; nobody leads")]
-    [InlineData("wait 2s\nat 1s heal", 2, "it is 2s already")]
+    [InlineData("never somebody leads\nelect n1\nfinish", 1, "'somebody leads' must never be true, but it was true at 6.32ms")]
+    [InlineData("crash n1\ncrash n2\nuntil n3 leads within 1s", 3, "timed out after 1s waiting until n3 leads; there is no leader")]
+    [InlineData("wait 2s\nat 1s heal", 2, "this line's time has passed: it is already 2s")]
     [InlineData("elect n1\nexpect n1 has lease", 2, "expected n1 has lease; it has none")]
     [InlineData("elect n1\nexpect n1>n2 sent Heartbeat >= 1", 2, "expected n1>n2 sent Heartbeat >= 1; it is 0")]
-    [InlineData("elect n1\nc0 get x\nuntil c0 ok 5 within 1s", 3, "1s have passed without c0 ok 5; it was told absent")]
-    [InlineData("elect n1\nfinish\nexpect violation LIN", 0, "violation LIN is expected; passed")]
+    [InlineData("elect n1\nc0 get x\nuntil c0 ok 5 within 1s", 3, "timed out after 1s waiting until c0 ok 5; the client read absent")]
+    [InlineData("elect n1\nfinish\nexpect violation LIN", 0, "expected the verdict 'violation LIN', but got: passed")]
     public void A_line_that_does_not_hold_is_named_and_explained(string text, int line, string problem)
     {
         ScenarioResult result = ScenarioRunner.Run("a.scenario", text);
@@ -54,7 +55,7 @@ public sealed class UnmetLinesTests
         string path = ScenarioFiles.PathOf("figure-8-d.scenario");
         (int code, string output) = Run("scenario", path);
         Assert.Equal(0, code);
-        Assert.StartsWith($"{path}: as expected (trace ", output, StringComparison.Ordinal);
+        Assert.Matches($@"^{Regex.Escape(path)}: as expected \([\d.]+ s simulated, .*, trace hash ", output);
         Assert.Equal(2, Run("scenario", "").Code);
         (code, string traced) = Run("scenario", "--trace", path);
         Assert.Equal(0, code);

@@ -42,7 +42,7 @@ internal static class VerifierModel
     /// <returns>Words of the flaw behind which nothing can be read; null: there is none.</returns>
     private static string? Read(ReadOnlySpan<byte> bytes, List<SnapshotChunkFound> chunks, List<string> flaws)
     {
-        const string noSnapshot = "is no snapshot";
+        const string noSnapshot = "is not a DEngine snapshot";
         if (bytes.Length < SnapshotImage.HeaderBytes || !bytes.StartsWith("ENGSNAP1"u8)) return noSnapshot;
         uint previous = BitConverter.ToUInt32(bytes[32..]);
         if (Crc32C.Compute(bytes[..32]) != previous) return noSnapshot;
@@ -52,19 +52,19 @@ internal static class VerifierModel
         {
             ReadOnlySpan<byte> rest = bytes[at..];
             uint length = BitConverter.ToUInt32(rest);
-            if (length > 64 << 20) return "cannot be read";
+            if (length > 64 << 20) return "the rest is unreadable";
             if (length > rest.Length - SnapshotImage.ChunkHeaderBytes) break;
             ReadOnlySpan<byte> payload = rest.Slice(SnapshotImage.ChunkHeaderBytes, (int)length);
             uint stored = BitConverter.ToUInt32(rest[8..]);
             bool isSound = Crc32C.Compute(payload, Crc32C.Compute(rest[..8], previous)) == stored;
             chunks.Add(new SnapshotChunkFound(at, (SnapshotSection)rest[4], payload.Length, stored, isSound));
             (previous, at) = (stored, at + SnapshotImage.ChunkHeaderBytes + payload.Length);
-            if (!isSound) flaws.Add("is not what was written");
+            if (!isSound) flaws.Add("has a checksum mismatch");
             if (!isSound || rest[4] != SnapshotImage.End) continue;
-            if (!payload.SequenceEqual(BitConverter.GetBytes(chunks.Count - 1L))) flaws.Add("Its end speaks of");
-            return at < bytes.Length ? "follows its end" : null;
+            if (!payload.SequenceEqual(BitConverter.GetBytes(chunks.Count - 1L))) flaws.Add("end marker specifies");
+            return at < bytes.Length ? "follows the end" : null;
         }
 
-        return "ends in the middle";
+        return "is truncated";
     }
 }
