@@ -129,7 +129,7 @@ public sealed class ReachTests
 
         Assert.Equal(DiagnosticSeverity.Warning, warning.Severity);
         Assert.Equal(
-            "DateTime.UtcNow reads the clock of one node. Shop.Apply reaches it through Shop.Confirm > Shop.Expiry. "
+            "DateTime.UtcNow reads the local clock, which differs between nodes. Shop.Apply reaches it through Shop.Confirm > Shop.Expiry. "
             + "Use context.UtcNow for the date, context.Time for durations, and context.Schedule for a deadline.",
             warning.GetMessage(CultureInfo.InvariantCulture));
     }

@@ -62,7 +62,7 @@ public sealed class ExampleTests : IDisposable
         try
         {
             Assert.Equal((1, 2), (await CountARunAsync(nodes: 1), await CountARunAsync(nodes: 1)));
-            Assert.Contains("a cluster of 1", (await Assert.ThrowsAsync<DistributedApplicationException>(() => CountARunAsync(nodes: 3))).Message, StringComparison.Ordinal);
+            Assert.Contains("a 1-node cluster", (await Assert.ThrowsAsync<DistributedApplicationException>(() => CountARunAsync(nodes: 3))).Message, StringComparison.Ordinal);
         }
         finally
         {

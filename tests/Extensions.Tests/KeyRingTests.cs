@@ -60,7 +60,7 @@ public sealed class KeyRingTests(SharedNode node) : StoreTest(node)
     {
         KeysOf(Instance(Embedded)).RevokeAllKeys(DateTimeOffset.UtcNow.AddYears(1));
         await Instance(Remote).StartAsync();
-        await UntilAsync(() => _log.Has("keeps making keys"));
+        await UntilAsync(() => _log.Has("keeps creating keys"));
         Assert.InRange((await StoredAsync()).Count, 2, 10);
     }
 
@@ -98,7 +98,7 @@ public sealed class KeyRingTests(SharedNode node) : StoreTest(node)
 
         await cluster[1].StopAsync();
 
-        await UntilAsync(() => _log.Has("The key ring in DEngine cannot be"));
+        await UntilAsync(() => _log.Has("the key ring in DEngine; retrying"));
     }
 
     private IHost Instance(IKeyValueClient store) =>

@@ -32,7 +32,7 @@ public sealed class AddressTests
         network.Start();
 
         await Patience.UntilAsync(() => !observer.Reasons.IsEmpty);
-        Assert.Contains("look-up of its name", observer.Reasons.Single(), StringComparison.Ordinal);
+        Assert.Contains("DNS lookup of its name", observer.Reasons.Single(), StringComparison.Ordinal);
         answer.Release();
         (await listener.AcceptAsync().WaitAsync(Patience.Long)).Dispose();
     }

@@ -18,7 +18,7 @@ public sealed class AccessCommandTests(SecuredNode node) : IClassFixture<Secured
         Assert.Contains("dengine user add root", (await Run("auth enable")).Error, StringComparison.Ordinal);
         Assert.Equal(0, (await Run("user add root", "typed\n")).ExitCode);
         Assert.Equal(0, (await Run("auth enable")).ExitCode);
-        Assert.Equal("authentication is on", (await Run("auth status")).Out.Trim());
+        Assert.Equal("authentication is enabled", (await Run("auth status")).Out.Trim());
         Assert.Equal(2, (await Run("get k")).ExitCode);
         Assert.Equal("v", (await Run("get k --user root:typed")).Out.Trim());
         Assert.Equal(0, (await Run("auth disable --user root:typed")).ExitCode);
@@ -58,10 +58,10 @@ public sealed class AccessCommandTests(SecuredNode node) : IClassFixture<Secured
 
     [Theory]
     [InlineData("get own/k --user app", "DENGINE_PASSWORD")]
-    [InlineData("get own/k --user app:guess", "password is wrong")]
-    [InlineData("user list --user app:secret:app", "role root")]
+    [InlineData("get own/k --user app:guess", "password is incorrect")]
+    [InlineData("user list --user app:secret:app", "root role")]
     [InlineData("lock other/l true --user app:secret:app", "do not allow")]
-    [InlineData("lock own/l true", "requires a login")]
+    [InlineData("lock own/l true", "Authentication is required")]
     [InlineData($"user add ada:p --no-password {Root}", "not both")]
     [InlineData($"user passwd app {Root}", "standard input")]
     [InlineData($"role grant-permission app all k {Root}", "readwrite")]

@@ -22,7 +22,7 @@ public sealed class LostPasswordTests
 
         cluster.Start(1);
         Assert.Equal("yes", (await cluster.Run("get", "kept", "--user", "root:remembered")).Out.Trim());
-        Assert.Contains("password is wrong", (await cluster.Run("get", "kept", "--user", "root:forgotten")).Error, StringComparison.Ordinal);
-        Assert.Contains("requires a login", (await cluster.Run("get", "kept")).Error, StringComparison.Ordinal);
+        Assert.Contains("password is incorrect", (await cluster.Run("get", "kept", "--user", "root:forgotten")).Error, StringComparison.Ordinal);
+        Assert.Contains("Authentication is required", (await cluster.Run("get", "kept")).Error, StringComparison.Ordinal);
     }
 }

@@ -54,7 +54,7 @@ public sealed class ServicePermissionTests(SecuredNode node) : IClassFixture<Sec
     [InlineData("role grant-permission app read k --message Hold", "needs --service")]
     [InlineData("role grant-permission app all --service seats --message Hold", "limited to one message")]
     [InlineData("role grant-permission app all --service a/b", "letters, digits")]
-    [InlineData("role revoke-permission app", "give KEY")]
+    [InlineData("role revoke-permission app", "specify KEY")]
     public async Task A_mistaken_command_says_why(string command, string reason)
     {
         Session refused = await RunAsync(command);

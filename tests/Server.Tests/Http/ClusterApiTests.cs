@@ -59,7 +59,7 @@ public sealed class ClusterApiTests(ServedNode node) : IClassFixture<ServedNode>
     public async Task A_replacement_of_who_needs_none_is_a_conflict_with_its_reason()
     {
         await AssertNotReplaced(9, "no node 9 in initial_cluster");
-        await AssertNotReplaced(node.Id, $"Node {node.Id} leads");
+        await AssertNotReplaced(node.Id, $"Node {node.Id} is the leader");
     }
 
     private async Task AssertNotReplaced(uint id, string reason)

@@ -39,6 +39,7 @@ public sealed class ServiceApiTests : IAsyncLifetime, IDisposable
         string refusal = await SendAsync("shop/Buy", "{'item':'jam'}", key: "order-7");
         Assert.Contains("first command was applied", refusal, StringComparison.Ordinal);
         Assert.DoesNotContain("Nothing was", refusal, StringComparison.OrdinalIgnoreCase);
+        Assert.DoesNotContain("was not executed", refusal, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -52,7 +53,7 @@ public sealed class ServiceApiTests : IAsyncLifetime, IDisposable
             ("shop/Bought", "{}", "404 {'error':'not_found'", "no such message"),
             ("shop/Buy", "", "400 {'error':'invalid_request'", "Item"),
             ("shop/Buy", "null", "400 {'error':'invalid_request'", "null"),
-            ("shop/Buy", "{'item':'tea'", "400 {'error':'invalid_request'", "no valid Buy"),
+            ("shop/Buy", "{'item':'tea'", "400 {'error':'invalid_request'", "not a valid Buy"),
             ("shop/Buy", "{'item':'tea','colour':1}", "400 {'error':'invalid_request'", "colour"),
             ("shop/Buy", $"{{'item':'{new string('x', 5000)}'}}", "413 {'error':'too_large'", "4096"),
             ("shop/Buy", "{'item':'wrong'}", "422 {'error':'apply_failed'", "sold out"),

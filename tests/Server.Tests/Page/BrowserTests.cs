@@ -85,7 +85,7 @@ public sealed class BrowserTests(SecuredNode node) : IClassFixture<SecuredNode>
         await Task.WhenAll(Enumerable.Range(0, 1_100).Select(async at => await Store.PutAsync($"flood/{at}", "v")));
         await using BrowserTab tab = await BrowserTab.OpenAsync($"http://{node.Address}");
         await tab.LogInAsync("brief", "guess");
-        await tab.ShowsAsync("#login", "password is wrong");
+        await tab.ShowsAsync("#login", "password is incorrect");
         await tab.LogInAsync("brief", SecuredNode.PasswordOf("brief"));
         await tab.FollowAsync("Watch");
         await tab.ShowsAsync("#watch-state", "Watching the key calm");
@@ -111,7 +111,7 @@ public sealed class BrowserTests(SecuredNode node) : IClassFixture<SecuredNode>
 
         await cluster[leader].KillAsync();
         int successor = await cluster.LeaderAsync(other: leader);
-        await tab.ShowsAsync("#verdict", $"Node {leader} does not answer");
+        await tab.ShowsAsync("#verdict", $"Node {leader} is not responding");
         await tab.ShowsAsync(".member.leader", $"Node {successor}");
         await tab.ShowsAsync("#events", $"Node {successor} was elected");
 
@@ -119,7 +119,7 @@ public sealed class BrowserTests(SecuredNode node) : IClassFixture<SecuredNode>
         await tab.ShowsAsync("#watch-state", "Watching all keys");
         cluster.Start(leader);
         await cluster[own].KillAsync();
-        await tab.ShowsAsync("#verdict", $"Node {own} is gone");
+        await tab.ShowsAsync("#verdict", $"Node {own} is down or unreachable");
         await cluster.PutAsync("meanwhile", "v");
         cluster.Start(own);
         await tab.ShowsAsync("#changes", "meanwhile");

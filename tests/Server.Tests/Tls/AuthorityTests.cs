@@ -8,7 +8,7 @@ namespace DEngine.Server.Tests.Tls;
 /// <summary>Each certificate in the authority file admits what lies below it, and nothing else.</summary>
 public sealed class AuthorityTests
 {
-    private const string Foreign = "not among the trusted authorities";
+    private const string Foreign = "not among the trusted certificate authorities";
 
     private readonly TestCertificate _company = TestCertificate.Root("company");
 
@@ -67,10 +67,10 @@ public sealed class AuthorityTests
         await StartAsync(cluster, [ended, last, narrow, forServers], last.Node("node").Alone);
 
         await AssertAdmittedAsync(cluster, narrow.Client("without an address").Alone);
-        await AssertRefusedAsync(cluster, ended.Client("ada").Alone, "comes from \"CN=ended\", which expired on");
+        await AssertRefusedAsync(cluster, ended.Client("ada").Alone, "depends on the CA certificate \"CN=ended\", which expired on");
         await AssertRefusedAsync(cluster, last.Authority("too deep").Client("ada").WithChain, "is not valid");
         await AssertRefusedAsync(cluster, narrow.Node("outside").Alone, "is not valid");
-        await AssertRefusedAsync(cluster, forServers.Client("ada").Alone, "is not for this use");
+        await AssertRefusedAsync(cluster, forServers.Client("ada").Alone, "has the wrong extended key usage");
     }
 
     [Fact]
@@ -117,7 +117,7 @@ public sealed class AuthorityTests
     private static async Task AssertRefusedAsync(TlsCluster cluster, IssuedCertificate shown, string reason)
     {
         Session put = await PutAsync(cluster, shown);
-        Assert.Contains("refuses the connection", put.Error, StringComparison.Ordinal);
+        Assert.Contains("rejected the connection", put.Error, StringComparison.Ordinal);
         Assert.Contains(reason, put.Error, StringComparison.Ordinal);
     }
 

@@ -61,7 +61,7 @@ public sealed class BothProtocolsTests
         {
             (HttpStatusCode status, _, string said) = await SendAsync(http, "/put", body);
             Assert.Equal(HttpStatusCode.Unauthorized, status);
-            Assert.Contains("no certificate was shown", said, StringComparison.Ordinal);
+            Assert.Contains("no client certificate was presented", said, StringComparison.Ordinal);
         }
 
         using GrpcChannel channel = GrpcChannel.ForAddress(http.BaseAddress!, new GrpcChannelOptions { HttpClient = http, HttpVersionPolicy = HttpVersionPolicy.RequestVersionExact });

@@ -62,12 +62,12 @@ public sealed class CertificateFileTests : IDisposable
         (string Authority, string Certificate, string Key, string Expected)[] cases =
         [
             ("", node.Certificate, node.Key, "ca is empty"),
-            (root + root[..200], node.Certificate, node.Key, "ca is cut off"),
-            (root.Remove(100, 8), node.Certificate, node.Key, "ca has a damaged certificate"),
+            (root + root[..200], node.Certificate, node.Key, "ca is truncated"),
+            (root.Remove(100, 8), node.Certificate, node.Key, "ca contains a corrupted certificate"),
             (root, node.Key, node.Certificate, "cert has no certificate, only PRIVATE KEY"),
             (root, node.Certificate, node.Certificate, "key has no private key, only CERTIFICATE"),
-            (root, node.Certificate, _authority.Root.Key, "key has no RSA or ECDSA key that belongs to the certificate"),
-            (root, node.Certificate, encrypted, "key needs a password"),
+            (root, node.Certificate, _authority.Root.Key, "key has no RSA or ECDSA key that matches the certificate"),
+            (root, node.Certificate, encrypted, "key requires a password"),
         ];
         Assert.All(cases, given => Assert.Contains(
             given.Expected, Assert.Throws<IOException>(() => Load(Utf8(given.Authority), Utf8(given.Certificate), Utf8(given.Key))).Message, StringComparison.Ordinal));

@@ -17,7 +17,7 @@ public sealed class IssueCertificateTests : IDisposable
     {
         await InitAsync("--keep-ca-key", "--days", "30");
 
-        Assert.Contains("when the authority expires", await IssueAsync(0, "shop"), StringComparison.Ordinal);
+        Assert.Contains("when the CA certificate expires", await IssueAsync(0, "shop"), StringComparison.Ordinal);
         await IssueAsync(0, "node", "--node-hosts", "node4,10.0.0.4", "--out", PathOf("new"));
 
         using X509Certificate2 client = LoadTrusted("shop"), node = LoadTrusted("new/node");
@@ -45,12 +45,12 @@ public sealed class IssueCertificateTests : IDisposable
         await InitAsync();
         await AssertRefusedAsync("--keep-ca-key", "shop");
         File.Copy(PathOf("node-key.pem"), PathOf("ca-key.pem"));
-        await AssertRefusedAsync("is not the key of an authority", "shop");
+        await AssertRefusedAsync("is not the private key of a CA certificate", "shop");
         await AppendAuthorityAsync(DateTimeOffset.UtcNow.AddDays(-1));
-        await AssertRefusedAsync("has expired", "shop");
+        await AssertRefusedAsync("the CA certificate expired on", "shop");
         await AppendAuthorityAsync(DateTimeOffset.UtcNow.AddDays(1));
-        await AssertRefusedAsync("is there already", "ca");
-        await AssertRefusedAsync("a name that a file can have", "a/b");
+        await AssertRefusedAsync("already exists", "ca");
+        await AssertRefusedAsync("a valid file name", "a/b");
         await AssertRefusedAsync("--node-hosts: found", "node4", "--node-hosts", "no host");
 
         async Task AssertRefusedAsync(string reason, params string[] arguments)

@@ -89,7 +89,7 @@ public sealed class KeyPasswordTests : IDisposable
         Assert.Equal("v", get.Out.TrimEnd());
 
         await File.WriteAllTextAsync(PathOf("node.txt"), Password);
-        await cluster.UntilLoggedAsync(1, $"{PathOf("node.pfx")} does not open with the password in {PathOf("node.txt")}");
+        await cluster.UntilLoggedAsync(1, $"{PathOf("node.pfx")} cannot be opened with the password in {PathOf("node.txt")}");
         Assert.Equal(0, cluster.CountLines(1, Password.Trim()));
     }
 
@@ -114,9 +114,9 @@ public sealed class KeyPasswordTests : IDisposable
             Assert.NotNull(Load(Encoding.UTF8.GetBytes($"\uFEFF{Password}\n")));
             Assert.NotNull(Load([.. Encoding.Unicode.GetPreamble(), .. Encoding.Unicode.GetBytes($"{Password}\r\n")]));
 
-            Assert.StartsWith($"{PathOf("own")} needs a password", Assert.Throws<IOException>(() => Load(passwordFile: null)).Message, StringComparison.Ordinal);
+            Assert.StartsWith($"{PathOf("own")} requires a password", Assert.Throws<IOException>(() => Load(passwordFile: null)).Message, StringComparison.Ordinal);
             IOException wrong = Assert.Throws<IOException>(() => Load(passwordFile: null, variable: "guess"));
-            Assert.StartsWith($"{PathOf("own")} does not open with the password in DENGINE_KEY_PASSWORD", wrong.Message, StringComparison.Ordinal);
+            Assert.StartsWith($"{PathOf("own")} cannot be opened with the password in DENGINE_KEY_PASSWORD", wrong.Message, StringComparison.Ordinal);
             Assert.DoesNotContain("guess", wrong.ToString(), StringComparison.Ordinal);
         }
     }
@@ -129,7 +129,7 @@ public sealed class KeyPasswordTests : IDisposable
         string message = Assert.Throws<IOException>(() => Load(passwordFile: null, variable: "secret")).Message;
 
         Assert.Contains("SHA-224", message, StringComparison.Ordinal);
-        Assert.Contains("export it again", message, StringComparison.Ordinal);
+        Assert.Contains("export the file again", message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -152,9 +152,9 @@ public sealed class KeyPasswordTests : IDisposable
         File.WriteAllBytes(keyless, _root.Certificate.Export(X509ContentType.Pkcs12));
         File.WriteAllText(pem, _root.Pem);
 
-        AssertRefused($"{pfx} is a PFX file, which can only be given as the certificate", pfx, null, null);
-        AssertRefused($"{pfx} is a PFX file, which can only be given as the certificate", null, pem, pfx);
-        AssertRefused($"{pfx} is a PFX file, which holds its own key", null, pfx, pem);
+        AssertRefused($"{pfx} is a PFX file, which can be used only as the certificate file", pfx, null, null);
+        AssertRefused($"{pfx} is a PFX file, which can be used only as the certificate file", null, pem, pfx);
+        AssertRefused($"{pfx} is a PFX file, which already contains the private key", null, pfx, pem);
         AssertRefused($"{keyless} has 0 certificates with a private key", null, keyless, null);
 
         static void AssertRefused(string reason, string? authority, string? certificate, string? key) =>

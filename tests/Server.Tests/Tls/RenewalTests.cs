@@ -24,14 +24,15 @@ public sealed class RenewalTests
             (WithUmlaut(), "has a subject alternative name that cannot be read"),
             (WithShortKey(), "fails a TLS handshake"),
             (_root.Node("old", days: -1), "expired on"),
-            (TestCertificate.Root("other").Node("foreign"), $"comes from \"CN=other\", which is not among the trusted authorities in {cluster.PathOf("ca.pem")}"),
-            (_root.Client("a client"), "is not a member's"),
-            (_root.Node("moved", names: elsewhere.Build()), "is for other.test, not for 127.0.0.1"),
+            (TestCertificate.Root("other").Node("foreign"),
+                $"was issued by \"CN=other\", which is not among the trusted certificate authorities in {cluster.PathOf("ca.pem")}"),
+            (_root.Client("a client"), "is not a member certificate"),
+            (_root.Node("moved", names: elsewhere.Build()), "is valid for other.test, not for 127.0.0.1"),
         ];
         foreach ((TestCertificate bad, string reason) in cases)
         {
             cluster.Write("n1", bad.Alone);
-            await cluster.UntilLoggedAsync(1, $"as they were: the certificate in {cluster.PathOf("n1.pem")} {reason}");
+            await cluster.UntilLoggedAsync(1, $"continues to use the previous ones: the certificate in {cluster.PathOf("n1.pem")} {reason}");
             await AssertServesAsync(cluster);
         }
 
@@ -83,7 +84,7 @@ public sealed class RenewalTests
         Assert.Throws<ArgumentException>(() => certificates.Replace(Loaded(WithShortKey()), [_root.Certificate]));
         Assert.Throws<ArgumentException>(() => certificates.Replace(Loaded(WithUmlaut()), [_root.Certificate]));
         certificates.Replace(Loaded(_root.Node("old", days: -1)), [_root.Certificate]);
-        await cluster.UntilLoggedAsync(1, "as they were: the certificate given in code expired on");
+        await cluster.UntilLoggedAsync(1, "continues to use the previous ones: the certificate given in code expired on");
         await AssertServesAsync(cluster);
 
         certificates.Replace(Loaded(_root.Node("second")), [_root.Certificate]);

@@ -34,8 +34,8 @@ public sealed class TlsPortTests
         using CertificateAuthority foreign = NewAuthority();
         (IssuedCertificate? Shown, string Reason)[] cases =
         [
-            (null, "no certificate was shown"),
-            (Issue(foreign, "eve"), "not among the trusted authorities"),
+            (null, "no client certificate was presented"),
+            (Issue(foreign, "eve"), "not among the trusted certificate authorities"),
             (cluster.Authority.Issue("old", [], Now.AddDays(-9), Now.AddDays(-2)), "expired on"),
             (cluster.Authority.Issue("early", [], Now.AddDays(2), Now.AddDays(9)), "is not valid before"),
         ];
@@ -52,7 +52,7 @@ public sealed class TlsPortTests
         }
 
         Assert.Null(await cluster.Nodes[1].Client.GetAsync("k"));
-        await cluster.UntilLoggedAsync(1, "no certificate was shown");
+        await cluster.UntilLoggedAsync(1, "no client certificate was presented");
     }
 
     [Fact]
@@ -78,9 +78,9 @@ public sealed class TlsPortTests
     {
         await using TlsCluster cluster = new();
         await cluster.StartAsync(3, lastIsWitness: true);
-        Assert.Contains("a witness knows no users", await AnswerToAsync(Issue(cluster.Authority, "ada")), StringComparison.Ordinal);
-        Assert.Contains("no loss to accept", await AnswerToAsync(Issue(cluster.Authority, "root")), StringComparison.Ordinal);
-        Assert.Contains("no loss to accept", await AnswerToAsync(Issue(cluster.Authority, "node", Loopback)), StringComparison.Ordinal);
+        Assert.Contains("a witness stores no users", await AnswerToAsync(Issue(cluster.Authority, "ada")), StringComparison.Ordinal);
+        Assert.Contains("no data loss to accept", await AnswerToAsync(Issue(cluster.Authority, "root")), StringComparison.Ordinal);
+        Assert.Contains("no data loss to accept", await AnswerToAsync(Issue(cluster.Authority, "node", Loopback)), StringComparison.Ordinal);
 
         async Task<string> AnswerToAsync(IssuedCertificate shown)
         {
@@ -124,9 +124,9 @@ public sealed class TlsPortTests
 
         foreach (ConnectionRole role in new[] { ConnectionRole.Peer, ConnectionRole.Heartbeats })
         {
-            Assert.Contains("has shown no certificate", await RefusalAsync(cluster, role, none), StringComparison.Ordinal);
-            Assert.Contains("is not a member's", await RefusalAsync(cluster, role, InCode(Issue(cluster.Authority, "ada"), cluster.Authority)), StringComparison.Ordinal);
-            Assert.Contains("speaks only TLS", await RefusalAsync(cluster, role, null), StringComparison.Ordinal);
+            Assert.Contains("did not present a certificate", await RefusalAsync(cluster, role, none), StringComparison.Ordinal);
+            Assert.Contains("is not a member certificate", await RefusalAsync(cluster, role, InCode(Issue(cluster.Authority, "ada"), cluster.Authority)), StringComparison.Ordinal);
+            Assert.Contains("requires TLS", await RefusalAsync(cluster, role, null), StringComparison.Ordinal);
         }
     }
 
@@ -138,11 +138,11 @@ public sealed class TlsPortTests
         string endpoint = cluster.Nodes.Endpoints[0];
         Session untrusted = await Session.Run("put", "k", "v", "-e", $"https://{endpoint}", "--timeout", "60");
         Assert.Equal(3, untrusted.ExitCode);
-        Assert.Contains("not among the trusted authorities", untrusted.Error, StringComparison.Ordinal);
-        await cluster.UntilLoggedAsync(1, "it may not accept this node's certificate");
+        Assert.Contains("not among the trusted certificate authorities", untrusted.Error, StringComparison.Ordinal);
+        await cluster.UntilLoggedAsync(1, "may not trust this node's certificate");
 
         Session misnamed = await Session.Run(["put", "k", "v", "-e", endpoint.Replace("127.0.0.1", "localhost", StringComparison.Ordinal), .. cluster.ArgumentsFor(1)[2..]]);
-        Assert.Contains("is for 127.0.0.1, not for localhost", misnamed.Error, StringComparison.Ordinal);
+        Assert.Contains("is valid for 127.0.0.1, not for localhost", misnamed.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -172,7 +172,7 @@ public sealed class TlsPortTests
         byte[] bytes = [.. Enumerable.Repeat(record, 6).SelectMany(all => all)];
         new byte[] { 1, 0x01, 0xD4, 0xC0, 3, 3 }.CopyTo(bytes, 5);
         await UntilClosedAsync(cluster, bytes);
-        await cluster.UntilLoggedAsync(1, "its TLS handshake has more than 64 KiB");
+        await cluster.UntilLoggedAsync(1, "its TLS handshake is larger than 64 KiB");
     }
 
     [Fact]

@@ -20,12 +20,12 @@ public sealed class TlsSituationTests
         await cluster.UnderWritesAsync(writer, async () =>
         {
             cluster.Trust(cluster.Authority, next);
-            foreach (uint node in All) await cluster.UntilLoggedAsync(node, "trusted authorities: 2");
+            foreach (uint node in All) await cluster.UntilLoggedAsync(node, "trusted certificate authorities: 2");
             cluster.Write("client", Issue(next, "ada"));
             foreach (uint node in All) cluster.Write($"n{node}", Issue(next, $"second {node}", Loopback));
             foreach (uint node in All) await cluster.UntilLoggedAsync(node, $"CN=second {node}");
             cluster.Trust(next);
-            foreach (uint node in All) await RealCluster.UntilAsync(() => Task.FromResult(cluster.CountLines(node, "trusted authorities: 1") == 2));
+            foreach (uint node in All) await RealCluster.UntilAsync(() => Task.FromResult(cluster.CountLines(node, "trusted certificate authorities: 1") == 2));
 
             // Open connections prove nothing: all of these are new.
             foreach (uint node in All) Assert.Equal(0, (await Session.Run(["get", "count", .. cluster.ArgumentsFor(node)])).ExitCode);
@@ -34,7 +34,8 @@ public sealed class TlsSituationTests
         });
 
         cluster.Write("client", Issue(cluster.Authority, "ada"));
-        Assert.Contains("not among the trusted authorities", (await Session.Run(["get", "count", .. cluster.ArgumentsFor(2)])).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "not among the trusted certificate authorities", (await Session.Run(["get", "count", .. cluster.ArgumentsFor(2)])).Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -52,7 +53,7 @@ public sealed class TlsSituationTests
         await using DEngineClient secure = cluster.Connect();
         cluster.Configure = (_, _) => { };
         await cluster.UnderWritesAsync(secure, RestartEachAsync);
-        Assert.Contains("speaks only TLS", (await Session.Run("get", "count", "-e", cluster.Nodes.Endpoints[0], "--timeout", "60")).Error, StringComparison.Ordinal);
+        Assert.Contains("requires TLS", (await Session.Run("get", "count", "-e", cluster.Nodes.Endpoints[0], "--timeout", "60")).Error, StringComparison.Ordinal);
 
         async Task RestartEachAsync()
         {
@@ -73,17 +74,18 @@ public sealed class TlsSituationTests
         await cluster.UnderWritesAsync(writer, async () =>
         {
             cluster.Configure = (_, tls) => tls.EnableTls = tls.EnableMtls = false;
-            await RestartAsync(atOthers: "node 3 does not use TLS", atItself: "it refuses the connection: the node speaks only TLS");
-            await cluster.UntilLoggedAsync(1, "is TLS on there (tls.enable_tls)?");
+            await RestartAsync(atOthers: "node 3 does not use TLS", atItself: "it rejected the connection: the node requires TLS");
+            await cluster.UntilLoggedAsync(1, "is TLS enabled on that node (tls.enable_tls)?");
 
             cluster.Configure = (_, _) => { };
             cluster.Write("n3", Issue(cluster.Authority, "elsewhere", "other.test"));
-            await RestartAsync("its certificate is for other.test, not for 127.0.0.1", "the certificate of node 3 is for other.test, not for 127.0.0.1");
-            Assert.Equal(1, cluster.CountLines(3, "Other nodes will refuse this node: its certificate is for other.test"));
+            await RestartAsync(
+                "its certificate is valid for other.test, not for 127.0.0.1", "the certificate of node 3 is valid for other.test, not for 127.0.0.1");
+            Assert.Equal(1, cluster.CountLines(3, "Other nodes will reject this node: its certificate is valid for other.test"));
 
             cluster.Write("n3", Issue(cluster.Authority, "a client"));
             await cluster.Nodes.StartNodeAsync(3);
-            await cluster.UntilLoggedAsync(3, "the certificate of node 3 is not a member's");
+            await cluster.UntilLoggedAsync(3, "the certificate of node 3 is not a member certificate");
             Assert.Null(cluster.Nodes[3].Leader);
 
             // The right files mend it without a restart.
@@ -91,7 +93,7 @@ public sealed class TlsSituationTests
             await cluster.Nodes.WaitForLeaderAsync();
         });
         Assert.Equal(1, cluster.CountLines(1, "node 3 does not use TLS"));
-        Assert.Equal(1, cluster.CountLines(1, "its certificate is for other.test"));
+        Assert.Equal(1, cluster.CountLines(1, "its certificate is valid for other.test"));
 
         async Task RestartAsync(string atOthers, string atItself)
         {
@@ -120,7 +122,7 @@ public sealed class TlsSituationTests
         await cluster.StartAsync(1);
         IssuedCertificate ending = cluster.Authority.Issue("ending", Loopback, Now.AddDays(-300), Now.AddDays(2));
         await File.WriteAllTextAsync(cluster.PathOf("n1.pem"), ending.Certificate);
-        await cluster.UntilLoggedAsync(1, "n1-key.pem has no RSA or ECDSA key that belongs to the certificate");
+        await cluster.UntilLoggedAsync(1, "n1-key.pem has no RSA or ECDSA key that matches the certificate");
         Assert.Equal(0, (await Session.Run(["put", "k", "v", .. cluster.ArgumentsFor(1)])).ExitCode);
         Assert.Equal(0, cluster.CountLines(1, "is valid until"));
 

@@ -49,9 +49,9 @@ public sealed class GatewayTests(GatewayNode node) : IClassFixture<GatewayNode>
     [InlineData("kv/put", "[]", 400, 3, "must be a JSON object")]
     [InlineData("kv/range", "{'key':'YQ==','limit':1.5}", 400, 3, "limit must be a whole number")]
     [InlineData("kv/txn", "{'compare':[{'key':'YQ==','target':'CRAETE'}]}", 400, 3, "target must be one of VERSION, CREATE")]
-    [InlineData("kv/nothing", "{}", 404, 5, "no path /v3/kv/nothing")]
-    [InlineData("maintenance/downgrade", "{}", 501, 12, "there is no downgrade")]
-    [InlineData("maintenance/alarm", "{'action':'ACTIVATE','alarm':'NOSPACE'}", 501, 12, "cannot be raised")]
+    [InlineData("kv/nothing", "{}", 404, 5, "path /v3/kv/nothing not found in the etcd API")]
+    [InlineData("maintenance/downgrade", "{}", 501, 12, "the downgrade API is not supported")]
+    [InlineData("maintenance/alarm", "{'action':'ACTIVATE','alarm':'NOSPACE'}", 501, 12, "cannot be activated")]
     public async Task An_error_has_its_text_where_old_and_new_clients_read_it(string path, string json, int status, int code, string text)
     {
         Answer answer = await Gateway.PostAsync($"/v3/{path}", json);

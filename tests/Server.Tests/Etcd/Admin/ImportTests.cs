@@ -29,7 +29,7 @@ public sealed class ImportTests : IDisposable
 
         Session import = await Session.Run("import", "--from-etcd", etcd.Endpoints[0], Backup);
 
-        Assert.Contains($"imported 100 keys and 2 leases of etcd's revision {revision}", import.Out, StringComparison.Ordinal);
+        Assert.Contains($"imported 100 keys and 2 leases from etcd revision {revision}", import.Out, StringComparison.Ordinal);
         Assert.Contains($"[{new string('#', 50)}]", import.Error, StringComparison.Ordinal);
         Assert.Contains("1600000 bytes: set raft.limits.max_value_bytes", import.Error, StringComparison.Ordinal);
         Assert.Equal(0, (await Session.Run("snapshot", "restore", Backup, "--data-dir", Path.Combine(_directory.Path, "1"))).ExitCode);
@@ -61,8 +61,8 @@ public sealed class ImportTests : IDisposable
         string closed = $"127.0.0.1:{FreePorts.Take(1)[0]}";
         await File.WriteAllTextAsync(Backup, "earlier");
 
-        await FailsAsync(2, "There is a file", closed);
-        await FailsAsync(2, "give one member as HOST:PORT", "127.0.0.1");
+        await FailsAsync(2, $"The file {Backup} already exists", closed);
+        await FailsAsync(2, "specify one member as HOST:PORT", "127.0.0.1");
         await FailsAsync(2, "ETCDCTL_PASSWORD", closed, "--user", "root");
         await FailsAsync(3, $"nothing was imported from etcd at {closed}", closed, "--force");
 

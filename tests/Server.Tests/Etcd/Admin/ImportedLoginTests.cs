@@ -37,7 +37,7 @@ public sealed class ImportedLoginTests : IDisposable
 
         Session import = await ImportAsync(etcd.Endpoints[0], "--user", "backup:backup-pw");
 
-        Assert.Contains("import again as a user with the role root", import.Error, StringComparison.Ordinal);
+        Assert.Contains("import again as a user with the root role", import.Error, StringComparison.Ordinal);
         await using EmbeddedEngine engine = await RestoreAsync();
         Assert.Equal(["backup: readers, password", "root: root, no password"], await UsersOfAsync(engine));
         Assert.Equal((2, 0), (await GetAsync(engine), await GetAsync(engine, "--user", "backup:backup-pw")));
@@ -106,8 +106,9 @@ public sealed class ImportedLoginTests : IDisposable
 
         Session import = await ImportAsync(endpoint, "--user", "root:root-pw");
 
-        Assert.Contains("4 users and 3 roles. Logins stay required", import.Out, StringComparison.Ordinal);
-        Assert.Contains("3 users have no password, because etcd gives none out: 'backup', 'robot', 'worker'", import.Error, StringComparison.Ordinal);
+        Assert.Contains("4 users and 3 roles. Authentication remains enabled", import.Out, StringComparison.Ordinal);
+        Assert.Contains(
+            "3 users have no password, because etcd does not export passwords: 'backup', 'robot', 'worker'", import.Error, StringComparison.Ordinal);
         await using EmbeddedEngine engine = await RestoreAsync();
         Assert.Equal(["backup: readers, no password", "robot: jobs, no password", "root: root, password", "worker: jobs, no password"], await UsersOfAsync(engine));
         Assert.Equal((2, 2), (await GetAsync(engine), await GetAsync(engine, "--user", "worker:worker-pw")));

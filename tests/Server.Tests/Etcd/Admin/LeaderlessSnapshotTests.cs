@@ -5,7 +5,7 @@ namespace DEngine.Server.Tests.Etcd.Admin;
 [Trait("Size", "Long")]
 public sealed class LeaderlessSnapshotTests
 {
-    private const string Warning = "etcd's snapshot call got its own state";
+    private const string Warning = "the etcd snapshot contains only its local state";
 
     [Fact]
     public async Task A_node_gives_its_own_state_only_when_it_has_no_leader_and_logs_that()

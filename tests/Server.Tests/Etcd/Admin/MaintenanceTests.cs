@@ -61,7 +61,7 @@ public sealed class MaintenanceTests(GatewayNode node) : IClassFixture<GatewayNo
         string address = $"127.0.0.1:{FreePorts.Take(1)[0]}", add = $"{{'peerURLs':['http://{address}'],'isLearner':true}}";
         using GatewayClient first = new(cluster.Endpoints[0]), second = new(address);
         long revision = await cluster[1].Client.PutAsync("key", "value");
-        Assert.Contains("a node runs before it is added", await first.RefusalAsync("cluster/member/add", add), StringComparison.Ordinal);
+        Assert.Contains("a node must be running before it is added", await first.RefusalAsync("cluster/member/add", add), StringComparison.Ordinal);
 
         ClusterMember learner = new() { Id = 26, Address = address, Role = MemberRole.Learner, Status = MemberStatus.Active };
         DEngineOptions options = new()

@@ -70,7 +70,7 @@ public sealed class StartTests : IDisposable
 
         async Task KeepsItsSocketUntilItStopsAsync(RealNode node)
         {
-            await RefusedAsync(_etcd.StartAsKubernetesDoes(), "etcd.sock: it is in use");
+            await RefusedAsync(_etcd.StartAsKubernetesDoes(), "etcd.sock: the address is already in use");
             Assert.True(await AcceptsAsync(path));
             Assert.Equal(0, await node.TerminateAsync());
             Assert.False(Path.Exists(path));
@@ -166,7 +166,7 @@ public sealed class StartTests : IDisposable
         await File.WriteAllTextAsync(Path.Combine(Directory.CreateDirectory(Path.Combine(_etcd.Data, "member", "snap")).FullName, "db"), "keys");
         string[] before = Listing();
 
-        await RefusedAsync(_etcd.StartAsKubernetesDoes(), "holds the data of a real etcd", "dengine import --from-etcd");
+        await RefusedAsync(_etcd.StartAsKubernetesDoes(), "contains data written by etcd", "dengine import --from-etcd");
 
         Assert.Equal(before, Listing());
 
@@ -175,9 +175,9 @@ public sealed class StartTests : IDisposable
     }
 
     [Theory]
-    [InlineData("2/identity", "holds the data of a cluster's node")]
-    [InlineData("identity", "the folder above")]
-    [InlineData("snap/db wal/0.wal", "holds the data of a real etcd")]
+    [InlineData("2/identity", "contains the data of a cluster node")]
+    [InlineData("identity", "the parent directory of")]
+    [InlineData("snap/db wal/0.wal", "contains data written by etcd")]
     public async Task Data_that_it_would_not_serve_is_not_taken_for_an_empty_directory(string files, string refusal)
     {
         foreach (string file in files.Split(' ').Select(name => Path.Combine(_etcd.Data, name)))
@@ -195,7 +195,7 @@ public sealed class StartTests : IDisposable
     {
         await RefusedAsync(
             _etcd.Start(["--data-dir", _etcd.Data, "--listen-client-urls", $"http://{_addresses[0]}", "--wal-dir", "wal", "--cert-fil=x"], "ETCD_AUTO_TLS=true"),
-            "--wal-dir is refused", "'--cert-fil' is no flag", "ETCD_AUTO_TLS is refused");
+            "--wal-dir is not supported", "'--cert-fil' is not a known etcd flag", "ETCD_AUTO_TLS is not supported");
 
         Assert.False(Path.Exists(_etcd.Data));
     }

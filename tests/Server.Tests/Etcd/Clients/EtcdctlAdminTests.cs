@@ -54,7 +54,7 @@ public sealed class EtcdctlAdminTests
         Etcdctl ctl = new(cluster.Addresses[0]);
 
         // Unlike etcd, DEngine adds and moves only a node that runs.
-        Assert.Contains("no node answers at", await ctl.FailAsync($"member add n2 --peer-urls=http://{cluster.Addresses[1]}"), StringComparison.Ordinal);
+        Assert.Contains("no node is responding at", await ctl.FailAsync($"member add n2 --peer-urls=http://{cluster.Addresses[1]}"), StringComparison.Ordinal);
         foreach (int node in (int[])[2, 3])
         {
             cluster.Start(node);

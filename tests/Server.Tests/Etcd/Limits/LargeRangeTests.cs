@@ -19,7 +19,8 @@ public sealed class LargeRangeTests(GrpcNode node) : IClassFixture<GrpcNode>
         RpcException refusal = await Assert.ThrowsAsync<RpcException>(() => node.Keys.DeleteRangeAsync(new() { Key = all.Key, RangeEnd = all.RangeEnd }).ResponseAsync);
 
         Assert.Equal(StatusCode.InvalidArgument, refusal.StatusCode);
-        Assert.Matches("^dengine: Nothing was done: .* delete 200000 keys.* delete in pieces", refusal.Status.Detail);
+        Assert.Matches(
+            "^dengine: The request affects too many keys.* delete at most 200000 keys.* Nothing was done.* delete in batches", refusal.Status.Detail);
     }
 
     [Fact]

@@ -19,7 +19,7 @@ public sealed class RefusalOrderTests(SecuredNode node) : IClassFixture<SecuredN
         string token = await node.TokenOfAsync("root");
         foreach ((string method, (Need need, _)) in Operations.Grpc)
         {
-            const string Malformed = "dengine: the request is no well-formed protobuf message";
+            const string Malformed = "dengine: the request is not a well-formed protobuf message";
             bool isOpen = need == Need.Nothing || method == "/etcdserverpb.Watch/Watch";
             Assert.Equal((method, isOpen ? Malformed : NoLogin), (method, (await RefusalAsync(method, [0xFF], token: null)).Detail));
             Assert.Equal((method, Malformed), (method, (await RefusalAsync(method, [0xFF], token)).Detail));
@@ -39,10 +39,10 @@ public sealed class RefusalOrderTests(SecuredNode node) : IClassFixture<SecuredN
     {
         string token = await node.TokenOfAsync("root");
         Assert.Equal("etcdserver: too many operations in txn request", (await RefusalAsync("/etcdserverpb.KV/Txn", Times(900_000, Field(1)), token)).Detail);
-        Assert.Contains("may be nested 16 deep", (await RefusalAsync("/etcdserverpb.KV/Txn", Nested(5000), token)).Detail, StringComparison.Ordinal);
-        Assert.Contains("may be nested 16 deep", (await node.SendAsync("/v3/kv/txn", NestedJson(5000), token)).Line, StringComparison.Ordinal);
+        Assert.Contains("nested at most 16 levels deep", (await RefusalAsync("/etcdserverpb.KV/Txn", Nested(5000), token)).Detail, StringComparison.Ordinal);
+        Assert.Contains("nested at most 16 levels deep", (await node.SendAsync("/v3/kv/txn", NestedJson(5000), token)).Line, StringComparison.Ordinal);
         (int status, string line) = await node.SendAsync("/promote", $"{{'node_ids':[{string.Join(',', Enumerable.Range(1, 100_000))}]}}", token);
-        Assert.Equal(((int)HttpStatusCode.BadRequest, true), (status, line.Contains("more than 1024 node numbers", StringComparison.Ordinal)));
+        Assert.Equal(((int)HttpStatusCode.BadRequest, true), (status, line.Contains("more than 1024 node IDs", StringComparison.Ordinal)));
     }
 
     [Fact]

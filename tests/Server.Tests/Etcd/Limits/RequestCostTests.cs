@@ -41,26 +41,26 @@ public sealed class RequestCostTests
     {
         RefusedCheaply<TxnRequest>(Times(Many, Field(1)), TooManyOperations);
         RefusedCheaply<TxnRequest>(Times(100, Field(3, Field(4, Times(5000, Field(2))))), TooManyOperations);
-        RefusedCheaply<MemberAddRequest>(Times(Many, Field(1, 65)), "too many parts");
-        RefusedCheaply<WatchRequest>(Field(1, Field(5, new byte[Many])), "too many parts");
+        RefusedCheaply<MemberAddRequest>(Times(Many, Field(1, 65)), "too many items");
+        RefusedCheaply<WatchRequest>(Field(1, Field(5, new byte[Many])), "too many items");
     }
 
     [Fact]
     public void Fields_that_are_unknown_or_given_again_are_counted_too()
     {
-        RefusedCheaply<AuthenticateRequest>(Times(Many, Field(15, 1)), "too many fields");
-        RefusedCheaply<WatchRequest>(Field(1, Times(Many, Field(15, 1))), "too many fields");
-        RefusedCheaply<TxnRequest>(Field(2, Times(Many, Field(2))), "too many fields");
-        RefusedCheaply<TxnRequest>(Times(500, Field(2, Times(30, Field(2, Times(30, Field(1, 1)))))), "too many fields");
-        RefusedCheaply<PutRequest>(Times(Many, 0x7B, 0x7C), "no well-formed");
+        RefusedCheaply<AuthenticateRequest>(Times(Many, Field(15, 1)), "too many unknown or duplicate fields");
+        RefusedCheaply<WatchRequest>(Field(1, Times(Many, Field(15, 1))), "too many unknown or duplicate fields");
+        RefusedCheaply<TxnRequest>(Field(2, Times(Many, Field(2))), "too many unknown or duplicate fields");
+        RefusedCheaply<TxnRequest>(Times(500, Field(2, Times(30, Field(2, Times(30, Field(1, 1)))))), "too many unknown or duplicate fields");
+        RefusedCheaply<PutRequest>(Times(Many, 0x7B, 0x7C), "not a well-formed");
     }
 
     [Fact]
     public void Lists_are_counted_while_JSON_is_read()
     {
         RefusedCheaply<TxnRequest>($$"""{"compare":[{{Repeat(Many, "{},")}}{}]}""", TooManyOperations);
-        RefusedCheaply<MemberAddRequest>($$"""{"peerURLs":[{{Repeat(Many, "\"a\",")}}"a"]}""", "too many parts");
-        RefusedCheaply<AuthenticateRequest>($$"""{"unknown":[{{Repeat(Many, "1,")}}1]}""", "too many parts");
+        RefusedCheaply<MemberAddRequest>($$"""{"peerURLs":[{{Repeat(Many, "\"a\",")}}"a"]}""", "too many items");
+        RefusedCheaply<AuthenticateRequest>($$"""{"unknown":[{{Repeat(Many, "1,")}}1]}""", "too many items");
     }
 
     [Fact]
