@@ -68,9 +68,9 @@ public sealed class DescriptorTests(ITestOutputHelper output) : IDisposable
         Assert.Equal((HttpStatusCode.TooManyRequests, TimeSpan.FromSeconds(1)), (refused.StatusCode, refused.Headers.RetryAfter?.Delta));
         await using DEngineClient client = new(new DEngineClientOptions { Endpoints = [_cluster.Addresses[0]], RequestTimeout = TimeSpan.FromSeconds(2) });
         NoLeaderException told = await Assert.ThrowsAsync<NoLeaderException>(() => client.PutAsync("a", "1").AsTask());
-        Assert.Contains("as many connections as it may", told.Message, StringComparison.Ordinal);
-        await _cluster.UntilLoggedAsync(1, "108 connections are open already");
-        Assert.Single(_cluster.LogOf(1).Split('\n'), line => line.Contains("108 connections are open already", StringComparison.Ordinal));
+        Assert.Matches("has reached its (connection limit|limit on connections)", told.Message);
+        await _cluster.UntilLoggedAsync(1, "limit of 108 open connections is reached");
+        Assert.Single(_cluster.LogOf(1).Split('\n'), line => line.Contains("limit of 108 open connections is reached", StringComparison.Ordinal));
     }
 
     [Fact]

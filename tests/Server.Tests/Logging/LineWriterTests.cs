@@ -28,7 +28,7 @@ public sealed class LineWriterTests : IDisposable
         _ = File.CreateSymbolicLink(Log, "/dev/full");
         var terminal = new StringWriter();
         Write(terminal, "one", "two");
-        Assert.Equal(["one", "two", ""], terminal.ToString().Split('\n').Where(line => !line.Contains("cannot be written", StringComparison.Ordinal)));
+        Assert.Equal(["one", "two", ""], terminal.ToString().Split('\n').Where(line => !line.Contains("cannot write or rotate", StringComparison.Ordinal)));
     }
 
     private static void Fill(string path)

@@ -12,15 +12,15 @@ public sealed class LogFileTests
         string log = cluster.PathOfLog(1);
         File.Delete(log);
         await cluster.Run("put", "", "refused");
-        await cluster.UntilLoggedAsync(1, "/put is answered 400: invalid_request");
+        await cluster.UntilLoggedAsync(1, "/put failed with status 400: invalid_request");
 
         DirectoryInfo inTheWay = Directory.CreateDirectory(log + ".1");
         using (FileStream file = new(log, FileMode.Open, FileAccess.Write, FileShare.ReadWrite)) file.SetLength(LineWriter.FileBytesMax + 1);
         await cluster.Run("put", "", "refused");
-        await UntilSaidAsync("cannot be written or rotated");
+        await UntilSaidAsync("cannot write or rotate");
         await cluster.PutAsync("a", "1");
         inTheWay.Delete();
-        await UntilSaidAsync("is written again");
+        await UntilSaidAsync($"logging to {log} has resumed");
         Assert.Contains("lines were lost", cluster.LogOf(1), StringComparison.Ordinal);
         Assert.Equal(0, await cluster[1].TerminateAsync());
 
@@ -35,7 +35,7 @@ public sealed class LogFileTests
         Directory.CreateDirectory(Path.GetDirectoryName(log)!);
         cluster.Start(1, "sh", "-c", """mkfifo "$0" && exec "$@" """, log);
         await cluster.PutAsync("a", "1");
-        await RealCluster.UntilAsync(() => Task.FromResult(cluster[1].Said.Contains($"{log} has taken no line", StringComparison.Ordinal)));
+        await RealCluster.UntilAsync(() => Task.FromResult(cluster[1].Said.Contains($"writing to {log} has been blocked", StringComparison.Ordinal)));
         Assert.Equal(0, await cluster[1].TerminateAsync());
     }
 

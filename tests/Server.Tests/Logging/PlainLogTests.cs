@@ -27,7 +27,7 @@ public sealed class PlainLogTests
         Assert.Equal(501, (await client.PostAsync($"/v3/{Uri.EscapeDataString(Acting)}")).Code);
 
         await RealCluster.UntilAsync(() => Task.FromResult(recorder.Texts.Contains($"/v3/{Plain}")));
-        Assert.Contains(recorder.Texts, text => text.StartsWith($"/v3/{Plain} is answered 501", StringComparison.Ordinal));
+        Assert.Contains(recorder.Texts, text => text.StartsWith($"Request to /v3/{Plain} failed with status 501", StringComparison.Ordinal));
         Assert.DoesNotContain(recorder.Texts, text => text.Contains("topsecret", StringComparison.Ordinal) || text.AsSpan().ContainsAny("\a\e\u009B\u202E\n"));
     }
 

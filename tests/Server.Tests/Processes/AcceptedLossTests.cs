@@ -24,18 +24,18 @@ public sealed class AcceptedLossTests
         using (FileStream file = File.OpenWrite(newest)) file.SetLength(Array.FindLastIndex(bytes, value => value != 0) - 1000);
         cluster.Start(1);
         cluster.Start(2);
-        await cluster.UntilLoggedAsync(1, "a snapshot that it rests on, is damaged or gone");
+        await cluster.UntilLoggedAsync(1, "a snapshot that it depends on, is corrupted or missing");
         await cluster.UntilLoggedAsync(1, "dengine accept-loss");
         Session refused = await Session.Run("accept-loss", "--yes", "--endpoints", cluster.Addresses[0]);
         Assert.Equal(1, refused.ExitCode);
-        Assert.Contains("node 3 has not been heard from", refused.Error, StringComparison.Ordinal);
+        Assert.Contains("node 3 has not responded since this node started", refused.Error, StringComparison.Ordinal);
         Session accepted = await Session.Run("accept-loss", "--yes", "--give-up", "3", "--wait", "--endpoints", cluster.Addresses[0]);
         Assert.Equal((0, ""), (accepted.ExitCode, accepted.Error));
         await cluster.LeaderAsync();
         await cluster.PutAsync("after", "2");
 
         cluster.Start(3);
-        await cluster.UntilLoggedAsync(3, "that the cluster has given up in an accepted loss");
+        await cluster.UntilLoggedAsync(3, "that the cluster discarded when a data loss was accepted");
         Assert.Contains("dengine replace 3", cluster.LogOf(3), StringComparison.Ordinal);
         Assert.NotEqual(0, (await Session.Run("get", "before", "--endpoints", cluster.Addresses[2], "--timeout", "3")).ExitCode);
         await cluster.PutAsync("after", "3");

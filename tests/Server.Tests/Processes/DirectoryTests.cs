@@ -33,7 +33,7 @@ public sealed class DirectoryTests
         File.CreateSymbolicLink(Path.Combine(cluster.MakeDataOf(1), "LOCK"), "LOCK");
         cluster.Start(1);
         Assert.NotEqual(0, await cluster[1].WaitForExitAsync());
-        Assert.Contains("cannot be opened to lock it", cluster[1].Said, StringComparison.Ordinal);
+        Assert.Contains($"the lock file {Path.Combine(cluster.DataOf(1), "LOCK")} cannot be opened", cluster[1].Said, StringComparison.Ordinal);
         Assert.DoesNotContain("in use", cluster[1].Said, StringComparison.Ordinal);
     }
 
@@ -47,8 +47,8 @@ public sealed class DirectoryTests
         using (RealNode other = RealNode.Override(cluster.Configure(1), ["cluster.cluster_id=other"]))
         {
             Assert.Equal(2, await other.WaitForExitAsync());
-            string line = LineWith(other, "does not start");
-            Assert.Contains("belongs to node 1 of cluster \"dengine\", and this is node 1 of cluster \"other\"", line, StringComparison.Ordinal);
+            string line = LineWith(other, "failed to start");
+            Assert.Contains("belongs to node 1 of cluster \"dengine\", but this is node 1 of cluster \"other\"", line, StringComparison.Ordinal);
             Assert.Contains("Set cluster.cluster_id back to \"dengine\"", line, StringComparison.Ordinal);
         }
 
@@ -70,8 +70,8 @@ public sealed class DirectoryTests
         CopyDirectory(cluster.DataOf(1), cluster.DataOf(2));
         using RealNode copy = RealNode.Override(cluster.Configure(2), [Only(cluster, 2)]);
         Assert.Equal(2, await copy.WaitForExitAsync());
-        string line = LineWith(copy, "does not start");
-        Assert.Contains("belongs to node 1 of cluster \"dengine\", and this is node 2", line, StringComparison.Ordinal);
+        string line = LineWith(copy, "failed to start");
+        Assert.Contains("belongs to node 1 of cluster \"dengine\", but this is node 2", line, StringComparison.Ordinal);
         Assert.Contains($"dengine reset --data-dir {cluster.DataOf(2)} --yes", line, StringComparison.Ordinal);
 
         Session asked = await Session.Run("reset", "--data-dir", cluster.DataOf(2));
@@ -106,7 +106,7 @@ public sealed class DirectoryTests
         await cluster[1].SignalAsync("CONT");
         Assert.Equal(70, await cluster[1].WaitForExitAsync().WaitAsync(TimeSpan.FromSeconds(20)));
         string line = LineWith(cluster[1], "this node has to stop");
-        Assert.Contains($"{data} {(isReplaced ? "has been replaced by another one" : "is gone")}", line, StringComparison.Ordinal);
+        Assert.Contains($"{data} {(isReplaced ? "has been replaced by another directory" : "no longer exists")}", line, StringComparison.Ordinal);
         Assert.Contains("dengine replace 1", line, StringComparison.Ordinal);
     }
 

@@ -44,7 +44,7 @@ public sealed class ForeignDirectoryTests : IDisposable
         await NoLeaderAsync(cluster, 2, 3);
         cluster.Start(1);
         await cluster.LeaderAsync();
-        await Waiting.UntilAsync(() => cluster.HasLogged(3, "by another data directory"));
+        await Waiting.UntilAsync(() => cluster.HasLogged(3, "does not match the one recorded in the cluster membership"));
         Assert.Equal("precious", await GetAsync(cluster, "x"));
         await ReplaceAsync(cluster, 3);
         Assert.Equal(0, await cluster[2].TerminateAsync());
@@ -71,7 +71,7 @@ public sealed class ForeignDirectoryTests : IDisposable
 
         try
         {
-            foreach (int node in nodes) await Waiting.UntilAsync(() => cluster.HasLogged(node, "Two processes say that they are node"));
+            foreach (int node in nodes) await Waiting.UntilAsync(() => cluster.HasLogged(node, "Two processes claim to be node"));
             for (int i = 0; i < 20; i++)
             {
                 await cluster.PutAsync("x", $"with copies, {i}");
@@ -87,7 +87,7 @@ public sealed class ForeignDirectoryTests : IDisposable
             }
         }
 
-        foreach (int node in nodes) Assert.False(cluster.HasLogged(node, "older image"));
+        foreach (int node in nodes) Assert.False(cluster.HasLogged(node, "outdated") || cluster.HasLogged(node, "older image"));
         foreach (int node in nodes)
         {
             Assert.Equal(0, await cluster[node].TerminateAsync());
@@ -137,12 +137,12 @@ public sealed class ForeignDirectoryTests : IDisposable
         Directory.Delete(cluster.DataOf(3), recursive: true);
         Directory.Move(aside, cluster.DataOf(3));
         cluster.Start(3);
-        await Waiting.UntilAsync(() => cluster.HasLogged(3, "of another history") && cluster.HasLogged(1, "of another history"));
+        await Waiting.UntilAsync(() => cluster.HasLogged(3, "a different cluster history") && cluster.HasLogged(1, "a different cluster history"));
         await DoesNotServeAsync(cluster, 3);
 
         Session refused = await cluster.Run("replace", "3");
         Assert.Equal(1, refused.ExitCode);
-        Assert.Contains("of another history", refused.Error, StringComparison.Ordinal);
+        Assert.Contains("a different cluster history", refused.Error, StringComparison.Ordinal);
         await cluster.PutAsync("x", "newer");
         Assert.False(cluster[1].HasExited || cluster[2].HasExited || cluster[3].HasExited);
 
@@ -169,7 +169,7 @@ public sealed class ForeignDirectoryTests : IDisposable
         Directory.Delete(cluster.DataOf(restored), recursive: true);
         await RestoreAsync(cluster, restored);
         cluster.Start(restored);
-        await Waiting.UntilAsync(() => cluster.HasLogged(restored, "of another history"));
+        await Waiting.UntilAsync(() => cluster.HasLogged(restored, "a different cluster history"));
         Assert.Equal(1, (await cluster.Run("replace", $"{restored}")).ExitCode);
         await DoesNotServeAsync(cluster, restored);
         await cluster.PutAsync("x", "own");
@@ -196,7 +196,7 @@ public sealed class ForeignDirectoryTests : IDisposable
         Directory.Delete(cluster.DataOf(node), recursive: true);
         Directory.Move(image, cluster.DataOf(node));
         cluster.Start(node);
-        await Waiting.UntilAsync(() => cluster.HasLogged(node, "an older image of itself") || cluster[node].HasExited);
+        await Waiting.UntilAsync(() => cluster.HasLogged(node, "data directory is an outdated copy") || cluster[node].HasExited);
         Assert.False(cluster[node].HasExited, cluster[node].Said);
         Assert.Contains($"dengine replace {node}", cluster.LogOf(node), StringComparison.Ordinal);
         await DoesNotServeAsync(cluster, node);
@@ -232,7 +232,7 @@ public sealed class ForeignDirectoryTests : IDisposable
         }
 
         for (int node = 1; node <= 3; node++) cluster.Start(node);
-        await Waiting.UntilAsync(() => Enumerable.Range(1, 3).All(node => cluster.HasLogged(node, "of another history")));
+        await Waiting.UntilAsync(() => Enumerable.Range(1, 3).All(node => cluster.HasLogged(node, "a different cluster history")));
         await NoLeaderAsync(cluster, 1, 2, 3);
 
         Assert.Equal(0, await cluster[3].TerminateAsync());
@@ -262,8 +262,8 @@ public sealed class ForeignDirectoryTests : IDisposable
         }
 
         for (int node = 1; node <= 3; node++) cluster.Start(node);
-        const string reason = "has formed a cluster by itself";
-        await Waiting.UntilAsync(() => cluster.HasLogged(1, reason));
+        const string reason = "has formed a cluster of its own";
+        await Waiting.UntilAsync(() => cluster.HasLogged(1, "has formed its own cluster"));
         using var http = new HttpClient { BaseAddress = new Uri($"http://{cluster.Addresses[0]}") };
         await RealCluster.UntilAsync(async () =>
         {

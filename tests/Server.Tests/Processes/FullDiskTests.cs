@@ -38,7 +38,7 @@ public sealed class FullDiskTests : IDisposable
         (HttpStatusCode Status, string Body) refused = await PutUntilAsync(cluster, acknowledged, HttpStatusCode.InsufficientStorage);
         JsonElement error = JsonDocument.Parse(refused.Body).RootElement;
         Assert.Equal("storage_full", error.GetProperty("error").GetString());
-        Assert.Contains("Make room", error.GetProperty("message").GetString(), StringComparison.Ordinal);
+        Assert.Contains("free space on the volume", error.GetProperty("message").GetString(), StringComparison.OrdinalIgnoreCase);
         await cluster.UntilLoggedAsync(1, "The disk is full");
         foreach (string path in (string[])["get?consistency=linearizable&key=k7", "healthz", "cluster"])
         {
@@ -58,7 +58,7 @@ public sealed class FullDiskTests : IDisposable
         for (int i = 0; i < 60; i++) Assert.Equal(HttpStatusCode.OK, (await PutAsync(cluster, i, acknowledged)).Status);
         await Waiting.UntilAsync(async () => await NumberAsync(cluster, 1, "snapshot_index") > before);
         foreach (int key in acknowledged) Assert.Equal(HttpStatusCode.OK, await StatusAsync(cluster, $"get?key=k{key}"));
-        await cluster.UntilLoggedAsync(1, "There is room for the log again");
+        await cluster.UntilLoggedAsync(1, "Disk space is available for the log again");
     }
 
     [SmallDiskFact]
@@ -105,7 +105,7 @@ public sealed class FullDiskTests : IDisposable
             else await Task.Delay(50);
         }
 
-        Assert.DoesNotContain("No room for a snapshot", cluster.LogOf(1), StringComparison.Ordinal);
+        Assert.DoesNotContain("Not enough disk space for a snapshot", cluster.LogOf(1), StringComparison.Ordinal);
     }
 
     [SmallDiskFact]
@@ -129,7 +129,7 @@ public sealed class FullDiskTests : IDisposable
         long dropped = Math.Min(await NumberAsync(cluster, 1, "first_index"), await NumberAsync(cluster, 2, "first_index")) - 1;
         disk.Fill(cluster[3], leftBytes: ReserveBytes + (1 << 20));
         await cluster[3].SignalChildAsync("KILL");
-        await Waiting.UntilAsync(() => Task.FromResult(cluster.HasLogged(3, "No room for the leader's snapshot")));
+        await Waiting.UntilAsync(() => Task.FromResult(cluster.HasLogged(3, "Not enough disk space for the leader's snapshot")));
 
         // It may have written a small one of its own, which is how a full disk gets room again.
         Assert.InRange(await NumberAsync(cluster, 3, "snapshot_index"), 0, dropped - 1);
@@ -139,7 +139,8 @@ public sealed class FullDiskTests : IDisposable
             {
                 using HttpResponseMessage readiness = await _http.GetAsync(new Uri($"http://{cluster.Addresses[2]}/readyz"));
                 said = await readiness.Content.ReadAsStringAsync();
-                return readiness.StatusCode == HttpStatusCode.ServiceUnavailable && said.Contains("Make room", StringComparison.Ordinal);
+                return readiness.StatusCode == HttpStatusCode.ServiceUnavailable
+                    && (said.Contains("Free up space", StringComparison.Ordinal) || said.Contains("Enlarge the volume", StringComparison.Ordinal));
             },
             () => said);
         Assert.Equal(HttpStatusCode.OK, (await PutAsync(cluster, 1, acknowledged)).Status);

@@ -102,7 +102,7 @@ public sealed class GarbageTests(ITestOutputHelper output)
             """);
         using (RealNode stranger = new(config))
         {
-            await stranger.UntilSaidAsync("refuses this node");
+            await stranger.UntilSaidAsync("rejected this node");
             await cluster[1].UntilSaidAsync("Closed a connection from 127.0.0.1");
 
             // The cluster takes writes through several more attempts.
@@ -112,10 +112,10 @@ public sealed class GarbageTests(ITestOutputHelper output)
                 Assert.Equal(0, (await cluster.Run("put", "k", "v")).ExitCode);
                 return toFirst.Pipes.Count > refused + 3;
             });
-            string refusal = Assert.Single(LinesWith(stranger.Said, "refuses this node"));
+            string refusal = Assert.Single(LinesWith(stranger.Said, "rejected this node"));
             Assert.Contains("it belongs to cluster \"dengine\"", refusal, StringComparison.Ordinal);
             string closed = Assert.Single(LinesWith(cluster[1].Said, "Closed a connection from 127.0.0.1"));
-            Assert.Contains("asks for cluster \"another\"", closed, StringComparison.Ordinal);
+            Assert.Contains("expects cluster \"another\"", closed, StringComparison.Ordinal);
             output.WriteLine(stranger.Said);
             output.WriteLine(cluster[1].Said);
         }

@@ -32,7 +32,7 @@ public sealed class GrowthTests(ITestOutputHelper output)
         Assert.Equal(0, (await cluster.Run("transfer", "1")).ExitCode);
         Session removed = await cluster.Run("remove", "1");
         Assert.Equal((0, ""), (removed.ExitCode, removed.Error));
-        await cluster.UntilLoggedAsync(1, "it has been removed");
+        await cluster.UntilLoggedAsync(1, "it was removed");
         Assert.Equal("2 active, 3 active, 4 active, 5 active", await MembersAsync(cluster, 5));
 
         await enough.CancelAsync();

@@ -6,7 +6,7 @@ namespace DEngine.Server.Tests.Processes;
 [Trait("Size", "Long")]
 public sealed class LostPartTests
 {
-    private const string CannotBeRead = "a snapshot that it rests on, is damaged or gone";
+    private const string CannotBeRead = "a snapshot that it depends on, is corrupted or missing";
 
     [Fact]
     public async Task A_lone_node_without_its_newest_segment_says_so_and_does_not_lead()
@@ -46,7 +46,7 @@ public sealed class LostPartTests
         using (FileStream file = File.OpenWrite(newest)) file.SetLength(Array.FindLastIndex(bytes, value => value != 0) - 600);
         cluster.Start(victim);
         await Waiting.UntilAsync(() => cluster.HasLogged(victim, CannotBeRead), () => cluster.LogOf(victim));
-        await Waiting.UntilAsync(() => cluster.HasLogged(victim, "votes and counts again"), () => cluster.LogOf(victim));
+        await Waiting.UntilAsync(() => cluster.HasLogged(victim, "votes and counts toward a quorum again"), () => cluster.LogOf(victim));
 
         // It is one of two that are left now, so what it lost must be back.
         int other = 6 - victim - leader;

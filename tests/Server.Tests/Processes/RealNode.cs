@@ -187,7 +187,9 @@ internal sealed class RealNode : IDisposable
         if (_unaskedExitCode is { } code) return $"has ended by itself, with code {code}";
 
         // The test may have killed it while it was ending, or it may have failed during a stop.
-        return Said.Contains("this node has to stop", StringComparison.Ordinal) || Said.Contains("Cannot go on", StringComparison.Ordinal) ? "had to stop" : null;
+        // "Cannot go on" is how earlier releases log a fatal error.
+        string[] fatal = ["this node has to stop", "Fatal error, the process must exit", "Cannot go on"];
+        return fatal.Any(text => Said.Contains(text, StringComparison.Ordinal)) ? "had to stop" : null;
     }
 
     private void Hear(string? line)

@@ -26,9 +26,9 @@ public sealed class RescueTests
         Assert.Contains($"deleted, renamed or replaced {Path.GetFileName(log)}", cluster[1].Said, StringComparison.Ordinal);
         cluster.Start(1);
         Assert.NotEqual(0, await cluster[1].WaitForExitAsync());
-        Assert.Contains("may lack what the node has acknowledged", cluster[1].Said, StringComparison.Ordinal);
+        Assert.Contains("may be missing writes that the node acknowledged", cluster[1].Said, StringComparison.Ordinal);
 
-        Assert.Contains("begins a new cluster", (await Session.Run("recover", "--config", cluster.Configure(1), "--yes")).Out, StringComparison.Ordinal);
+        Assert.Contains("now contains a new cluster", (await Session.Run("recover", "--config", cluster.Configure(1), "--yes")).Out, StringComparison.Ordinal);
         cluster.Start(1);
         Assert.Equal("2", (await cluster.Run("get", "late")).Out.Trim());
     }
@@ -43,14 +43,14 @@ public sealed class RescueTests
         byte[] log = File.ReadAllBytes(LogOf(cluster));
         File.WriteAllBytes(LogOf(cluster), log[..log.AsSpan().IndexOf("second"u8)]);
         cluster.Start(1);
-        await cluster.UntilLoggedAsync(1, "a snapshot that it rests on, is damaged or gone");
+        await cluster.UntilLoggedAsync(1, "a snapshot that it depends on, is corrupted or missing");
         await cluster[1].TerminateAsync();
 
         string backup = cluster.DataOf(1) + "-backup";
         Directory.Move(cluster.DataOf(1), backup + ".copy");
         Session saved = await Session.Run("snapshot", "save", backup, "--data-dir", backup + ".copy");
         Assert.Equal(ExitCode.No, saved.ExitCode);
-        Assert.Contains("may not be all", saved.Error, StringComparison.Ordinal);
+        Assert.Contains("The backup may be missing writes", saved.Error, StringComparison.Ordinal);
         Assert.NotEmpty(Directory.GetFiles(backup + ".copy"));
     }
 
@@ -70,7 +70,7 @@ public sealed class RescueTests
         Assert.Equal(0, (await Session.Run("recover", "--config", cluster.Configure(1), "--yes")).ExitCode);
         cluster.Start(1);
         cluster.Start(2);
-        await cluster.UntilLoggedAsync(2, "another history");
+        await cluster.UntilLoggedAsync(2, "a different cluster history");
         await cluster[2].TerminateAsync();
         for (int node = 2; node <= 3; node++)
         {
@@ -105,13 +105,13 @@ public sealed class RescueTests
         {
             cluster.Start(1);
             Assert.NotEqual(0, await cluster[1].WaitForExitAsync());
-            Assert.Contains("put a sound copy of the file", cluster[1].Said, StringComparison.Ordinal);
+            Assert.Contains("Restore an intact copy of the snapshot", cluster[1].Said, StringComparison.Ordinal);
         }
     }
 
     [Theory]
-    [InlineData("memory", "This is a node's own snapshot")]
-    [InlineData("paged", "This is a node's checkpoint")]
+    [InlineData("memory", "This file is a node's internal snapshot")]
+    [InlineData("paged", "This file is a checkpoint")]
     public async Task A_snapshot_of_a_node_is_restored_by_way_of_a_backup(string state, string refusal)
     {
         using RealCluster cluster = await StartWithSnapshotAsync("wal", state);

@@ -23,7 +23,7 @@ public sealed class SlowTransferTests
         cluster.Start(lost);
 
         Task<Session> replacing = Session.Run("replace", $"{lost}", "--endpoints", cluster.Endpoints);
-        string stage = $"node {lost} is catching up: it receives the leader's state";
+        string stage = $"node {lost} is catching up: it is receiving the leader's snapshot";
         await RealCluster.UntilAsync(async () => (await cluster.Run("cluster")).Out.Contains(stage, StringComparison.Ordinal));
         Session replaced = await replacing;
 

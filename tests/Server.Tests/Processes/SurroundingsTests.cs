@@ -20,7 +20,7 @@ public sealed class SurroundingsTests : IDisposable
         await _cluster[1].SignalAsync("HUP");
         for (int put = 0; put < 20; put++) await _cluster.PutAsync("key", $"{put}");
         Assert.Equal(0, await _cluster[1].TerminateAsync());
-        Assert.DoesNotContain("cannot be written", _cluster.LogOf(1), StringComparison.Ordinal);
+        Assert.DoesNotContain("cannot write or rotate", _cluster.LogOf(1), StringComparison.Ordinal);
     }
 
     [SmallDiskFact]

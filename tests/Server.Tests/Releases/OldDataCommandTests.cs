@@ -32,7 +32,7 @@ public sealed class OldDataCommandTests : IDisposable
     public async Task A_nodes_own_snapshot_is_not_taken_for_a_backup()
     {
         Session restored = await Session.Run("snapshot", "restore", Directory.GetFiles(At("cluster/1"), "*.snap")[0], "--data-dir", At("new/1"));
-        Assert.Contains("a node's own snapshot", restored.Error, StringComparison.Ordinal);
+        Assert.Contains("a node's internal snapshot", restored.Error, StringComparison.Ordinal);
         Assert.False(Directory.Exists(At("new/1")));
     }
 
@@ -49,7 +49,7 @@ public sealed class OldDataCommandTests : IDisposable
     {
         Session inspected = await Session.Run("wal", "inspect", At("single/1"));
         Assert.Equal(2, inspected.ExitCode);
-        Assert.Contains("Start the node, which migrates it", inspected.Error, StringComparison.Ordinal);
+        Assert.Contains("Start the node to migrate it", inspected.Error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -179,7 +179,7 @@ public sealed class RollingUpdateTests
         Assert.Equal(level == Newest ? 0 : 1, answer.ExitCode);
         if (level == Newest) return;
         Assert.Contains("node 3 runs an older version", answer.Error, StringComparison.Ordinal);
-        await RealCluster.UntilAsync(() => Task.FromResult(cluster.Nodes.HasLogged(1, "node 3 runs a program") || cluster.Nodes.HasLogged(2, "node 3 runs a program")));
+        await RealCluster.UntilAsync(() => Task.FromResult(cluster.Nodes.HasLogged(1, "node 3 runs a release") || cluster.Nodes.HasLogged(2, "node 3 runs a release")));
     }
 
     /// <summary>Updates node 3 again and upgrades. A release of a lower level then refuses that node's directory, and leaves it as it is.</summary>

@@ -5,7 +5,7 @@ namespace DEngine.Server.Tests.Storage;
 /// <summary>A running node that can open no file for a while. That says nothing about its disk.</summary>
 public sealed class NoDescriptorsTests
 {
-    private const string Waits = "No file can be opened";
+    private const string Waits = "Cannot open files";
 
     [Theory]
     [InlineData("", 70, "wal-*2.log")]

@@ -113,7 +113,8 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
         await writer.AssertNothingIsLostAsync();
 
         await release.LoseVolumesAsync(Pods);
-        await release.UntilAsync(() => Task.FromResult(Pods.All(pod => release.Kubelet[pod].Said.Contains("so it forms no cluster", StringComparison.Ordinal))));
+        await release.UntilAsync(
+            () => Task.FromResult(Pods.All(pod => release.Kubelet[pod].Said.Contains("so it does not form a cluster", StringComparison.Ordinal))));
         Assert.Empty(release.Kubelet.Ready);
         await release.UninstallAsync();
         await release.DeleteAllAsync("persistentvolumeclaims");
@@ -189,7 +190,8 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
         await release.Kubelet.FailAsync("dengine-1");
         await release.UntilAsync(async () => await Record.ExceptionAsync(writer.PutAsync) is null);
         await release.LoseVolumesAsync("dengine-1", "dengine-3");
-        await release.UntilAsync(() => Task.FromResult(release.Kubelet["dengine-3"].Said.Contains("by another data directory", StringComparison.Ordinal)));
+        await release.UntilAsync(
+            () => Task.FromResult(release.Kubelet["dengine-3"].Said.Contains("does not match the one recorded in the cluster", StringComparison.Ordinal)));
         await release.UninstallAsync();
 
         string recover = await File.ReadAllTextAsync(Helm.PathOf("examples", "deployment", "recover.yaml"));

@@ -24,7 +24,7 @@ public sealed class FailedRecoverTests
 
         using RealNode recover = RealNode.Run([.. volume, "env", $"DATA={data}", $"SAVED={saved}", "sh", "-c", OnShortVolume, "sh", .. Recover(cluster)]);
 
-        await AssertFailsAsync(recover, page, "keep the directory", $"dengine snapshot save FILE --data-dir {data}");
+        await AssertFailsAsync(recover, page, "keep the data directory", $"dengine snapshot save FILE --data-dir {data}");
     }
 
     [StraceFact]

@@ -57,7 +57,7 @@ public sealed class OfflineSaveTests : IDisposable
         Session saved = await SaveAsync(cluster);
 
         Assert.Equal(ExitCode.WrongUse, saved.ExitCode);
-        Assert.All([page, $"its key is {Key}", "sound copy", "dengine snapshot restore"], part => Assert.True(saved.Error.Contains(part, StringComparison.Ordinal), saved.Error));
+        Assert.All([page, $"its key is {Key}", "intact copy", "dengine snapshot restore"], part => Assert.True(saved.Error.Contains(part, StringComparison.Ordinal), saved.Error));
         Assert.Empty(Directory.GetFileSystemEntries(_directory.Path));
     }
 
@@ -71,7 +71,7 @@ public sealed class OfflineSaveTests : IDisposable
         Session saved = await SaveAsync(cluster);
 
         Assert.Equal(ExitCode.WrongUse, saved.ExitCode);
-        Assert.All([page, "sound copy", "dengine snapshot restore"], part => Assert.True(saved.Error.Contains(part, StringComparison.Ordinal), saved.Error));
+        Assert.All([page, "intact copy", "dengine snapshot restore"], part => Assert.True(saved.Error.Contains(part, StringComparison.Ordinal), saved.Error));
     }
 
     [Fact]

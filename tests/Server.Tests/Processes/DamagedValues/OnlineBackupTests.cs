@@ -65,5 +65,5 @@ public sealed class OnlineBackupTests : IAsyncLifetime
     }
 
     private void AssertNamesCause(string error) =>
-        Assert.All([_page, "damaged", "dengine snapshot restore"], part => Assert.True(error.Contains(part, StringComparison.Ordinal), error));
+        Assert.All([_page, "corrupted", "dengine snapshot restore"], part => Assert.True(error.Contains(part, StringComparison.Ordinal), error));
 }

@@ -18,7 +18,7 @@ public sealed class MissingPageTests
         string[][] pagesLeft = [.. nodes.Select(node => FilesOf(cluster, node, "*.page"))];
 
         StartAll(cluster);
-        foreach (int node in nodes) await cluster[node].UntilSaidAsync("A majority of the voters lacks");
+        foreach (int node in nodes) await cluster[node].UntilSaidAsync("majority of the voters have lost");
         Session preview = await AcceptLossAsync(cluster, 1, "--dry-run");
         Session refused = await AcceptLossAsync(cluster, 1, "--yes");
         await KillAllAsync(cluster);
@@ -26,7 +26,7 @@ public sealed class MissingPageTests
         Assert.Contains(Path.GetFileName(pages[0]), cluster[1].Said, StringComparison.Ordinal);
         Assert.Equal((0, 1), (preview.ExitCode, refused.ExitCode));
         Assert.Contains("every key is lost", preview.Out, StringComparison.Ordinal);
-        Assert.All(["put sound copies back", "--salvage", "--empty-store"], way => Assert.Contains(way, refused.Error, StringComparison.Ordinal));
+        Assert.All(["put intact copies back", "--salvage", "--empty-store"], way => Assert.Contains(way, refused.Error, StringComparison.Ordinal));
         Assert.All(nodes, node => Assert.Equal(pagesLeft[node - 1], FilesOf(cluster, node, "*.page")));
 
         foreach (int node in nodes) File.Move(Aside(node), pages[node - 1]);
@@ -49,7 +49,7 @@ public sealed class MissingPageTests
         await KillAllAsync(cluster);
         foreach (int node in (int[])[1, 2]) File.Delete(PageWith(cluster, node, ValueOf(0)));
         StartAll(cluster);
-        foreach (int node in (int[])[1, 2]) await cluster[node].UntilSaidAsync("A majority of the voters lacks");
+        foreach (int node in (int[])[1, 2]) await cluster[node].UntilSaidAsync("majority of the voters have lost");
 
         foreach (int node in (int[])[1, 2])
         {
@@ -96,7 +96,7 @@ public sealed class MissingPageTests
 
         // A link to itself cannot be opened, not even by root.
         File.CreateSymbolicLink(page, page);
-        await AssertRefusedAsync("cannot be read now");
+        await AssertRefusedAsync("could not be read");
         File.Delete(page);
         await AssertRefusedAsync("is missing");
 
@@ -166,7 +166,7 @@ public sealed class MissingPageTests
     private static async Task<Session> UntilHeardAsync(string[] order)
     {
         Session? answer = null;
-        await RealCluster.UntilAsync(async () => !(answer = await Session.Run(order)).Error.Contains("has not been heard from", StringComparison.Ordinal));
+        await RealCluster.UntilAsync(async () => !(answer = await Session.Run(order)).Error.Contains("has not responded since", StringComparison.Ordinal));
         return answer!;
     }
 }

@@ -47,7 +47,9 @@ internal sealed class Link(Face face, int node, params string[] addresses) : IDi
         DEngineException { Code: var code } when Refusals.Contains(code) => new(Outcome.Refused, code),
 
         // The service's calls begin when the last node's new process is launched, which may be before that node has told the others of its code.
-        InvalidRequestException { Message: var text } when text.EndsWith("Update it first.", StringComparison.Ordinal) => new(Outcome.Refused, "a node is not updated"),
+        InvalidRequestException { Message: var text }
+            when text.Contains(" does not have ", StringComparison.Ordinal) && text.EndsWith("Update that node first.", StringComparison.Ordinal) =>
+            new(Outcome.Refused, "a node is not updated"),
         DEngineException { Code: ErrorCodes.UnknownOutcome or Cases.Unreachable } known => new(Outcome.Unknown, known.Code),
         TimeoutException => new(Outcome.Unknown, "no answer"),
         _ => null,
